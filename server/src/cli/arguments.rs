@@ -14,7 +14,7 @@ use std::num::NonZeroU64;
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// Run a Seaworthy cluster: a replicated key-value store on Raft
+/// Run a Seaworthy cluster, a replicated key-value store built on Raft
 #[derive(Debug, Parser)]
 #[command(version, after_help = extended_help::PROGRAM, args_override_self = true)]
 pub(super) struct Arguments {
@@ -24,7 +24,7 @@ pub(super) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 pub(super) enum Task {
-    /// Start a cluster in this process, with a prompt
+    /// Start a cluster in this process, and open a prompt
     Start(Start),
     /// Run one server of a cluster
     #[command(after_help = extended_help::SERVE, args_override_self = true)]
@@ -33,13 +33,13 @@ pub(super) enum Task {
     Client {
         #[command(flatten)]
         connection: ConnectionOptions,
-        /// Run this command instead of a prompt; can be repeated. The exit code is 1 if a command fails
+        /// Run this command instead of opening a prompt; can be repeated. Exits with code 1 if a command fails
         #[arg(long, short, value_name = "LINE")]
         command: Vec<String>,
     },
     #[command(flatten)]
     Operator(OperatorTask),
-    /// Inject faults into real servers under load, and check the answers of their clients
+    /// Inject faults into real servers under load, and check the answers that clients receive
     #[cfg(feature = "simulator")]
     #[command(after_help = extended_help::TORTURE)]
     Torture(Torture),
@@ -50,7 +50,7 @@ pub(super) enum Task {
         #[arg(allow_hyphen_values = true, hide = true)]
         _options: Vec<String>,
     },
-    /// Measure throughput and latency of a cluster on this machine
+    /// Measure the throughput and latency of a cluster on this machine
     #[command(after_help = extended_help::BENCH)]
     Bench(Bench),
 }
@@ -70,7 +70,7 @@ pub(super) enum OperatorTask {
         #[command(subcommand)]
         change: MemberChange,
     },
-    /// Transfer the leadership to another server
+    /// Transfer leadership to another server
     Transfer {
         #[command(flatten)]
         connection: ConnectionOptions,
@@ -86,7 +86,7 @@ pub(super) enum OperatorTask {
         #[arg(value_parser = node)]
         node: NodeId,
     },
-    /// Save a backup of a cluster, check it, and start a new cluster from it
+    /// Save or check a backup, or start a new cluster from one
     #[command(after_help = extended_help::BACKUP)]
     Backup {
         #[command(subcommand)]
@@ -102,7 +102,7 @@ impl Default for Task {
 
 #[derive(Clone, Copy, Debug, Subcommand)]
 pub(super) enum MemberChange {
-    /// Add a server that was started with --join: as a learner first, then as a voter
+    /// Add a server that was started with --join, first as a learner and then as a voter
     Add {
         /// Id of the server
         #[arg(value_parser = node)]
@@ -114,7 +114,7 @@ pub(super) enum MemberChange {
         #[arg(value_parser = node)]
         node: NodeId,
     },
-    /// Make a learner a voter
+    /// Promote a learner to a voter
     Promote {
         /// Id of the learner
         #[arg(value_parser = node)]
@@ -138,45 +138,45 @@ pub(super) enum BackupTask {
     Save {
         #[command(flatten)]
         connection: ConnectionOptions,
-        /// The new file
+        /// Backup file to create
         file: PathBuf,
     },
     /// Check a backup, and show what it contains
     Status {
-        /// The backup
+        /// Backup file to read
         file: PathBuf,
     },
-    /// Create the data directory of the first server of a new cluster
+    /// Create the data directory for the first server of a new cluster
     Restore {
-        /// The backup
+        /// Backup file to read
         file: PathBuf,
         /// Id of the server in the new cluster
         #[arg(long, value_parser = node, value_name = "N")]
         id: NodeId,
-        /// Name of the new cluster, which no cluster has had before
+        /// Name of the new cluster; must not have been used before
         #[arg(long, value_parser = cluster_name, value_name = "NAME")]
         cluster: String,
-        /// Data directory, which must be empty or missing
+        /// Data directory, which must be empty or not exist yet
         #[arg(long, value_name = "DIR")]
         data: PathBuf,
-        /// Format of the data
+        /// Storage format
         #[arg(long, default_value = "files", ignore_case = true)]
         storage: StorageKind,
     },
-    /// After the loss of a majority: make a backup from the data directory of a server that is left
+    /// Create a backup from a surviving server's data directory, after losing a majority
     Recover {
-        /// The new file
+        /// Backup file to create
         file: PathBuf,
-        /// Id of the server that is left
+        /// Id of the surviving server
         #[arg(long, value_parser = node, value_name = "N")]
         id: NodeId,
-        /// Name of its cluster
+        /// Name of the server's cluster
         #[arg(long, default_value = "seaworthy", value_parser = cluster_name, value_name = "NAME")]
         cluster: String,
-        /// Its data directory, which stays as it is. The server must not run
+        /// The server's data directory, which is not modified. Stop the server first
         #[arg(long, value_name = "DIR")]
         data: PathBuf,
-        /// Ids of the servers whose data is lost for good
+        /// Ids of the servers whose data is permanently lost
         #[arg(long, required = true, value_delimiter = ',', value_parser = node, value_name = "N")]
         lost: Vec<NodeId>,
     },
@@ -190,10 +190,10 @@ pub(super) struct Start {
     /// Number of servers, from 1 to 99
     #[arg(default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=99), value_name = "N")]
     pub(super) servers: u64,
-    /// With rpc: directory for the data of all servers [default: a temporary directory]
+    /// Directory for all servers' data, with rpc [default: a temporary directory]
     #[arg(long, value_name = "DIR")]
     pub(super) data: Option<PathBuf>,
-    /// With rpc: format of the data [default: files]
+    /// Storage format, with rpc [default: files]
     #[arg(long, ignore_case = true)]
     pub(super) storage: Option<StorageKind>,
 }
@@ -238,24 +238,23 @@ pub(super) struct Bench {
     /// Numbers of concurrent clients to measure with
     #[arg(long, value_delimiter = ',', default_value = "1,16,64,256", value_parser = clap::value_parser!(u32).range(1..=1024), value_name = "N")]
     pub(super) clients: Vec<u32>,
-    /// Number of rounds; each measures everything once
+    /// Number of rounds; each round takes every measurement once
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=100), value_name = "N")]
     pub(super) rounds: u32,
     /// Duration of each measurement
     #[arg(long, alias = "burst", default_value_t = 2_000, value_parser = clap::value_parser!(u64).range(10..=60_000), value_name = "MS")]
     pub(super) duration: u64,
-    /// Directory on a real disk, for temporary data; in memory, syncs would cost nothing [default: the system's
-    /// temporary directory]
+    /// Directory for temporary data; use a real disk, because syncs are free in memory [default: the system's temporary directory]
     #[arg(long, value_name = "DIR")]
     pub(super) data: Option<PathBuf>,
-    /// Members of a running etcd cluster, to measure with the same load
+    /// Also measure this running etcd cluster under the same load, given its members' addresses
     #[arg(long, value_delimiter = ',', value_parser = address, value_name = "ADDRESS")]
     pub(super) etcd: Vec<String>,
-    /// Also measure a cluster that has this number of keys from the beginning, beside the others, which are nearly empty
+    /// In addition to the nearly empty clusters, measure one that starts with this many keys
     #[arg(long, value_parser = clap::value_parser!(u64).range(1..=100_000_000), value_name = "N")]
     pub(super) keys: Option<u64>,
-    /// At the end, read and write in that cluster for this time; shows pauses, changes of the leader, memory, and the
-    /// time of a restart
+    /// Finish by reading from and writing to the --keys cluster for this long, and report pauses, leader changes, memory use and
+    /// restart time
     #[arg(long, requires = "keys", default_value_t = 0, value_name = "SECONDS")]
     pub(super) mixed: u64,
     /// Output format
@@ -272,10 +271,10 @@ pub(super) enum Format {
 /// How to reach a cluster.
 #[derive(Debug, Args)]
 pub(super) struct ConnectionOptions {
-    /// Addresses of one or more servers, such as 10.0.0.1:7101; the others are found through them
+    /// Addresses of one or more servers, such as 10.0.0.1:7101; the rest are discovered through them
     #[arg(long, value_delimiter = ',', required = true, env = "SEAWORTHY_ENDPOINTS", value_parser = address, value_name = "ADDRESS")]
     pub(super) endpoints: Vec<String>,
-    /// Name of the cluster, as in its certificates
+    /// Name of the cluster, as it appears in the certificates
     #[arg(long, default_value = "seaworthy", env = "SEAWORTHY_CLUSTER", value_parser = cluster_name, value_name = "NAME")]
     pub(super) cluster: String,
     #[command(flatten)]
@@ -287,10 +286,10 @@ pub(super) struct TlsFiles {
     /// Certificate of the cluster's certificate authority, in PEM format
     #[arg(long, env = "SEAWORTHY_TLS_CA", requires_all = ["tls_cert", "tls_key"], value_name = "FILE")]
     tls_ca: Option<PathBuf>,
-    /// Own certificate, in PEM format
+    /// Certificate to present, in PEM format
     #[arg(long, env = "SEAWORTHY_TLS_CERT", requires = "tls_ca", value_name = "FILE")]
     tls_cert: Option<PathBuf>,
-    /// Private key of the own certificate, in PEM format; only its owner and group may have access to the file
+    /// Private key for --tls-cert, in PEM format; the file must be accessible only to its owner and group
     #[arg(long, env = "SEAWORTHY_TLS_KEY", requires = "tls_ca", value_name = "FILE")]
     tls_key: Option<PathBuf>,
 }
@@ -308,38 +307,38 @@ impl TlsFiles {
 
 #[derive(Debug, Args)]
 pub(super) struct Serve {
-    /// Id of this server: a number from 1 that no other server of the cluster has ever had
+    /// Id of this server: a positive number that no other server in the cluster has ever used
     #[arg(long, env = "SEAWORTHY_ID", value_parser = node, value_name = "N")]
     pub(super) id: NodeId,
     /// Address and port to listen on
     #[arg(long, env = "SEAWORTHY_LISTEN", value_parser = address, value_name = "ADDRESS")]
     pub(super) listen: String,
-    /// Address at which other machines reach this server [default: its address in --peers, or that of --listen]
+    /// Address that other machines use to reach this server [default: its address in --peers, or that of --listen]
     #[arg(long, env = "SEAWORTHY_ADVERTISE", value_parser = address, value_name = "ADDRESS")]
     pub(super) advertise: Option<String>,
-    /// Ids and addresses of the servers, such as 1=10.0.0.1:7101,2=10.0.0.2:7101. At the first start, these create a new
-    /// cluster as soon as all of them run; without this option, the server creates one of its own, which can grow only after a restart
-    /// with --join
+    /// Ids and addresses of the servers, such as 1=10.0.0.1:7101,2=10.0.0.2:7101. On their first start, the servers form a new
+    /// cluster once all of them are running. Without this option, the server forms a cluster by itself, which can grow only after
+    /// a restart with --join
     #[arg(long, value_delimiter = ',', env = "SEAWORTHY_PEERS", value_parser = peer, value_name = "N=ADDRESS")]
     pub(super) peers: Vec<(NodeId, String)>,
-    /// Name of the cluster: the same on all its servers, and different from that of any other cluster
+    /// Name of the cluster; must be the same on all of its servers, and unique among your clusters
     #[arg(long, default_value = "seaworthy", env = "SEAWORTHY_CLUSTER", value_parser = cluster_name, value_name = "NAME")]
     pub(super) cluster: String,
-    /// Data directory, for this server alone
+    /// Data directory; must not be shared with another server
     #[arg(long, env = "SEAWORTHY_DATA", value_name = "DIR")]
     pub(super) data: PathBuf,
-    /// Format of the data
+    /// Storage format
     #[arg(long, default_value = "files", ignore_case = true, env = "SEAWORTHY_STORAGE")]
     pub(super) storage: StorageKind,
-    /// Has no effect: a server with an empty data directory creates the cluster, unless --join is set. Earlier versions
-    /// needed this for the first start
+    /// Has no effect, and is accepted for compatibility. A server with an empty data directory creates the cluster unless --join
+    /// is set
     #[arg(long, hide = true, conflicts_with = "join")]
     bootstrap: bool,
-    /// If the data directory is empty: do not create a new cluster, but wait until an operator adds this server to an
-    /// existing one
+    /// If the data directory is empty, wait for an operator to add this server to an existing cluster instead of creating a new
+    /// one
     #[arg(long)]
     pub(super) join: bool,
-    /// Accept connections from other machines without TLS: anyone who can connect can read and change all data
+    /// Accept connections from other machines without TLS, which lets anyone who can connect read and change all data
     #[arg(long)]
     pub(super) insecure: bool,
     /// Exit when stdin closes, so that the server stops together with its parent process
@@ -350,35 +349,34 @@ pub(super) struct Serve {
     pub(super) metrics: Option<String>,
     #[command(flatten)]
     pub(super) tls: TlsFiles,
-    /// Name of the cluster in the certificates [default: that in --cluster]. With it, a restored cluster, which has a new
-    /// name, can use the certificates of the old one
+    /// Cluster name to expect in certificates [default: that in --cluster]. This lets a restored cluster keep using the old
+    /// cluster's certificates under its new name
     #[arg(long, env = "SEAWORTHY_TLS_CLUSTER", value_parser = cluster_name, requires = "tls_ca", value_name = "NAME")]
     tls_cluster: Option<String>,
-    /// Shortest election timeout; each timeout is chosen at random between this and twice this
+    /// Minimum election timeout; each timeout is chosen at random between this value and twice this value
     #[arg(long, default_value = "1000", env = "SEAWORTHY_ELECTION_TIMEOUT", value_parser = milliseconds, value_name = "MS")]
     pub(super) election_timeout: Duration,
-    /// Interval of the leader's heartbeats [default: 100, or half of an election timeout of at most 100]
+    /// Interval between the leader's heartbeats [default: 100, or half of an election timeout of at most 100]
     #[arg(long, env = "SEAWORTHY_HEARTBEAT", value_parser = milliseconds, value_name = "MS")]
     heartbeat: Option<Duration>,
-    /// Take a snapshot when the log has this percentage of the size of the last one, and at least 16 MiB. A higher value
-    /// means fewer writes to the disk, more memory, and slower starts
+    /// Take a snapshot when the log reaches this percentage of the last snapshot's size, and at least 16 MiB. Higher values write
+    /// less to disk, but use more memory and slow down starts
     #[arg(long, default_value_t = 30, env = "SEAWORTHY_SNAPSHOT_LOG_PERCENT", value_name = "N")]
     pub(super) snapshot_log_percent: u64,
-    /// Take a snapshot after this many log entries at the latest
+    /// Maximum number of log entries between snapshots
     #[arg(long, env = "SEAWORTHY_SNAPSHOT_INTERVAL", value_name = "N")]
     pub(super) snapshot_interval: Option<NonZeroU64>,
-    /// Take a snapshot after this many bytes of log entries at the latest, and keep at most as many bytes of older
-    /// entries
+    /// Maximum bytes of log entries between snapshots; also limits how many bytes of older entries are kept
     #[arg(long, env = "SEAWORTHY_SNAPSHOT_BYTES", value_name = "N")]
     pub(super) snapshot_bytes: Option<NonZeroU64>,
-    /// Accept snapshots of at most this many bytes from the leader. A server that needs a larger one cannot catch up
+    /// Largest snapshot to accept from the leader, in bytes. A server that needs a larger one cannot catch up
     #[arg(long, default_value_t = 1 << 30, env = "SEAWORTHY_MAX_SNAPSHOT_BYTES", value_name = "N")]
     pub(super) max_snapshot_bytes: u64,
-    /// For clients of the key-value store that cannot read a HASH or SET in pieces: send it in one answer of up to this
-    /// many bytes. Eight such answers can be in memory at once [default: 4 MiB]
+    /// Largest single answer, in bytes, for key-value clients that cannot read a HASH or SET in pieces. Up to eight such answers
+    /// can be in memory at once [default: 4 MiB]
     #[arg(long, env = "SEAWORTHY_MAX_ANSWER_BYTES", value_parser = clap::value_parser!(u32).range(ANSWER_MAX as i64..=1 << 30), value_name = "N")]
     pub(super) max_answer_bytes: Option<u32>,
-    /// Number of threads, not counting that of the disk. More than one helps only if one is always busy and other cores
+    /// Number of threads, in addition to the disk thread. More than one helps only if that thread is always busy while other cores
     /// are idle
     #[arg(long, default_value_t = 1, env = "SEAWORTHY_THREADS", value_parser = clap::value_parser!(u16).range(1..=1_024), value_name = "N")]
     pub(super) threads: u16,

@@ -10,14 +10,15 @@ Examples:
 
 /// After the help of `serve`.
 pub(super) const SERVE: &str = "\
-One of three servers. The same command starts it for the first time and later:
+To run one of three servers, use the same command for every start:
   seaworthy-server serve --id 1 --listen 127.0.0.1:7101 --data data/1 \\
     --peers 1=127.0.0.1:7101,2=127.0.0.1:7102,3=127.0.0.1:7103
 
-The cluster begins when all three have started and have found that none of them
-belongs to one. A server whose data directory was lost is refused by the others.
+The cluster forms once all three servers have started, and have confirmed that
+none of them already belongs to a cluster. If a server loses its data directory,
+the others refuse it.
 
-A fourth server, with all others in --peers, which an operator then adds:
+To add a fourth server, list the others in --peers, and then run `member add`:
   seaworthy-server serve --id 4 --listen 127.0.0.1:7104 --data data/4 \\
     --join --peers 1=127.0.0.1:7101,2=127.0.0.1:7102,3=127.0.0.1:7103
   seaworthy-server member --endpoints 127.0.0.1:7101 add 4
@@ -27,69 +28,69 @@ as {\"id\": 1, \"listen\": \"127.0.0.1:7101\", \"join\": true}. The command line
 overrides the file, and the file overrides the environment variables.
 
 Logs go to stderr; SEAWORTHY_LOG=debug shows more. SIGHUP reloads the
-certificates, and does nothing without TLS. On SIGTERM or SIGINT a leader
-transfers its leadership, and the server exits.
+certificates, and does nothing without TLS. On SIGTERM or SIGINT, the server
+transfers leadership if it is the leader, and then exits.
 
-With TLS, the names of a certificate (subject alternative names of type DNS) say
-what its owner may do. In a cluster with the name demo (--cluster demo):
+With TLS, a certificate's DNS subject alternative names determine what its owner
+may do. For example, with --cluster demo:
   node-3.demo   exchange messages with other servers as server 3
   server.demo   accept connections; each server needs this and its node name
   client.demo   run commands
   admin.demo    read the status, change members, take snapshots
-If a certificate has an extended key usage, that of a server needs serverAuth
-and clientAuth, and that of a client or operator needs clientAuth.";
+If your certificates set an extended key usage, servers need serverAuth and
+clientAuth, while clients and operators need clientAuth.";
 
 /// After the help of `backup`.
 pub(super) const BACKUP: &str = "\
-Save a backup while the cluster runs, and start a new cluster from it:
+To back up a running cluster, and start a new cluster from the backup:
   seaworthy-server backup save --endpoints 10.0.0.1:7101 monday.backup
   seaworthy-server backup restore monday.backup --cluster demo-2 --id 1 \\
     --data /var/lib/seaworthy
   seaworthy-server serve --cluster demo-2 --id 1 --data /var/lib/seaworthy \\
     --join …
 
-The new cluster has one server. Add the others with empty data directories:
-start them with `serve --join`, and run `member add`.";
+The new cluster consists of one server. To add more, start them with empty data
+directories and `serve --join`, and then run `member add`.";
 
 /// After the help of `torture`.
 #[cfg(any(feature = "simulator", test))]
 pub(super) const TORTURE: &str = "\
-Starts three server processes on loopback, with their data in a temporary
-directory, and clients that read and write all the time. Each round injects one
-fault (kills servers, freezes one, or cuts connections between them) and waits
-until the cluster serves again. As root, on a machine with loop devices,
-mkfs.ext4 and xfs_io, it also cuts the power of servers, and breaks and fills
-their disks. At the end it reads every key, and checks that everything that the
-clients saw is linearizable.
+This command starts three server processes on loopback, with their data in a
+temporary directory, and clients that read and write continuously. Each round
+injects one fault, by killing servers, freezing one, or cutting the connections
+between them, and then waits for the cluster to recover. If you run it as root
+on a machine with loop devices, mkfs.ext4 and xfs_io, it also simulates power
+losses, broken disks and full disks. Finally, it reads every key, and checks
+that everything the clients saw is linearizable.
 
 Exit codes:
    0  no violation
    1  the answers are not linearizable, the cluster did not recover from a
       fault, a disconnected server raised its term, or an overloaded server
       used too much memory or recovered too slowly
-   2  wrong usage
+   2  invalid usage
    3  undecided: the linearizability check exceeded its budget
-   4  this machine does not support what was asked for
+   4  this machine does not support the requested options
   70  the test itself failed, for example because a process did not start
 
-Fifty failovers; a network that really loses packets; a minute of overload:
+To test fifty failovers, real packet loss, or a minute of overload:
   seaworthy-server torture --rounds 50 --faults kill-leader
   seaworthy-server torture --rounds 90 --network kernel
   seaworthy-server torture --rounds 1 --faults overload
 
-Two control experiments, which must report a violation: stale reads, and disks
-that sync nothing (with the package eatmydata of Debian):
+These two control experiments must report a violation. The first uses stale
+reads, and the second disables syncs with Debian's eatmydata package:
   seaworthy-server torture --rounds 9 --faults isolate-leader --reads stale
   export LD_PRELOAD=libeatmydata.so
   seaworthy-server torture --rounds 3 --faults cut-all-power";
 
 /// After the help of `bench`.
 pub(super) const BENCH: &str = "\
-Starts two clusters of three server processes on loopback: one with its data on
-the disk, where every write waits for syncs, and one with its data in /dev/shm,
-where a sync costs nothing. Each client sends one operation after another:
-writes of 100 bytes, and linearizable reads. Each round measures every cluster
-with every number of clients; the report shows the medians of all rounds.
+This command starts two clusters of three server processes on loopback. One
+stores its data on disk, where every write waits for a sync, and the other in
+/dev/shm, where syncs are free. Clients send 100-byte writes and linearizable
+reads, one at a time. Each round measures every cluster with every number of
+clients, and the report shows the medians across all rounds.
 
 To compare with a running etcd cluster:
   seaworthy-server bench --etcd 127.0.0.1:2379,127.0.0.1:2479,127.0.0.1:2579";

@@ -6,7 +6,7 @@ use seaworthy_core::raft::ReadMode;
 
 #[derive(Debug, Args)]
 pub(super) struct Torture {
-    /// Number of rounds; each injects one fault
+    /// Number of rounds; each round injects one fault
     #[arg(long, default_value_t = 100, value_name = "N")]
     pub(super) rounds: u32,
     /// Number of clients
@@ -15,9 +15,9 @@ pub(super) struct Torture {
     /// Number of operations that must succeed between two faults
     #[arg(long, default_value_t = 200, value_name = "N")]
     pub(super) operations: u64,
-    /// Faults to inject, in this order and then again from the first: kill-leader, kill-one, kill-two, kill-all,
-    /// freeze-leader, isolate-leader, isolate-follower, mute-leader, cut-link, slow-network, cut-power, cut-all-power,
-    /// break-disk, fill-disk, overload [default: all that this machine supports, except overload, which takes long]
+    /// Faults to inject, cycling through them in order: kill-leader, kill-one, kill-two, kill-all, freeze-leader, isolate-leader,
+    /// isolate-follower, mute-leader, cut-link, slow-network, cut-power, cut-all-power, break-disk, fill-disk, overload [default:
+    /// all that this machine supports, except overload, which takes long]
     #[arg(long, alias = "blows", value_delimiter = ',', value_name = "FAULT")]
     pub(super) faults: Vec<Fault>,
     /// How clients read
@@ -26,13 +26,13 @@ pub(super) struct Torture {
     /// The network between the servers
     #[arg(long, default_value = "proxies")]
     pub(super) network: Network,
-    /// Keep the default timeouts of the servers, instead of an election timeout of 150 ms and a heartbeat of 50 ms
+    /// Use the servers' default timeouts, instead of a 150 ms election timeout and a 50 ms heartbeat
     #[arg(long)]
     pub(super) default_timeouts: bool,
-    /// With the fault overload: number of additional clients
+    /// Number of extra clients during the overload fault
     #[arg(long, alias = "crowd", default_value_t = 512, value_parser = clap::value_parser!(u32).range(1..=4096), value_name = "N")]
     pub(super) overload_clients: u32,
-    /// With the fault overload: how long it lasts
+    /// How long the overload fault lasts
     #[arg(long, alias = "rush", default_value_t = 60_000, value_parser = clap::value_parser!(u64).range(100..=86_400_000), value_name = "MS")]
     pub(super) overload_duration: u64,
 }
@@ -42,7 +42,7 @@ pub(super) struct Torture {
 pub(super) enum Network {
     /// TCP proxies on loopback, which can block and delay connections
     Proxies,
-    /// A network of the Linux kernel, which can drop packets; requires root
+    /// A Linux kernel network, which can drop packets; requires root
     Kernel,
 }
 
@@ -60,9 +60,9 @@ impl From<Network> for NetworkKind {
 pub(super) enum Reads {
     /// From the leader
     Leader,
-    /// From any server, which asks the leader first
+    /// From any server, which checks with the leader first
     Follower,
-    /// From any server, which asks no other: a control experiment that must report a violation
+    /// From any server, without checking with the others; this is a control experiment that must report a violation
     Stale,
 }
 

@@ -69,25 +69,25 @@ pub struct Commands {
     #[schemars(skip)]
     pub has_workloads: bool,
 
-    /// The command that runs a node, at its first start and at each restart. The node's disk is /data. The command has the
-    /// environment variables $ID, $IP, $IDS, $IPS and $ROLE. A list is a program with its arguments, and needs no shell. Without it,
-    /// `entrypoint` and `command` run, or each role must say how its nodes start.
+    /// The command that starts a node, both the first time and on every restart. The node's disk is mounted at /data, and the
+    /// command can use $ID, $IP, $IDS, $IPS and $ROLE. To run a program without a shell, give a list of the program and its
+    /// arguments. By default, nodes run `entrypoint` and `command`, or each role must say how its nodes start.
     #[schemars(extend("examples" = ["my-server --dir /data --listen $IP"]))]
     pub start: Option<CommandLine>,
-    /// The command that prepares a blank disk, before `start`. All that it writes is durable at once. Without it, the disk begins
-    /// empty.
+    /// A command that prepares a blank disk before `start` runs. Everything that it writes is immediately durable. By default, the
+    /// disk starts out empty.
     #[schemars(length(min = 1), extend("examples" = ["cp server.conf /data"]))]
     pub install: Option<String>,
-    /// Groups of nodes with the same job, in the order of their numbers. All but the last need a `count`. The name of a role
-    /// resolves to its nodes.
+    /// Groups of nodes that do the same job. Nodes are numbered in the order of the roles, and every role except the last needs a
+    /// `count`. A role's name resolves to its nodes.
     #[schemars(length(min = 1))]
     #[schemars(extend("examples" = [[{"name": "proxy", "count": 1, "start": "my-proxy"}, {"name": "server", "clients": false}]]))]
     pub roles: Vec<Role>,
-    /// The environment variables of all commands. A value may use $PWD, $PATH and the other variables that Seaworthy sets.
+    /// Environment variables to set for all commands. Values can refer to $PWD, $PATH and the other variables that Seaworthy sets.
     #[schemars(extend("examples" = [{"PATH": "$PWD/bin:$PATH"}]))]
     pub variables: BTreeMap<String, String>,
-    /// Environment variables whose values vary between runs, such as a limit that is tiny in some. Each random scenario draws one
-    /// value of each list for all its hosts. The first value is the default.
+    /// Environment variables that vary from run to run, for example to make a limit tiny in some runs. Each random scenario picks
+    /// one value from each list, and uses it on all hosts. The first value is the default.
     #[schemars(extend("additionalProperties" = {"type": "array", "minItems": 1, "items": {"type": ["string", "integer", "boolean"]}}))]
     #[schemars(extend("examples" = [{"SNAPSHOT_COUNT": [100_000, 10]}]))]
     pub settings: BTreeMap<String, Vec<SettingValue>>,
@@ -97,124 +97,130 @@ pub struct Commands {
     /// The number of processors that the programs see. The default is 2.
     #[schemars(range(min = 1, max = 64), extend("examples" = [4]))]
     pub processors: Option<u32>,
-    /// The day on which each run begins, from 1971 to 2099. Choose one on which your certificates are valid. The run begins at
-    /// 23:00 UTC, so that a certificate issued on that day is valid already. Without it, a run begins on 2030-07-23 at 01:20 UTC.
+    /// The date on which every run begins, from 1971 to 2099. Choose one on which your certificates are valid. Runs begin at 23:00
+    /// UTC, so a certificate issued that day is already valid. By default, runs begin on 2030-07-23 at 01:20 UTC.
     #[schemars(with = "String", extend("format" = "date", "examples" = ["2027-01-31"]))]
     pub date: Option<u64>,
-    /// The soft and the hard limit on the open file descriptors of a process. If a call fails at this limit, the report names this
-    /// key. By default, the soft limit is 4,096 and the hard limit is 65,536.
+    /// The soft and hard limit on a process's open file descriptors. If a call fails because of this limit, the report mentions
+    /// this key. By default, the soft limit is 4,096 and the hard limit is 65,536.
     #[schemars(range(min = 16, max = 1_048_576), extend("examples" = [100_000]))]
     pub max_descriptors: Option<u64>,
 
-    /// A command or a request for each type of operation. It has $IP and $ID of the node to ask, and the fields of the operation,
-    /// such as $KEY and $VALUE. A command prints the answer. Its exit code 111 means refused. Any other failure has an unknown
-    /// outcome, unless the client has sent no data: then it is refused too.
+    /// A command or a request for each type of operation. It can use $IP and $ID for the node to contact, and the operation's
+    /// fields, such as $KEY and $VALUE. A command prints the answer, or exits with 111 if the operation was refused. Any other
+    /// failure leaves the outcome unknown, unless the client sent no data, in which case it also counts as refused.
     #[schemars(extend("minProperties" = 1))]
     #[schemars(extend("examples" = [{"read": "my-client $IP get $KEY", "write": "my-client $IP set $KEY $VALUE"}]))]
     pub operations: BTreeMap<String, Task>,
-    /// The settings that all requests share. Requests do not support TLS.
+    /// Settings that apply to all requests. Note that requests do not support TLS.
     #[schemars(extend("examples" = [{"port": 8080, "refused": [503]}]))]
     pub connection: Connection,
-    /// The command of a long-running client, which reads one operation per line of JSON and answers with one line. Without it,
-    /// clients use `operations`. A file cannot have both.
+    /// A command that starts a long-running client, which reads one JSON operation per line and prints one line in response. By
+    /// default, clients use `operations` instead. You cannot set both.
     #[schemars(length(min = 1), extend("examples" = ["python3 client.py"]))]
     pub client: Option<String>,
-    /// The time limit of an operation. After it, the operation's command or the `client` is killed, or the request is abandoned.
-    /// The `wait_ms` of an operation is added to it. The default is twice `election_timeout_max`, and at least 1s. If you set it,
-    /// clients wait that long for an answer, even if the timeouts of a scenario's `workload` are shorter.
+    /// The time limit for an operation, plus its `wait_ms` if it has one. When the time is up, Seaworthy kills the operation's
+    /// command or the `client`, or abandons the request. The default is twice `election_timeout_max`, and at least 1s. If you set
+    /// this key, clients wait this long for an answer even if the scenario's `workload` has shorter timeouts.
     #[schemars(with = "String", extend("format" = "time", "examples" = ["5s"]))]
     pub client_timeout: Option<u64>,
-    /// The consistency model by which the system is judged. With `none`, no answer is judged. Operations with names of your own
-    /// imply it, unless the file has `write` or `cas`. With clients and without workloads, the default is `linearizability`.
+    /// The consistency model to check the system against. With `none`, Seaworthy does not check the answers. Operations with
+    /// custom names imply `none`, unless the file also defines `write` or `cas`. For a file with clients but no workloads, the
+    /// default is `linearizability`.
     #[schemars(extend("examples" = ["convergence"]))]
     pub guarantee: Option<Guarantee>,
 
-    /// Named commands or requests that the operator runs at random times, such as a compaction. Each has $IP and $ID of the chosen
-    /// node. If one fails, the trace says so, and the run goes on.
+    /// Named commands or requests that the operator runs at random times, for example to trigger a compaction. They can use $IP
+    /// and $ID for the chosen node. If one fails, Seaworthy notes it in the trace and continues the run.
     #[schemars(extend("examples" = [{"compact": "my-client $IP compact"}]))]
     pub operator_commands: BTreeMap<String, Task>,
-    /// The command that the operator runs for each running member once the faults have ended, such as a repair. It has $IP and $ID
-    /// of that node, and is repeated until it exits with 0. Without it, the system must recover by itself.
+    /// A command that the operator runs for every running member once the faults end, for example to repair it. It can use $IP and
+    /// $ID for that node, and is retried until it exits with 0. By default, the system must recover by itself.
     #[schemars(length(min = 1), extend("examples" = ["my-admin $IP rejoin"]))]
     pub after_faults: Option<String>,
-    /// The commands for membership changes. Each has $NODE_ID and $NODE_IP of the node that joins or leaves, $ID and $IP of a
-    /// member to ask, and $MEMBER_IDS and $MEMBER_IPS of the other members. It is repeated until it exits with 0. Without it, the
-    /// membership never changes.
+    /// The commands that change the membership. They can use $NODE_ID and $NODE_IP for the node that is joining or leaving, $ID
+    /// and $IP for a member to contact, and $MEMBER_IDS and $MEMBER_IPS for the other members. Each command is retried until it
+    /// exits with 0. By default, the membership never changes.
     #[schemars(extend("examples" = [{"add": "my-admin $IP add $NODE_IP", "remove": "my-admin $IP remove $NODE_IP"}]))]
     pub members: Option<Members>,
 
-    /// A command that runs on each node after its start, until it exits with 0. The faults of random scenarios wait until
-    /// it has done so on all nodes, except in a few runs that test the first start. Without it, they wait for the nodes to answer.
+    /// A readiness check, which runs on each node after it starts, and is retried until it exits with 0. Random scenarios hold off
+    /// their faults until all nodes are ready, except in a few runs that test the first start. By default, they wait for the nodes
+    /// to answer instead.
     #[schemars(extend("examples" = ["my-client $IP status | grep -q 'members: 3'"]))]
     pub ready: Option<CommandLine>,
-    /// The time after which the command `ready` is killed, and counts as failed. The default is the timeout of the image's health
-    /// check. Without either, the limit grows from `client_timeout` to 30s.
+    /// How long the `ready` command may run before it is killed and counts as failed. The default is the timeout of the image's
+    /// health check. If neither is set, the limit grows from `client_timeout` to 30s.
     #[schemars(with = "String", extend("format" = "time", "examples" = ["5s"]))]
     pub ready_timeout: Option<u64>,
-    /// A command or a request that tells whether a node is the leader, so that faults can aim at it. It runs on each node from time
-    /// to time. The exit code 0, or the answer true, means that the node leads. Without it, such faults hit the last node that has
-    /// answered an update.
+    /// A command or a request that checks whether a node is the leader, so that faults can target it. Seaworthy runs it
+    /// periodically on every node, and treats exit code 0 or the answer true as a yes. By default, faults that target the leader
+    /// hit the node that most recently answered an update.
     #[schemars(extend("examples" = ["my-client $IP status | grep -q leader"]))]
     pub leads: Option<Task>,
-    /// A command that runs on each node from time to time, and prints the state that must become equal on all nodes. The guarantee
-    /// `convergence` requires it, and no other allows it. It has no default.
+    /// A command that prints the state that all nodes must converge on. Seaworthy runs it periodically on every node. It is
+    /// required with the `convergence` guarantee, and not allowed with any other. There is no default.
     #[schemars(length(min = 1), extend("examples" = ["my-client $IP list | sort"]))]
     pub value: Option<String>,
-    /// A folder of test commands, or of templates with them, as a node sees it. They run inside the node, which is never killed, and
-    /// fail by their exit codes. "" means none. The default is /opt/antithesis/test/v1 with `root` or `mounts`, and else none.
+    /// The folder that contains your test commands, or templates of them, as seen from a node. The commands run inside the node,
+    /// which is never killed, and report failure through their exit codes. Use "" to disable them. The default is
+    /// /opt/antithesis/test/v1 with `root` or `mounts`, and otherwise none.
     #[schemars(extend("examples" = ["tests"]))]
     pub tests: Option<String>,
-    /// Properties of your own. Each `check` runs on each node from time to time. The exit code 0 means true, 1 means false, and any
-    /// other changes nothing.
+    /// Your own properties. Seaworthy runs each `check` periodically on every node. Exit code 0 means true, 1 means false, and any
+    /// other code leaves the result unchanged.
     #[schemars(extend("examples" = [[{"name": "it is ready", "holds": "eventually", "check": "test -e /run/ready"}]]))]
     pub properties: Vec<Property>,
-    /// Assertions about logs: a table from the name of an assertion to a text that no line of a node's stdout, stderr or
-    /// `log_files` may contain. In the text, `*` matches any characters, and every other character matches itself.
+    /// Text that must never be logged, as a table that maps an assertion name to a pattern. The assertion fails if any line in a
+    /// node's stdout, stderr or `log_files` contains the pattern. In a pattern, `*` matches any text, and every other character
+    /// matches itself.
     #[schemars(extend("additionalProperties" = {"type": "string", "minLength": 1}))]
     #[schemars(extend("examples" = [{"no_damage": "checksum of * is wrong"}]))]
     pub forbidden_lines: BTreeMap<String, String>,
-    /// The paths of the log files, in which `forbidden_lines` are searched and whose lines a sweep lists. `*` stands for any text. The
-    /// default is *.log.
+    /// The paths of your log files. Seaworthy searches them for `forbidden_lines`, and includes their lines when a sweep lists
+    /// what was logged. `*` matches any text. The default is *.log.
     #[schemars(inner(length(min = 1)), extend("examples" = [["/data/logs/*"]]))]
     pub log_files: Option<Vec<String>>,
 
-    /// The names of rare but legal ways to start a node, such as with a tiny cache. $FAULT_POINTS lists those that the simulator
-    /// has chosen for this start.
+    /// Names for unusual but valid ways to start a node, such as with a tiny cache. $FAULT_POINTS lists the ones that the
+    /// simulator chose for the current start.
     #[schemars(extend("items" = {"type": "string", "format": "word"}, "examples" = [["small_cache"]]))]
     pub fault_points: Vec<String>,
-    /// The faults that the system does not claim to survive. No run has them.
+    /// The faults that the system is not designed to survive. Seaworthy never injects them.
     #[schemars(extend("examples" = [["corrupt_disk"]]))]
     pub unsupported_faults: Vec<String>,
 }
 
-/// A group of nodes with the same job.
+/// A group of nodes that do the same job.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Role {
-    /// The name of the role, which its nodes get in $ROLE.
+    /// The role's name, which its nodes can read from $ROLE.
     #[schemars(length(min = 1))]
     pub name: String,
-    /// The number of nodes with this role. Without it, the role takes all remaining nodes, which only the last role may do.
+    /// The number of nodes with this role. Only the last role may omit it, and then takes all remaining nodes by default.
     #[schemars(range(min = 1, max = 15))]
     pub count: Option<u64>,
-    /// Whether its nodes keep their disks. With `false`, each start has a blank disk. The default is `true`.
+    /// Whether the role's nodes keep their disks across restarts. With `false`, they always start with a blank disk. The default
+    /// is `true`.
     #[schemars(extend("examples" = [false]))]
     pub disk: Option<bool>,
-    /// Whether its nodes hold a copy of the replicated state. With `false`, they need not converge. The default is `true`.
+    /// Whether the role's nodes hold a copy of the replicated state. With `false`, they do not need to converge. The default is
+    /// `true`.
     #[schemars(extend("examples" = [false]))]
     pub state: Option<bool>,
-    /// Whether clients send operations to its nodes. The default is `true`.
+    /// Whether clients send operations to the role's nodes. The default is `true`.
     #[schemars(extend("examples" = [false]))]
     pub clients: Option<bool>,
     /// Its files and its user.
     #[serde(flatten)]
     pub container: Container,
-    /// Its folder of test commands, or "" for none. The default is the `tests` of the file.
+    /// The folder that contains the role's test commands, or "" for none. The default is the top-level `tests`.
     #[schemars(extend("examples" = ["tests"]))]
     pub tests: Option<String>,
-    /// The command that runs a node of this role. The default is the `start` of the file.
+    /// The command that starts a node with this role. The default is the top-level `start`.
     #[schemars(extend("examples" = ["my-proxy"]))]
     pub start: Option<CommandLine>,
-    /// The command that prepares a blank disk of this role. The default is the `install` of the file.
+    /// The command that prepares a blank disk for this role. The default is the top-level `install`.
     #[schemars(length(min = 1))]
     #[schemars(extend("examples" = ["cp proxy.conf /data"]))]
     pub install: Option<String>,
@@ -223,17 +229,17 @@ pub struct Role {
     pub service: services::Service,
 }
 
-/// The commands for the steps of a change of the members.
+/// The command for each step of a membership change.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Members {
-    /// The command that announces a new node, before that node starts. Without it, this step is skipped.
+    /// The command that announces a new node before the node starts. By default, this step is skipped.
     #[schemars(length(min = 1))]
     pub add: Option<String>,
-    /// The command that makes a new node a full member, after that node has started. Without it, this step is skipped.
+    /// The command that makes a new node a full member after the node has started. By default, this step is skipped.
     #[schemars(length(min = 1))]
     #[schemars(extend("examples" = ["my-admin $IP promote $NODE_IP"]))]
     pub promote: Option<String>,
-    /// The command that removes a node from the cluster. The node is then killed, and its disk is erased.
+    /// The command that removes a node from the cluster. Seaworthy then kills the node and erases its disk.
     #[schemars(length(min = 1))]
     pub remove: String,
 }
@@ -241,7 +247,7 @@ pub struct Members {
 /// A property that a command checks.
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Property {
-    /// The name of the property in reports.
+    /// The name to show for the property in reports.
     #[schemars(length(min = 1))]
     pub name: String,
     /// When the property must be true.

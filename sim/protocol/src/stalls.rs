@@ -3,23 +3,24 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// Where in the code of a Linux program a thread stalls, and for how long.
+/// Where in a Linux program's code a thread stalls, and for how long.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct CodePlace {
-    /// The name of the function, as a stack shows it.
+    /// The function's name, as it appears in a stack trace.
     pub function: String,
-    /// The file and the line of the source. With that file, the function is also found where it is inlined.
+    /// The source file and line. Giving the file also lets Seaworthy find inlined copies of the function.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub line: Option<String>,
-    /// The bytes from the start of the function. Without it, the seed chooses any place in the function.
+    /// The offset from the start of the function, in bytes. If you omit it, the seed chooses a place anywhere in the function.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub offset: Option<u64>,
-    /// The bytes of the whole function. If it has another size, the seed chooses a place near `offset`.
+    /// The size of the whole function, in bytes. If the actual size differs, the seed chooses a place near `offset`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub size: Option<u64>,
-    /// The length of the stall, at most half of `election_timeout_max`. Without it, and at one seed in four, the seed chooses.
+    /// How long the thread stalls, up to half of `election_timeout_max`. The seed chooses the length if you omit this, and for one
+    /// seed in four even if you set it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub microseconds: Option<u64>,
 }

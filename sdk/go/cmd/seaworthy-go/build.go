@@ -20,14 +20,14 @@ var buildCommand = command{
 	help: `[OPTIONS] [PACKAGE]
 
 Arguments:
-  [PACKAGE]  A package main [default: .]
+  [PACKAGE]  The main package to build [default: .]
 
 Options:
-  -o <FILE>           Write the program to this file [default: as go build]
-  --tags <A,B>        Build tags, besides "seaworthy"
-  --shared <PACKAGE>  Initialize this package of yours only once, and share its
-                      variables among all nodes; an import path, or PATH/...
-  -q                  Do not warn of shared package variables`,
+  -o <FILE>           Write the program to this file [default: like go build]
+  --tags <A,B>        Build tags to set in addition to "seaworthy"
+  --shared <PACKAGE>  Initialize this package only once, and share its variables
+                      between all nodes; takes an import path or PATH/...
+  -q                  Do not warn about shared package variables`,
 	run: runBuild,
 }
 

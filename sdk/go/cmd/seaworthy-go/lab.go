@@ -24,26 +24,26 @@ import (
 
 var labCommand = command{
 	name:    "lab",
-	summary: "Test a solution of the Raft lab of MIT 6.5840 (6.824)",
+	summary: "Test a solution to the MIT 6.5840 (6.824) Raft lab",
 	help: `<DIR> [OPTIONS] [COMMAND]...
 
 Arguments:
-  <DIR>         The repository, or its package raft or raft1; it is only read
-  [COMMAND]...  A command of seaworthy, such as replay or shrink
+  <DIR>         The repository, or its raft or raft1 package; never modified
+  [COMMAND]...  A seaworthy command, such as replay or shrink
                 [default: sweep --for 1min --max-failures 1]
 
 Options:
   --part <A|B|C|D>      Test up to this part: elections, log, persistence,
-                        snapshots [default: the last that the lab has]
-  --prints              Show what the solution prints in traces
+                        snapshots [default: the lab's last part]
+  --prints              Include the solution's output in traces
   --timeouts <H,A,B>    Heartbeat, shortest and longest election timeout, such
                         as 100ms,300ms,600ms [default: measured]
 
-Options that leave out what the course's tests never or hardly do:
-  --odd-clusters        Only clusters of 3, 5 and 7
-  --no-late-calls       No call is overtaken by more than 30 ms, no node is
-                        paused, and no clock jumps
-  --no-interleavings    No goroutine is interrupted
+Options that disable conditions that the course rarely or never tests:
+  --odd-clusters        Use only clusters of 3, 5 or 7 nodes
+  --no-late-calls       Never let a call be overtaken by more than 30 ms, and
+                        disable pauses and clock jumps
+  --no-interleavings    Never interrupt a goroutine
   --snapshot-every <N>  Entries per snapshot [default: 1 to 50]
   --like-course         All four, with a snapshot every 10 entries`,
 	run: runLab,

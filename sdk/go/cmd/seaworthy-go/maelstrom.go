@@ -17,22 +17,22 @@ import (
 
 var maelstromCommand = command{
 	name:    "maelstrom",
-	summary: "Test an unchanged solution for Maelstrom, as for the Gossip Glomers",
+	summary: "Test an unmodified Maelstrom solution, such as for Gossip Glomers",
 	help: `<DIR> --workload <NAME> [OPTIONS] [COMMAND]
 
 Arguments:
-  <DIR>      The folder of the package main; or its file, if the folder has
+  <DIR>      The main package's folder, or its file if the folder contains
              several programs
-  [COMMAND]  A command of seaworthy with its arguments, such as "replay PATH"
+  [COMMAND]  A seaworthy command with its arguments, such as "replay PATH"
              or "sweep --for 1min" [default: sweep]
 
 Options:
   --workload <NAME>  broadcast, g-set, g-counter, pn-counter, unique-ids, lin-kv
-  --nodes <N>        From 1 to 14 [default: 5 for broadcast, and else 3]
+  --nodes <N>        From 1 to 14 [default: 5 for broadcast, otherwise 3]
   --faults <KIND>    none; partitions; or network, which also loses, duplicates
                      and delays messages [default: partitions]
-  --arg <WORD>       An argument of the solution; repeat it for several
-  --prints           Show what the solution prints to stderr in traces`,
+  --arg <WORD>       Pass an argument to the solution; can be repeated
+  --prints           Include the solution's stderr in traces`,
 	run: runMaelstrom,
 }
 

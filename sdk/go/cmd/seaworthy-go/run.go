@@ -21,7 +21,7 @@ var runCommand = command{
 	summary: "Build a Go program with the deterministic runtime, and run it",
 	help: `<PACKAGE> [ARGUMENT]...
 
-As the command of --system, it makes each replay use the current source.`,
+Pass this command to --system, and every replay will use your current source.`,
 	run: runRun,
 }
 

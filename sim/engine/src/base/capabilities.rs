@@ -62,37 +62,37 @@ pub enum Activation {
     WhenApplied,
 }
 
-/// Something that only some systems can do.
+/// A capability that only some systems provide.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize, schemars::JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Feature {
-    /// It makes progress while a minority of the nodes stays down.
+    /// The system makes progress while a minority of its nodes stays down.
     MinorityDown,
-    /// It obeys `cluster.pre_vote`.
+    /// The system respects `cluster.pre_vote`.
     PreVote,
-    /// It obeys `cluster.check_quorum`.
+    /// The system respects `cluster.check_quorum`.
     CheckQuorum,
-    /// Its followers answer linearizable reads.
+    /// Followers can answer linearizable reads.
     FollowerReads,
-    /// It has members without a vote.
+    /// The cluster can include members that do not vote.
     Learners,
-    /// It adds and removes members.
+    /// The cluster can add and remove members.
     MembershipChanges,
-    /// A leader transfers its leadership on request.
+    /// The leader transfers leadership on request.
     LeadershipTransfer,
-    /// A leader steps down on request.
+    /// The leader steps down on request.
     StepDown,
-    /// It takes snapshots after `snapshot_interval` entries, and on request.
+    /// Nodes take a snapshot every `snapshot_interval` entries, and on request.
     Snapshots,
-    /// It also takes them after `snapshot_bytes`.
+    /// Nodes also take a snapshot once they reach `snapshot_bytes`.
     SnapshotsBySize,
-    /// It answers reads on a lease.
+    /// The leader can answer reads under a lease.
     Leases,
-    /// It stays safe if a node starts with a blank disk or an old backup.
+    /// The system stays safe if a node starts from a blank disk or an old backup.
     LostDisks,
-    /// It has a `StorageFormat`, so that faults of files apply.
+    /// The system provides a `StorageFormat`, so file faults apply to it.
     Files,
-    /// It can start from the terms, votes and logs in `cluster.initial`.
+    /// Nodes can start from the terms, votes and logs in `cluster.initial`.
     InitialLogs,
 }
 

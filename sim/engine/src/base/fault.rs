@@ -82,7 +82,7 @@ macro_rules! faults {
         pub const SWARM_FAULTS: &[Fault] = &[$(Fault::$fault),*];
     };
     (declare: $($(#[$about:meta])* $fault:ident { $($column:ident: $value:expr),* },)*) => {
-        /// A kind of fault that happens at random.
+        /// A kind of fault that the nemesis injects at random.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
         #[serde(rename_all = "snake_case")]
         pub enum Fault {
@@ -106,28 +106,28 @@ faults! {
     frozen:
     /// Splits the nodes into two random groups.
     Partition { min_nodes: 2, counted_as: &[FaultKind::Partition] },
-    /// Cuts all links of the leader.
+    /// Cuts all of the leader's links.
     IsolateLeader { min_nodes: 2, counted_as: &[FaultKind::Isolate] },
-    /// Cuts all links of a random node.
+    /// Cuts all of a random node's links.
     IsolateAny { min_nodes: 2, counted_as: &[FaultKind::Isolate] },
     /// Cuts random links in one direction.
     OneWay { min_nodes: 2, counted_as: &[FaultKind::Cut] },
-    /// Cuts the link between two nodes, which other nodes can still reach.
+    /// Cuts the link between two nodes, while the other nodes can still reach both.
     Sever { min_nodes: 3, swarm_weight: 2, counted_as: &[FaultKind::Sever] },
     /// Splits the nodes into two halves, and leaves one node connected to both.
     Bridge { min_nodes: 3, counted_as: &[FaultKind::Sever] },
-    /// Cuts the link between a voter and the leader. Later the voter campaigns, at the moment at which another fault
-    /// hits the leader or another voter.
+    /// Cuts the link between a voter and the leader. The voter later campaigns just as another fault hits the leader or another
+    /// voter.
     RivalCampaign { min_nodes: 3, swarm_weight: 4, counted_as: &[FaultKind::Sever, FaultKind::Campaign] },
-    /// Holds back all messages of a random node for a while.
+    /// Holds back all of a random node's messages for a while.
     Clog { min_nodes: 2, counted_as: &[FaultKind::Clog] },
     /// Crashes a random node.
     Crash { counted_as: &[FaultKind::Crash] },
     /// Crashes the leader.
     CrashLeader { counted_as: &[FaultKind::Crash] },
-    /// Crashes a random node in the middle of a step, when some of its effects have been carried out.
+    /// Crashes a random node partway through a step, after only some of the step's effects have happened.
     CrashMidStep { counted_as: &[FaultKind::CrashMidStep] },
-    /// Crashes a majority.
+    /// Crashes a majority of the nodes.
     CrashMajority { counted_as: &[FaultKind::Crash] },
     /// Crashes all nodes.
     CrashAll { counted_as: &[FaultKind::Crash] },
@@ -135,48 +135,48 @@ faults! {
     Pause { counted_as: &[FaultKind::Pause] },
     /// Freezes the leader.
     PauseLeader { counted_as: &[FaultKind::Pause] },
-    /// Slows down the disk of a random node.
+    /// Slows down a random node's disk.
     SlowDisk { counted_as: &[FaultKind::SlowDisk] },
-    /// Slows down the disk of the leader.
+    /// Slows down the leader's disk.
     SlowLeaderDisk { counted_as: &[FaultKind::SlowDisk] },
-    /// Loses many messages.
+    /// Drops many messages.
     LossBurst { min_nodes: 2, counted_as: &[FaultKind::Loss] },
     /// Delivers many messages twice, some of them late.
     DuplicateBurst { min_nodes: 2, counted_as: &[FaultKind::Duplication] },
     /// Delays all messages.
     LatencyBurst { min_nodes: 2, counted_as: &[FaultKind::Latency] },
-    /// Delays a few messages for so long that messages of later terms overtake them.
+    /// Delays a few messages long enough for messages from later terms to overtake them.
     Stragglers { min_nodes: 2, swarm_weight: 2, counted_as: &[FaultKind::Latency] },
-    /// Sets the clock of a random node forward.
+    /// Moves a random node's clock forward.
     JumpClock { counted_as: &[FaultKind::ClockJump] },
-    /// Makes the election timeout of a random node elapse at once.
+    /// Makes a random node's election timeout expire immediately.
     Campaign { counted_as: &[FaultKind::Campaign] },
     /// Adds, removes, replaces, promotes or demotes members.
     Reconfigure { min_nodes: 2, swarm_weight: 2, counted_as: &[FaultKind::ChangeMembership] },
-    /// Requests a membership change from a leader, possibly a deposed one, and at once cuts all of its links but one.
+    /// Sends a membership change to a leader, which may already be deposed, and immediately cuts all but one of its links.
     ReconfigureAndIsolate {
         min_nodes: 2,
         swarm_weight: 2,
         counted_as: &[FaultKind::ChangeMembership, FaultKind::Sever]
     },
-    /// Transfers the leadership to a random node.
+    /// Transfers leadership to a random node.
     TransferLeadership { min_nodes: 2, swarm_weight: 2, counted_as: &[FaultKind::TransferLeadership] },
-    /// The leader steps down.
+    /// Asks the leader to step down.
     StepDown { counted_as: &[FaultKind::StepDown] },
-    /// A random node takes a snapshot.
+    /// Asks a random node to take a snapshot.
     TakeSnapshot { counted_as: &[FaultKind::TakeSnapshot] },
-    /// Erases the disk of a voter. An operator replaces the voter by a spare node.
+    /// Erases a voter's disk. An operator then replaces the voter with a spare node.
     Wipe { min_nodes: 3, counted_as: &[FaultKind::Wipe, FaultKind::ChangeMembership] },
-    /// Crashes a random node at a random kind of disk operation, while it runs or while it starts.
+    /// Crashes a random node at a random kind of disk operation, whether it is running or starting up.
     CrashAt { needs_files: true, counted_as: &[FaultKind::CrashAt] },
-    /// Kills the process of a random node at a random kind of disk operation, while it runs and again while it starts.
-    /// Its host often crashes during the start after a kill.
+    /// Kills a random node's process at a random kind of disk operation, once while it is running and again while it is starting
+    /// up. The host often also crashes during the start that follows a kill.
     KillAt { needs_files: true, counted_as: &[FaultKind::KillAt] },
-    /// Makes the next sync of a random node fail, which stops the node.
+    /// Makes a random node's next sync fail, which stops the node.
     FailSync { needs_files: true, counted_as: &[FaultKind::FailSync] },
-    /// Fills the disk of a random node for a while.
+    /// Fills a random node's disk for a while.
     FillDisk { needs_files: true, counted_as: &[FaultKind::FillDisk] },
-    /// Damages, cuts or deletes a file on the disk of a voter. An operator replaces the voter by a spare node.
+    /// Damages, truncates or deletes a file on a voter's disk. An operator then replaces the voter with a spare node.
     CorruptDisk {
         min_nodes: 3,
         needs_files: true,
@@ -184,19 +184,19 @@ faults! {
     },
     ;
     added:
-    /// Kills the process of a random node of a server, as `kill -9` does.
+    /// Kills a random node's process, as `kill -9` does. Servers only.
     Kill { counted_as: &[FaultKind::Kill] },
-    /// Kills the process of the leader of a server.
+    /// Kills the leader's process. Servers only.
     KillLeader { counted_as: &[FaultKind::Kill] },
-    /// Kills the processes of all nodes of a server.
+    /// Kills the processes of all nodes. Servers only.
     KillAll { counted_as: &[FaultKind::Kill] },
-    /// Stops a random node of a server in an orderly way, by `SIGTERM`.
+    /// Shuts down a random node gracefully with `SIGTERM`. Servers only.
     Stop { counted_as: &[FaultKind::Stop] },
-    /// Resets all connections of a random node of a server.
+    /// Resets all of a random node's connections. Servers only.
     ResetConnections { counted_as: &[FaultKind::ResetConnections] },
-    /// Cuts a random client of the workload off from some or all nodes of a server.
+    /// Cuts a random workload client off from some or all nodes. Servers only.
     CutClient { counted_as: &[FaultKind::CutClient] },
-    /// Gives a random operator command that the server declares to a random node.
+    /// Runs one of the server's operator commands, chosen at random, against a random node.
     Operate { counted_as: &[FaultKind::Operate] },
 }
 
@@ -246,27 +246,27 @@ fault_kinds! {
     frozen:
     /// The nodes are split into groups that cannot reach each other.
     Partition = "partition",
-    /// Links are cut in one direction. TCP connections stall in both.
+    /// Links are cut in one direction. TCP connections stall in both directions.
     Cut = "cut",
-    /// The links between two sets of nodes are cut, and all others stay: a partial partition.
+    /// The links between two sets of nodes are cut while all others stay up, which creates a partial partition.
     Sever = "sever",
-    /// All links of a node are cut.
+    /// All of a node's links are cut.
     Isolate = "isolate",
-    /// All messages from and to a node are held back, and delivered later.
+    /// All messages to and from a node are held back, and delivered later.
     Clog = "clog",
     /// Cut links are restored.
     Heal = "heal",
     /// A node loses power. Its unsynced writes may be lost.
     Crash = "crash",
-    /// A node loses power in the middle of a step, when only some of its writes and messages have happened.
+    /// A node loses power partway through a step, after only some of the step's writes and messages have gone out.
     CrashMidStep = "crash_mid_step",
     /// A node loses power at a chosen disk operation.
     CrashAt = "crash_at",
-    /// The process of a node is killed at a chosen disk operation. Its unsynced writes stay.
+    /// A node's process is killed at a chosen disk operation. Its unsynced writes survive.
     KillAt = "kill_at",
     /// A power loss destroys unsynced writes.
     LostWrites = "lost_writes",
-    /// A power loss keeps only a part of a write.
+    /// Only part of a write survives a power loss.
     TornWrite = "torn_write",
     /// A power loss undoes the creation, renaming or deletion of a file.
     LostName = "lost_name",
@@ -274,7 +274,7 @@ fault_kinds! {
     Restart = "restart",
     /// A node is frozen, and later resumes. Its messages and timers wait.
     Pause = "pause",
-    /// The syncs of a node take longer.
+    /// A node's syncs take longer.
     SlowDisk = "slow_disk",
     /// A sync fails with an I/O error.
     FailSync = "fail_sync",
@@ -284,9 +284,9 @@ fault_kinds! {
     CorruptDisk = "corrupt_disk",
     /// A node refuses to start from its damaged disk, and stays down.
     RefusedDisk = "refused_disk",
-    /// The clock of a node jumps forward. On a server's host, the monotonic clock jumps too.
+    /// A node's clock jumps forward. On a server's host, the monotonic clock jumps too.
     ClockJump = "clock_jump",
-    /// The election timeout of a node elapses at once.
+    /// A node's election timeout expires immediately.
     Campaign = "campaign",
     /// The operator adds or removes a member.
     ChangeMembership = "change_membership",
@@ -296,97 +296,98 @@ fault_kinds! {
     StepDown = "step_down",
     /// The operator tells a node to take a snapshot.
     TakeSnapshot = "take_snapshot",
-    /// The disk of a node is erased.
+    /// A node's disk is erased.
     Wipe = "wipe",
-    /// The disk of a node is replaced by an older copy.
+    /// A node's disk is replaced with an older copy.
     RestoreBackup = "restore_backup",
     /// The probability of message loss changes during the run.
     Loss = "loss",
-    /// The probability of duplicated messages changes during the run.
+    /// The probability of message duplication changes during the run.
     Duplication = "duplication",
-    /// The latency of messages changes during the run.
+    /// Message latency changes during the run.
     Latency = "latency",
     /// A message between nodes is lost at random.
     Drop = "drop",
-    /// A message between nodes arrives twice. For a server, that applies only to UDP.
+    /// A message between nodes arrives twice. For servers, this applies only to UDP.
     Duplicate = "duplicate",
     /// A message between nodes is lost because its link is full.
     Overflow = "overflow",
     /// A message between a client and a node is lost at random.
     ClientDrop = "client_drop",
-    /// A message rule of the scenario drops, delays or duplicates a message.
+    /// One of the scenario's rules drops, delays or duplicates a message.
     Rule = "rule",
     ;
     added:
-    /// The process of a node is killed, as by `kill -9`. Its unsynced writes stay.
+    /// A node's process is killed, as with `kill -9`. Its unsynced writes survive.
     Kill = "kill",
-    /// A node gets SIGTERM.
+    /// A node receives SIGTERM.
     Stop = "stop",
-    /// All TCP connections of a node are reset.
+    /// All of a node's TCP connections are reset.
     ResetConnections = "reset_connections",
     /// A client is cut off from some or all nodes.
     CutClient = "cut_client",
     /// The operator runs one of the server's operator commands.
     Operate = "operate",
-    /// A node restarts as the new version.
+    /// A node restarts on the new version.
     Upgrade = "upgrade",
-    /// A node restarts as the old version.
+    /// A node restarts on the old version.
     Downgrade = "downgrade",
-    /// The wall clock of a host is set forward.
+    /// A host's wall clock moves forward.
     WallClockForward = "wall_clock_forward",
-    /// The wall clock of a host is set back.
+    /// A host's wall clock moves back.
     WallClockBack = "wall_clock_back",
-    /// The clocks of a host run too fast or too slow.
+    /// A host's clocks run too fast or too slow.
     ClockDrift = "clock_drift",
-    /// A power loss has kept the renaming of a file over another, but not its data.
+    /// A file was renamed over another, and the new name survived a power loss, but the data did not.
     RenameBeforeData = "rename_before_data",
-    /// A sync has left earlier changes of names undurable.
+    /// A sync did not make earlier changes to file names durable.
     SyncWithoutNames = "sync_without_names",
-    /// A sync of a range has left other pages of its file undurable.
+    /// A sync of a range did not make the file's other pages durable.
     RangeSync = "range_sync",
-    /// A power loss has left a file with a tail of zeros.
+    /// A power loss left a file ending in zeros.
     ZeroTail = "zero_tail",
     /// A write to a stream was sent in two parts.
     SplitRead = "split_read",
-    /// A write to a stream has filled the buffer of its socket.
+    /// A write to a stream filled the socket's buffer.
     ShortWrite = "short_write",
-    /// A connection was closed, and keeps its port for a while.
+    /// A closed connection is still holding its port.
     TimeWait = "time_wait",
     /// A datagram was refused.
     RefusedDatagram = "refused_datagram",
-    /// A keep-alive probe got no answer.
+    /// A keep-alive probe went unanswered.
     KeepAliveProbes = "keep_alive_probes",
-    /// A process has handled events before its overdue timers.
+    /// A process handled events before its overdue timers.
     LateTimers = "late_timers",
-    /// A program has started on a machine that keeps process ids and the times of files.
+    /// A program started on a machine that preserves process ids and file times.
     RealMachine = "real_machine",
-    /// A program has started with the files in memory that an earlier one has left.
+    /// A program started with in-memory files that an earlier program left behind.
     Leftovers = "leftovers",
-    /// The monotonic clock of a host has started again.
+    /// A host's monotonic clock was reset.
     UptimeReset = "uptime_reset",
-    /// A program has started on a host with an uptime and an order of listings of its own.
+    /// A program started on a host with its own uptime and its own order of directory entries.
     DistinctHosts = "distinct_hosts",
-    /// A writer has filled the small buffer of a TCP connection.
+    /// A writer filled a TCP connection's small buffer.
     SmallBuffers = "small_buffers",
-    /// The time of a file was rounded down.
+    /// A file's timestamp was rounded down.
     CoarseFileTimes = "coarse_file_times",
-    /// A new file has got the inode number of a removed one.
+    /// A new file reused the inode number of a deleted one.
     ReusedInodes = "reused_inodes",
     /// A sync hangs for a given time, and then succeeds.
     HangSync = "hang_sync",
     /// A node loses power during a write, which survives only up to a sector boundary.
     TearWrite = "tear_write",
-    /// The TCP connections between a node and its peers get a low bandwidth.
+    /// The TCP connections between a node and its peers are throttled.
     LimitBandwidth = "limit_bandwidth",
     /// One TCP connection between two nodes is reset.
     ResetConnection = "reset_connection",
-    /// A node is stopped, killed or paused, or loses power, at a chosen system call of its start.
+    /// A node is stopped, killed or paused, or loses power, at a chosen system call while it starts up.
     InterruptStart = "interrupt_start",
-    /// A sync has left earlier names of other files undurable, or a power loss has undone a name that ext4 would have kept.
+    /// A sync did not make other files' earlier names durable, or a power loss undid a name that ext4 would have kept.
     UnorderedNames = "unordered_names",
-    /// The answer to a lookup has lacked a node that does not run.
+    /// A DNS answer left out a node that is not running.
     ContainerDns = "container_dns",
-    /// A chosen request between two nodes is lost, or its reply is lost or late, or its caller is killed before the reply.
+    /// A chosen request between two nodes is interrupted: the request is lost, its reply is lost or late, or the caller is killed
+    /// before the reply arrives.
     InterruptExchange = "interrupt_exchange",
 }
 

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 /// Declares [`HostFault`] from its table. Each has a [`FaultKind`] of the same name.
 macro_rules! host_faults {
     ($($fault:ident: $words:literal,)*) => {
-        /// A behaviour of Linux that the host of a server has only if the scenario lists it.
+        /// A Linux behaviour that a server's host exhibits only if the scenario lists it.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
         #[serde(rename_all = "snake_case")]
         pub enum HostFault {
@@ -35,25 +35,26 @@ macro_rules! host_faults {
 }
 
 host_faults! {
-    RenameBeforeData: "A file that is renamed over another can get its name before its data, and then lacks that data after a power loss.",
-    SyncWithoutNames: "A sync that changes no size or other metadata of its file makes no name durable.",
-    RangeSync: "`msync` and a write with `O_DSYNC` make only their own pages durable.",
-    ZeroTail: "A file can keep its new size without the new data, and then ends in zeros after a power loss.",
+    RenameBeforeData: "A rename over another file can become durable before the file's data does, so a power loss can leave the name without \
+     the data.",
+    SyncWithoutNames: "A sync makes no file names durable unless the file's size or other metadata changed.",
+    RangeSync: "`msync` and writes with `O_DSYNC` make only their own pages durable.",
+    ZeroTail: "After a power loss, a file can have its new size but not its new data, so that it ends in zeros.",
     SplitRead: "A write of more than 1,448 bytes to a stream can arrive in several reads.",
-    ShortWrite: "A write to a stream that does not block takes at most 32 KiB.",
+    ShortWrite: "A non-blocking write to a stream accepts at most 32 KiB.",
     TimeWait: "Without `SO_REUSEADDR`, a port cannot be bound for 60 s after one of its connections was closed.",
-    RefusedDatagram: "A datagram to a closed port makes the next call on a connected socket fail.",
-    KeepAliveProbes: "Keep-alive uses the interval and the count of its socket.",
+    RefusedDatagram: "Sending a datagram to a closed port makes the next call on a connected socket fail.",
+    KeepAliveProbes: "Keep-alive uses the probe interval and count that are set on the socket.",
     LateTimers: "After a pause, a process can handle waiting requests before its overdue timers.",
-    RealMachine: "Process ids go on after a kill, files keep their times and inode numbers, and a TCP connection buffers 3.75 MiB.",
+    RealMachine: "Process ids keep increasing after a kill, files keep their times and inode numbers, and a TCP connection buffers 3.75 MiB.",
     Leftovers: "`/run`, `/tmp`, `/var/tmp` and shared memory keep their contents until a power loss.",
-    UptimeReset: "The monotonic clock starts again after a power loss.",
-    DistinctHosts: "Each host has its own uptime and process ids, and lists the files of a directory in its own order.",
+    UptimeReset: "The monotonic clock resets after a power loss.",
+    DistinctHosts: "Each host has its own uptime and process ids, and lists a directory's files in its own order.",
     SmallBuffers: "A TCP connection can buffer as little as 256 KiB before its writer blocks.",
-    CoarseFileTimes: "The times of files advance in steps of 4 ms, so two changes can have the same time.",
-    ReusedInodes: "A new file can get the inode number of a removed one.",
-    UnorderedNames: "As on btrfs, a sync makes only the names of its own file or directory durable, and other names can be lost for 30 s.",
-    ContainerDns: "As under Docker, the names of a service in an application resolve only to those of its nodes that run.",
+    CoarseFileTimes: "File timestamps advance in steps of 4 ms, so two changes can have the same timestamp.",
+    ReusedInodes: "A new file can reuse the inode number of a deleted one.",
+    UnorderedNames: "As on btrfs, a sync makes only that file's or directory's own names durable, and other names can be lost for up to 30 s.",
+    ContainerDns: "As with Docker, the names of an application's service resolve only to the nodes that are running.",
 }
 
 /// The revision of the protocol of servers that adds the machine of a host. Only Linux programs have one.

@@ -50,7 +50,7 @@ impl Ppm {
     }
 }
 
-/// The target of an action: a node's number, or a role that is resolved when the action happens.
+/// The target of an action: a node's number, or a role that is resolved when the action runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Target {
     /// The node of this number, from 1.
@@ -148,7 +148,7 @@ impl JsonSchema for Span {
     fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
         schemars::json_schema!({
             "type": "string",
-            "description": "A number and a unit (ns, us, ms, s, min, h), as in \"150ms\" or \"2.5s\".",
+            "description": "A number followed by a unit (ns, us, ms, s, min or h), such as \"150ms\" or \"2.5s\".",
             "pattern": "^[0-9]+(\\.[0-9]{1,9})?(ns|us|ms|s|min|h)$",
         })
     }
@@ -175,7 +175,7 @@ impl JsonSchema for Ppm {
     fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
         schemars::json_schema!({
             "type": "number",
-            "description": "A probability from 0 (never) to 1 (always), in steps of a millionth.",
+            "description": "A probability from 0 (never) to 1 (always), in steps of one millionth.",
             "minimum": 0,
             "maximum": 1,
         })
@@ -243,7 +243,7 @@ impl JsonSchema for Target {
     fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
         let roles = ROLES.map(|(name, _)| name);
         schemars::json_schema!({
-            "description": "A node's number, or a role that is resolved when the action happens.",
+            "description": "A node's number, or a role that is resolved when the action runs.",
             "anyOf": [{ "type": "integer", "minimum": 1 }, { "enum": roles }],
         })
     }

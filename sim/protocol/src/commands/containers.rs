@@ -19,84 +19,86 @@ pub struct Container {
     #[schemars(skip)]
     pub unpacked: Option<Image>,
 
-    /// The programs see this as /. It is a saved image in Docker's or OCI's form, as an archive or a folder, or else a plain folder.
-    /// Without it, they see the files of the real machine.
+    /// The file system that programs see as /. This can be a saved Docker or OCI image, either as an archive or as a folder, or a
+    /// plain folder. By default, programs see the real machine's files.
     #[schemars(length(min = 1), extend("examples" = ["images.tar"]))]
     pub root: Option<PathBuf>,
-    /// This name selects one of the images in `root`. Without it, `root` must have only one.
+    /// The name of the image to use, if `root` contains several. By default, `root` must contain exactly one image.
     #[schemars(length(min = 1), extend("examples" = ["postgres:15"]))]
     pub image: Option<String>,
-    /// Each command begins as this user. It is a name of /etc/passwd or a number, and a group may follow a colon. This key makes the
-    /// whole root writable. The default is the user of the image, or 1000 without an image.
+    /// The user that commands run as: a name from /etc/passwd or a number, optionally followed by a colon and a group. Setting
+    /// this key makes the whole root writable. The default is the image's user, or 1000 without an image.
     #[schemars(length(min = 1), extend("examples" = ["root"]))]
     pub user: Option<String>,
-    /// Each command begins in this directory. The default is that of the image, or the folder of the system file without an image.
+    /// The directory that commands start in. The default is the image's working directory, or the system file's folder without an
+    /// image.
     #[schemars(length(min = 1), extend("examples" = ["/app"]))]
     pub working_dir: Option<String>,
-    /// This signal asks a node to stop. The default is that of the image, or else SIGTERM.
+    /// The signal that asks a node to stop. The default is the image's stop signal, or SIGTERM if it has none.
     #[schemars(length(min = 1), extend("examples" = ["SIGINT"]))]
     pub stop_signal: Option<String>,
-    /// A node without `start` runs this program, with these arguments and then those of `command`. The default is the Entrypoint of
-    /// the image.
+    /// The program and arguments that a node runs if there is no `start`. The arguments in `command` are appended. The default is
+    /// the image's Entrypoint.
     #[schemars(extend("examples" = [["docker-entrypoint.sh"]]))]
     pub entrypoint: Option<Vec<String>>,
-    /// The arguments of the program, after those in `entrypoint`. The default is the Cmd of the image, unless `entrypoint` is set.
+    /// The arguments to append to `entrypoint`. The default is the image's Cmd, unless `entrypoint` is set.
     #[schemars(extend("examples" = [["redis-server", "--appendonly", "yes"]]))]
     pub command: Option<Vec<String>>,
-    /// Whether an init process has PID 1, as with `docker run --init`. Without it, the first process of a node has PID 1 if the node has
-    /// an image, and starts from an entrypoint or a list.
+    /// Whether to run an init process as PID 1, like `docker run --init`. By default, a node's first process is PID 1 if the node
+    /// uses an image and starts from an entrypoint or a list.
     #[schemars(extend("examples" = [true]))]
     pub init: Option<bool>,
-    /// Each mount covers a path of the root with a `source`, a `volume`, a `tmpfs` or a `file`. This key makes the whole root writable. By
-    /// default, there are none.
+    /// Mounts that each cover a path in the root with a `source`, a `volume`, a `tmpfs` or a `file`. Setting this key makes the
+    /// whole root writable. By default, there are no mounts.
     #[schemars(extend("examples" = [[{"target": "/app", "source": "app"}, {"target": "/var/lib/app", "volume": "data"}]]))]
     pub mounts: Option<Vec<Mount>>,
 }
 
-/// A file or a folder that covers a path of the root.
+/// A file or folder that is mounted over a path in the root.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 pub struct Mount {
-    /// The programs see the mount at this absolute path.
+    /// The absolute path at which programs see the mount.
     #[schemars(length(min = 1), extend("examples" = ["/app"]))]
     pub target: String,
-    /// The mount shows this real file or folder, relative to the system file. Changes go to the disk of the node, and never to the real
-    /// one. With `volume`, they go to that volume. Without it, the mount needs `volume`, `tmpfs` or `file`.
+    /// A real file or folder to mount, relative to the system file. Changes are written to the node's disk, or to the `volume` if
+    /// you set one, and never to the real files. Without it, the mount needs `volume`, `tmpfs` or `file`.
     #[schemars(length(min = 1), extend("examples" = ["app"]))]
     pub source: Option<PathBuf>,
-    /// The mount shows the volume of this name, which all nodes that mount it share. It begins with the files of `source`, or else with
-    /// those that the root has at `target`. Without it, the mount needs `source`, `tmpfs` or `file`.
+    /// The name of a volume to mount, which is shared by all nodes that mount it. The volume starts with the files from `source`,
+    /// or otherwise with the root's files at `target`. Without it, the mount needs `source`, `tmpfs` or `file`.
     #[schemars(length(min = 1), extend("examples" = ["data"]))]
     pub volume: Option<String>,
-    /// Each node has a `volume` of its own, even if other nodes mount the same name.
+    /// Whether each node gets its own copy of the `volume`, even if other nodes mount the same name.
     #[serde(default)]
     #[schemars(extend("examples" = [true]))]
     pub per_node: bool,
-    /// The mount shows a folder in memory, which is empty at each start.
+    /// Whether to mount an in-memory folder, which is empty every time the node starts.
     #[serde(default)]
     #[schemars(extend("examples" = [true]))]
     pub tmpfs: bool,
-    /// The mount shows a file in memory, which has this text at each start. Without it, the mount needs `source`, `volume` or `tmpfs`.
+    /// An in-memory file to mount, which is reset to this text every time the node starts. Without it, the mount needs `source`,
+    /// `volume` or `tmpfs`.
     #[schemars(extend("examples" = [{"text": "secret", "mode": 0o400, "uid": 999}]))]
     pub file: Option<InlineFile>,
-    /// The mount cannot be changed by any program.
+    /// Whether to prevent programs from changing the mount.
     #[serde(default)]
     #[schemars(extend("examples" = [true]))]
     pub read_only: bool,
 }
 
-/// A file that the system file itself holds, such as a secret.
+/// A file whose contents are written in the system file itself, such as a secret.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct InlineFile {
-    /// The text of the file. No variable in it is expanded.
+    /// The file's contents. Variables are not expanded.
     #[schemars(extend("examples" = ["secret"]))]
     pub text: String,
-    /// Its permissions. The default is 0o444.
+    /// The file's permissions. The default is 0o444.
     #[schemars(range(min = 0, max = 0o7777), extend("examples" = [0o400]))]
     pub mode: Option<u32>,
-    /// The number of its user. The default is 0.
+    /// The user id of the file's owner. The default is 0.
     #[schemars(range(min = 0, max = 4_294_967_294_u32), extend("examples" = [999]))]
     pub uid: Option<u32>,
-    /// The number of its group. The default is 0.
+    /// The file's group id. The default is 0.
     #[schemars(range(min = 0, max = 4_294_967_294_u32), extend("examples" = [999]))]
     pub gid: Option<u32>,
 }

@@ -18,56 +18,59 @@ pub const READY_TIMEOUT: u64 = 30_000_000;
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Service {
-    /// The environment variables of its nodes. They override the `variables` of the file, and a value may use those. `$$` is a
-    /// dollar sign. Without it, its nodes have only the variables of the file.
+    /// Environment variables for the role's nodes. They override the top-level `variables`, and their values can refer to those.
+    /// Write `$$` for a literal dollar sign. By default, the nodes receive only the top-level variables.
     #[schemars(extend("examples" = [{"DATABASE": "postgres://db"}]))]
     pub variables: BTreeMap<String, String>,
-    /// The environment variables that its nodes do not get, even if the image, the file or Seaworthy sets them. $HOME then comes
-    /// from /etc/passwd. By default, there are none.
+    /// Environment variables to remove from the role's nodes, even if the image, the system file or Seaworthy sets them. If you
+    /// remove $HOME, it is taken from /etc/passwd instead. By default, none are removed.
     #[schemars(extend("examples" = [["DEBUG"]]))]
     pub unset_variables: Vec<String>,
-    /// After which ends its nodes start again, as in a compose file: `no`, `always`, `unless-stopped`, `on-failure` or
-    /// `on-failure:N`. With `no` and `on-failure`, a node that exits with 0 stays ended. Without it, `supervised` decides.
+    /// When to restart the role's nodes after they exit, as in a compose file: `no`, `always`, `unless-stopped`, `on-failure` or
+    /// `on-failure:N`. With `no` or `on-failure`, a node that exits with 0 is not restarted. By default, `supervised` decides.
     #[schemars(with = "String", extend("format" = "restart-policy", "examples" = ["on-failure:3"]))]
     pub restart: Option<RestartPolicy>,
-    /// Whether a supervisor starts its nodes again after an exit. `true` means `restart = "always"`. Unlike the key of the file, it
-    /// also allows an uncaught exception or a panic during a fault. The default is the `supervised` of the file.
+    /// Whether a supervisor restarts the role's nodes after they exit. `true` is the same as `restart = "always"`. Unlike the
+    /// top-level key, it also allows an uncaught exception or a panic during a fault. The default is the top-level `supervised`.
     #[schemars(example = true)]
     pub supervised: Option<bool>,
-    /// The faults that its nodes never get, besides those of the whole file. `network` stands for all faults of their links.
-    /// Without it, they get all faults that the file allows.
+    /// Faults to never inject into the role's nodes, in addition to the top-level list. Use `network` to rule out all faults on
+    /// their links. By default, the nodes are subject to every fault that the top level allows.
     #[schemars(extend("examples" = [["kill", "crash", "network"]]))]
     pub unsupported_faults: Vec<String>,
-    /// The command that exits with 0 once a node of this role is ready. An empty list means none. The default is the
-    /// `ready` of the file, except for a job.
+    /// A command that exits with 0 once a node with this role is ready. Use an empty list to disable the check. The default is the
+    /// top-level `ready`, except for a job.
     #[schemars(extend("examples" = ["pg_isready"]))]
     pub ready: Option<CommandLine>,
-    /// The time after which its command `ready` is killed, and counts as failed. The default is the `ready_timeout` of the file,
-    /// or else the timeout of its image's health check.
+    /// How long the role's `ready` command may run before it is killed and counts as failed. The default is the top-level
+    /// `ready_timeout`, or otherwise the timeout of the image's health check.
     #[schemars(with = "String", extend("format" = "time", "examples" = ["5s"]))]
     pub ready_timeout: Option<u64>,
-    /// The commands that run one after the other beside its first start, as in a compose file. A node counts as started once all
-    /// have exited with 0. By default, there are none.
+    /// Commands that run in order alongside a node's first start, as in a compose file. The node counts as started once all of
+    /// them have exited with 0. By default, there are none.
     #[schemars(extend("examples" = [[{"command": ["mkdir", "/bucket"], "user": "root"}]]))]
     pub post_start: Vec<Hook>,
-    /// The roles that its first start waits for, each with the state that all its nodes must have reached. Without it, its nodes
-    /// start at once.
+    /// The roles to wait for before this role first starts, each with the state that all of its nodes must reach. By default, the
+    /// nodes start immediately.
     #[schemars(extend("examples" = [{"db": "ready", "migrate": "finished", "cache": "started"}]))]
     pub after: BTreeMap<String, Milestone>,
-    /// Whether its command may end with 0. The node then never starts again. It implies `clients = false` and `state = false`.
+    /// Whether the role's command may exit with 0, after which the node is never restarted. This implies `clients = false` and
+    /// `state = false`.
     #[schemars(example = true)]
     pub job: bool,
-    /// The command of an ordinary test suite, which runs inside its node. It must pass before the faults and after them, and is the
-    /// load while they last. With `true`, the role's own command is the suite, and the role has no server. By default, it has none.
+    /// A command that runs an ordinary test suite inside the role's node. The suite must pass before and after the faults, and
+    /// generates load during them. With `true`, the role's own command is the suite, and the role runs no server. By default,
+    /// there is no suite.
     #[schemars(extend("examples" = ["pytest tests/integration"]))]
     pub suite: Option<SuiteCommand>,
-    /// Further names that resolve to its nodes, as `name` does. By default, there are none.
+    /// Additional names that resolve to the role's nodes, just like `name`. By default, there are none.
     #[schemars(extend("examples" = [["postgres"]]))]
     pub aliases: Vec<String>,
-    /// The name that its nodes have for themselves. It resolves too. The default is n1, n2 and so on.
+    /// The hostname that the role's nodes see for themselves, which also resolves to them. The default is n1, n2 and so on.
     #[schemars(extend("examples" = ["db1"]))]
     pub hostname: Option<String>,
-    /// The address of its only node. A host that would have it gets another one. The default is 10.0.0.$ID.
+    /// The IP address of the role's only node. If another host would have had this address, it is given a different one. The
+    /// default is 10.0.0.$ID.
     #[schemars(extend("examples" = ["10.20.20.2"]))]
     pub address: Option<Ipv4Addr>,
 }
@@ -75,16 +78,16 @@ pub struct Service {
 /// A command that runs inside a node.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 pub struct Hook {
-    /// A script for the shell, or a program with its arguments.
+    /// A shell script, or a list of a program and its arguments.
     #[schemars(extend("examples" = [["mkdir", "/bucket"]]))]
     pub command: CommandLine,
-    /// It runs as this user. The default is the user of the role.
+    /// The user to run the command as. The default is the role's user.
     #[schemars(length(min = 1), extend("examples" = ["root"]))]
     pub user: Option<String>,
-    /// It begins in this directory. The default is that of the role.
+    /// The directory to run the command in. The default is the role's working directory.
     #[schemars(length(min = 1), extend("examples" = ["/app"]))]
     pub working_dir: Option<String>,
-    /// Its environment variables, besides those of the role. No variable in a value is expanded.
+    /// Environment variables to set in addition to the role's. Variables in the values are not expanded.
     #[serde(default)]
     #[schemars(extend("examples" = [{"BUCKET": "uploads"}]))]
     pub variables: BTreeMap<String, String>,

@@ -16,115 +16,116 @@ pub enum Task {
     Request(Box<Request>),
 }
 
-/// A command, or a table with a request in HTTP, in Redis's protocol or in PostgreSQL's.
+/// A shell command, or a table that describes an HTTP, Redis or PostgreSQL request.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Request {
     /// What is sent.
     #[serde(flatten)]
     pub message: Message,
-    /// For a `cas` that expects the key to have no value: the message to send. By default, it sends the same message as any other
+    /// The message to send for a `cas` that expects the key to have no value. By default, it sends the same message as any other
     /// `cas`.
     #[schemars(extend("examples" = [{"redis": "SETNX $KEY $TO"}]))]
     pub if_missing: Option<Message>,
-    /// For a `transaction`: the statement for each read in $ACCESSES. It has $KEY. There is no default.
+    /// The statement that a `transaction` runs for each read in $ACCESSES. It can use $KEY. There is no default.
     #[schemars(length(min = 1), extend("examples" = ["LRANGE $KEY 0 -1"]))]
     pub read: Option<String>,
-    /// For a `transaction`: the statements for each append in $ACCESSES. They have $KEY and $VALUE. There is no default.
+    /// The statements that a `transaction` runs for each append in $ACCESSES. They can use $KEY and $VALUE. There is no default.
     #[schemars(length(min = 1), extend("examples" = ["RPUSH $KEY $VALUE"]))]
     pub append: Option<String>,
-    /// The port to which this request goes. The default is `connection.port`.
+    /// The port to send this request to. The default is `connection.port`.
     #[schemars(range(min = 1, max = 65_535), example = 8080)]
     pub port: Option<u16>,
 
-    /// Where the answer is in the reply, as a JSON Pointer. If nothing is there, the key has no value. `""` is the whole JSON. By
-    /// default, the answer is the reply as it is.
+    /// A JSON Pointer to the answer within the reply. If there is nothing at that location, the key has no value. Use `""` for the
+    /// whole JSON document. By default, the answer is the raw reply.
     #[schemars(extend("format" = "json-pointer", "examples" = ["/items/0/value"]))]
     pub answer: Option<String>,
-    /// The encoding in which the server sends the answer. By default, the answer is not decoded.
+    /// The encoding that the server uses for the answer. By default, the answer is not decoded.
     #[schemars(extend("examples" = ["base64"]))]
     pub decode: Option<Encoding>,
-    /// The answer which means that a `cas` has found its value, that a lock is granted or renewed, that a node leads, or that an
-    /// update is done. By default, `true`, 1 and Redis's `OK` mean that.
+    /// The answer that indicates success: a `cas` matched, a lock was granted or renewed, a node is the leader, or an update was
+    /// applied. By default, `true`, 1 and Redis's `OK` indicate success.
     #[schemars(extend("examples" = ["master"]))]
     pub equals: Option<String>,
     /// Where the reply reports an error: a JSON Pointer, or a list of them. The default is `connection.error`.
     #[schemars(extend("examples" = ["/error", ["/error", "/results/0/error"]]))]
     pub error: Option<Pointers>,
-    /// The errors which mean that this request has certainly had no effect, in addition to `connection.refused`.
+    /// Errors that mean this request definitely had no effect, in addition to `connection.refused`.
     #[schemars(extend("examples" = [[503, "not the leader"]]))]
     pub refused: Vec<ErrorPattern>,
-    /// The errors which mean that there is no value, for `read`, `read_counter`, `delete`, `tombstone`, `take` and `release`. In
-    /// HTTP, the default is 404.
+    /// Errors that mean there is no value. This applies to `read`, `read_counter`, `delete`, `tombstone`, `take` and `release`.
+    /// For HTTP, the default is 404.
     #[schemars(extend("examples" = [[404, "no such key"]]))]
     pub missing: Option<Vec<ErrorPattern>>,
-    /// The errors which mean that a `cas` has not found its value, or that an `acquire` or a `renew` is denied.
+    /// Errors that mean a `cas` did not match, or that an `acquire` or a `renew` was denied.
     #[schemars(extend("examples" = [[404, 412]]))]
     pub mismatch: Vec<ErrorPattern>,
 }
 
-/// What a request sends. It has one of `http`, `redis` and `postgresql`.
+/// What a request sends. Set exactly one of `http`, `redis` and `postgresql`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Message {
-    /// The method and the path of an HTTP request. The values of variables are percent-encoded. Without it, the request needs
-    /// `redis` or `postgresql`.
+    /// The method and path of an HTTP request. Variable values are percent-encoded. Without it, the request needs `redis` or
+    /// `postgresql`.
     #[schemars(length(min = 1), extend("examples" = ["GET /keys/$KEY"]))]
     pub http: Option<String>,
-    /// Redis commands, with semicolons between them. The value of a variable stays within its argument. Without it, the request
+    /// Redis commands, separated by semicolons. A variable's value is never split into several arguments. Without it, the request
     /// needs `http` or `postgresql`.
     #[schemars(length(min = 1), extend("examples" = ["GET $KEY"]))]
     pub redis: Option<String>,
-    /// SQL statements, with semicolons between them. Variables are bound as parameters. Without it, the request needs `http` or
+    /// SQL statements, separated by semicolons. Variables are bound as parameters. Without it, the request needs `http` or
     /// `redis`.
     #[schemars(length(min = 1), extend("examples" = ["select v from t where k = $KEY"]))]
     pub postgresql: Option<String>,
-    /// With `http`: a plain-text body. By default, the request has no body.
+    /// A plain-text body for an `http` request. By default, the request has no body.
     #[schemars(extend("examples" = ["$VALUE"]))]
     pub body: Option<String>,
-    /// With `http`: a JSON body. A variable in quotes is escaped. Any other becomes a number, a string or null. By default, the
-    /// request has no body.
+    /// A JSON body for an `http` request. Variables inside quotes are escaped, and any others become a number, a string or null.
+    /// By default, the request has no body.
     #[schemars(length(min = 1), extend("examples" = [r#"{"value": "$VALUE"}"#]))]
     pub json: Option<String>,
-    /// With `http`: the body of a form. The values of variables are percent-encoded. By default, the request has no body.
+    /// A form body for an `http` request. Variable values are percent-encoded. By default, the request has no body.
     #[schemars(length(min = 1), extend("examples" = ["key=$KEY&value=$VALUE"]))]
     pub form: Option<String>,
-    /// With `http`: headers, in addition to `connection.headers`. They may replace `Host`, `Content-Type` and `Authorization`.
+    /// Headers for an `http` request, in addition to `connection.headers`. They can override `Host`, `Content-Type` and
+    /// `Authorization`.
     #[schemars(extend("examples" = [{"If-Match": "$FROM"}]))]
     pub headers: BTreeMap<String, String>,
 }
 
-/// What all requests of a file share.
+/// Settings that apply to all requests in a system file.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct Connection {
-    /// The port on which each node listens. The default is 80 for HTTP, 6379 for Redis and 5432 for PostgreSQL.
+    /// The port that the nodes listen on. The default is 80 for HTTP, 6379 for Redis and 5432 for PostgreSQL.
     #[schemars(range(min = 1, max = 65_535), example = 8080)]
     pub port: Option<u16>,
-    /// The name with which a client logs in. For PostgreSQL, the default is `user`, whom `initdb` creates on a host.
+    /// The user name that clients log in with. For PostgreSQL, the default is `user`, whom `initdb` creates on a host.
     #[schemars(length(min = 1), extend("examples" = ["admin"]))]
     pub user: Option<String>,
-    /// The password for HTTP's Basic scheme, Redis's `AUTH`, or PostgreSQL's login. Variables in it are not replaced.
-    /// By default, there is none.
+    /// The password for HTTP Basic authentication, Redis's `AUTH`, or the PostgreSQL login. Variables are not expanded. By
+    /// default, there is none.
     #[schemars(extend("examples" = ["secret"]))]
     pub password: Option<String>,
     /// The database to use. The default is `"0"` for Redis and `"postgres"` for PostgreSQL.
     #[schemars(length(min = 1), extend("examples" = ["shop"]))]
     pub database: Option<String>,
-    /// The headers of each HTTP request, such as a token.
+    /// Headers to send with every HTTP request, for example to pass a token.
     #[schemars(extend("examples" = [{"Authorization": "Bearer secret"}]))]
     pub headers: BTreeMap<String, String>,
-    /// A JSON Pointer or a list of them, for a server that reports errors with the status 200. A reply is an error if any of these
-    /// places contains something that is not empty, `null`, `false` or 0. By default, only the status indicates an error.
+    /// A JSON Pointer, or a list of them, for a server that reports errors with status 200. A reply is an error if any of these
+    /// locations contains a value other than an empty one, `null`, `false` or 0. By default, only the status indicates an error.
     #[schemars(extend("examples" = ["/error", ["/error", "/results/0/error"]]))]
     pub error: Option<Pointers>,
-    /// The errors which mean that a request has certainly had no effect: codes, or parts of messages. After any other error, the
-    /// outcome is unknown.
+    /// Errors that mean a request definitely had no effect, given as codes or as parts of messages. Any other error leaves the
+    /// outcome unknown.
     #[schemars(extend("examples" = [[503, "not the leader"]]))]
     pub refused: Vec<ErrorPattern>,
 }
 
-/// The code of an error, or a part of its message.
+/// An error code, or part of an error message.
 #[allow(missing_docs)]
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(untagged)]

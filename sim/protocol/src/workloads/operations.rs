@@ -3,22 +3,22 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A kind of operations with its checker.
+/// A family of operations, together with the checker for them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 #[schemars(rename = "WorkloadName")]
 pub enum Kind {
-    /// Keys whose values are read, written, deleted and compared.
+    /// Clients read, write, delete and compare-and-set the values of keys.
     Register,
-    /// Numbers to which clients add.
+    /// Clients add to counters and read them.
     Counter,
-    /// Appends to several lists and reads of them, at once.
+    /// Clients append to and read several lists in one transaction.
     Transactions,
-    /// One sequence of entries, to which clients append and subscribe.
+    /// Clients append to and subscribe to a single sequence of entries.
     Log,
-    /// Messages that are put, taken and confirmed.
+    /// Clients put, take and confirm messages.
     Queue,
-    /// Locks with leases, which are acquired, renewed and released.
+    /// Clients acquire, renew and release locks with leases.
     Lock,
 }
 

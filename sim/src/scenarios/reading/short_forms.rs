@@ -119,7 +119,7 @@ pub(super) fn add_to_schema(schema: &mut Json) {
     let constant = json!({ "$ref": "#/$defs/Duration", "description": "Short for `constant`." });
     schema["$defs"]["Distribution"]["oneOf"].as_array_mut().expect("it has variants").push(constant);
     add_below(schema);
-    let length = json!({ "$ref": "#/$defs/Duration", "description": "Only beside `pause`, as a short form of `pause_for`." });
+    let length = json!({ "$ref": "#/$defs/Duration", "description": "Combine this with `pause` as a shorthand for `pause_for`." });
     let pause = json!({
         "type": "object",
         "description": "Short for `pause_for`.",

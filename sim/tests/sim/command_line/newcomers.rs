@@ -294,7 +294,7 @@ fn a_name_of_another_system_is_explained() {
         ("no_panic.child", "no_panic.child: "),
         ("zero-tail", "servers:        all"),
         ("power_loss", "crash: A node loses power."),
-        ("stall", "stall: One thread is held"),
+        ("stall", "stall: One thread stalls"),
         ("staged", "staged: "),
     ] {
         directory.run(&format!("explain {name}")).expect(0, text);

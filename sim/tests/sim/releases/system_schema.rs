@@ -16,7 +16,8 @@ fn losses(now: &Value, released: &Value, place: &str) -> Vec<String> {
             None => lost.push(place),
         }
     }
-    if default(released).is_some_and(|old| default(now) != Some(old)) {
+    if default(released).is_some_and(|old| default(now).map(in_current_words) != Some(in_current_words(old)))
+    {
         lost.push(format!("{place}/description"));
     }
     for (keyword, new) in now.as_object().into_iter().flatten() {
@@ -45,6 +46,36 @@ fn losses(now: &Value, released: &Value, place: &str) -> Vec<String> {
 fn default(schema: &Value) -> Option<&str> {
     let (_, rest) = schema["description"].as_str()?.split_once("default is ")?;
     rest.trim_end_matches('.').split(". ").next()
+}
+
+/// Translates a released default whose wording has changed, but whose meaning has not.
+fn in_current_words(released: &str) -> &str {
+    match released {
+        "the `start` of the file" => "the top-level `start`",
+        "the `install` of the file" => "the top-level `install`",
+        "the `tests` of the file" => "the top-level `tests`",
+        "the `supervised` of the file" => "the top-level `supervised`",
+        "the `ready` of the file, except for a job" => "the top-level `ready`, except for a job",
+        "the `ready_timeout` of the file, or else the timeout of its image's health check" => {
+            "the top-level `ready_timeout`, or otherwise the timeout of the image's health check"
+        }
+        "/opt/antithesis/test/v1 with `root` or `mounts`, and else none" => {
+            "/opt/antithesis/test/v1 with `root` or `mounts`, and otherwise none"
+        }
+        "the keys of `operations`, or else read and write" => {
+            "the keys of `operations`, or otherwise read and write"
+        }
+        "the user of the image, or 1000 without an image" => "the image's user, or 1000 without an image",
+        "that of the image, or the folder of the system file without an image" => {
+            "the image's working directory, or the system file's folder without an image"
+        }
+        "that of the image, or else SIGTERM" => "the image's stop signal, or SIGTERM if it has none",
+        "the Entrypoint of the image" => "the image's Entrypoint",
+        "the Cmd of the image, unless `entrypoint` is set" => "the image's Cmd, unless `entrypoint` is set",
+        "the user of the role" => "the role's user",
+        "that of the role" => "the role's working directory",
+        unchanged => unchanged,
+    }
 }
 
 /// A single value counts as a list of one.

@@ -65,7 +65,7 @@ fn a_hint_prefers_the_fields_of_the_place_of_the_mistake() {
     let nemesis = |fields: &str| format!(r#""nemesis": [{{ "fault": "crash", {fields} }}]"#);
     let uniform = r#"write a range as `{ "uniform": { "min": "2s", "max": "4s" } }`"#;
     for (lines, beginning) in [
-        (rule(r#""until": "3s""#), "did you mean `before`? Only messages sent before this time"),
+        (rule(r#""until": "3s""#), "did you mean `before`? Matches only messages sent before this time"),
         (rule(r#""from_time": "1s""#), "did you mean `after`?"),
         (rule(r#""from_moment": "1s""#), "the fields here are `after`, `before`, `from`,"),
         (rule(r#""from_node": 1"#), "did you mean `from`?"),

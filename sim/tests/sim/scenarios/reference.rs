@@ -10,8 +10,8 @@ use serde_json::Value;
 
 const INTRODUCTION: &str = "# Every field of a scenario
 
-This page is generated from the schema that `seaworthy schema` prints. `a.b` is the field `b` inside of `a`, and a name in
-quotes is a value. Each example is part of a [valid scenario](scenario-examples.jsonl), which shows what else it needs.
+This page is generated from the schema that `seaworthy schema` prints. In the tables, `a.b` means the `b` field inside `a`, and a name in
+quotes is a string value. Every example comes from a [valid scenario](scenario-examples.jsonl), where you can see which other fields it needs.
 ";
 
 /// The definition that has a page of its own.

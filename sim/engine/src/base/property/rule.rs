@@ -135,7 +135,7 @@ const TWO_LEADERS: &str = "a term can have two leaders";
 const LOST_ENTRY: &str = "a committed entry can be lost";
 const OTHER_ENTRIES: &str = "nodes can apply different entries";
 const OTHER_STATES: &str = "replicas can end in different states";
-const TWO_QUORUMS: &str = "two quorums without a common node can both decide";
+const TWO_QUORUMS: &str = "two quorums that do not overlap can both make decisions";
 const STALE_READ: &str = "a read can miss a write";
 const FULL_MEMORY: &str = "a node can run out of memory";
 
@@ -157,142 +157,142 @@ rules! {
     ELECTED_ONCE = ElectionSafety, "election_safety.elected_once",
         "A node is elected at most once in a term.", or(OTHER_ENTRIES), unless("blocking_sync");
     ONE_GRANT = VoteOnce, "vote_once.granted",
-        "A node grants its vote to one candidate per term.", or(TWO_LEADERS), unless("leader_replaces_vote");
+        "A node votes for at most one candidate per term.", or(TWO_LEADERS), unless("leader_replaces_vote");
     STORED_VOTE = VoteOnce, "vote_once.stored",
-        "The vote on a disk does not change within its term.", or(TWO_LEADERS), unless("leader_replaces_vote");
+        "A vote that is stored on disk does not change within its term.", or(TWO_LEADERS), unless("leader_replaces_vote");
     VOTES_OF_QUORUM = LeaderQuorum, "leader_quorum.votes",
-        "A new leader has the votes of an election quorum.", or(TWO_LEADERS), unless("quorums");
+        "A new leader received votes from an election quorum.", or(TWO_LEADERS), unless("quorums");
     SENT_AS_LEADER = LeaderQuorum, "leader_quorum.messages",
-        "Only the elected leader of a term sends messages as its leader.", or(OTHER_ENTRIES);
+        "Only the node that was elected in a term sends messages as that term's leader.", or(OTHER_ENTRIES);
     LEADER_APPENDS_ONLY = LeaderAppendOnly, "leader_append_only",
         "A leader only appends to its log.", or(LOST_ENTRY);
     SAME_PREFIX = LogMatching, "log_matching.same_prefix",
-        "Logs that share an entry are equal up to it.", or(OTHER_ENTRIES);
+        "Logs that share an entry are identical up to that entry.", or(OTHER_ENTRIES);
     CREATED_BY_LEADER = LogMatching, "log_matching.created_by_leader",
-        "Only the leader of a term creates entries of that term.", or(OTHER_ENTRIES);
+        "Only a term's leader creates entries in that term.", or(OTHER_ENTRIES);
     TERMS_ASCEND = LogMatching, "log_matching.terms_ascend",
         "The terms in a log never decrease.", or(LOST_ENTRY);
     NO_LATER_TERM = LogMatching, "log_matching.no_later_term",
-        "A log has no entry of a later term than that of its node.", or(LOST_ENTRY);
+        "A node's log contains no entries from a later term than its own.", or(LOST_ENTRY);
     LOG_WITHOUT_GAP = LogMatching, "log_matching.no_gap",
-        "An append continues the log.", or(OTHER_ENTRIES), leaves(AppliedEntries);
+        "An append continues from the end of the log.", or(OTHER_ENTRIES), leaves(AppliedEntries);
     COMPLETE_LEADER = LeaderCompleteness, "leader_completeness.leader",
-        "A leader has every entry that is committed in an earlier term.", or(LOST_ENTRY);
+        "A leader's log contains every entry that was committed in an earlier term.", or(LOST_ENTRY);
     COMPLETE_LOG = LeaderCompleteness, "leader_completeness.log",
-        "A log has every entry that is committed before the term of its last entry.", or(LOST_ENTRY);
+        "A log contains every entry that was committed before the term of its last entry.", or(LOST_ENTRY);
     SAME_APPLIED = StateMachineSafety, "state_machine_safety.applied",
-        "All nodes apply the same entry at an index.", leaves(Answers);
+        "All nodes apply the same entry at a given index.", leaves(Answers);
     SAME_COMMITTED = StateMachineSafety, "state_machine_safety.committed",
-        "All nodes commit the same entry at an index.", leaves(AppliedEntries);
+        "All nodes commit the same entry at a given index.", leaves(AppliedEntries);
     APPLIED_FROM_LOG = StateMachineSafety, "state_machine_safety.from_log",
-        "A node applies only entries of its log.", or(OTHER_ENTRIES), leaves(AppliedEntries);
+        "A node applies only entries that are in its log.", or(OTHER_ENTRIES), leaves(AppliedEntries);
     LEADER_COMMITS_FIRST = StateMachineSafety, "state_machine_safety.leader_first",
-        "A leader is the first node to commit an entry.", or(LOST_ENTRY), leaves(AppliedEntries);
+        "No node commits an entry before a leader does.", or(LOST_ENTRY), leaves(AppliedEntries);
     COMMIT_OWN_TERM = CommitJustified, "commit_justified.own_term",
-        "A leader counts replicas only for entries of its own term.", or(LOST_ENTRY);
+        "A leader counts replicas only for entries from its own term.", or(LOST_ENTRY);
     COMMIT_LATEST_TERM = CommitJustified, "commit_justified.latest_term",
         "A leader commits nothing new after a later leader has committed.", or(OTHER_ENTRIES);
     COMMIT_ON_QUORUM = CommitJustified, "commit_justified.quorum",
-        "An entry is on the disks of a commit quorum when it is committed.", or(LOST_ENTRY), unless("quorums");
+        "An entry is committed only once a commit quorum has stored it on disk.", or(LOST_ENTRY), unless("quorums");
     TERM_GROWS = Monotonicity, "monotonicity.term",
-        "The term of a running node never decreases.", or(TWO_LEADERS);
+        "A running node's term never decreases.", or(TWO_LEADERS);
     STORED_TERM_GROWS = Monotonicity, "monotonicity.stored_term",
-        "The term on a disk never decreases.", or(TWO_LEADERS);
+        "The term that is stored on disk never decreases.", or(TWO_LEADERS);
     VOTE_STAYS = Monotonicity, "monotonicity.vote",
-        "The vote of a node does not change within its term.", or(TWO_LEADERS), unless("leader_replaces_vote");
+        "A node's vote does not change within its term.", or(TWO_LEADERS), unless("leader_replaces_vote");
     LEADER_STAYS = Monotonicity, "monotonicity.leader",
         "A node follows one leader per term.", or(OTHER_ENTRIES);
     COMMIT_GROWS = Monotonicity, "monotonicity.commit",
-        "The commit index of a running node never decreases.", or(STALE_READ);
+        "A running node's commit index never decreases.", or(STALE_READ);
     APPLIED_GROWS = Monotonicity, "monotonicity.applied",
-        "The applied index of a running node never decreases.", or(STALE_READ);
+        "A running node's applied index never decreases.", or(STALE_READ);
     MATCH_GROWS = Monotonicity, "monotonicity.match_index",
-        "The match index of a follower never decreases within a term.", or("replication can repeat itself without end");
+        "A follower's match index never decreases within a term.", or("replication can loop forever");
     SNAPSHOT_GROWS = Monotonicity, "monotonicity.snapshot",
         "An older snapshot never replaces a newer one.", or(LOST_ENTRY);
     SNAPSHOT_IN_USE_GROWS = Monotonicity, "monotonicity.snapshot_in_use",
-        "A running node never goes back from the snapshot that it uses to an older one.",
-        or("a follower can get a snapshot that the log does not continue");
+        "A running node never switches from its current snapshot to an older one.",
+        or("a follower can receive a snapshot that does not connect to the log");
     APPLIED_IN_ORDER = Order, "order.applied_in_order",
-        "A node applies entries one by one, and reports each.", or(OTHER_STATES), leaves(Answers);
+        "A node applies entries one by one, and reports each of them.", or(OTHER_STATES), leaves(Answers);
     LOG_IS_WRITTEN = Order, "order.log_written",
-        "The log of a node is the result of its writes.", or(LOST_ENTRY), leaves(AppliedEntries);
+        "A node's log matches what it has written.", or(LOST_ENTRY), leaves(AppliedEntries);
     TRUNCATION_IS_WRITTEN = Order, "order.truncation_written",
-        "A node that removes entries from the end of its log writes that.", or("a restart brings them back");
+        "A node that truncates its log also writes the truncation to disk.", or("a restart brings the removed entries back");
     INDICES_ASCEND = Order, "order.indices",
-        "On each node snapshot ≤ applied ≤ commit ≤ last index.", or(OTHER_STATES), leaves(AppliedEntries);
+        "On every node, snapshot ≤ applied ≤ commit ≤ last index.", or(OTHER_STATES), leaves(AppliedEntries);
     MATCH_BELOW_NEXT = Order, "order.match_below_next",
-        "The match index of a follower is below its next index.", or("replication can repeat itself without end");
+        "A follower's match index is below its next index.", or("replication can loop forever");
     MATCH_WITHIN_LOG = Order, "order.match_within_log",
-        "A match index lies within the log of the leader.", or(LOST_ENTRY);
+        "A match index never points beyond the end of the leader's log.", or(LOST_ENTRY);
     DURABLE_VOTE = PersistBeforeSend, "persist_before_send.vote",
         "A vote is durable before it is sent.", or(TWO_LEADERS), unless("early_vote_requests");
     DURABLE_CAMPAIGN_LOG = PersistBeforeSend, "persist_before_send.campaign_log",
-        "A candidate names only a durable log.", or("it can win with entries that it then loses");
+        "A candidate advertises only the durable part of its log.", or("it can win an election with entries that it then loses");
     DURABLE_TERM = PersistBeforeSend, "persist_before_send.term",
-        "The term is durable before entries are acknowledged in it.", or(LOST_ENTRY);
+        "A term is durable before any entries are acknowledged in that term.", or(LOST_ENTRY);
     DURABLE_ENTRIES = PersistBeforeSend, "persist_before_send.entries",
         "Entries are durable before they are acknowledged.", or(LOST_ENTRY);
     MATCH_IS_DURABLE = MatchSoundness, "match_soundness",
-        "A match index covers only entries on the disk of the follower.", or(LOST_ENTRY);
+        "A match index covers only entries that are on the follower's disk.", or(LOST_ENTRY);
     WRITES_IN_ORDER = CrashConsistency, "crash_consistency.in_order",
-        "Writes become durable in their order.", or(LOST_ENTRY);
+        "Writes become durable in order.", or(LOST_ENTRY);
     DISK_WITHOUT_GAP = CrashConsistency, "crash_consistency.no_gap",
-        "The log on a disk has no gap.", leaves(AppliedEntries);
+        "The log on disk contains no gaps.", leaves(AppliedEntries);
     DISK_IS_READABLE = CrashConsistency, "crash_consistency.readable",
-        "A node can start from a disk that has had no fault but crashes.", essential();
+        "A node can start from its disk if crashes are the only faults that the disk has suffered.", essential();
     RESTART_KEEPS_WRITES = CrashConsistency, "crash_consistency.restart",
         "A node restarts with all writes that were reported durable.";
     COMMITTED_IS_KEPT = Durability, "durability.committed",
-        "The disks of a commit quorum keep each committed entry.", unless("quorums");
+        "Every committed entry stays on the disks of a commit quorum.", unless("quorums");
     ANSWERED_IS_KEPT = Durability, "durability.answered",
-        "An entry whose client has its answer is never replaced.", leaves(Answers);
+        "An entry is never replaced once its client has received an answer.", leaves(Answers);
     ANSWER_AFTER_COMMIT = Durability, "durability.commit_first",
         "A client is answered only after its request is committed.", or("an acknowledged write can be lost");
     LOST_DISK_ABSTAINS = Durability, "durability.lost_disk",
-        "A node that has lost its disk does not take part as a voter.", or(LOST_ENTRY);
+        "A node that has lost its disk does not act as a voter.", or(LOST_ENTRY);
     SESSION_ENDS = SessionLifetime, "session_lifetime.ended",
         "No request runs in a session that has ended.", or("a request can run twice");
     SESSION_LASTS = SessionLifetime, "session_lifetime",
-        "While a session is open, each new request in it runs, and no other.";
+        "While a session is open, all of its new requests run, and no others do.";
     ONLY_LOST_IS_GIVEN_UP = LostDisks, "lost_disks",
-        "A leader gives up only a follower that has lost its disk.", or("a healthy node gets no more entries");
+        "A leader gives up on a follower only if the follower has lost its disk.", or("a healthy node stops receiving entries");
     CONFIGURATION_IN_USE = MembershipSafety, "membership_safety.in_use",
-        "A node uses the last configuration that has taken effect in its log.", or(TWO_QUORUMS), unless("activation");
+        "A node uses the latest configuration that has taken effect in its log.", or(TWO_QUORUMS), unless("activation");
     ONE_CHANGE = MembershipSafety, "membership_safety.one_change",
         "A configuration is committed before the next one is appended.", or(TWO_QUORUMS);
     OWN_COMMIT_FIRST = MembershipSafety, "membership_safety.own_commit_first",
-        "A leader commits an entry of its term before it changes the members.", or(TWO_QUORUMS);
+        "A leader commits an entry from its own term before it changes the membership.", or(TWO_QUORUMS);
     MAJORITIES_OVERLAP = MembershipSafety, "membership_safety.overlap",
-        "The majorities of a configuration and of the next one overlap.", or(TWO_QUORUMS);
+        "The majorities of consecutive configurations overlap.", or(TWO_QUORUMS);
     VALID_CONFIGURATION = MembershipSafety, "membership_safety.valid",
-        "A configuration has a voter, and no node is both voter and learner.", or("no leader can be elected");
+        "A configuration includes at least one voter, and no node is both a voter and a learner.", or("no leader can be elected");
     REMOVED_STEPS_DOWN = MembershipSafety, "membership_safety.steps_down",
-        "A leader steps down when it has committed and applied its removal.", or("the cluster depends on a node that is no voter");
+        "A leader steps down once it has committed and applied its own removal.", or("the cluster depends on a node that is not a voter");
     REMOVED_IS_SILENT = MembershipSafety, "membership_safety.no_campaign",
-        "A node that knows of its committed removal does not campaign.", or("it can depose one leader after the other");
+        "A node does not campaign once it knows that its removal is committed.", or("it can depose one leader after another");
     ONLY_VOTERS_CAMPAIGN = MembershipSafety, "membership_safety.only_voters",
-        "Only a node that may be a voter campaigns.", or("a node without a vote can become the leader"), unless("learners_campaign");
+        "A node campaigns only if it might be a voter.", or("a node without a vote can become the leader"), unless("learners_campaign");
     SNAPSHOT_IS_COMMITTED = SnapshotMatchesLog, "snapshot_matches_log.committed",
         "The last entry of a snapshot is committed.", or(OTHER_STATES), leaves(AppliedEntries);
     SNAPSHOT_IS_APPLIED = SnapshotMatchesLog, "snapshot_matches_log.applied",
-        "A node takes a snapshot only of entries that it has applied.", or(OTHER_STATES);
+        "A node's snapshots cover only entries that it has applied.", or(OTHER_STATES);
     SNAPSHOT_MEMBERS = SnapshotMatchesLog, "snapshot_matches_log.members",
-        "A snapshot has the configuration that was in force at its last entry.", or(TWO_QUORUMS);
+        "A snapshot contains the configuration that was in effect at its last entry.", or(TWO_QUORUMS);
     SNAPSHOTS_ARE_EQUAL = SnapshotMatchesLog, "snapshot_matches_log.equal",
-        "All snapshots up to one index have the same bytes.", or(OTHER_STATES);
+        "All snapshots that end at the same index are byte-for-byte identical.", or(OTHER_STATES);
     SNAPSHOT_IS_INTACT = SnapshotMatchesLog, "snapshot_matches_log.intact",
-        "A process stores a snapshot as it was given.", essential();
+        "A process stores a snapshot exactly as it received it.", essential();
     SNAPSHOT_STATE = SnapshotMatchesLog, "snapshot_matches_log.state",
-        "A snapshot restores the state to which its entries lead.";
+        "Restoring a snapshot produces the same state as applying its entries.";
     LEASE_BARS_ELECTION = LeaseExclusivity, "lease_exclusivity.election",
         "No node is elected while another holds a lease.", or(STALE_READ);
     LEASE_ENDS = LeaseExclusivity, "lease_exclusivity.extension",
-        "A leader does not extend its lease after another was elected.", or(STALE_READ);
+        "A leader does not extend its lease after another leader is elected.", or(STALE_READ);
     READ_NEEDS_LEASE = LeaseExclusivity, "lease_exclusivity.read",
-        "A read is answered at once only under a lease.", or(STALE_READ);
+        "A read is answered immediately only under a lease.", or(STALE_READ);
     MESSAGE_SIZE = BoundedResources, "bounded_resources.message_size",
-        "The entries of a message stay within `max_batch_bytes`.", or("a message can be too large to arrive");
+        "The entries in a message stay within `max_batch_bytes`.", or("a message can be too large to arrive");
     INFLIGHT_MESSAGES = BoundedResources, "bounded_resources.inflight",
         "The messages in flight stay within `max_inflight_messages`.", or(FULL_MEMORY);
     PENDING_READS = BoundedResources, "bounded_resources.pending_reads",
@@ -304,40 +304,40 @@ rules! {
     LOG_SIZE = BoundedResources, "bounded_resources.log_size",
         "A log keeps no more entries than its settings allow.", or(FULL_MEMORY);
     TRUE_USAGE = BoundedResources, "bounded_resources.reported",
-        "A node reports at least the resources that it is seen to use.", or("an exceeded limit goes unnoticed");
+        "A node reports at least as much resource use as the simulator observes.", or("an exceeded limit goes unnoticed");
     FILES_ARE_DELETED = BoundedResources, "bounded_resources.files",
         "Recovery deletes the files that it has replaced.", or("the disk can fill up");
     HAS_LEADER = Liveness, "liveness.leader",
-        "After the last fault there is soon a leader.", unless("timeouts");
+        "A leader is elected soon after the last fault.", unless("timeouts");
     OPERATIONS_END = Liveness, "liveness.answers",
-        "After the last fault every operation soon ends.";
+        "Every operation finishes soon after the last fault.";
     MEMBERS_CATCH_UP = Liveness, "liveness.caught_up",
-        "After the last fault all members soon apply the whole log.";
+        "All members apply the whole log soon after the last fault.";
     OPERATORS_ARE_OBEYED = Liveness, "liveness.operators",
-        "After the last fault the requests of operators succeed.";
+        "Operator requests succeed after the last fault.";
     NO_ENDLESS_LOOP = Liveness, "liveness.no_loop",
-        "Timeouts and messages do not repeat without end.", essential();
+        "Timeouts and messages do not loop forever.", essential();
     LEADER_IS_STABLE = LeaderStability, "leader_stability",
-        "An undisturbed leader keeps its leadership.",
-        or("clients are interrupted without need"), unless("blocking_sync");
+        "An undisturbed leader stays the leader.",
+        or("clients are interrupted needlessly"), unless("blocking_sync");
     VALID_OUTPUT = ProcessProtocol, "process_protocol",
-        "A process keeps to the process protocol.", or("the run cannot be judged"), essential();
+        "A process follows the process protocol.", or("the run cannot be judged"), essential();
     NO_STANDSTILL = Property::CATCH_UP, "catch_up.standstill",
-        "A healthy member gets the committed entries that it lacks.";
+        "A healthy member receives the committed entries that it is missing.";
     SEARCH_ENDS = Property::CATCH_UP, "catch_up.search",
-        "A leader does not search back slowly through entries that a healthy member has never had.";
+        "A leader does not slowly backtrack through entries that a healthy member never had.";
     NO_SNAPSHOT_LOOP = Property::CATCH_UP, "catch_up.snapshots",
         "A healthy member does not need one slow snapshot after another.";
     CATCHES_UP_UNDER_LOSS = Property::CATCH_UP, "catch_up.lossy_link",
-        "A member catches up over a link that loses up to a fifth of its messages.";
+        "A member catches up even if its link drops up to a fifth of the messages.";
     NO_LATER_ENTRIES = Property::APPENDS_IN_TERM, "appends_in_term.entries",
-        "A former leader sends no later entries in the name of its term.", or(OTHER_ENTRIES);
+        "A former leader does not send later entries under its old term.", or(OTHER_ENTRIES);
     NO_LATE_MESSAGES = Property::APPENDS_IN_TERM, "appends_in_term.late",
-        "A former leader soon stops sending in the name of its term.", or(OTHER_ENTRIES);
+        "A former leader soon stops sending messages under its old term.", or(OTHER_ENTRIES);
     REPLY_IS_SENT = Property::REQUESTS_ANSWERED, "requests_answered.reply",
         "A healthy node answers or refuses each request.", or("a client must wait for its timeout");
     REFUSALS_END = Property::REQUESTS_ANSWERED, "requests_answered.refusals",
-        "A steady leader does not refuse one request forever.";
+        "A stable leader does not keep refusing the same request forever.";
 }
 
 rules! {
@@ -345,49 +345,51 @@ rules! {
     /// name of the property, so those do not name their rule.
     OF_PROCESSES:
     NODE_KEEPS_RUNNING = NoPanic, "no_panic.exit",
-        "A node ends only after SIGTERM, after a disk fault, or under a supervisor.";
+        "A node exits only after SIGTERM, after a disk fault, or under a supervisor.";
     SUPERVISED_NODE_EXITS = NoPanic, "no_panic.supervised",
-        "A node with a supervisor may exit, but does not panic.";
+        "A supervised node may exit, but does not panic.";
     NO_EXIT_LOOP = NoPanic, "no_panic.exit_loop",
-        "After the last fault a node with a supervisor soon stays up.";
+        "A supervised node stops exiting soon after the last fault.";
     NO_CRASH_AFTER_FAULT = NoPanic, "no_panic.crash_after_fault",
-        "After SIGTERM or a disk fault, a node may exit or panic, but has no memory fault, nil pointer or the like.";
+        "After SIGTERM or a disk fault, a node may exit or panic, but does not hit a memory fault, a nil pointer or a \
+         similar error.";
     EXIT_FOLLOWS_FAULT = NoPanic, "no_panic.unrelated_exit",
-        "A node that ends after a disk fault has met that fault, and ends soon after it.";
+        "A node exits after a disk fault only if it actually ran into the fault, and does so soon afterwards.";
     NO_FAILED_CHILD = NoPanic, "no_panic.child",
-        "No process of a running node crashes, and none panics without SIGTERM or a disk fault.";
+        "A running node's processes never crash, and panic only after SIGTERM or a disk fault.";
     NO_SURVIVED_CRASH = NoPanic, "no_panic.survived_crash",
         "No program logs a crash such as a nil dereference, even if it recovers and keeps running.";
     NO_DEADLOCK = NoPanic, "no_panic.deadlock",
-        "Something can always wake a program that tests itself.";
+        "A program that tests itself never deadlocks: something can always wake it.";
 }
 
 rules! {
     /// The parts of `liveness` that follow the final reads of a server.
     OF_FINAL_NODE_CHECK:
     MEMBERS_SERVE = Liveness, "liveness.members",
-        "After the last fault each running node of a server soon answers what all nodes answer without faults.";
+        "Soon after the last fault, every running node of a server answers the requests that all nodes answer without faults.";
     OLD_KEYS_CHANGE = Liveness, "liveness.old_keys",
-        "After the last fault a server soon accepts updates of the keys that it has had before.";
+        "Soon after the last fault, a server accepts updates to the keys that it stored earlier.";
     LATE_READS_ARE_RIGHT = Liveness, "liveness.late_reads",
-        "A server's answer to a read is right even if it arrives after the client has repeated or given up that read.";
+        "A server's answer to a read is correct even if it arrives after the client has retried or abandoned the read.";
 }
 
 rules! {
     /// The parts of `liveness` for the roles and the test commands of a system file.
     OF_APPLICATIONS:
     SERVICES_RUN = Liveness, "liveness.services",
-        "After the last fault each service runs that keeps running without faults.";
+        "After the last fault, every service is running, unless it also exits in a run without faults.";
     HEALTH_CHECKS_PASS = Liveness, "liveness.health",
-        "After the last fault the command `ready` of each service soon succeeds again.";
+        "Every service's `ready` command succeeds again soon after the last fault.";
     DRIVERS_END = Liveness, "liveness.drivers",
-        "After the last fault each driver and `anytime_` command that has ended before can end again.";
+        "After the last fault, every driver and `anytime_` command that finished earlier can finish again.";
     CHECKS_END = Liveness, "liveness.checks",
-        "A `first_`, `eventually_` or `finally_` command ends within its time.";
+        "A `first_`, `eventually_` or `finally_` command finishes within its time limit.";
     SUITE_KEEPS_PASSING = Liveness, "liveness.suite_streak",
-        "A suite that fails after the last fault then passes several times in a row, and on each replica that took part in a failure.";
+        "A suite that fails after the last fault then passes several times in a row, and with every replica that was \
+         involved in a failure.";
     SUITE_RUNS_TESTS = Liveness, "liveness.suite_tests",
-        "A suite that passes after the last fault has run a test and reached a service. Otherwise the run is unchecked.";
+        "A suite that passes after the last fault ran at least one test and reached a service. Otherwise the run is unchecked.";
 }
 
 rules! {

@@ -169,24 +169,25 @@ properties! {
             without_raft: Some("The figures that a node reports stay within the configured limits.");
         /// All answers are consistent with one order of the operations that respects real time (Herlihy & Wing 1990).
         Linearizability = "linearizability", needs [Linearizability], judges_answers: true;
-        /// A stale read may return an old value, but never one that the key has not had.
+        /// A stale read may return an old value, but never one that the key did not hold.
         StaleReads = "stale_reads", needs [Linearizability], judges_answers: true;
         /// After the last fault there is soon a leader, every operation ends, and all members catch up.
         Liveness = "liveness", needs [],
             without_raft: Some("After the last fault every operation soon ends, and all nodes catch up.");
-        /// While faults last, requests are still answered if a majority of the voters works and its members reach each other
+        /// During faults, requests are still answered as long as a majority of the voters is working and can reach each other
         /// (Raft §2). Raft needs CheckQuorum for this, so the check runs only if CheckQuorum is on.
         Availability = "availability", needs [RaftState, CheckQuorum], needs_requests: true;
-        /// A leader keeps its leadership if no fault, no operator and no change of the membership has disturbed any node for
-        /// a while, however busy the nodes and however slow their disks are.
+        /// A leader stays the leader if no fault, operator or membership change has disturbed any node for a while, no matter how
+        /// busy the nodes or how slow their disks are.
         LeaderStability = "leader_stability", needs [RaftState];
         /// No code panics during a run, and no process under test ends.
         NoPanic = "no_panic", needs [], is_essential: true;
         /// A process under test answers each input in time, with one valid line.
         ProcessProtocol = "process_protocol", needs [RaftState], is_essential: true;
-        /// In equal states, a command gives the same answer and the same next state, on every node and at any time.
+        /// A command always produces the same answer and the same next state from a given state, on every node and at any time.
         DeterministicApplication = "deterministic_application", needs [Linearizability], needs_requests: true;
-        /// The state of an application is restored from its snapshot, and its commands and answers from their bytes.
+        /// An application's state can be restored from its snapshot, and its commands and answers can be restored from their
+        /// bytes.
         CompleteEncoding = "complete_encoding", needs [Linearizability], needs_requests: true;
     }
     constants {
@@ -197,9 +198,8 @@ properties! {
         /// While clients write, a healthy member that reaches its leader gets the entries that it lacks, and does not
         /// need one slow snapshot after another (thesis §4.2.1, §5.1). It also catches up over a lossy link.
         CATCH_UP = "catch_up", needs [RaftState], needs_requests: true;
-        /// While faults last, a healthy majority of the committed configuration elects a leader, whatever
-        /// configurations its other members still use, and however their election timeouts differ (Raft §5.2, thesis
-        /// §4.1).
+        /// During faults, a healthy majority of the committed configuration elects a leader, regardless of which configurations
+        /// the other members still use or how their election timeouts differ (Raft §5.2, thesis §4.1).
         ELECTION_PROGRESS = "election_progress", needs [RaftState];
         /// A node that has moved to a later term no longer sends entries, heartbeats or snapshots as the leader of an
         /// earlier one (Raft §5.1).
@@ -216,7 +216,7 @@ properties! {
         MONOTONIC_READS = "monotonic_reads", needs [MonotonicReads], judges_answers: true;
         /// All nodes state the same value for each key of a fact, for the whole run. Only for a system that states facts.
         FACTS_AGREE = "facts_agree", needs [];
-        /// A healthy node answers or refuses each request, and a steady leader does not refuse one request forever.
+        /// A healthy node answers or refuses each request, and a stable leader does not keep refusing the same request forever.
         REQUESTS_ANSWERED = "requests_answered", needs [Clients], needs_requests: true;
         /// A client is told that its session has ended, or that its request is superseded, only if that is true (thesis §6.3).
         SESSION_REFUSALS = "session_refusals", needs [RaftState, Clients], needs_requests: true;
@@ -227,13 +227,13 @@ properties! {
         REGISTER = "register", needs [Workload(Name::Register)], judges_answers: true;
         /// Additions and reads of a counter are linearizable, unless the server allows stale reads.
         COUNTER = "counter", needs [Workload(Name::Counter)], judges_answers: true;
-        /// Transactions have the isolation that the server declares, and none that it has acknowledged is lost.
+        /// Transactions provide the isolation level that the server declares, and no acknowledged transaction is lost.
         TRANSACTIONS = "transactions", needs [Workload(Name::Transactions)], judges_answers: true;
-        /// The log has each acknowledged entry, and a subscriber gets all entries from its start on, in their order.
+        /// The log contains every acknowledged entry, and a subscriber receives all entries from its starting position, in order.
         LOG = "log", needs [Workload(Name::Log)], judges_answers: true;
-        /// Each acknowledged message is delivered, and nothing else.
+        /// Every acknowledged message is delivered, and nothing else is.
         QUEUE = "queue", needs [Workload(Name::Queue)], judges_answers: true;
-        /// A lock has one holder during a lease, and its fencing tokens keep earlier holders from the resource.
+        /// A lock has only one holder during a lease, and its fencing tokens keep earlier holders away from the resource.
         LOCK = "lock", needs [Workload(Name::Lock)], judges_answers: true;
         /// The system does nothing that is probably a bug. A correct system may break these rules, so a run only fails for one
         /// if you ask for that.

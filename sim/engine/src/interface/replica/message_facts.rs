@@ -29,7 +29,7 @@ pub struct MessageFacts {
     pub granted: bool,
 }
 
-/// The kinds of messages, as they are named in scenario files.
+/// The kinds of messages, by their names in scenario files.
 #[derive(
     Clone,
     Copy,
@@ -56,22 +56,22 @@ pub enum MessageKind {
     AppendEntries,
     /// The reply to `AppendEntries`.
     AppendReply,
-    /// A part of a snapshot.
+    /// Carries one chunk of a snapshot.
     InstallSnapshot,
-    /// How much of a snapshot the follower has received.
+    /// Reports how much of a snapshot the follower has received.
     SnapshotReply,
-    /// Tells a voter to campaign at once (thesis §3.10).
+    /// Tells a voter to campaign immediately (thesis §3.10).
     TimeoutNow,
     /// Asks the leader for the index at which a read may be answered (thesis §6.4).
     ReadIndex,
     /// The reply to `ReadIndex`.
     ReadIndexReply,
-    /// The reply to a message of an older term.
+    /// The reply to a message from an older term.
     Stale,
     /// Tells the leader that the sender's disk is blank.
     Blank,
-    /// A kind that Raft does not have, by its name in traces: `{"other": "Prepare"}`. `"Message(Append)"` is an `Append` inside a
-    /// `Message`, and `"Message"` includes all that it wraps.
+    /// A kind that is not part of Raft, given by its name in traces, such as `{"other": "Prepare"}`. `"Message(Append)"` matches an
+    /// `Append` inside a `Message`, and `"Message"` matches everything that it wraps.
     #[serde(rename = "other")]
     Other(MessageName),
 }

@@ -50,8 +50,8 @@ macro_rules! actions {
         }
     };
     (declare: $($variants:tt)*) => {
-        /// A fault, a repair, an operator's request or a client's operation. Roles such as `"leader"` are resolved when it
-        /// happens.
+        /// A fault, a repair, an operator request or a client operation. Roles such as `"leader"` are resolved when the action
+        /// runs.
         #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
         #[serde(deny_unknown_fields, rename_all = "snake_case")]
         pub enum Action {
@@ -62,80 +62,83 @@ macro_rules! actions {
 
 actions! {
     frozen:
-    /// Cuts all links between nodes of different groups. Nodes that are in no group form a further group.
+    /// Splits the nodes into groups that cannot reach each other. Any nodes that you leave out form one more group.
     Partition {
-        /// The groups.
+        /// The nodes in each group.
         groups: Vec<Vec<Target>>,
     },
-    /// Cuts links in one direction. The TCP connections of a server stall in both, because acknowledgements are lost too.
+    /// Cuts links in one direction. A server's TCP connections stall in both directions, because the acknowledgements are lost
+    /// too.
     Cut {
         /// The nodes whose messages are lost.
         from: Vec<Target>,
         /// The nodes that no longer receive them.
         to: Vec<Target>,
     },
-    /// Cuts links in both directions, and leaves all others: a partial partition.
+    /// Creates a partial partition: cuts the links between two sets of nodes in both directions, and leaves all other links
+    /// intact.
     Sever {
         /// The nodes on one side.
         between: Vec<Target>,
         /// The nodes on the other side.
         and: Vec<Target>,
     },
-    /// Cuts all links of a node.
+    /// Cuts all of a node's links.
     Isolate(Target),
-    /// Holds back all messages from and to a node, including those in flight, until `unclog`.
+    /// Holds back all messages to and from a node, including any in flight, until `unclog`.
     Clog(Target),
-    /// Delivers all messages that were held back, in the order in which they were sent.
+    /// Delivers all held-back messages in the order they were sent.
     Unclog {},
     /// Restores all links.
     Heal {},
-    /// Stops nodes at once. Writes that are not durable may be lost, at random.
+    /// Cuts the power to nodes. Writes that are not yet durable may be lost at random.
     Crash(Vec<Target>),
-    /// Stops a node in the middle of its next step, when some of its effects have been carried out.
+    /// Crashes a node partway through its next step, after only some of the step's effects have happened.
     CrashMidStep(Target),
-    /// Stops a node at its next disk operation of the given kind, while it runs or while it starts.
+    /// Crashes a node at its next disk operation of the given kind, whether it is running or starting up.
     CrashAt {
-        /// The node.
+        /// The target node.
         node: Target,
-        /// The point at which it stops.
+        /// The point at which the node crashes.
         point: CrashPoint,
     },
-    /// Like `crash_at`, but kills only the process, as `kill -9` does. The next start still sees all that was written, but a
-    /// later crash can undo the changes that were not synced.
+    /// Like `crash_at`, but kills only the process, as `kill -9` does. The restarted process still sees everything that was
+    /// written, but a later crash can undo unsynced changes.
     KillAt {
-        /// The node.
+        /// The target node.
         node: Target,
-        /// The point at which its process is killed.
+        /// The point at which the process is killed.
         point: CrashPoint,
     },
-    /// Makes the next sync of a node fail, which stops the node.
+    /// Makes a node's next sync fail, which stops the node.
     FailSync(Target),
-    /// Fills the disk of a node. The next write fails and stops the node, which cannot restart until `free_disk`.
+    /// Fills a node's disk. The next write fails and stops the node, which cannot restart until `free_disk`.
     FillDisk(Target),
-    /// Frees space on the disk of a node.
+    /// Frees up space on a node's disk.
     FreeDisk(Target),
-    /// Stops a node, damages a file of its durable data, and restarts it: it flips a bit, zeroes a sector, cuts the end of the
-    /// file, or deletes it. If recovery needs the damaged data, it refuses the disk, and the node stays down.
+    /// Stops a node, damages one of its durable files, and restarts it. The damage is a flipped bit, a zeroed sector, a truncated
+    /// file or a deleted file. If recovery needs the damaged data, it rejects the disk and the node stays down.
     CorruptDisk(Target),
     /// Starts nodes that are down.
     Restart(Vec<Target>),
-    /// Freezes a node: its messages and timers wait until `resume`.
+    /// Freezes a node. Its messages and timers wait until `resume`.
     Pause(Target),
-    /// Resumes a node that was paused.
+    /// Resumes a paused node.
     Resume(Target),
-    /// Makes the election timeout of a node elapse at once. If a system without Raft state ignores this, the node's clock
-    /// jumps forward until its timer expires, unless the system does not support `clock_jump` or the scenario has leases.
+    /// Makes a node's election timeout expire immediately. If a system that exposes no Raft state ignores this, Seaworthy moves
+    /// the node's clock forward until its timer fires, unless the system does not support `clock_jump` or the scenario uses
+    /// leases.
     Campaign(Target),
-    /// Sets the clock of a node forward. At a server, this also moves the monotonic clock, which Linux never does.
+    /// Moves a node's clock forward. On a server, this also moves the monotonic clock, which never happens on real Linux.
     JumpClock {
-        /// The node.
+        /// The target node.
         node: Target,
         /// How far the clock jumps.
         by: Span,
     },
-    /// Changes how long the syncs of a node take. The disk hangs if that is longer than the run.
+    /// Changes how long a node's syncs take. To make the disk hang, choose a time that is longer than the run.
     SlowDisk {
-        /// The node.
+        /// The target node.
         node: Target,
         /// How long a sync takes from now on.
         sync: Distribution,
@@ -146,214 +149,221 @@ actions! {
     Duplicate(Ppm),
     /// Changes the latency of messages between nodes.
     Latency(Distribution),
-    /// An operator changes the membership, and retries until the change is complete. New voters are learners until they
-    /// have caught up (thesis §4.2.1).
+    /// An operator changes the membership, retrying until the change completes. New voters join as learners until they catch up
+    /// (thesis §4.2.1).
     ChangeMembership {
-        /// Nodes that become voters.
+        /// The nodes to add as voters.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         add: Vec<Target>,
-        /// Nodes that become learners.
+        /// The nodes to add as learners.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         learn: Vec<Target>,
-        /// Nodes that are removed.
+        /// The nodes to remove.
         #[serde(default, skip_serializing_if = "Vec::is_empty")]
         remove: Vec<Target>,
-        /// If given, the whole change is requested once, from this node, without a retry.
+        /// If set, the whole change is sent to this node once, and is not retried.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         node: Option<Target>,
     },
-    /// The leader transfers its leadership to a node (thesis §3.10).
+    /// Asks the leader to transfer leadership to a node (thesis §3.10).
     TransferLeadership(Target),
-    /// The leader steps down.
+    /// Asks the leader to step down.
     StepDown {},
-    /// A node takes a snapshot.
+    /// Asks a node to take a snapshot.
     TakeSnapshot(Target),
-    /// Stops a node, erases its disk, and restarts it under its old number.
+    /// Stops a node, erases its disk, and restarts it with the same number.
     Wipe(Target),
-    /// Copies the durable data on the disk of a node.
+    /// Backs up the durable data on a node's disk.
     BackUp(Target),
-    /// Stops a node, replaces its disk by the last copy if there is one, and restarts it under its old number: it has
-    /// forgotten the votes and entries that it has acknowledged since.
+    /// Stops a node, restores its latest backup if there is one, and restarts it with the same number. The node forgets any votes
+    /// and entries that it acknowledged after the backup.
     RestoreBackup(Target),
-    /// A client issues one operation.
+    /// Makes a client issue one operation.
     Invoke {
-        /// The number of the client, from 1. Clients of the workload cannot be used.
+        /// The client's number, starting at 1. It must not be one of the workload's clients.
         #[schemars(range(min = 1, max = 200))]
         client: u32,
-        /// The command, as at the prompt: `SET k v`. For another application, its command as JSON.
+        /// The command as you would type it at the prompt, such as `SET k v`. For your own application, give the command as JSON.
         #[serde(with = "crate::scenarios::json_text")]
         #[schemars(schema_with = "crate::scenarios::json_text::schema")]
         command: String,
-        /// The node that is asked first; by default the presumed leader.
+        /// The node to try first. The default is the node that the client believes is the leader.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         node: Option<Target>,
-        /// Whether the client keeps asking that node, even if the node names another leader.
+        /// Whether the client keeps trying that node, even if the node redirects it to another leader.
         #[serde(default)]
         stay: bool,
-        /// The read mode, if the command only reads; by default `leader`.
+        /// The read mode for a read-only command. The default is `leader`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         read: Option<ReadModeName>,
     },
-    /// Pauses a node, and resumes the same node later. Also written `{ "pause": "leader", "for": "1s" }`.
+    /// Pauses a node, and resumes the same node later. You can also write this as `{ "pause": "leader", "for": "1s" }`.
     PauseFor {
-        /// The node.
+        /// The target node.
         node: Target,
-        /// How long it stays paused, at most until the end of `duration`.
+        /// How long the node stays paused. It resumes at the end of `duration` at the latest.
         #[serde(rename = "for")]
         duration: Span,
     },
     ;
     added:
-    /// Kills the processes of nodes, as `kill -9` does: written data stays, and their connections are reset. `restart` starts
-    /// them again. Only for a server.
+    /// Kills the nodes' processes, as `kill -9` does. Written data survives, and connections are reset. Use `restart` to start the
+    /// nodes again. Servers only.
     Kill(Vec<Target>),
-    /// Sends `SIGTERM` to a node, which stops in an orderly way. `restart` starts it again. Only for a server.
+    /// Sends `SIGTERM` to a node, so that it shuts down gracefully. Use `restart` to start it again. Servers only.
     Stop(Target),
-    /// Resets all connections of a node. Only for a server.
+    /// Resets all of a node's connections. Servers only.
     ResetConnections(Target),
-    /// Cuts the links between the host of a client and some nodes, until `heal`. Only for a server.
+    /// Cuts a client's host off from some nodes until `heal`. Servers only.
     CutClient {
-        /// The number of the client, from 1: one of the workload, or one that the timeline uses.
+        /// The client's number, starting at 1. It can be a workload client, or a client that the timeline uses.
         #[schemars(range(min = 1, max = 200))]
         client: u32,
-        /// The nodes that it no longer reaches.
+        /// The nodes that the client can no longer reach.
         from: Vec<Target>,
     },
-    /// An operator gives a command to a node. Only for a server.
+    /// Runs an operator command against a node. Servers only.
     Operate {
         /// The name of an operator command that the server declares.
         command: String,
-        /// The node.
+        /// The node to run the command against.
         node: Target,
     },
-    /// Restarts nodes as the new version, with their disks. A server that still runs gets `SIGTERM` first, and any other node crashes.
+    /// Restarts nodes on the new version, keeping their disks. A running server receives `SIGTERM` first, while any other kind of
+    /// node crashes.
     Upgrade(Vec<Target>),
-    /// The same as the old version. Only for a system that declares `downgrades`.
+    /// Like `upgrade`, but restarts the nodes on the old version. The system must declare `downgrades`.
     Downgrade(Vec<Target>),
-    /// Sets the wall clock of a host forward, and leaves its monotonic clock. Only for a server.
+    /// Moves a host's wall clock forward, without changing its monotonic clock. Servers only.
     WallClockForward {
-        /// The node.
+        /// The target node.
         node: Target,
-        /// How far the clock is set.
+        /// How far to move the clock.
         by: Span,
     },
-    /// Sets the wall clock of a host back, and leaves its monotonic clock. Only for a server.
+    /// Moves a host's wall clock back, without changing its monotonic clock. Servers only.
     WallClockBack {
-        /// The node.
+        /// The target node.
         node: Target,
-        /// How far the clock is set.
+        /// How far to move the clock.
         by: Span,
     },
-    /// Lets a fault wait for a file operation of a node, until its process ends. On a node that is down, it waits for the next
-    /// start. Only for a server.
+    /// Arms a fault that triggers at one of a node's file operations. The fault stays armed until the process ends. If the node is
+    /// down, the fault applies to its next start. Servers only.
     FileFault {
-        /// The node.
+        /// The target node.
         node: Target,
-        /// What happens at the operation.
+        /// The fault to inject at that operation.
         fault: FileFault,
-        /// The number of the operation, from 1. Each kind of operation counts once per file, and a write twice: before it and in
-        /// its middle. Of the files whose paths differ only in words with digits, three count.
+        /// Which operation triggers the fault, counting from 1. Each kind of operation counts once per file, except that a write
+        /// counts twice: just before it, and halfway through. In a numbered series of files, whose paths differ only in words that
+        /// contain digits, only three files count.
         #[schemars(range(min = 1))]
         nth: u32,
-        /// Counts every repetition of an operation too, and goes on counting after a restart.
+        /// Whether to count repeated operations too, and to keep counting after a restart.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         counts_all: bool,
-        /// Counts only the start of a sync whose file has got a larger size that is not durable, as from `ftruncate` or `fallocate`.
+        /// Whether to count only the start of a sync on a file whose new, larger size is not yet durable, for example after
+        /// `ftruncate` or `fallocate`.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         after_growth: bool,
     },
-    /// The next sync of a running node hangs, and then succeeds. Syncs that begin meanwhile wait for it. Only for a server.
+    /// Makes a running node's next sync hang, and then succeed. Any syncs that start in the meantime wait for it. Servers only.
     HangSync {
-        /// The node.
+        /// The target node.
         node: Target,
-        /// How long it hangs, at most until `slow_disk`, or the end of the process or of all faults.
+        /// How long the sync hangs. It completes early at the next `slow_disk`, or when the process or the faults end.
         #[serde(rename = "for")]
         duration: Span,
     },
-    /// Cuts the power of a node at a write, which its file keeps only up to a boundary between two sectors of 512 bytes. It waits like
-    /// a `file_fault`, and replaces one. Only for a server.
+    /// Cuts a node's power during a write, so that the file keeps the write only up to a 512-byte sector boundary. It is armed
+    /// like a `file_fault`, and replaces any that is already armed. Servers only.
     TearWrite {
-        /// The node.
+        /// The target node.
         node: Target,
-        /// The number of the write, from 1, among those that change bytes on both sides of a boundary. Only the first of each file counts.
+        /// Which write to tear, counting from 1. Only writes that change bytes on both sides of a sector boundary count, and only
+        /// the first such write to each file.
         #[schemars(range(min = 1))]
         nth: u32,
-        /// Counts the later ones of a file too, and goes on counting after a restart.
+        /// Whether to count later writes to the same file too, and to keep counting after a restart.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         counts_all: bool,
     },
-    /// Slows down the TCP connections between a node and other nodes, so that a fault can break a transfer off. Only for a server.
+    /// Slows down the TCP connections between a node and the other nodes, so that another fault can interrupt a transfer. Servers
+    /// only.
     LimitBandwidth {
-        /// The node.
+        /// The target node.
         node: Target,
-        /// What each connection carries in each direction.
+        /// The bandwidth of each connection, in each direction.
         #[schemars(range(min = 1_000, max = 1_000_000_000))]
         bytes_per_second: u64,
-        /// How long the limit lasts, at most until the next one of the node, or the end of all faults.
+        /// How long the limit lasts. It ends early if the node is given a new limit, or when the faults end.
         #[serde(rename = "for")]
         duration: Span,
     },
-    /// Resets one connection between a node and other nodes, and leaves the rest. Only for a server.
+    /// Resets a single connection between a node and its peers, and leaves the others open. Servers only.
     ResetConnection {
-        /// The node.
+        /// The target node.
         node: Target,
-        /// The nodes that its other end may have.
+        /// The nodes that may be at the other end of the connection.
         peers: Vec<Target>,
-        /// The number of the connection, from 1 for the oldest. After the newest, the count goes on with the oldest. By default it is the
-        /// connection with the most bytes on their way, and the seed chooses among equal ones.
+        /// Which connection to reset, counting from 1 for the oldest, and wrapping around after the newest. The default is the
+        /// connection with the most bytes in flight, and the seed breaks ties.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         #[schemars(range(min = 1))]
         nth: Option<u32>,
     },
-    /// Starts a test command, as soon as the setup and the rules of its kind allow that. Only for a system file.
+    /// Starts a test command as soon as the setup and the rules for that kind of command allow it. System files only.
     Test {
-        /// The name of its file, after that of its template and a slash if it has one.
+        /// The command's file name, prefixed with its template's name and a slash if it belongs to a template.
         command: String,
-        /// The node. By default it is the first that has the command.
+        /// The node to run the command on. The default is the first node that provides the command.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         node: Option<Target>,
     },
-    /// Lets a fault wait for a system call of the next start of a node. Only for a system file.
+    /// Arms a fault that triggers at a system call while a node is next starting up. System files only.
     InterruptStart {
-        /// The node.
+        /// The target node.
         node: Target,
-        /// What happens after the call.
+        /// The fault to inject after that call.
         fault: StartFault,
-        /// The number of the call, from 1, among those of the command `start` that use a path or a descriptor in `/data`.
+        /// Which call triggers the fault, counting from 1. Only calls from the `start` command that use a path or a descriptor in
+        /// `/data` count.
         #[schemars(range(min = 1))]
         nth: u32,
-        /// Counts all other system calls of that command too.
+        /// Whether to count the command's other system calls too.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         counts_all: bool,
-        /// The time from the fault until the node is resumed, or started again.
+        /// How long after the fault the node is resumed or restarted.
         #[serde(rename = "for")]
         duration: Span,
     },
-    /// Lets a fault wait for a request over TCP from one node to another, or for its reply. Only for a system file.
+    /// Arms a fault that triggers at a TCP request from one node to another, or at its reply. System files only.
     InterruptExchange {
-        /// The nodes that may have opened the connection.
+        /// The nodes whose outgoing connections can match.
         callers: Vec<Target>,
-        /// The nodes that may have accepted it.
+        /// The nodes whose incoming connections can match.
         callees: Vec<Target>,
-        /// What happens to the exchange.
+        /// The fault to inject into the exchange.
         fault: ExchangeFault,
-        /// Only a request counts that has all these words in its first 256 bytes.
+        /// Matches only requests that contain all of these words in their first 256 bytes.
         #[serde(default, skip_serializing_if = "String::is_empty")]
         request: String,
-        /// The same for the request before it on its connection.
+        /// Like `request`, but applies to the previous request on the same connection.
         #[serde(default, skip_serializing_if = "String::is_empty")]
         previous: String,
-        /// Words that the request must contain anywhere in its first 16 KiB. For PostgreSQL and Redis, they are looked up in the
-        /// statements that the request executes or commits, so they also match a prepared statement. It needs a system file with roles.
+        /// Matches only requests that contain these words anywhere in their first 16 KiB. For PostgreSQL and Redis, Seaworthy
+        /// searches the statements that the request executes or commits, so prepared statements match too. This requires a system
+        /// file with roles.
         #[serde(default, skip_serializing_if = "String::is_empty")]
         text: String,
-        /// Only a reply counts whose first packet has at least so many bytes. It does not apply to `lose_request`.
+        /// Matches only replies whose first packet contains at least this many bytes. This does not apply to `lose_request`.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         min_reply_bytes: Option<u32>,
-        /// The number of the exchange, from 1, among those that count.
+        /// Which of the matching exchanges to interrupt, counting from 1.
         #[schemars(range(min = 1))]
         nth: u32,
-        /// How long the reply is held back, or the caller stays down. A reset takes no time.
+        /// How long the reply is delayed, or how long the caller stays down. A reset is instant.
         #[serde(rename = "for")]
         duration: Span,
     },

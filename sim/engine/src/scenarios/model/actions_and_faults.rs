@@ -6,50 +6,50 @@ use crate::interface::replica::{MessageKind, MessageKindExt};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// An action at a fixed time.
+/// An action that runs at a fixed time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TimelineEvent {
-    /// The time since the start of the run.
+    /// When the action runs, measured from the start of the run.
     pub at: Span,
-    /// What happens at this time.
+    /// The action to run.
     #[serde(rename = "do")]
     pub action: Action,
 }
 
-/// A rule for single messages. Fields that are left out match every message.
+/// A rule that decides what happens to individual messages. Any field that you omit matches every message.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Rule {
-    /// Only messages from this node.
+    /// Matches only messages from this node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub from: Option<u64>,
-    /// Only messages to this node.
+    /// Matches only messages to this node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub to: Option<u64>,
-    /// Only messages of this kind.
+    /// Matches only messages of this kind.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kind: Option<MessageKind>,
-    /// Only messages of this term.
+    /// Matches only messages from this term.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub term: Option<u64>,
-    /// Only messages with entries (`true`), or only those without (`false`).
+    /// Matches only messages that carry entries (`true`), or only messages that carry none (`false`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub with_entries: Option<bool>,
-    /// Only the message with this number among those that the other fields match, counted from 1.
+    /// Matches only the nth message that the other fields match, counting from 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub nth: Option<u64>,
-    /// Only messages sent at this time or later.
+    /// Matches only messages sent at or after this time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<Span>,
-    /// Only messages sent before this time.
+    /// Matches only messages sent before this time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before: Option<Span>,
-    /// What happens to the messages.
+    /// What happens to the matching messages.
     pub verdict: Verdict,
 }
 
@@ -76,18 +76,18 @@ pub impl Rule {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "snake_case")]
 pub enum Verdict {
-    /// It arrives as usual: later rules and random loss do not apply, but partitions do.
+    /// The message arrives as usual. Later rules and random loss do not affect it, but partitions do.
     Deliver,
-    /// It is lost.
+    /// The message is lost.
     Drop,
-    /// It arrives after exactly this time. For a system that assumes ordered links, the rule must match all messages of
-    /// its links and times, and later messages wait for them.
+    /// The message arrives after exactly this delay. If the system assumes ordered links, the rule must match every message on its
+    /// links during its time range, and later messages queue behind the delayed ones.
     Delay(Span),
-    /// It arrives as usual, and again after exactly this time.
+    /// The message arrives as usual, and a copy arrives after exactly this delay.
     Duplicate(Span),
 }
 
-/// A fault that happens repeatedly at random times.
+/// A fault that recurs at random times.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Nemesis {
@@ -95,7 +95,7 @@ pub struct Nemesis {
     pub fault: Fault,
     /// The time between the end of one fault and the start of the next.
     pub every: Distribution,
-    /// How long one fault lasts.
+    /// How long each occurrence lasts.
     #[serde(rename = "for")]
     pub duration: Distribution,
 }
@@ -106,18 +106,18 @@ pub(super) mod frozen {
     use super::{Deserialize, Distribution, JsonSchema, Serialize, Span};
     use crate::base::fault::frozen::Fault;
 
-    /// An action at a fixed time.
+    /// An action that runs at a fixed time.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
     #[serde(deny_unknown_fields)]
     pub struct TimelineEvent {
-        /// The time since the start of the run.
+        /// When the action runs, measured from the start of the run.
         pub at: Span,
-        /// What happens at this time.
+        /// The action to run.
         #[serde(rename = "do")]
         pub action: Action,
     }
 
-    /// A fault that happens repeatedly at random times.
+    /// A fault that recurs at random times.
     #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
     #[serde(deny_unknown_fields)]
     pub struct Nemesis {
@@ -125,7 +125,7 @@ pub(super) mod frozen {
         pub fault: Fault,
         /// The time between the end of one fault and the start of the next.
         pub every: Distribution,
-        /// How long one fault lasts.
+        /// How long each occurrence lasts.
         #[serde(rename = "for")]
         pub duration: Distribution,
     }

@@ -5,25 +5,25 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
-/// A point before, after or in the middle of a disk operation.
+/// A point before, during or after a disk operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum CrashPoint {
-    /// Before a file is created: a new segment under a temporary name, or a snapshot.
+    /// Before a file is created, either a new segment under a temporary name or a snapshot.
     BeforeCreate,
-    /// After a file is created, while it is empty.
+    /// After a file is created, while it is still empty.
     AfterCreate,
-    /// When half of a new segment or of a snapshot is written.
+    /// Halfway through writing a new segment or a snapshot.
     MidSegment,
     /// Before records are appended to a segment.
     BeforeAppend,
-    /// When half of the records are written.
+    /// Halfway through writing the records.
     MidAppend,
-    /// After the records are written, before they are synced.
+    /// After the records are written, but before they are synced.
     AfterAppend,
     /// Before a file is synced.
     BeforeSync,
-    /// After a file is synced, before the node has learned of it.
+    /// After a file is synced, but before the node finds out.
     AfterSync,
     /// Before a new segment is renamed to its final name.
     BeforeRename,
@@ -33,7 +33,7 @@ pub enum CrashPoint {
     BeforeDirectorySync,
     /// After the directory is synced.
     AfterDirectorySync,
-    /// Before a file that is no longer needed is deleted.
+    /// Before an obsolete file is deleted.
     BeforeDelete,
     /// After the file is deleted. It may still reappear.
     AfterDelete,

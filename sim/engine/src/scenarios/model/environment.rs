@@ -17,8 +17,8 @@ pub struct Network {
     pub duplicate: Ppm,
     /// Whether each link delivers messages in the order in which they were sent.
     pub fifo: bool,
-    /// The most messages in flight on one link in one direction. Further messages are lost. Without it there is no
-    /// limit.
+    /// The maximum number of messages in flight on one link in one direction. Any further messages are lost. By default, there is
+    /// no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub capacity: Option<u32>,
@@ -26,19 +26,19 @@ pub struct Network {
     pub client_latency: Distribution,
     /// The probability that a message between a client and a node is lost.
     pub client_loss: Ppm,
-    /// Exceptions: single links, each in one direction.
+    /// Overrides for individual links. Each override applies to one direction.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub links: Vec<Link>,
 }
 
-/// The link from one node to another. Fields that are left out are those of the network.
+/// The settings of the link from one node to another. Any field that you omit is inherited from the network.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Link {
-    /// The node that sends.
+    /// The sending node.
     #[schemars(range(min = 1))]
     pub from: u64,
-    /// The node that receives.
+    /// The receiving node.
     #[schemars(range(min = 1))]
     pub to: u64,
     /// The latency of a message.
@@ -56,107 +56,106 @@ pub struct Link {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "snake_case")]
 pub enum Distribution {
-    /// Always the same.
+    /// A fixed duration.
     Constant(Span),
-    /// Uniform between two bounds, both included.
+    /// A uniform distribution between two inclusive bounds.
     Uniform {
         /// The lower bound.
         min: Span,
         /// The upper bound.
         max: Span,
     },
-    /// Log-normal: half of the values are below the median, and 1 % are above `p99`.
+    /// A log-normal distribution, in which half of the values are below `median` and 1% are above `p99`.
     LogNormal {
         /// The median.
         median: Span,
-        /// The 99th percentile, at least the median.
+        /// The 99th percentile, which must not be below the median.
         p99: Span,
     },
-    /// Mostly uniform between `min` and `max`, rarely much longer.
+    /// Usually uniform between `min` and `max`, but occasionally much longer.
     HeavyTail {
         /// The lower bound of the usual range.
         min: Span,
         /// The upper bound of the usual range.
         max: Span,
-        /// The upper bound of the rare values, which lie between `max` and this.
+        /// The upper bound of the rare values, which fall between `max` and `tail`.
         tail: Span,
         /// The probability of a rare value.
         probability: Ppm,
     },
 }
 
-/// How disks work, and how long a sync takes.
+/// How the disks behave, and how fast they are.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Disks {
-    /// How long a sync takes. Everything written before it starts is durable when it ends.
+    /// How long a sync takes. When a sync completes, everything that was written before it started is durable.
     pub sync: Distribution,
-    /// Whether nodes write files in the format of real servers, so that a crash can lose or tear single sectors. If
-    /// not, a disk stores whole records, which is faster.
+    /// Whether nodes write files in the same format as real servers, so that a crash can lose or tear individual sectors. If
+    /// `false`, disks store whole records, which is faster.
     pub files: bool,
-    /// The size of a sector in bytes. Two batches of records never share a sector.
+    /// The sector size in bytes. Batches of records never share a sector.
     #[schemars(range(min = 1, max = 65_536))]
     pub sector_size: u32,
-    /// The size in bytes at which a file of the log is full, and the next one is created.
+    /// The size in bytes at which a log segment is full, and the node starts a new one.
     #[schemars(range(min = 1))]
     pub segment_size: u64,
-    /// Whether a crash may leave a sector with neither its old nor its new content.
+    /// Whether a crash can leave a sector with neither its old nor its new contents.
     pub torn_sectors: bool,
-    /// Exceptions: the disks of single nodes.
+    /// Overrides for individual nodes' disks.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<Disk>,
 }
 
-/// The disk of one node.
+/// The disk settings of one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Disk {
-    /// The number of the node.
+    /// The node's number.
     #[schemars(range(min = 1))]
     pub node: u64,
-    /// How long its syncs take.
+    /// How long the node's syncs take.
     pub sync: Distribution,
 }
 
-/// How long nodes work on what they receive. Meanwhile further messages, requests and timeouts wait.
+/// How long nodes take to process their inputs. While a node is busy, new messages, requests and timeouts wait.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Cpus {
-    /// How many times as long all work takes as on an ordinary server. 0: it takes no time.
+    /// How many times slower all work is than on an ordinary server. With 0, work takes no time.
     #[schemars(range(max = 100_000))]
     pub slowdown: u32,
-    /// How many bytes each byte of a snapshot counts as: a small state then takes as long to write and to read as a
-    /// large one.
+    /// How many bytes each byte of a snapshot stands for. Use this to make a small state as slow to write and read as a large one.
     #[schemars(range(min = 1, max = 100_000_000))]
     pub state_scale: u32,
-    /// Exceptions: the hosts of single nodes.
+    /// Overrides for individual nodes' hosts.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub nodes: Vec<CpuOfNode>,
 }
 
-/// The speed of the host of one node.
+/// The speed of one node's host.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CpuOfNode {
-    /// The number of the node.
+    /// The node's number.
     #[schemars(range(min = 1))]
     pub node: u64,
-    /// How many times as long its work takes.
+    /// How many times slower the node's work is than on an ordinary server.
     #[schemars(range(max = 100_000))]
     pub slowdown: u32,
 }
 
-/// The clock of one node.
+/// The clock settings of one node.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Clock {
-    /// The number of the node.
+    /// The node's number.
     #[schemars(range(min = 1))]
     pub node: u64,
-    /// How far the clock is ahead at the start.
+    /// How far ahead the clock is at the start of the run.
     #[serde(default)]
     pub offset: Span,
-    /// How much too fast the clock runs, in parts per million. Negative: too slow.
+    /// How fast the clock drifts, in parts per million. Positive values make it run fast, and negative values make it run slow.
     #[serde(default)]
     #[schemars(range(min = -500_000, max = 1_000_000))]
     pub drift_ppm: i64,

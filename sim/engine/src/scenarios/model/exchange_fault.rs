@@ -8,11 +8,11 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ExchangeFault {
-    /// The request has had its effect, and the connection is reset before the reply arrives.
+    /// The request takes effect, but the connection is reset before the reply arrives.
     LoseReply,
-    /// The request has had its effect, and the caller is killed before the reply arrives.
+    /// The request takes effect, but the caller is killed before the reply arrives.
     KillCaller,
-    /// The request has had its effect, and the reply arrives late.
+    /// The request takes effect, but the reply arrives late.
     DelayReply,
     /// The connection is reset before the request arrives.
     LoseRequest,

@@ -6,34 +6,33 @@ use crate::interface::replica::MessageKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// The second phase of a run: all faults are healed, and the cluster must make progress.
+/// The second phase of a run, in which all faults are healed and the cluster must make progress.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Liveness {
-    /// Whether the run has this phase.
+    /// Whether to run this phase.
     pub check: bool,
-    /// The time within which there must be a leader, every operation must be answered, and all replicas must have
-    /// converged.
+    /// How long the cluster may take to elect a leader, answer every operation, and bring all replicas to the same state.
     pub within: Span,
-    /// Whether only a quorum comes back: random nodes, as many as every known configuration needs. The others stay
-    /// down. If not, all nodes come back.
+    /// Whether to bring back only a quorum: a random set of nodes that is just large enough for every known configuration. The
+    /// other nodes stay down. If `false`, all nodes come back.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub surviving_quorum: bool,
-    /// Whether operator requests must succeed after the cluster has recovered: the leader transfers its leadership to
-    /// another voter; the leader steps down; a spare node replaces the leader, and the leader is added again. Each must
-    /// succeed `within` the same time. Has no effect with `surviving_quorum`.
+    /// Whether to check that operator requests succeed once the cluster has recovered. Seaworthy transfers leadership to another
+    /// voter, asks the leader to step down, replaces the leader with a spare node, and adds the old leader back. Each request must
+    /// succeed in the time that `within` allows. This has no effect with `surviving_quorum`.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub recovery_check: bool,
 }
 
-/// Something that must hold at a given time.
+/// A condition that must hold at a given time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Expectation {
-    /// The time since the start of the run; by default the end of the run.
+    /// When to check the condition, measured from the start of the run. The default is the end of the run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub at: Option<Span>,
-    /// The statement that must hold.
+    /// The condition that must hold.
     pub that: Predicate,
 }
 
@@ -58,88 +57,88 @@ pub impl Expectation {
     }
 }
 
-/// A statement about a run at a given time.
+/// A condition on the state of a run at a given time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "snake_case")]
 pub enum Predicate {
-    /// Whether a running node leads in the newest term of all running nodes.
+    /// Whether a running node is the leader of the highest term that any running node has reached.
     LeaderExists(bool),
     /// This node is a leader.
     Leads(u64),
-    /// This node is no leader.
+    /// This node is not a leader.
     DoesNotLead(u64),
-    /// In its current term, this node has voted for this candidate.
+    /// This node voted for this candidate in its current term.
     VotedFor {
         /// The node that voted.
         #[schemars(range(min = 1))]
         node: u64,
-        /// The node that got the vote.
+        /// The node that received the vote.
         #[schemars(range(min = 1))]
         candidate: u64,
     },
     /// No running node is in a higher term.
     TermAtMost(u64),
-    /// A running node is in this term or a higher one.
+    /// At least one running node is in this term or a higher one.
     TermAtLeast(u64),
     /// At most this many elections have been won so far.
     ElectionsAtMost(u64),
     /// At least this many elections have been won so far.
     ElectionsAtLeast(u64),
-    /// The entries in the log of this node have exactly these terms.
+    /// The entries in this node's log have exactly these terms.
     Log {
-        /// The number of the node.
+        /// The node's number.
         #[schemars(range(min = 1))]
         node: u64,
-        /// The terms, from index 1 or from the end of its snapshot.
+        /// The terms, starting at index 1 or after the node's snapshot.
         terms: Vec<u64>,
     },
-    /// Whether all running members have equal logs, and have applied all entries.
+    /// Whether all running members have identical logs, and have applied every entry.
     Converged(bool),
-    /// Exactly these nodes are voters, in a configuration of the leader that is committed and not joint.
+    /// The leader's configuration is committed, is not joint, and lists exactly these nodes as voters.
     Voters(Vec<u64>),
-    /// Exactly these nodes are learners, in a configuration of the leader that is committed and not joint.
+    /// The leader's configuration is committed, is not joint, and lists exactly these nodes as learners.
     Learners(Vec<u64>),
-    /// The last snapshot of this node covers at least this many entries.
+    /// This node's latest snapshot covers at least this many entries.
     SnapshotAtLeast {
-        /// The number of the node.
+        /// The node's number.
         #[schemars(range(min = 1))]
         node: u64,
         /// The number of entries.
         entries: u64,
     },
-    /// The highest commit index of any running node is at least this.
+    /// The highest commit index among the running nodes is at least this value.
     CommitAtLeast(u64),
-    /// The highest commit index of any running node is at most this.
+    /// The highest commit index among the running nodes is at most this value.
     CommitAtMost(u64),
     /// At least this many operations have been answered so far.
     AnsweredAtLeast(u64),
     /// At most this many operations have been answered so far.
     AnsweredAtMost(u64),
-    /// The last completed operation of this client got this answer.
+    /// This client's most recently completed operation returned this answer.
     Answered {
-        /// The number of the client.
+        /// The client's number.
         #[schemars(range(min = 1, max = 200))]
         client: u32,
-        /// The answer, as at the prompt: `OK`, `"value"`, `(nil)`, `(integer) 1`; `(unknown)` if the client gave up.
-        /// For another application, its answer as JSON.
+        /// The answer as the prompt would print it, such as `OK`, `"value"`, `(nil)` or `(integer) 1`, or `(unknown)` if the
+        /// client gave up. For your own application, give the answer as JSON.
         #[serde(with = "crate::scenarios::json_text")]
         #[schemars(schema_with = "crate::scenarios::json_text::schema")]
         with: String,
     },
-    /// No operation so far has waited longer than this for its answer, or has ended without one. The run stops as soon as
-    /// one does. An operation that is still within its time when the run ends does not count.
+    /// Every operation so far was answered within this time. The run stops as soon as an operation waits longer, or ends without
+    /// an answer. Operations that still have time left when the run ends are ignored.
     AnsweredWithin(Span),
-    /// The cluster has so far never been without a leader for longer than this, the first election included. A leader
-    /// counts while it runs, and is connected to a majority of its voters that run and know no higher term.
-    /// A link that loses only some messages is connected. The run stops as soon as the time is over.
+    /// The cluster has never been without a leader for longer than this, including before the first election. A leader counts only
+    /// while it is running and connected to a majority of its voters, which must themselves be running and unaware of any higher
+    /// term. A link that drops only some messages still counts as connected. The run stops as soon as the limit is exceeded.
     LeaderlessAtMost(Span),
-    /// The run must violate this property. A run that does not is a failure.
+    /// The run must violate this property, and fails if it does not.
     Violated(Property),
-    /// A node has reached this mark so far.
+    /// Some node has reached this mark.
     Marked(String),
-    /// A message of this kind has arrived at a running node so far.
+    /// A message of this kind has reached a running node.
     Delivered(MessageKind),
-    /// This node has so far installed a snapshot from another node. Those that it takes itself do not count.
+    /// This node has installed a snapshot from another node. Snapshots that it took itself do not count.
     InstalledSnapshot(u64),
 }
 

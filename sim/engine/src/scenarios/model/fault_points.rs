@@ -11,31 +11,32 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 /// and a system that must get far between two firings needs the low ones.
 const RANDOM_PROBABILITIES: [u32; 4] = [10_000, 50_000, 250_000, 500_000];
 
-/// When a fault point of the system fires. With only a name, it fires at each call.
+/// A rule for when one of the system's fault points fires. If you give only a name, the point fires on every call.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[non_exhaustive]
 pub struct FaultPointRule {
-    /// The name that the system declares.
+    /// The fault point's name, as the system declares it.
     pub name: String,
-    /// Only at the calls of this node.
+    /// Fires only on this node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub node: Option<u64>,
-    /// Only at the call with this number among those that the name, the node and the times match, counted from 1.
+    /// Fires only on the nth call that matches the name, node and times, counting from 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub nth: Option<u64>,
-    /// Only at this time or later.
+    /// Fires only at or after this time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<Span>,
-    /// Only before this time.
+    /// Fires only before this time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub before: Option<Span>,
-    /// Only with this probability, at each call.
+    /// Fires on each call with this probability.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub probability: Option<Ppm>,
-    /// Only for `stall` and `short_stall` in a system file: where the thread stalls. Without it, or if no program has that function, the seed chooses.
+    /// Where the thread stalls. This applies only to `stall` and `short_stall` with a system file. If you omit it, or no program
+    /// contains the function, the seed chooses a place.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub place: Option<CodePlace>,
 }

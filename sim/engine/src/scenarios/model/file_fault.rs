@@ -4,7 +4,7 @@ use crate::base::fault::FaultKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A fault that happens at a file operation of a server.
+/// A fault that triggers at one of a server's file operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum FileFault {
@@ -12,11 +12,12 @@ pub enum FileFault {
     Crash,
     /// The process is killed.
     Kill,
-    /// The sync fails. Only syncs count.
+    /// The sync fails. With this fault, `nth` counts only syncs.
     FailSync,
-    /// The sync and later ones of its file hang, until `slow_disk`, or the end of the process or of all faults. Only syncs count.
+    /// The sync hangs, as do later syncs of the same file, until the next `slow_disk` or until the process or the faults end. With
+    /// this fault, `nth` counts only syncs.
     HangSync,
-    /// The disk is full until `free_disk`. The program learns of it in its next step.
+    /// The disk is full until `free_disk`. The program finds out in its next step.
     FillDisk,
 }
 

@@ -46,7 +46,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::num::{NonZeroU32, NonZeroU64};
 
-/// The systems for which the claim of a scenario holds, provided that they support what it uses.
+/// The systems that a scenario's claim applies to, as long as they support everything that the scenario uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum HoldsFor {
@@ -54,7 +54,7 @@ pub enum HoldsFor {
     AnySystem,
     /// Every implementation of Raft.
     AnyRaft,
-    /// Only the built-in server: the scenario relies on its timing, its choices or its injected bugs.
+    /// Only the built-in server, because the scenario relies on its timing, its design choices or its injected bugs.
     Seaworthy,
 }
 
@@ -62,13 +62,13 @@ pub enum HoldsFor {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Cluster {
-    /// The number of nodes that form the cluster at the start. Nodes are numbered from 1.
+    /// The number of nodes in the initial cluster. Nodes are numbered from 1.
     #[schemars(range(min = 1, max = 15))]
     pub nodes: u64,
-    /// The nodes that start as learners: they receive the log and have no vote (thesis §4.2.1).
+    /// The nodes that start as learners, which receive the log but do not vote (thesis §4.2.1).
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub learners: Vec<u64>,
-    /// The number of further nodes that can be added to the cluster later. Their numbers follow those of `nodes`.
+    /// The number of spare nodes that can join the cluster later. They are numbered after the initial nodes.
     #[serde(skip_serializing_if = "is_zero")]
     #[schemars(range(max = 14))]
     pub spares: u64,
@@ -76,115 +76,116 @@ pub struct Cluster {
     pub election_timeout_min: Span,
     /// The upper bound of the election timeout, exclusive.
     pub election_timeout_max: Span,
-    /// The time between the heartbeats of a leader.
+    /// The time between a leader's heartbeats.
     pub heartbeat_interval: Span,
-    /// PreVote: whether a node asks for votes without raising its term before it campaigns (thesis §9.6).
+    /// Enables PreVote: before a node campaigns, it asks whether it would win, without raising its term (thesis §9.6).
     pub pre_vote: bool,
-    /// CheckQuorum: whether a leader that hears no quorum steps down, and voters that hear a leader refuse to vote for
-    /// others (thesis §6.2).
+    /// Enables CheckQuorum: a leader steps down if it stops hearing from a quorum, and voters that are hearing from a leader
+    /// refuse to vote for other nodes (thesis §6.2).
     pub check_quorum: bool,
-    /// The greatest difference between the rates of any two clocks for which leases are safe, as 0.01 for 1 % (thesis
-    /// §6.4.1). Without it there are no leases. If the scenario's clocks differ by more, lease reads may be stale.
+    /// The largest difference between two clock rates that leases must tolerate, such as 0.01 for 1% (thesis §6.4.1). Leases are
+    /// disabled unless you set this. If the scenario's clocks differ by more, lease reads can be stale.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub lease_drift: Option<Ppm>,
-    /// The most entries in one AppendEntries message.
+    /// The maximum number of entries in one AppendEntries message.
     #[schemars(range(min = 1))]
     pub max_batch_entries: u32,
-    /// The most bytes of entries in one AppendEntries message, unless a single entry has more.
+    /// The maximum total size of the entries in one AppendEntries message, in bytes. A single entry may exceed it.
     #[schemars(range(min = 1))]
     pub max_batch_bytes: u32,
-    /// The most AppendEntries messages with entries that are in flight to one follower.
+    /// The maximum number of non-empty AppendEntries messages in flight to one follower.
     #[schemars(range(min = 1))]
     pub max_inflight_messages: u32,
-    /// The most bytes of entries that are in flight to one follower, unless a single message has more.
+    /// The maximum total size of the entries in flight to one follower, in bytes. A single message may exceed it.
     #[schemars(range(min = 1))]
     pub max_inflight_bytes: u32,
-    /// The most bytes in one entry.
+    /// The maximum size of one entry, in bytes.
     #[schemars(range(min = 1))]
     pub max_entry_bytes: u32,
-    /// The most bytes of uncommitted entries, unless a single entry has more. Further commands are refused.
+    /// The maximum total size of the uncommitted entries, in bytes. A single entry may exceed it. At the limit, new commands are
+    /// refused.
     #[schemars(range(min = 1))]
     pub max_uncommitted_bytes: u32,
-    /// The most reads that wait for confirmation at one node.
+    /// The maximum number of reads that can wait for confirmation on one node.
     #[schemars(range(min = 1))]
     pub max_pending_reads: u32,
-    /// The most entries applied in one step.
+    /// The maximum number of entries to apply in one step.
     #[schemars(range(min = 1))]
     pub max_apply_entries: u32,
-    /// The number of entries applied between two snapshots. 0: only requested snapshots are taken.
+    /// The number of entries to apply between snapshots. With 0, nodes take snapshots only on request.
     pub snapshot_interval: u64,
-    /// The number of entries covered by a snapshot that stay in the log, for followers that are slightly behind.
+    /// How many entries to keep in the log after a snapshot covers them, for followers that are slightly behind.
     pub trailing_entries: u64,
-    /// The most bytes of entries applied between two snapshots, and kept in the log behind a snapshot. 0: no limit in
-    /// bytes.
+    /// The maximum total size of the entries applied between snapshots, in bytes. It also limits the entries that stay in the log
+    /// behind a snapshot. With 0, there is no size limit.
     #[serde(skip_serializing_if = "is_zero")]
     pub snapshot_bytes: u64,
-    /// The most bytes of a snapshot in one message.
+    /// The maximum size of a snapshot chunk, in bytes.
     #[schemars(range(min = 1))]
     pub max_chunk_bytes: u32,
-    /// The most client sessions open at a time. A further session closes the least recently used one.
+    /// The maximum number of open client sessions. Opening another one closes the least recently used session.
     #[schemars(range(min = 1))]
     pub max_sessions: u32,
     /// The number of log entries after which an unused session expires.
     #[schemars(range(min = 1))]
     pub session_lifetime: u64,
-    /// Nodes whose disks are not empty at the start.
+    /// Nodes that start with data already on their disks.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub initial: Vec<InitialDisk>,
 }
 
-/// What the disk of one node holds at the start.
+/// The contents of one node's disk at the start of the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InitialDisk {
-    /// The number of the node.
+    /// The node's number.
     #[schemars(range(min = 1))]
     pub node: u64,
-    /// Its current term, at least the term of its last entry.
+    /// The node's current term, which must be at least the term of its last entry.
     pub term: u64,
-    /// The node that it voted for in that term, if it voted.
+    /// The node that it voted for in that term, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub vote: Option<u64>,
-    /// The terms of the entries in its log, from index 1. They never descend.
+    /// The terms of the entries in the node's log, starting at index 1. They must not decrease.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub log: Vec<u64>,
 }
 
-/// Clients that issue operations at random.
+/// Clients that issue random operations.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct Workload {
-    /// The number of clients, numbered from 1. Each issues one operation at a time.
+    /// The number of clients, which are numbered from 1. Each client issues one operation at a time.
     #[schemars(range(min = 1, max = 64))]
     pub clients: u32,
     /// How long a client waits between operations.
     pub think_time: Distribution,
-    /// How long a client waits for an answer before it asks another node.
+    /// How long a client waits for an answer before it tries another node.
     pub attempt_timeout: Span,
-    /// How long a client tries before it gives up. The outcome of the operation is then unknown.
+    /// How long a client keeps trying before it gives up, which leaves the operation's outcome unknown.
     pub operation_timeout: Span,
-    /// The number of keys in use at a time. Only for the key-value store.
+    /// The number of keys in use at any time. This applies only to the key-value store.
     #[schemars(range(min = 1, max = 1000))]
     pub keys: u32,
-    /// The relative frequency of each command: `{"SET": 3, "GET": 5}`. Only for the key-value store.
+    /// The relative frequency of each command, such as `{"SET": 3, "GET": 5}`. This applies only to the key-value store.
     pub commands: BTreeMap<CommandName, u32>,
-    /// The relative frequency of each read mode: `{"leader": 2, "follower": 1}`.
+    /// The relative frequency of each read mode, such as `{"leader": 2, "follower": 1}`.
     #[schemars(schema_with = "json_schema::reads")]
     pub reads: BTreeMap<ReadModeName, u32>,
-    /// The probability that a client sends a request to a random node instead of the presumed leader.
+    /// The probability that a client sends a request to a random node, instead of the one that it believes is the leader.
     pub misdirected: Ppm,
-    /// The probability that a client sends a request twice although no retry is needed.
+    /// The probability that a client sends a request twice, even though it does not need to retry.
     pub resend: Ppm,
-    /// The number of clients that only read, and change the node only when it stops answering. They find deposed
-    /// leaders that still answer.
+    /// The number of read-only clients that stay with one node until it stops answering. They catch deposed leaders that still
+    /// answer reads.
     pub sticky_readers: u32,
-    /// The number of further clients that change the node only when it stops answering, and also write. They make a
-    /// leader without a quorum append entries that it cannot commit.
+    /// The number of additional clients that stay with one node until it stops answering, and also write. They make a leader that
+    /// has lost its quorum append entries that it cannot commit.
     pub sticky_writers: u32,
-    /// When clients start.
+    /// When clients start issuing operations.
     pub start: Span,
-    /// When clients stop issuing operations; by default at the end of `duration`.
+    /// When clients stop issuing operations. The default is the end of `duration`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub stop: Option<Span>,
 }
@@ -193,13 +194,13 @@ pub struct Workload {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ReadModeName {
-    /// By the leader, after a quorum has confirmed that it still leads (thesis §6.4).
+    /// The leader answers, after a quorum confirms that it is still the leader (thesis §6.4).
     Leader,
-    /// By the leader alone, while its lease lasts (thesis §6.4.1).
+    /// The leader answers by itself, as long as its lease is valid (thesis §6.4.1).
     Lease,
-    /// By any node, after it has asked the leader for the index to read at.
+    /// Any node answers, after asking the leader which index to read at.
     Follower,
-    /// By any node at once, from its own state, which may be old.
+    /// Any node answers immediately from its own state, which may be out of date.
     Stale,
 }
 

@@ -29,7 +29,7 @@ macro_rules! scenario {
         }
     };
     (declare: $($(#[$about:meta])* $field:ident: $type:ty,)*) => {
-        /// A cluster, its environment, the faults and operations of a run, and what must hold.
+        /// A scenario describes a cluster, its environment, the faults and operations in a run, and what must hold.
         #[derive(Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
         #[serde(deny_unknown_fields)]
         pub struct Scenario {
@@ -47,114 +47,117 @@ macro_rules! scenario {
 
 scenario! {
     frozen:
-    /// The path or address of the JSON Schema, for editors. Nothing else reads it.
+    /// The path or URL of the JSON Schema. Only editors use it.
     #[serde(rename = "$schema", default, skip_serializing_if = "Option::is_none")]
     schema: Option<String>,
-    /// A short name in lower case with dashes. A bundled scenario has the name of its file.
+    /// A short, lowercase name with dashes. For a bundled scenario, it matches the file name.
     name: String,
     /// What this scenario shows, in one or two sentences.
     claim: String,
-    /// The systems for which the claim holds. A sweep without arguments runs the bundled scenarios that hold for its
-    /// system.
+    /// The systems that the claim applies to. A sweep without arguments runs every bundled scenario that applies to the system
+    /// under test.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     holds_for: Option<HoldsFor>,
-    /// Features without which the claim does not hold, although the scenario can be run. A sweep leaves out a bundled
-    /// scenario if the system lacks one of them.
+    /// Features that the claim depends on, even though the scenario could run without them. A sweep skips a bundled scenario if
+    /// the system lacks any of them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     needs_features: Vec<Feature>,
-    /// Seeds at which this scenario has failed. Every sweep runs them first, whatever its range of seeds.
+    /// Seeds that have made this scenario fail. Every sweep runs them first, regardless of its own seed range.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     seeds: Vec<u64>,
-    /// The length of the run before the liveness phase. Nothing in the scenario is scheduled later.
+    /// How long the run lasts before the liveness phase. Nothing in the scenario can be scheduled after this time.
     #[serde(default = "default_duration")]
     duration: Span,
     /// The nodes and their settings.
     #[serde(default)]
     cluster: Cluster,
-    /// Latency, loss and duplication of messages.
+    /// Message latency, loss and duplication.
     #[serde(default)]
     network: Network,
-    /// How disks work, and how fast they are.
+    /// How the disks behave, and how fast they are.
     #[serde(default)]
     disk: Disks,
-    /// How long nodes work on what they receive. By default work takes no time.
+    /// How long nodes take to process their inputs. By default, processing takes no time.
     #[serde(default, skip_serializing_if = "Cpus::is_default")]
     cpu: Cpus,
-    /// Nodes whose clocks are wrong.
+    /// Nodes whose clocks are offset or drift.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     clocks: Vec<Clock>,
-    /// Clients that issue operations at random. Without a workload, only the timeline issues operations.
+    /// Clients that issue random operations. Without a workload, all operations come from the timeline.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     workload: Option<Workload>,
-    /// Actions at fixed times.
+    /// Actions that run at fixed times.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     timeline: Vec<TimelineEvent>,
-    /// Rules for single messages. The first rule that matches a message decides.
+    /// Rules that decide what happens to individual messages. The first matching rule wins.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     rules: Vec<Rule>,
-    /// Faults at random times.
+    /// Faults that recur at random times.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     nemesis: Vec<Nemesis>,
-    /// When the fault points in the code of the system fire. A point fires if any of its rules says so, and is off
-    /// without one.
+    /// Rules for when the fault points in the system's code fire. A point fires if any of its rules matches, and never fires if it
+    /// has no rules.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     fault_points: Vec<FaultPointRule>,
-    /// The check after `duration`: all faults are healed, and the cluster must make progress in time.
+    /// The phase after `duration`, in which all faults are healed and the cluster must make progress within a time limit.
     #[serde(default)]
     liveness: Liveness,
-    /// What must hold at given times, or at the end of the run.
+    /// Conditions that must hold at given times, or at the end of the run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     expect: Vec<Expectation>,
-    /// Custom properties that the scenario is about. A program that lacks one refuses the scenario, instead of passing it.
+    /// Custom properties that the scenario tests. If the program does not define one of them, it rejects the scenario instead of
+    /// passing it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     needs_properties: Vec<String>,
-    /// Injected bugs, by their names in the catalogue (`seaworthy bugs`).
+    /// The bugs to inject, by their names in the catalogue (`seaworthy bugs`).
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     injected: Vec<String>,
     ;
     added:
-    /// Whether faults begin only once the system serves. The faults of `timeline` and `nemesis` that are due before a client
-    /// has had an answer are left out, and no fault point fires until then. A system without clients ignores it.
+    /// Whether to hold off faults until the system is serving requests. Until a client receives its first answer, Seaworthy skips
+    /// the faults in `timeline` and `nemesis`, and no fault point fires. Systems without clients ignore this.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     faults_after_first_answer: bool,
-    /// Makes the start the same for every seed, so that a sweep of a system file can begin its runs from checkpoints. Faults that are
-    /// due in it are left out. Only for a server.
+    /// Makes the run start the same way for every seed, so that a sweep of a system file can resume from checkpoints. Faults that
+    /// fall within the shared start are skipped. Servers only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     shared_start: Option<SharedStart>,
-    /// The nodes that begin as the old version of the system: their numbers, or `"all"`. The others begin as the new one.
+    /// The nodes that start on the old version of the system, as a list of numbers or `"all"`. The other nodes start on the new
+    /// version.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     old_nodes: Vec<Target>,
-    /// The nodes that are down at the beginning. `restart` starts them for the first time.
+    /// The nodes that are down when the run begins. Use `restart` to start them for the first time.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     late_nodes: Vec<u64>,
-    /// The behaviours of Linux that the hosts have besides their default ones. Only for a server.
+    /// Linux behaviours to enable on the hosts, in addition to the default ones. Servers only.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     host_faults: Vec<HostFault>,
-    /// Values for the `settings` of a system file, by their names. A setting that is left out has its first value.
+    /// Values for a system file's `settings`, by name. Any setting that you omit takes its first value.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     settings: BTreeMap<String, String>,
-    /// What the clients of `workload` ask. Only for a server that declares workloads.
+    /// The operations that the `workload` clients send. This applies only to servers that declare workloads.
     #[serde(default, skip_serializing_if = "Operations::is_default")]
     operations: Operations,
-    /// Whether the run ends by reading back what was acknowledged, through every node, after all faults are healed. The faults
-    /// end early if an answer has missed an update. Only for a server.
+    /// Whether to finish the run by healing all faults and reading back every acknowledged update through every node. The faults
+    /// end early if an answer is missing an update. Servers only.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     read_back: bool,
-    /// Whether clients update old keys again after the final reads, and ask each node for each kind of request. Only for a server.
+    /// Whether clients update old keys again after the final reads, and send every kind of request to every node. Servers only.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     last_updates: bool,
-    /// Faults are left out, and test commands wait, until the setup is complete. With a `test` on the timeline, the default is `{}`.
-    /// Only for a system file.
+    /// Skips faults and holds back test commands until the setup is complete. If the timeline contains a `test`, the default is
+    /// `{}`. System files only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     setup: Option<super::Setup>,
-    /// Whether a fault is left out if it could take more nodes down than the server's `max_nodes_down`. Other systems ignore it.
+    /// Whether to skip any fault that could take down more nodes than the server's `max_nodes_down`. Other systems ignore this.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     limits_nodes_down: bool,
-    /// Whether the times of events vary at each seed that is not in `seeds`. Such a test still finds its bug after a change of the timing.
+    /// Whether to vary the times of events for every seed that is not in `seeds`. This helps a regression test find its bug even
+    /// after the system's timing changes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     varied_times: bool,
-    /// The suspects that fail the run, each given by its id or by the name of its rule, such as `suspect.failed_stop`. The saved run of
-    /// a suspect lists that suspect here.
+    /// The suspects that fail the run, each given by its id or by the name of its rule, such as `suspect.failed_stop`. When
+    /// Seaworthy saves a suspect's run, it lists the suspect here.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     fail_on_suspects: Vec<String>,
 }

@@ -4,13 +4,13 @@ use crate::base::time::Span;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A start that is the same for every seed of a run. It has no faults, and its clients have the default `operations`.
+/// An opening phase that is the same for every seed. It contains no faults, and its clients use the default `operations`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SharedStart {
-    /// Takes the place of the run's seed during the start.
+    /// The seed to use during the shared start, in place of the run's seed.
     pub seed: u64,
-    /// Its end. With `faults_after_first_answer`, it lasts until that answer if this comes later, and leaves out all of the
-    /// timeline in between.
+    /// When the shared start ends. With `faults_after_first_answer`, it extends to the first answer if that comes later, and any
+    /// timeline events in between are skipped.
     pub until: Span,
 }

@@ -4,17 +4,17 @@ use crate::base::fault::FaultKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-/// A fault that happens in the middle of the start of a Linux program.
+/// A fault that interrupts a Linux program while it starts up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum StartFault {
-    /// The node gets `SIGTERM`.
+    /// The node receives `SIGTERM`.
     Stop,
-    /// Its processes are killed.
+    /// The node's processes are killed.
     Kill,
-    /// Its host loses power.
+    /// The node's host loses power.
     Crash,
-    /// It is frozen.
+    /// The node is frozen.
     Pause,
 }
 

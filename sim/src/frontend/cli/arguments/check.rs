@@ -14,106 +14,105 @@ const READING: &str = "How to read the files";
 const LIMITS: &str = "Limits";
 
 const CHECK_DETAILS: &str = "\
-A history lists what clients asked for and which answers they got. It is
-linearizable if the answers could come from a system that carries out one
-operation after another. For a violation, the command prints the operations that
-contradict each other. docs/check.md shows how to record a history, and
-docs/history-formats.md has the names of fields and the words of outcomes.
+A history records the requests that clients made and the answers they received.
+It is linearizable if a system that performs one operation at a time could have
+given the same answers. If it is not, this command prints the operations that
+contradict each other. To learn how to record a history, run `explain check`.
+For the supported field names and outcomes, run `explain history-formats`.
 
-The format of a file is recognised. An operation is two events:
+The file format is detected automatically. Each operation is a pair of events:
   csv         3,invoke,write,7,1250
-              process, type, operation, value, time; a header may name the
-              columns, also key and revision
+              process, type, operation, value, time; an optional header names
+              the columns, and can add key and revision
   json        {\"process\": 3, \"type\": \"ok\", \"f\": \"read\", \"value\": 7}
   edn         {:process 3, :type :ok, :f :read, :value 7}
   jepsen-log  INFO  jepsen.util - 3  :ok  :read  7
-The type is invoke at the start. At the end it is ok, fail if the operation had
-no effect, or info if that is unknown. A row or a map with a start and an end is
-a whole operation. Files may be compressed (gzip or zstd).";
+The first event has the type invoke. The second has the type ok, fail if the
+operation had no effect, or info if the outcome is unknown. A single row or map
+with a start and an end also works. Files can be compressed with gzip or zstd.";
 
 #[derive(Debug, Args)]
 #[command(after_help = CHECK_DETAILS)]
 #[command(group(ArgGroup::new("by_rules").multiple(true).conflicts_with_all(["model", "initial", "unknown_initial"])))]
 pub(crate) struct CheckArguments {
-    /// Files, folders of them, or "-" for standard input
+    /// Histories to check: files, folders, or "-" for standard input
     #[arg(value_name = "FILE", required = true)]
     pub(crate) files: Vec<String>,
-    /// What the system is [default: recognised by its operations]
+    /// Data type to check against [default: recognised by its operations]
     #[arg(long, help_heading = CHECKS)]
     pub(crate) model: Option<ModelName>,
-    /// Judge by the rules of this workload, and name the one that is broken
+    /// Check against this workload's rules, and report which rule is broken
     #[arg(long, value_name = "NAME", value_delimiter = ',', group = "by_rules")]
     #[arg(value_parser = named(workloads::Workload::ALL, workloads::Workload::name), help_heading = CHECKS)]
     workload: Vec<workloads::Workload>,
-    /// Option of a workload: stale_reads, trims, repeated_deliveries, repeated_appends, without_confirm or redelivers;
-    /// log.repeated_deliveries is only for the log
+    /// Enable a workload option: stale_reads, trims, repeated_deliveries, repeated_appends, without_confirm or redelivers;
+    /// log.repeated_deliveries applies only to the log
     #[arg(long, value_name = "OPTION", value_delimiter = ',', requires = "by_rules", help_heading = CHECKS)]
     allow: Vec<String>,
-    /// Judge transactions on lists at this level; implies --workload transactions
+    /// Check list transactions at this isolation level; implies --workload transactions
     #[arg(long, value_name = "LEVEL", group = "by_rules", value_parser = named(Isolation::ALL, Isolation::name))]
     #[arg(help_heading = CHECKS)]
     isolation: Option<Isolation>,
-    /// Value of all registers or counters at the start [default: nil, or 0]
+    /// Initial value of every register or counter [default: nil, or 0]
     #[arg(long, value_name = "VALUE", allow_hyphen_values = true, help_heading = CHECKS)]
     pub(crate) initial: Option<String>,
-    /// Each register had some value before the recording
+    /// Assume that every register already held some value before the recording began
     #[arg(long, conflicts_with = "initial", help_heading = CHECKS)]
     unknown_initial: bool,
-    /// A verdict that rests on a guess is "undecided", and a --column that matches no field is an error
+    /// Report "undecided" if the verdict depends on a guess, and fail if a --column matches no field
     #[arg(long, help_heading = CHECKS)]
     pub(crate) strict: bool,
-    /// The files are from the clients of one run: check them as one history
+    /// Check the files as one history, for example if each client wrote its own file
     #[arg(long, help_heading = READING)]
     pub(crate) join: bool,
-    /// Each file is a history of its own, even if it seems to be a part of one
+    /// Check each file separately, even if it looks like part of a larger history
     #[arg(long, conflicts_with = "join", help_heading = READING)]
     pub(crate) separate: bool,
     /// Format of the files [default: recognised]
     #[arg(long, value_name = "FORMAT", help_heading = READING)]
     pub(crate) input: Option<InputFormat>,
-    /// Column or field that has the process, type, operation, value, time, key, revision, start, end, input, output, outcome,
-    /// error, failed, unknown, found, expected, new, swapped, operations or duration, or that is ignored
+    /// Say what a column or field contains. ROLE is process, type, operation, value, time, key, revision, start, end, input,
+    /// output, outcome, error, failed, unknown, found, expected, new, swapped, operations, duration or ignored
     #[arg(long, value_name = "ROLE=NAME", value_parser = column, help_heading = READING)]
     column: Vec<(Role, String)>,
-    /// Word of the files that means invoke, ok, fail or info; * is every word in doubt
+    /// Read WORD as invoke, ok, fail or info; * matches every unknown or ambiguous word
     #[arg(long, value_name = "TYPE=WORD", value_parser = outcome, help_heading = READING)]
     outcome: Vec<(EventKind, String)>,
-    /// Word of the files that means read, write or another operation
+    /// Read WORD as the operation NAME, such as read or write
     #[arg(long, value_name = "NAME=WORD", value_parser = operation, help_heading = READING)]
     operation: Vec<(Function, String)>,
-    /// Word in the place of a value that means nil, text (itself) or unknown (an error); or word for true or false, as in a
-    /// field "swapped"
+    /// Read the value WORD as nil, text (the word itself) or unknown (an error), or as true or false in a field such as "swapped"
     #[arg(long, value_name = "AS=WORD", value_parser = value, help_heading = READING)]
     value: Vec<(ValueMeaning, String)>,
-    /// Unit of a field with times: s, ms, us or ns; * is every field that states none
+    /// Unit of a time field: s, ms, us or ns; * matches every field without a unit
     #[arg(long, value_name = "NAME=UNIT", value_parser = unit, help_heading = READING)]
     unit: Vec<(String, Unit)>,
-    /// Order of an end and a start of one client at the same time [default: concurrent]
+    /// How to order a client's operations when one ends at the same time as the next starts [default: concurrent]
     #[arg(long, value_name = "HOW", help_heading = READING)]
     same_time: Option<SameTime>,
-    /// What orders the events; Jepsen's own files use lines [default: time; in EDN only if times go back]
+    /// Order events by time or by line; Jepsen's own files use lines [default: time; in EDN only if times go back]
     #[arg(long, value_name = "BY", help_heading = READING)]
     order: Option<Order>,
-    /// What a read of nil has found; logs of Jepsen are read like EDN [default: absent; for registers in EDN unknown]
+    /// What a read that returns nil means; Jepsen logs are treated like EDN [default: absent; for registers in EDN unknown]
     #[arg(long, value_name = "AS", help_heading = READING)]
     nil_read: Option<NilRead>,
-    /// What the text "4" is [default: number]
+    /// How to read a string of digits, such as "4" [default: number]
     #[arg(long, value_name = "AS", help_heading = READING)]
     digits: Option<Digits>,
-    /// What happens to spaces around a cell [default: trim]
+    /// How to handle spaces around a cell [default: trim]
     #[arg(long, value_name = "HOW", help_heading = READING)]
     spaces: Option<Spaces>,
-    /// What a cas did that failed in a log of Jepsen, or had no success [default: nothing]
+    /// Whether a cas compared the value, if it failed in a Jepsen log or reported no success [default: nothing]
     #[arg(long, value_name = "AS", help_heading = READING)]
     failed_cas: Option<FailedCas>,
-    /// Outcome of a failure with a timeout or a lost connection [default: info; fail if that is its type]
+    /// Outcome of an operation that failed with a timeout or a lost connection [default: info; fail if that is its type]
     #[arg(long, value_name = "AS", help_heading = READING)]
     failed_timeout: Option<FailedTimeout>,
-    /// Maximum number of steps for each key, before the result is "undecided"
+    /// Maximum number of search steps per key before the result is "undecided"
     #[arg(long, value_name = "N", default_value = "1000000000", value_parser = positive::<NonZeroU64>)]
     #[arg(help_heading = LIMITS)]
     pub(crate) steps: NonZeroU64,
-    /// Keep all operations in memory, however many they are
+    /// Keep all operations in memory, however many there are
     #[arg(long, help_heading = LIMITS)]
     pub(crate) in_memory: bool,
     /// Write an interactive timeline of the violation to this HTML file

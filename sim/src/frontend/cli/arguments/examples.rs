@@ -70,7 +70,7 @@ fn of_other_systems(command: &str) -> &'static [Example] {
 
 fn of_any_system(command: &str) -> &'static [Example] {
     match command {
-        "" => &[("replay --html run.html", "look at the last failure")],
+        "" => &[("replay --html run.html", "view the last failure")],
         "new" => &[
             ("new --kind raft my-raft", "a Raft in Rust"),
             ("new --language python mine", "a protocol in Python"),
@@ -81,7 +81,7 @@ fn of_any_system(command: &str) -> &'static [Example] {
             ("sweep --for 10min --html sweep.html", ""),
             ("sweep my.json --seeds 10000 --jobs 8", ""),
             ("sweep scenarios/regressions", "all scenarios in a folder"),
-            ("sweep crash-test", "one row per class of faults"),
+            ("sweep crash-test", "one row per fault class"),
             ("sweep --shard 2/4", "the second of four machines"),
             ("sweep --no-swarm --format json", ""),
         ],
@@ -91,7 +91,13 @@ fn of_any_system(command: &str) -> &'static [Example] {
             ("run swarm --seed 1234 --format json", ""),
         ],
         "list" => &[("list generators faults", ""), ("list properties rules", "")],
-        "explain" => &[("explain E0106", ""), ("explain zero_tail", ""), ("explain register.lost", "")],
+        "explain" => &[
+            ("explain E0106", ""),
+            ("explain zero_tail", ""),
+            ("explain register.lost", ""),
+            ("explain guides", "list the pages of the manual"),
+            ("explain suites", "print one of them"),
+        ],
         "merge" => &[
             ("sweep --shard 1/2 --format json > 1.json", ""),
             ("sweep --shard 2/2 --format json > 2.json", ""),

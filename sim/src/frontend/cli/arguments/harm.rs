@@ -10,24 +10,26 @@ use std::num::{NonZeroU64, NonZeroUsize};
 use std::path::PathBuf;
 
 const HARM_DETAILS: &str = "\
-Keeps the run until it breaks its rule, and tries other faults and operations
-from there on. It ends at the first run with a harm: a wrong answer, lost data,
-a panic or a standstill. That run is shrunk, and still breaks the same rule
-first. With --without, it looks past a harm for another one.
-The result does not depend on --jobs, unless --budget ends the command early.
+Seaworthy replays the run up to the point where it breaks the rule, and tries
+different faults and operations from there. It stops at the first run that does
+harm: a wrong answer, lost data, a panic or a stalled cluster. It then shrinks
+that run, making sure that it still breaks the same rule first. To look past one
+harm for another, use --without.
 
-Exits with 1 if it finds a harm, and with 3 if it finds none: that proves
-nothing. Exits with 2 if the run passes, or is a harm already.";
+The result does not depend on --jobs, unless --budget stops the command early.
+
+The exit code is 1 if a harm is found, and 3 if none is found, which does not
+prove that the bug is harmless. It is 2 if the run passes, or already does harm.";
 
 #[derive(Debug, Args)]
 #[command(after_help = HARM_DETAILS)]
 pub(crate) struct HarmArguments {
     #[command(flatten)]
     pub(crate) failure: FailureArguments,
-    /// Time limit for the search, and again for shrinking
+    /// Time limit for the search; shrinking gets the same amount again
     #[arg(long, alias = "for", value_name = "T", default_value = "60s", help_heading = AMOUNT)]
     pub(crate) budget: Span,
-    /// Maximum number of runs of the search
+    /// Maximum number of runs to try
     #[arg(long, value_name = "N", default_value = "20000", value_parser = positive::<NonZeroU64>)]
     #[arg(help_heading = AMOUNT)]
     pub(crate) runs: NonZeroU64,
@@ -35,20 +37,20 @@ pub(crate) struct HarmArguments {
     #[arg(long, value_name = "N", default_value_t = CANDIDATES, value_parser = positive::<NonZeroU64>)]
     #[arg(help_heading = AMOUNT)]
     pub(crate) candidates: NonZeroU64,
-    /// Number of threads; the results do not depend on it [default: one per core]
+    /// Number of threads; does not affect the results [default: one per core]
     #[arg(short, long, value_name = "N", value_parser = positive::<NonZeroUsize>, env = "SEAWORTHY_JOBS", hide_env_values = true)]
     #[arg(help_heading = AMOUNT)]
     pub(crate) jobs: Option<NonZeroUsize>,
-    /// Count no run that also breaks this rule, because another bug breaks it
+    /// Ignore runs that also break this rule, for example because of another bug
     #[arg(long, value_name = "RULE", help_heading = CHECKS)]
     pub(crate) avoid: Vec<String>,
-    /// Write the scenario with the harm to this file [default: a new file in --out]
+    /// Write the scenario that causes the harm to this file [default: a new file in --out]
     #[arg(short, long, value_name = "FILE", help_heading = OUTPUT)]
     pub(crate) output: Option<PathBuf>,
-    /// Write an interactive timeline of its run to this HTML file
+    /// Write an interactive timeline of the harmful run to this HTML file
     #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
     pub(crate) html: Option<PathBuf>,
-    /// Output format; json is one object, of type "harm"
+    /// Output format; json prints one object of type "harm"
     #[arg(long, default_value = "human", help_heading = OUTPUT)]
     pub(crate) format: HumanOrJson,
 }

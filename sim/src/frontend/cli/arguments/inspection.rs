@@ -16,25 +16,26 @@ const HEADING: &str = "Debugging with a system file";
     group = ArgGroup::new("script").args(["exec", "shell"]).conflicts_with_all(["break_at", "trace", "html", "format"]),
 )]
 pub(crate) struct InspectionArguments {
-    /// Open gdb on a process of a node; COMMAND starts another gdb, or gives it options
+    /// Attach gdb to one of a node's processes; use COMMAND to choose a different gdb or to pass it options
     #[arg(long, value_name = "COMMAND", num_args = 0..=1, require_equals = true, default_missing_value = "gdb", help_heading = HEADING)]
     pub(crate) gdb: Option<String>,
-    /// Run a shell command on a node, and exit with its code
+    /// Run a shell command on a node, and exit with the command's exit code
     #[arg(long, value_name = "COMMAND", help_heading = HEADING)]
     pub(crate) exec: Option<String>,
     /// Open a shell on a node
     #[arg(long, help_heading = HEADING)]
     pub(crate) shell: bool,
-    /// Write the files, logs and cores of all nodes, the history and a packet capture to this new folder
+    /// Export every node's files, logs and core dumps, plus the history and a packet capture, to this new folder
     #[arg(long, value_name = "DIR", conflicts_with = "break_at", help_heading = HEADING)]
     pub(crate) export: Option<PathBuf>,
-    /// The moment for --gdb, --exec, --shell and --export: right before this step or virtual time, such as 61 or 2.5s [default: at the failure, or at the end]
+    /// When to stop for --gdb, --exec, --shell or --export: just before this step or virtual time, such as 61 or 2.5s [default: at
+    /// the failure, or at the end]
     #[arg(long, value_name = "STEP|T", value_parser = moment, requires = "tool", conflicts_with = "break_at", help_heading = HEADING)]
     pub(crate) at: Option<Moment>,
-    /// The node, such as 1, n1 or a service [default: that of the step or of the failure, or n1]
+    /// Node to inspect, such as 1, n1 or a service name [default: that of the step or of the failure, or n1]
     #[arg(long, value_name = "N", requires = "on_node", help_heading = HEADING)]
     pub(crate) on: Option<String>,
-    /// The process for gdb [default: the one that fails, or the server that runs next]
+    /// Process to attach gdb to [default: the one that fails, or the server that runs next]
     #[arg(long, value_name = "NAME|PID", requires = "debugger", help_heading = HEADING)]
     pub(crate) process: Option<String>,
     /// Whether `--break` has become `at`, so that the user starts gdb unless `gdb` is given.

@@ -44,76 +44,83 @@ const STYLES: Styles = Styles::styled()
     .placeholder(AnsiColor::Cyan.on_default());
 
 const DETAILS: &str = "\
-It runs a cluster in virtual time, injects network, disk and clock faults, and
-shrinks each failure to a scenario that you can replay. A scenario describes a
-cluster, its clients and its faults. Generators make random scenarios from
-seeds. The same seed always gives the same run.
+Seaworthy runs a cluster in virtual time, injects network, disk and clock
+faults, and shrinks each failure to a scenario that you can replay. A scenario
+describes a cluster, its clients and its faults. Generators turn seeds into
+random scenarios, and the same seed always produces the same run.
+
+The manual is built in. Run `explain guides` to list its pages.
 
 Exit codes:
-    0  all results as expected
+    0  all results were as expected
     1  a property was violated, or an expectation was missed
-    2  wrong usage or input
-    3  undecided: a run exceeded a limit
+    2  invalid usage or input
+    3  undecided, for example because a run exceeded a limit
     4  nothing was run, or the runs checked nothing
-    5  two runs of the same seed differed
+    5  two runs with the same seed differed
    70  internal error
   130  interrupted
-  143  ended by SIGTERM";
+  143  stopped by SIGTERM";
 
 const RUN_DETAILS: &str = "\
-A failing run is saved below --out, with all that `replay` needs.
+Failing runs are saved under --out, with everything that `replay` needs.
 
 Formats:
-  human   text for people
-  json    one JSON object per run, after one per line of the trace
+  human   readable text
+  json    one JSON object per run, preceded by one per line of the trace
   jsonl   the same as json
   junit   one XML document, with a test suite per scenario
-  github  workflow commands of GitHub Actions: one error per failure, one notice
-Each JSON object has a schema_version and a type: \"trace\", \"run\", or \"failure\"
-for a run that panicked or was not deterministic. Fields named ..._seconds are
-numbers; other times are texts such as \"3.39s\".";
+  github  GitHub Actions annotations: an error per failure, and one notice
+Every JSON object includes a schema_version and a type, which is \"trace\", \"run\",
+or \"failure\" for a run that panicked or was not deterministic. Fields named
+..._seconds are numbers, and other times are strings such as \"3.39s\".";
 
 const BUGS_DETAILS: &str = "\
-This tests the checkers. Each bug of the system is injected, and seed after seed
-is run until a checker finds it. A run counts only if it passes without the bug.
-The search is repeated with other seeds.
-Each seed stands for about 100 random scenarios, from the generators of a sweep.
-Most bugs are searched for in random scenarios. A bug that is too rare there has
-a scenario of its own, and is marked with * in the table.
+Use this command to test the checkers. Seaworthy injects each of the system's
+bugs, and runs one seed after another until a checker finds it. A run counts
+only if it passes without the bug. The search is then repeated with new seeds.
 
-Columns of the table:
-  found by  the property that was violated first
+Each seed produces about 100 random scenarios, using the same generators as a
+sweep. Bugs that random scenarios trigger too rarely have a dedicated scenario
+instead, and are marked with * in the table.
+
+Columns:
+  found by  the first property that was violated
   first     the seed that found the bug in the first search
-  median    number of runs until the bug was found, median of the searches
-  worst     the same, for the worst search
-  step      the step of the first search's run at which the bug was found
-  cpu       CPU time until the bug was found, median of the searches
-  first in  the generator to which the seed in `first` belongs
-Exits with 1 if a bug is not found, or is found by the wrong checker.
+  median    the median number of runs that a search needed to find the bug
+  worst     the highest number of runs that a search needed
+  step      the step at which the first search's run exposed the bug
+  cpu       the median CPU time that a search needed
+  first in  the generator that the seed in `first` belongs to
+The exit code is 1 if a bug is not found, or is found by the wrong checker.
 
-With --study each search is made three times: with all checkers, without those
-that see disks, and with only those that see what clients see. It prints a table
-in Markdown, and exits with 1 if a run without an injected bug fails.
+With --study, each search runs three times: with all checkers, without the ones
+that inspect disks, and with only the ones that see what clients see. The result
+is a Markdown table, and the exit code is 1 if a run fails without a bug.
 
-With --harm, the first run that finds each bug is given to `harm`, if it breaks
-a rule. Each search gets 10s, or --for: CPU time, or real time with --system.
+With --harm, the first run that finds each bug is passed to `harm` if it breaks
+a rule. Each search is limited to 10s or to --for, measured in CPU time, or in
+real time with --system.
 
 Formats:
-  human   a table, and details of the bugs that are named
+  human   a table, followed by details of any bugs that you name
   json    one JSON object, of type \"bugs\", \"study\" or \"harms\"
-For a system of your own, the run that finds each bug is saved and comes first,
-in JSON as an object of type \"run\". A repeated command differs only in the CPU
-times.";
+For your own system, the run that finds each bug is saved and printed first. In
+JSON, it is an object of type \"run\". If you repeat the command, only the CPU
+times change.";
 
 const REPLAY_DETAILS: &str = "\
-Exits with 1 if the run still fails, and with 0 if it does not. After a change,
-a saved failure may pass by chance, so it must also be absent from similar runs.
-The failure may be a file from `pack`, whose programs run with your rights.";
+The exit code is 1 if the run still fails, and 0 if it is fixed. After you
+change your code, a saved failure can pass by luck, so Seaworthy also checks
+that similar runs no longer show it.
+
+You can also replay a file from `pack`. Note that the programs in a pack run
+with your permissions.";
 
 const LIST_DETAILS: &str = "\
-A list has what applies to the system under test. In the format for people, the
-generators and faults of other systems follow. With --quiet, only the names are
-printed.";
+Each list shows what applies to the system under test. The human format also
+shows the generators and faults for other kinds of system. Use --quiet to print
+only the names.";
 
 /// Seaworthy is a deterministic simulation tester for distributed systems.
 #[derive(Debug, Parser)]
@@ -140,50 +147,51 @@ pub(crate) struct Arguments {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Create a project, a system file from a compose file, or a scenario
+    /// Create a starter project or a scenario, or convert a compose file
     New(new::NewArguments),
-    /// Search for failures: run scenarios with many seeds, and random scenarios
+    /// Search for failures by running written and random scenarios with many seeds
     Sweep(SweepArguments),
-    /// Run a failure again, and report whether it still fails
+    /// Replay a failure, and report whether it still fails
     Replay(ReplayArguments),
     /// Reduce a failure to a small scenario
     Shrink(ShrinkArguments),
-    /// Keep a failure as a regression test, which fails until the bug is fixed
+    /// Save a failure as a regression test that fails until the bug is fixed
     Keep(KeepArguments),
     /// Run each scenario once
     Run(RunArguments),
-    /// Check that a system file or a program works
+    /// Check that a system file or a program works with Seaworthy
     #[cfg(feature = "process")]
     Process(process::ProcessArguments),
     /// List scenarios, generators, faults, properties, rules or injected bugs
     List(ListArguments),
-    /// Explain an error code, a fault, a property, a rule or another name
+    /// Print a guide, or explain an error code, fault, property or rule
     Explain {
-        /// A code such as E0106, a name such as crash or register.lost, or "excuses" [default: list the codes]
+        /// An error code such as E0106, a name such as crash or register.lost, or a guide such as suites. Use "guides" or
+        /// "excuses" for a list [default: list the codes]
         name: Option<String>,
     },
-    /// Follow a broken rule to its harm: a wrong answer, lost data or a standstill
+    /// Search for the harm that a broken rule can cause, such as a wrong answer, lost data or a stalled cluster
     Harm(HarmArguments),
-    /// Pack a failure of a system file with its programs, to replay it elsewhere
+    /// Bundle a system file's failure with its programs, so that it replays on another machine
     #[cfg(feature = "process")]
     Pack(pack::PackArguments),
-    /// Join the results of the shards of a sweep
+    /// Combine the results of a sharded sweep
     Merge(MergeArguments),
-    /// Check recorded histories for linearizability, or by the rules of a workload such as a queue, a log or transactions
+    /// Check recorded histories for linearizability, or against the rules of a workload such as a queue, a log or transactions
     #[cfg(feature = "cli")]
     Check(check::CheckArguments),
-    /// Test ordinary Go: your package, a Raft lab or a Maelstrom solution
+    /// Test ordinary Go code: your own package, a Raft lab or a Maelstrom solution
     #[cfg(all(unix, feature = "cli"))]
     Go {
         /// See `go --help`
         #[arg(value_name = "ARGUMENT", trailing_var_arg = true, allow_hyphen_values = true)]
         _arguments: Vec<std::ffi::OsString>,
     },
-    /// Inject known bugs, and measure how soon the checkers find them
+    /// Inject known bugs, and measure how quickly the checkers find them
     Bugs(BugsArguments),
-    /// Print the JSON Schema of scenarios or of system files, for editors
+    /// Print the JSON Schema for scenarios or system files, for use in an editor
     Schema {
-        /// Print the schema of system files
+        /// Print the schema for system files instead of scenarios
         #[arg(long)]
         system: bool,
     },
@@ -194,10 +202,10 @@ pub(crate) enum Command {
 #[derive(Debug, Args)]
 #[command(after_help = RUN_DETAILS)]
 pub(crate) struct RunArguments {
-    /// Scenario files, folders of them, "-" for standard input, or names and topics that `list` shows
+    /// Scenarios to run: files, folders, names or topics from `list`, or "-" for standard input
     #[arg(value_name = "SCENARIO", required = true)]
     pub(crate) scenarios: Vec<String>,
-    /// Random seed of the run [default: the first that the scenario lists, or 0]
+    /// Seed for the run [default: the first that the scenario lists, or 0]
     #[arg(long, value_name = "N", value_parser = seed, allow_negative_numbers = true, env = "SEAWORTHY_SEED", hide_env_values = true)]
     #[arg(help_heading = SELECTION)]
     pub(crate) seed: Option<u64>,
@@ -215,20 +223,20 @@ pub(crate) struct TraceArguments {
     /// Write an interactive timeline of the run to this HTML file
     #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
     pub(crate) html: Option<PathBuf>,
-    /// Print the trace: every event of the run
+    /// Print every event of the run
     #[arg(long, help_heading = OUTPUT)]
     pub(crate) trace: bool,
-    /// Print the trace only up to this virtual time, such as 2.5s
+    /// Stop printing the trace at this virtual time, such as 2.5s
     #[arg(long, value_name = "T", requires = "trace", help_heading = OUTPUT)]
     pub(crate) until: Option<Span>,
-    /// Print the trace of this node only, such as 1 or n1
+    /// Show only this node in the trace, such as 1 or n1
     #[arg(long, value_name = "N", requires = "trace", value_parser = node, help_heading = OUTPUT)]
     pub(crate) node: Option<NodeId>,
-    /// Also print each system call of the programs of a system file
+    /// Include every system call in the trace; requires a system file
     #[arg(long, requires = "trace", help_heading = OUTPUT)]
     #[cfg(feature = "process")]
     pub(crate) calls: bool,
-    /// Do not shorten messages, writes and states in the trace and the HTML file
+    /// Show messages, writes and states in full in the trace and the HTML file
     #[arg(long, help_heading = OUTPUT)]
     pub(crate) whole_values: bool,
 }
@@ -236,13 +244,13 @@ pub(crate) struct TraceArguments {
 /// What is done with the results of runs. These options do not change a run.
 #[derive(Debug, Args)]
 pub(crate) struct OutcomeArguments {
-    /// Run each seed twice, and compare the two runs
+    /// Run each seed twice, and check that both runs are identical
     #[arg(long, help_heading = CHECKS)]
     pub(crate) verify_determinism: bool,
-    /// Exit with 1 if there is a suspect: something that is probably a bug
+    /// Exit with code 1 if Seaworthy finds a suspect, which is something that is probably a bug
     #[arg(long, help_heading = CHECKS)]
     pub(crate) fail_on_suspects: bool,
-    /// Folder for failing runs
+    /// Folder in which to save failing runs
     #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT, env = "SEAWORTHY_OUT", hide_env_values = true)]
     #[arg(help_heading = OUTPUT)]
     pub(crate) out: PathBuf,
@@ -254,13 +262,13 @@ pub(crate) struct OutcomeArguments {
 #[derive(Debug, Args)]
 #[command(after_help = BUGS_DETAILS)]
 pub(crate) struct BugsArguments {
-    /// Names of injected bugs [default: all]
+    /// Bugs to inject, by name [default: all]
     #[arg(value_name = "NAME")]
     pub(crate) names: Vec<String>,
-    /// Seeds for the first search, as A..B or N; each further search uses the next seeds [default: 1000, or no end with --for]
+    /// Seeds for the first search, as A..B or N; later searches use the seeds that follow [default: 1000, or no end with --for]
     #[arg(long, value_name = "SEEDS", value_parser = seeds, help_heading = AMOUNT)]
     pub(crate) seeds: Option<Range<u64>>,
-    /// End each search after this real time, such as 15s
+    /// Stop each search after this much real time, such as 15s
     #[arg(long = "for", value_name = "T", conflicts_with = "study", help_heading = AMOUNT)]
     pub(crate) time_limit: Option<Span>,
     /// Number of searches for each bug
@@ -270,7 +278,7 @@ pub(crate) struct BugsArguments {
     /// Time limit for shrinking each run
     #[arg(long, value_name = "T", default_value = "60s", requires = "shrink", help_heading = AMOUNT)]
     pub(crate) budget: Span,
-    /// Number of threads; only the times depend on it [default: one per core]
+    /// Number of threads; affects only the timings [default: one per core]
     #[arg(short, long, value_name = "N", value_parser = positive::<NonZeroUsize>, env = "SEAWORTHY_JOBS", hide_env_values = true)]
     #[arg(help_heading = AMOUNT)]
     pub(crate) jobs: Option<NonZeroUsize>,
@@ -278,16 +286,16 @@ pub(crate) struct BugsArguments {
     #[arg(long = "in", value_name = "NAMES", value_delimiter = ',', conflicts_with = "study")]
     #[arg(help_heading = SELECTION)]
     pub(crate) kinds: Vec<String>,
-    /// Search only in random scenarios, even for bugs that have a scenario of their own
+    /// Use only random scenarios, even for bugs that have a dedicated scenario
     #[arg(long, alias = "by-chance", help_heading = SELECTION)]
     pub(crate) swarm_only: bool,
-    /// Compare three sets of checkers, and run the same seeds without a bug
+    /// Compare three sets of checkers, and also run the same seeds without a bug
     #[arg(long, help_heading = SELECTION)]
     pub(crate) study: bool,
-    /// Shrink the first run that finds each bug, and show how small it becomes
+    /// Shrink the first run that finds each bug, and show the size of the result
     #[arg(long, conflicts_with = "study", help_heading = SELECTION)]
     pub(crate) shrink: bool,
-    /// Follow each broken rule to its harm, and compare with a sweep by harms alone
+    /// Search for the harm that each broken rule causes, and compare with a --harms-only sweep
     #[arg(long, conflicts_with_all = ["study", "shrink", "searches"], help_heading = SELECTION)]
     pub(crate) harm: bool,
     /// Output format
@@ -300,7 +308,7 @@ pub(crate) struct BugsArguments {
 pub(crate) struct ReplayArguments {
     #[command(flatten)]
     pub(crate) failure: FailureArguments,
-    /// Number of similar runs to try if a saved failure passes
+    /// Number of similar runs to try when a saved failure no longer fails
     #[arg(long, value_name = "N", default_value = "50", help_heading = AMOUNT)]
     pub(crate) similar: u64,
     /// Number of threads for the similar runs [default: one per core]
@@ -312,7 +320,7 @@ pub(crate) struct ReplayArguments {
     /// Output format
     #[arg(long, default_value = "human", help_heading = OUTPUT)]
     pub(crate) format: HumanOrJson,
-    /// Stop for a debugger, right before the system's code handles this step
+    /// Pause for a debugger just before your system handles this step
     #[arg(long = "break", value_name = "STEP", value_parser = positive::<NonZeroU64>)]
     #[arg(help_heading = DEBUGGING)]
     pub(crate) break_at: Option<NonZeroU64>,
@@ -335,17 +343,18 @@ impl ReplayArguments {
 /// The run that failed.
 #[derive(Debug, Args)]
 pub(crate) struct FailureArguments {
-    /// Folder of a saved failure, the beginning of its fingerprint, a fuzzer's artifact, or a scenario together with --seed [default: the last failure]
+    /// A saved failure's folder or fingerprint prefix, a fuzzer artifact, or a scenario to run with --seed [default: the last
+    /// failure]
     #[arg(value_name = "FAILURE|SCENARIO")]
     pub(crate) target: Option<String>,
-    /// Random seed of the run; a saved failure has its own
+    /// Seed to run the scenario with; a saved failure already includes one
     #[arg(long, value_name = "N", value_parser = seed, allow_negative_numbers = true, requires = "target")]
     #[arg(help_heading = SELECTION)]
     pub(crate) seed: Option<u64>,
-    /// An input of a fuzz target, also one that the fuzzer has not named
+    /// Treat this file as the input of a fuzz target, whatever its name
     #[arg(long, value_name = "FILE", conflicts_with_all = ["target", "seed"], help_heading = SELECTION)]
     pub(crate) fuzz_input: Option<PathBuf>,
-    /// Folder of the saved failures
+    /// Folder that contains the saved failures
     #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT, env = "SEAWORTHY_OUT", hide_env_values = true)]
     #[arg(help_heading = SELECTION)]
     pub(crate) out: PathBuf,
@@ -354,7 +363,8 @@ pub(crate) struct FailureArguments {
 #[derive(Debug, Args)]
 #[command(after_help = LIST_DETAILS)]
 pub(crate) struct ListArguments {
-    /// scenarios, bugs, properties, rules, generators, faults, workloads, excuses, a topic such as disks, or a folder [default: the first three]
+    /// What to list: scenarios, bugs, properties, rules, generators, faults, workloads, excuses, a topic such as disks, or a
+    /// folder [default: the first three]
     #[arg(value_name = "LIST")]
     pub(crate) lists: Vec<String>,
     /// Output format
@@ -364,7 +374,7 @@ pub(crate) struct ListArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct CompletionsArguments {
-    /// Name of the shell
+    /// Shell to generate completions for
     #[arg(value_name = "SHELL")]
     pub(crate) shell: clap_complete::Shell,
 }

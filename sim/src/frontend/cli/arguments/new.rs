@@ -12,40 +12,42 @@ const APPLICATION: &str = "A system file for an application";
 const RANDOM: &str = "A random scenario";
 
 const DETAILS: &str = "\
-Without options, it writes a scenario to start from. A project is a new folder
-with a small system that has a bug, and the command that finds it is printed.
---program, --server, --language and --kind imply --system.";
+Without options, this command writes a scenario for you to edit. With a project
+option, it creates a folder that contains a small system with a deliberate bug,
+and prints the command that finds the bug.
+
+--program, --server, --language and --kind all imply --system.";
 
 #[derive(Debug, Args)]
 #[command(after_help = DETAILS)]
 pub(crate) struct NewArguments {
-    /// File or folder to create; it must not exist yet. "-" is standard output
+    /// File or folder to create, which must not exist yet, or "-" for standard output
     #[arg(value_name = "PATH", required = false, required_unless_present = "compose")]
     #[arg(default_value_if("compose", ArgPredicate::IsPresent, DEFAULT_FILE))]
     pub(crate) file: PathBuf,
-    /// Create an ordinary Linux program, with a system file
+    /// Create an ordinary Linux program with a system file
     #[arg(long, conflicts_with_all = ["random", "kind", "language", "server"], help_heading = PROJECT)]
     pub(crate) program: bool,
-    /// Create a protocol, with its tests
+    /// Create a protocol with tests
     #[arg(long, conflicts_with = "random", help_heading = PROJECT)]
     system: bool,
-    /// Create a server with its own sockets and files, in Rust, Python or Go
+    /// Create a Rust, Python or Go server that uses its own sockets and files
     #[arg(long, conflicts_with_all = ["random", "kind"], help_heading = PROJECT)]
     pub(crate) server: bool,
-    /// Language of the protocol or the server [default: rust]
+    /// Language to write the protocol or server in [default: rust]
     #[arg(long, ignore_case = true, conflicts_with = "random", help_heading = PROJECT)]
     pub(crate) language: Option<Language>,
-    /// The protocol: a primary with backups, a counter that spreads by gossip, or a Raft in Rust [default: linearizable]
+    /// Protocol to create: primary-backup replication, a gossip counter, or a Raft in Rust [default: linearizable]
     #[arg(long, ignore_case = true, conflicts_with = "random", help_heading = PROJECT)]
     pub(crate) kind: Option<Kind>,
-    /// Create a system file, by default seaworthy.toml, from this compose file or its JSON
+    /// Convert this compose file, or its JSON form, to a system file; PATH defaults to seaworthy.toml
     #[arg(long, value_name = "COMPOSE_FILE", help_heading = APPLICATION)]
     #[arg(conflicts_with_all = ["random", "system", "language", "kind", "server", "program", "seed", "inject"])]
     pub(crate) compose: Vec<PathBuf>,
-    /// Use a test suite: the command of this service, or another command in a further container like that of the service
+    /// Run a test suite: either this service's own command, or COMMAND in an extra container configured like the service
     #[arg(long, value_name = "SERVICE[=COMMAND]", requires = "compose", help_heading = APPLICATION)]
     pub(crate) suite: Option<String>,
-    /// Write a random scenario of this generator, such as staged; `list generators` shows the names
+    /// Write a random scenario from this generator, such as staged; see `list generators` for the names
     #[arg(long, value_name = "NAME", group = "random", help_heading = RANDOM)]
     generator: Option<String>,
     /// Seed for --generator [default: 0]
@@ -60,7 +62,7 @@ pub(crate) struct NewArguments {
     message_orders: Option<u64>,
     #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random", hide = true)]
     transitions: Option<u64>,
-    /// Inject a bug into the scenario; `list bugs` shows the names
+    /// Inject a bug into the scenario; see `list bugs` for the names
     #[arg(long, alias = "plant", value_name = "BUG", requires = "random", help_heading = RANDOM)]
     pub(crate) inject: Vec<String>,
 }

@@ -14,20 +14,20 @@ use clap::{Args, Subcommand};
 use std::path::Path;
 
 const DETAILS: &str = "\
-For a system file, `check` starts the cluster, and performs a few operations.
-Any other program answers lines of JSON, which docs/process-protocol.md
-specifies.";
+With a system file, `check` starts the cluster and performs a few operations.
+Any other program must speak a line-based JSON protocol. For its specification,
+run `explain process-protocol`.";
 
 /// The system under test.
 #[derive(Debug, Args)]
 pub(crate) struct SystemArguments {
-    /// Test the system of this system file or shell command [default: seaworthy.toml, if it exists]
+    /// System to test: a system file or a shell command [default: seaworthy.toml, if it exists]
     #[arg(long, value_name = "FILE|COMMAND", help_heading = SYSTEM)]
     pub(crate) system: Option<String>,
-    /// Test upgrades to --system from the version of this system file or shell command
+    /// Test upgrades from this older version to --system; takes a system file or a shell command
     #[arg(long, value_name = "OLD", global = true, help_heading = SYSTEM)]
     upgrade_from: Option<String>,
-    /// CPU or idle time after which a step is too slow; 20s for a system file [default: 5s]
+    /// CPU time or idle time that one step may take; a system file defaults to 20s [default: 5s]
     #[arg(long, value_name = "T", env = "SEAWORTHY_SYSTEM_TIMEOUT", hide_env_values = true)]
     #[arg(global = true, help_heading = SYSTEM)]
     system_timeout: Option<Span>,
@@ -48,20 +48,20 @@ pub(crate) struct ProcessArguments {
 
 #[derive(Debug, Subcommand)]
 pub(crate) enum ProcessCommand {
-    /// Check that a system file works, or that a program speaks the protocol, and name what is missing
+    /// Check that a system file works or that a program follows the protocol, and report what is missing
     Check {
-        /// System file, or shell command that starts the program [default: that of --system]
+        /// A system file, or a shell command that starts the program [default: that of --system]
         #[arg(value_name = "FILE|COMMAND", trailing_var_arg = true)]
         words: Vec<String>,
     },
-    /// Print the inputs of a run, to repeat it without the simulator
+    /// Print the inputs of a run, so that you can repeat it without the simulator
     Transcript {
-        /// Scenario file, name of a bundled scenario, or "swarm"
+        /// A scenario file, the name of a bundled scenario, or "swarm"
         scenario: String,
-        /// Random seed of the run [default: the first that the scenario lists, or 0]
+        /// Seed for the run [default: the first that the scenario lists, or 0]
         #[arg(long, value_name = "N", value_parser = seed)]
         seed: Option<u64>,
-        /// Also print the outputs: inputs begin with ">", outputs with "<"
+        /// Print the outputs too, prefixing inputs with ">" and outputs with "<"
         #[arg(long)]
         outputs: bool,
     },

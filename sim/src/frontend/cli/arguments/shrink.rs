@@ -10,21 +10,26 @@ use std::num::{NonZeroU64, NonZeroUsize};
 use std::path::PathBuf;
 
 const SHRINK_DETAILS: &str = "\
-Removes everything that is not needed to break the same rule: nodes,
-faults, operations, delays. The result is a scenario that expects the violation,
-to look at and to show: it passes as long as the bug exists. `keep`
-writes a regression test. The result does not depend on --jobs. If --budget or
-Ctrl-C ends the command early, the smallest scenario so far is written.
-The report of its run goes to standard error.
+Seaworthy removes every node, fault, operation and delay that the run does not
+need in order to break the same rule. The result is a scenario for you to study
+and share. It expects the violation, so it passes for as long as the bug exists.
+To create a regression test instead, use `keep`.
 
-For a missed expectation, the result has the same cluster and still misses it.
-A link of the playground can stand for a saved failure.";
+The report on the shrunk run goes to standard error. The result does not depend
+on --jobs. If --budget or Ctrl-C stops the command early, it writes the smallest
+scenario that it has found so far.
+
+If the failure is a missed expectation, the result keeps the same cluster and
+still misses it. You can also pass a playground link instead of a saved failure.";
 
 const KEEP_DETAILS: &str = "\
-Shrinks the failure, and writes a scenario in which the property must hold. It
-fails until the bug is fixed, and then guards against its return: run it with
-`sweep scenarios/regressions`, or in cargo test with Sweep::file.
-If it fails only with some seeds, it lists them, and every sweep runs them.";
+Seaworthy shrinks the failure, and writes a scenario that requires the property
+to hold. The scenario fails until you fix the bug, and then catches it if it
+comes back. Run it with `sweep scenarios/regressions`, or with Sweep::file in
+cargo test.
+
+If the scenario fails only with certain seeds, it lists them, so that every
+sweep runs them.";
 
 #[derive(Debug, Args)]
 #[command(after_help = SHRINK_DETAILS)]
@@ -36,10 +41,10 @@ pub(crate) struct ShrinkArguments {
     /// Write the scenario to this file instead of standard output
     #[arg(short, long, value_name = "FILE", help_heading = OUTPUT)]
     pub(crate) output: Option<PathBuf>,
-    /// Write an interactive timeline of the small run to this HTML file
+    /// Write an interactive timeline of the shrunk run to this HTML file
     #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
     pub(crate) html: Option<PathBuf>,
-    /// Output format; json is one object with the scenario and its report
+    /// Output format; json prints one object that contains the scenario and its report
     #[arg(long, default_value = "human", help_heading = OUTPUT)]
     pub(crate) format: HumanOrJson,
 }
@@ -51,7 +56,7 @@ pub(crate) struct KeepArguments {
     pub(crate) failure: FailureArguments,
     #[command(flatten)]
     pub(crate) limits: ShrinkLimits,
-    /// File to create; it must not exist yet [default: scenarios/regressions/NAME.json]
+    /// File to create, which must not exist yet [default: scenarios/regressions/NAME.json]
     #[arg(short, long, value_name = "FILE", help_heading = OUTPUT)]
     pub(crate) output: Option<PathBuf>,
 }
@@ -59,14 +64,15 @@ pub(crate) struct KeepArguments {
 /// When to stop looking for a smaller scenario.
 #[derive(Debug, Args)]
 pub(crate) struct ShrinkLimits {
-    /// Time after which no further candidate is tried; the runs in progress and that of the result come on top
+    /// Stop trying new candidates after this time; runs in progress and the final run still finish
     #[arg(long, alias = "for", value_name = "T", default_value = "60s", help_heading = AMOUNT)]
     pub(crate) budget: Span,
-    /// Maximum number of smaller scenarios to try. With twice the default, the search also goes on twice as long without a gain
+    /// Maximum number of smaller scenarios to try. Doubling the default also doubles how long the search continues without
+    /// progress
     #[arg(long, value_name = "N", default_value_t = CANDIDATES, value_parser = positive::<NonZeroU64>)]
     #[arg(help_heading = AMOUNT)]
     pub(crate) candidates: NonZeroU64,
-    /// Number of threads; the results do not depend on it [default: one per core]
+    /// Number of threads; does not affect the results [default: one per core]
     #[arg(short, long, value_name = "N", value_parser = positive::<NonZeroUsize>, env = "SEAWORTHY_JOBS", hide_env_values = true)]
     #[arg(help_heading = AMOUNT)]
     pub(crate) jobs: Option<NonZeroUsize>,

@@ -16,17 +16,17 @@ use serde_json::Value;
 
 #[derive(Debug, Args)]
 pub(crate) struct InjectArguments {
-    /// Inject this bug into each scenario; `list bugs` shows the names
+    /// Inject this bug into every scenario; see `list bugs` for the names
     #[arg(long = "inject", value_name = "BUG", help_heading = SELECTION)]
     pub(crate) bugs: Vec<String>,
 }
 
 #[derive(Debug, Args)]
 pub(crate) struct WithoutArguments {
-    /// Do not check this property, rule or assertion; `list properties rules` shows the names
+    /// Disable this property, rule or assertion; see `list properties rules` for the names
     #[arg(long = "without", value_name = "PROPERTY", global = true, help_heading = CHECKS, display_order = 90)]
     properties: Vec<String>,
-    /// Report only harms, such as wrong answers and lost data, and no broken rules
+    /// Ignore broken rules, and report only harms such as wrong answers and lost data
     #[arg(long, global = true, help_heading = CHECKS, display_order = 91)]
     harms_only: bool,
 }

@@ -18,9 +18,9 @@ const SYSTEM_FILE: u32 = 4;
 pub(super) const STALLS: [(&str, &str); 2] = [
     (
         "stall",
-        "One thread is held between two instructions for up to half of `election_timeout_max`, while the others go on.",
+        "One thread stalls between two instructions for up to half of `election_timeout_max`, while the others keep running.",
     ),
-    ("short_stall", "Threads are held often and briefly. `stall` also rules it out."),
+    ("short_stall", "Threads stall often, but only briefly. Ruling out `stall` also rules out this fault."),
 ];
 
 /// A fault in words.
@@ -55,7 +55,7 @@ fn effect(kind: FaultKind) -> String {
     let includes_it = |name: &&str| *name != kind.name() && !server_has(full().without_fault(name), kind);
     let wider = alternatives(FAULT_KINDS.iter().map(|other| other.name()).filter(includes_it));
     if server_has(full(), kind) && !wider.is_empty() {
-        text += &format!(" For a server, {wider} also rules it out.");
+        text += &format!(" For a server, ruling out {wider} also rules out this fault.");
     }
     text
 }

@@ -38,7 +38,7 @@ pub(super) fn declared(workloads: &Value, commands: &Commands) -> Map<String, Va
 pub(super) fn schema(_: &mut SchemaGenerator) -> Schema {
     let tables = Value::from_iter(Kind::ALL.map(|kind| {
         let operations = Vec::from_iter(kind.operations().map(|operation| operation.name));
-        let description = format!("The options of the workload with the operations {}. Without it, the workload is not used.", operations.join(", "));
+        let description = format!("Options for the workload whose operations are {}. Without it, the workload is disabled.", operations.join(", "));
         (kind.name(), json!({"description": description, "type": "object", "examples": [{}], "properties": options(kind)}))
     }));
     json_schema!({
@@ -52,7 +52,8 @@ fn options(kind: Kind) -> Value {
     let without = |description: &str| {
         let optional = Vec::from_iter(kind.operations().filter(|it| it.is_optional).map(|it| it.name));
         let description = format!(
-            "{description} By default, these are the optional ones that `operations` lacks, or none with a `client`."
+            "{description} By default, these are the optional operations that are missing from `operations`, or none if you \
+             use a `client`."
         );
         json!({
             "description": description, "type": "array", "items": {"type": "string", "enum": optional},
@@ -61,11 +62,11 @@ fn options(kind: Kind) -> Value {
     };
     match kind {
         Kind::Register => json!({
-            "without": without("The operations that the server lacks."),
-            "stale_reads": flag("A read may show an earlier value. Updates must still be linearizable."),
+            "without": without("The operations that the server does not support."),
+            "stale_reads": flag("Whether a read may return an outdated value. Updates must still be linearizable."),
         }),
         Kind::Counter => {
-            json!({"stale_reads": flag("A read may show an earlier sum. Updates must still be linearizable.")})
+            json!({"stale_reads": flag("Whether a read may return an outdated sum. Updates must still be linearizable.")})
         }
         Kind::Transactions => json!({
             "isolation": {
@@ -74,30 +75,30 @@ fn options(kind: Kind) -> Value {
             },
         }),
         Kind::Log => json!({
-            "tombstones": flag("The server has the operation `tombstone`. By default, it has it if `operations` does."),
-            "trims": flag("The server may drop its oldest entries. A later append must not get a position that was dropped."),
-            "starts_ahead": flag("A subscription may begin beyond the end of the log."),
-            "repeated_deliveries": flag("A subscriber may get an entry again."),
-            "repeated_appends": flag("One append may be stored twice."),
+            "tombstones": flag("Whether the server supports the `tombstone` operation. By default, it does if `operations` defines one."),
+            "trims": flag("Whether the server may drop its oldest entries. Later appends must not reuse a dropped position."),
+            "starts_ahead": flag("Whether a subscription may start beyond the end of the log."),
+            "repeated_deliveries": flag("Whether a subscriber may receive the same entry more than once."),
+            "repeated_appends": flag("Whether a single append may be stored twice."),
         }),
         Kind::Queue => json!({
-            "without": without("The operations that the server lacks. If it lacks `confirm`, a take removes the message."),
-            "redelivers": flag("A message that is not confirmed is delivered again. Clients then leave some messages unconfirmed."),
+            "without": without("The operations that the server does not support. If you list `confirm`, a take removes the message."),
+            "redelivers": flag("Whether the server redelivers unconfirmed messages. If so, clients deliberately leave some messages unconfirmed."),
             "redelivers_within": {
-                "description": "The longest time after which a message that is not confirmed comes again. The default is 60s.",
+                "description": "The longest time that the server may take to redeliver an unconfirmed message. The default is 60s.",
                 "type": "string", "format": "time", "examples": ["2min"],
             },
-            "repeated_deliveries": flag("A message may come again after its confirm."),
+            "repeated_deliveries": flag("Whether a message may be delivered again after it was confirmed."),
             "held_messages": {
-                "description": "The number of messages that a consumer may hold, and confirm late and in any order. The default is 1.",
+                "description": "How many messages a consumer may hold at once, and confirm later in any order. The default is 1.",
                 "type": "integer", "minimum": 1, "maximum": 255, "examples": [10],
             },
-            "confirms_anywhere": flag("A message may be confirmed at another node than the one that has delivered it."),
+            "confirms_anywhere": flag("Whether a message may be confirmed on a different node from the one that delivered it."),
         }),
         Kind::Lock => json!({
-            "without": without("The operations that the server lacks."),
+            "without": without("The operations that the server does not support."),
             "lease": {
-                "description": "The lease that clients ask for, from 10ms to 30s. The default is 1s.",
+                "description": "The lease duration that clients request, from 10ms to 30s. The default is 1s.",
                 "type": "string", "format": "time", "examples": ["5s"],
             },
         }),
