@@ -1,5 +1,5 @@
-//! Writes the lists of the bundled scenarios and of the SDKs' files, whose texts are compiled into the library, and finds out
-//! where cargo got these sources, for `seaworthy new --system`.
+//! Lists the bundled scenarios, the SDKs' files and the guides, whose texts are compiled into the library, and finds out where
+//! cargo got these sources, for `seaworthy new --system`.
 //!
 //! A package holds only the files below its crate. So each file from elsewhere that is compiled in needs a symbolic link in
 //! `included/`, under its path in the repository, and `cargo package` replaces the links with copies. A clone reads the
@@ -8,6 +8,9 @@
 use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
+
+/// The pages of the manual that `explain` leaves out: its front page, a copy of `--help`, and those about the project itself.
+const NOT_GUIDES: [&str; 4] = ["README.md", "commands.md", "measurements.md", "tour.md"];
 
 fn main() -> io::Result<()> {
     let manifest = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it"));
@@ -39,7 +42,32 @@ fn main() -> io::Result<()> {
         let code = sdk_files(&included.join(format!("sdk/{list}.txt")))?;
         fs::write(out.join(format!("{}.rs", list.replace('/', "-"))), code)?;
     }
+    if env::var_os("CARGO_FEATURE_SYSTEM_CLI").is_some() {
+        fs::write(out.join("guides.rs"), guides(&included)?)?;
+    }
     Ok(())
+}
+
+/// A slice with a `Guide` for each page in `docs` or `sdk` that the manual's table of contents lists, in the same order.
+fn guides(included: &Path) -> io::Result<String> {
+    let contents = included.join("docs/SUMMARY.md");
+    println!("cargo::rerun-if-changed={}", contents.display());
+    let (contents, mut part, mut list) = (fs::read_to_string(contents)?, "", String::new());
+    for line in contents.lines() {
+        part = line.strip_prefix("# ").unwrap_or(part);
+        let entry = line.trim().strip_prefix("- [").and_then(|rest| rest.strip_suffix(')')?.split_once("]("));
+        let Some((title, link)) = entry else { continue };
+        let path = match link.strip_prefix("../") {
+            Some(path) if path.starts_with("sdk/") => path.to_owned(),
+            None if !NOT_GUIDES.contains(&link) => format!("docs/{link}"),
+            _ => continue,
+        };
+        let file = included.join(&path);
+        list += &format!(
+            "    Guide {{ part: {part:?}, title: {title:?}, path: {path:?}, text: include_str!({file:?}) }},\n"
+        );
+    }
+    Ok(format!("&[\n{list}]\n"))
 }
 
 /// The folder that holds the files from outside this crate: `included/` in a package, and the repository's root in a clone.

@@ -44,7 +44,7 @@ fn a_sweep_and_the_list_of_properties_name_the_checks_that_a_system_does_not_get
             names_missing(&text, "election_safety") && text.contains(": show `role` and `term`"),
             "{text}"
         );
-        assert!(names_missing(&text, "vote_once") && text.contains("docs/your-raft.md"), "{text}");
+        assert!(names_missing(&text, "vote_once") && text.contains("your-raft`"), "{text}");
     }
     assert!(
         run(&folder, opaque, "sweep staged --seeds 2 --format json", 0).contains(r#""missing_checks":[{"#)

@@ -1,4 +1,4 @@
-"""The types of the lines of the process protocol. docs/process-protocol.md explains each field."""
+"""The types of the lines of the process protocol. `seaworthy explain process-protocol.md` describes each field."""
 
 from collections.abc import Mapping, Sequence
 from typing import Any, Literal, TypedDict

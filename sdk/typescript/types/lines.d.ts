@@ -1,4 +1,4 @@
-// The data in the lines of the process protocol, under the names that docs/process-protocol.md explains.
+// The data in the lines of the process protocol, under the names that `seaworthy explain process-protocol.md` describes.
 
 /** What a system declares. Without `guarantee` and with clients, it is a Raft. */
 export interface Hello {

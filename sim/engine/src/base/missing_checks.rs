@@ -88,7 +88,7 @@ impl Declaration {
             ),
             Need::RaftState => (
                 orders_requests,
-                "if it is a Raft, show its votes, log and messages (docs/your-raft.md)",
+                "if it is a Raft, show its votes, log and messages (see `explain your-raft`)",
                 AS_RAFT_NODE,
             ),
             Need::FollowerReads => (
@@ -116,7 +116,7 @@ impl Declaration {
     }
 }
 
-const AS_RAFT_NODE: &str = "if it is a Raft, derive it from `RaftNode` (sdk/README.md)";
+const AS_RAFT_NODE: &str = "if it is a Raft, derive it from `RaftNode` (see `explain sdk`)";
 
 #[cfg(test)]
 mod tests {

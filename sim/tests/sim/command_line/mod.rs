@@ -19,6 +19,7 @@ mod campaigns;
 mod known_causes;
 mod failure_order;
 mod error_codes;
+mod guides;
 mod marks;
 mod not_judged;
 mod fuzz_inputs;

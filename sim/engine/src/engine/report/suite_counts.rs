@@ -195,7 +195,7 @@ impl SuiteCounts {
     }
 }
 
-const STRONGER_CHECK: &str = "To find lost, duplicated or half-done work, add a driver and a `finally_` command that checks its results (docs/test-commands.md).";
+const STRONGER_CHECK: &str = "To find lost, duplicated or half-done work, add a driver and a `finally_` command that checks its results (see `explain test-commands`).";
 
 fn recovery_only(load: Tries) -> String {
     let clause = "this suite shows recovery only, and not what happened to requests during the faults";

@@ -32,7 +32,7 @@ impl TwoLeaders {
         let what = format!("{what}: election_safety is off for this system");
         let line = match self.in_rust {
             true => "add `fn design() -> Design { Design::new().one_leader_per_term() }` to your `Replica`",
-            false => "declare `one_leader_per_term` (docs/declarations.md)",
+            false => "declare `one_leader_per_term` (see `explain declarations`)",
         };
         let remedy = format!(
             "To make this a failure, {line}. If two leaders are legal, \

@@ -19,7 +19,7 @@ const OTHER_FILES: [(&[&str], &str); 2] = [
     (&["Cargo.toml"], "is the manifest of a crate; in the folder of a starter, try: cargo run -- sweep"),
     (
         &["Dockerfile", "Containerfile"],
-        "builds an image; a system file runs the saved image, as docs/images.md shows",
+        "builds an image; a system file runs the saved image, as `seaworthy explain images` shows",
     ),
 ];
 

@@ -16,7 +16,7 @@ use std::path::Path;
 const DETAILS: &str = "\
 With a system file, `check` starts the cluster and performs a few operations.
 Any other program must speak a line-based JSON protocol. For its specification,
-run `explain process-protocol`.";
+run `explain process-protocol.md`.";
 
 /// The system under test.
 #[derive(Debug, Args)]

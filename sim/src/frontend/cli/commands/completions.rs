@@ -79,7 +79,7 @@ fn all_names(system: &SystemDescription) -> [Names; 4] {
         },
         Names {
             arguments: &[("explain", "name")],
-            words: explain::explanations(system).into_iter().filter_map(|(name, _)| plain(name)).collect(),
+            words: explain::names(system).into_iter().filter_map(plain).collect(),
             takes_files: false,
         },
     ]

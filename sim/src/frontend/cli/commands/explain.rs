@@ -1,6 +1,8 @@
 //! `seaworthy explain`: what an error code, a property, a rule, an excuse, an injected bug, a fault or a generator means.
+//! It also prints the guides.
 
 use super::fault_table::{self, FaultRow, STALLS};
+use super::guides::{GUIDES, Guide};
 use super::list;
 use crate::base::excuse::Excuse;
 use crate::base::fault::FaultKind;
@@ -10,6 +12,7 @@ use crate::base::property::{PropertyRule, TABLE};
 use crate::base::serialized_name::serialized_name;
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::scenarios::SystemDescription;
+use seaworthy_protocol::test_commands::SUITE;
 
 /// One section per code, which begins with `# E0106: title`. A test runs the examples.
 const ERROR_CODES: &str = concat!("\n", include_str!("error_codes.txt"));
@@ -17,7 +20,10 @@ const ERROR_CODES: &str = concat!("\n", include_str!("error_codes.txt"));
 /// The names under which all excuses are listed. The others are the words of the reports and the keys of JSON.
 const NAMES_OF_EXCUSES: [&str; 3] = ["excuses", "not_judged", "never_judged"];
 
-/// Prints the explanation of `name`, or without it the titles of all error codes.
+/// The name under which all guides are listed.
+const GUIDE_LIST: &str = "guides";
+
+/// Prints the explanation or the guide called `name`. Without a name, it prints the titles of all error codes.
 pub(crate) fn explain(
     system: &SystemDescription,
     name: Option<&str>,
@@ -34,7 +40,7 @@ pub(crate) fn explain(
 }
 
 /// All names that can be explained, each with its text. They include those of other systems, whose report the user may read.
-pub(crate) fn explanations(system: &SystemDescription) -> Vec<(String, String)> {
+fn explanations(system: &SystemDescription) -> Vec<(String, String)> {
     let codes = sections().filter_map(|section| section.split_once(": "));
     let entries = list::properties(system).into_iter().chain(list::bugs(system));
     let unchecked = TABLE.iter().map(|row| row.property).filter(|property| !system.checks(*property));
@@ -50,7 +56,15 @@ pub(crate) fn explanations(system: &SystemDescription) -> Vec<(String, String)> 
         .chain(fault_table::rows().map(|row| (row.kind.name().to_owned(), fault_text(&row))))
         .chain(STALLS.map(|(name, effect)| (name.to_owned(), effect.to_owned())))
         .chain(list::generators(system).into_iter().map(|entry| (entry.name, entry.description)))
+        .chain([(SUITE.to_owned(), suite_text())])
         .collect()
+}
+
+/// Every name that `explain` accepts, in its usual spelling.
+pub(crate) fn names(system: &SystemDescription) -> Vec<String> {
+    let all = explanations(system);
+    let guides = GUIDES.iter().map(|guide| guide_argument(&all, guide));
+    all.iter().map(|(name, _)| name.clone()).chain(guides).chain([GUIDE_LIST.to_owned()]).collect()
 }
 
 /// Whether `explain` takes this name.
@@ -80,28 +94,76 @@ fn all_excuses() -> String {
     )
 }
 
+fn suite_text() -> String {
+    format!(
+        "Your test suite passes again once the faults have ended. Seaworthy retries a suite that fails, and reports a \
+         violation if it is still failing when the time to recover is up. Failures during the faults are only counted. For \
+         the guide, run `{} explain suites`.",
+        program()
+    )
+}
+
+/// The argument that prints this guide. It ends in `.md` if the plain name already explains something else.
+fn guide_argument(all: &[(String, String)], guide: &Guide) -> String {
+    let suffix = if explanation(all, guide.name()).is_some() { ".md" } else { "" };
+    format!("{}{suffix}", guide.name())
+}
+
+fn all_guides(all: &[(String, String)]) -> String {
+    let mut text = format!(
+        "To read a guide, run `{} explain NAME`.\nTo follow a link in a guide, pass its target as the name.\n",
+        program()
+    );
+    for part in GUIDES.chunk_by(|one, next| one.part == next.part) {
+        text += &format!("\n{}\n", part[0].part);
+        text.extend(
+            part.iter().map(|guide| format!("  {:23} {}\n", guide_argument(all, guide), guide.title)),
+        );
+    }
+    text
+}
+
 fn sections() -> impl Iterator<Item = &'static str> {
     ERROR_CODES.split("\n# ").skip(1)
 }
 
-/// As in rustc, `e0106` and `106` stand for `E0106`. An excuse is also found by its words in a report, and so is
-/// `crash`.
-fn find(system: &SystemDescription, given: &str) -> Result<String, Error> {
-    let code = given.trim_start_matches(['E', 'e']).parse().ok().map(|number: u32| format!("E{number:04}"));
-    let wanted = code.as_deref().unwrap_or(given);
+/// As in rustc, `e0106` and `106` stand for `E0106`.
+fn error_code(given: &str) -> Option<String> {
+    given.trim_start_matches(['E', 'e']).parse().ok().map(|number: u32| format!("E{number:04}"))
+}
+
+/// Looks a name up in [`explanations`]. An excuse is also found by its words in a report, and so is `crash`.
+fn explanation<'a>(all: &'a [(String, String)], given: &str) -> Option<&'a (String, String)> {
     let excuse = Excuse::ALL.iter().find(|excuse| excuse.words().replace('`', "") == given.replace('`', ""));
     let other_name = excuse.map_or_else(|| given.replace([' ', '-'], "_"), serialized_name);
     let other_name = if other_name == "power_loss" { FaultKind::Crash.name() } else { &other_name };
-    let all = explanations(system);
     let named = |wanted: &str| all.iter().find(|(name, _)| name.eq_ignore_ascii_case(wanted));
-    if let Some((name, text)) = named(wanted).or_else(|| named(other_name)) {
-        return Ok(format!("{name}: {text}"));
+    named(error_code(given).as_deref().unwrap_or(given)).or_else(|| named(other_name))
+}
+
+/// The text to print. A guide never hides another name, not even one of the user's properties or bugs.
+fn find(system: &SystemDescription, given: &str) -> Result<String, Error> {
+    let (all, program) = (explanations(system), program());
+    match (explanation(&all, given), Guide::find(given)) {
+        (Some((name, text)), None) => Ok(format!("{name}: {text}")),
+        (Some((name, text)), Some(guide)) => Ok(format!(
+            "{name}: {text}\n\nFor the guide with the same name, run `{program} explain {}`.",
+            guide_argument(&all, guide)
+        )),
+        (None, Some(guide)) => Ok(guide.text.to_owned()),
+        (None, None) if given == GUIDE_LIST => Ok(all_guides(&all)),
+        (None, None) => {
+            let names = names(system);
+            let right = match nearest(given, names.iter().map(String::as_str)) {
+                Some(near) if error_code(given).is_none() => format!("did you mean {near:?}?"),
+                _ => format!(
+                    "`{program} explain` lists the error codes, `explain {GUIDE_LIST}` lists the guides, and `list` shows \
+                     other names"
+                ),
+            };
+            Err(Error::Input(format!("there is no explanation of {given:?}; {right}")))
+        }
     }
-    let right = match nearest(wanted, all.iter().map(|(name, _)| name.as_str())) {
-        Some(near) if code.is_none() => format!("did you mean {near:?}?"),
-        _ => format!("`{} explain` lists the error codes, and `list` shows other names", program()),
-    };
-    Err(Error::Input(format!("there is no explanation of {given:?}; {right}")))
 }
 
 #[cfg(test)]
@@ -110,9 +172,9 @@ mod tests {
 
     #[test]
     fn no_name_hides_another() {
-        let mut names = std::collections::BTreeSet::new();
-        for (name, _) in explanations(&SystemDescription::default()) {
-            assert!(names.insert(name.to_lowercase()), "{name} has two explanations");
+        let mut seen = std::collections::BTreeSet::new();
+        for name in names(&SystemDescription::default()) {
+            assert!(seen.insert(name.to_lowercase()), "{name} has two explanations");
         }
     }
 

@@ -21,6 +21,7 @@ mod check;
 mod process;
 pub(super) mod list;
 pub(super) mod explain;
+mod guides;
 mod fault_table;
 mod file_generators;
 mod sdk_files;

@@ -70,8 +70,11 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
     }
     written?;
     let (guide, success) = match SystemFile::is_named_by(command) {
-        true => ("docs/programs.md is the guide", "The system works without faults"),
-        false => ("docs/process-protocol.md has an example of each line", "The program speaks the protocol"),
+        true => ("`seaworthy explain programs` prints the guide", "The system works without faults"),
+        false => (
+            "`seaworthy explain process-protocol.md` shows an example of each line",
+            "The program speaks the protocol",
+        ),
     };
     let failed = results.iter().filter(|result| matches!(result, CheckResult::Failed(_))).count();
     if 0 < failed {

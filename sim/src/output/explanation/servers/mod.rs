@@ -205,7 +205,8 @@ fn lines_until_failure<'a>(report: &RunReport, recording: &'a Recording) -> Vec<
 
 /// A newcomer may have given an ordinary test the name of a driver.
 fn advice_on_driver(command: &str, before_end: &[EventLine<'_>]) -> Option<String> {
-    let advice = "If this driver expects an answer even during a fault, make it a `suite` (docs/suites.md).";
+    let advice =
+        "If this driver expects an answer even during a fault, make it a `suite` (see `explain suites`).";
     let kind = TestKind::of(command).filter(|kind| *kind != TestKind::Suite)?;
     (kind.is_driver() && before_end.iter().any(is_fault)).then(|| advice.to_owned())
 }

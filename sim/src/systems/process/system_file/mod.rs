@@ -261,7 +261,7 @@ impl Content {
             return Err(vec![Mistake::at(
                 document.key(&[field]),
                 message,
-                "docs/system-file.md describes the keys",
+                "`seaworthy explain system-file` describes the keys",
             )]);
         }
         // They rest on the real scripts beside the file.

@@ -138,7 +138,7 @@ impl Checker<'_> {
                     self.at_key(&own, format!("`{key}` needs `$ACCESSES` as a statement of its own"), help);
                 }
                 (Some(Err(message)), true) => {
-                    self.at_value(&own, message, "docs/requests.md describes statements")
+                    self.at_value(&own, message, "`seaworthy explain requests` describes statements")
                 }
                 (Some(Ok(statements)), true) if key == "read" && 1 < statements.len() => {
                     self.at_value(&own, "`read` has several statements", "write one, which returns the list")

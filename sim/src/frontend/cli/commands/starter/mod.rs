@@ -21,7 +21,7 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
     }
     if matches!(kind, Kind::Raft) && starter.is_some() {
         return Err(Error::Input(
-            "the starter with a Raft needs --language rust; docs/tutorial.md writes a Raft in Python".into(),
+            "the starter with a Raft needs --language rust; to write a Raft in Python, see `seaworthy explain tutorial`".into(),
         ));
     }
     let of_kind = match kind {
