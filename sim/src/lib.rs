@@ -1,16 +1,15 @@
-//! A deterministic simulator for replicated systems. It runs a cluster in virtual time, injects faults of the network,
-//! of disks, clocks and hosts, and checks every step.
+//! A deterministic simulator for replicated systems. It runs a cluster in virtual time, injects network, disk, clock
+//! and host faults, and checks the system after every step.
 //!
-//! It has two uses. It tests unmodified Linux servers, such as Redis or etcd, from a short TOML file: see `docs/programs.md` in the
-//! repository. And it tests a protocol in Rust, in `cargo test` and `cargo fuzz`, as this page shows.
+//! You can use Seaworthy in two ways. This page shows how to test a protocol written in Rust, with `cargo test` or
+//! `cargo fuzz`. To test an unmodified Linux server such as Redis or etcd, describe it in a short TOML file instead, as
+//! explained in the repository's `docs/programs.md`. The `seaworthy` command is a thin layer over this library.
 //!
-//! A run is a function of (binary, scenario, seed). The simulator handles one event after the other and passes the
-//! resulting facts to the checkers. The first fact that violates a property ends the run. The binary `seaworthy` is a
-//! thin layer over this library.
+//! The same binary, scenario and seed always produce the same run, so every failure can be replayed.
 //!
 //! # Example
-//! A system under test implements [`Replica`]. In this one, node 1 serves all clients and logs their requests. It has a
-//! bug: it answers before the log is durable, so a crash can lose a write.
+//! To test a system, implement [`Replica`] for its nodes. In this example, node 1 serves all clients and logs their
+//! requests. It contains a bug: it answers before the log is durable, so a crash can lose a write.
 //!
 //! ```
 //! use seaworthy_sim::prelude::*;
@@ -67,73 +66,82 @@
 //! Sweep::<Node>::random().assert_violates(Property::StateMachineSafety);
 //! ```
 //!
-//! [`cargo_test`] has more ways to write a test, and [`run`] makes a single run.
+//! See [`cargo_test`] for more ways to write a test, and [`run`] to execute a single run.
 //!
 //! # How a run works
-//! An event reaches a host, and the replica on it takes a step. The effects of the step follow:
+//! The simulator handles one event at a time. When an event reaches a host, the replica on that host takes a step, and
+//! the simulator carries out the step's effects:
 //!
-//! - writes go to the disk, which makes them durable in order, after some time;
-//! - messages wait until the write that they name is durable. Then the network delivers, delays,
-//!   drops or duplicates them;
-//! - replies go to the clients, whose operations form the [`history`].
+//! - Writes go to the disk, which makes them durable in order, after a delay.
+//! - Each message waits until the write that it depends on is durable. The network then delivers, delays, drops or
+//!   duplicates it.
+//! - Replies go to the clients, whose operations make up the [`history`].
 //!
-//! Everything that happens becomes [`Fact`](observation::Fact)s for the checkers and records of the trace,
-//! whose hash is the fingerprint of the run.
+//! Everything that happens is reported to the checkers as a [`Fact`](observation::Fact), and the run stops at the first
+//! fact that violates a property. Events are also added to the trace, whose hash is the run's fingerprint.
 //!
-//! A run has two phases. In the first, which lasts as long as the scenario says, there are faults. Safety is checked, and
-//! that requests are answered while a majority works. Then all faults end. Within a time limit there must be a leader,
-//! all operations must be answered, and all replicas must converge.
+//! A run has two phases. During the first, which lasts for the scenario's duration, Seaworthy injects faults. It checks
+//! safety, and that requests are answered whenever a majority is working. In the second phase the faults stop, and the
+//! system has a limited time to elect a leader, answer every operation and bring all its replicas up to date.
 //!
 //! # Testing your own system
-//! | you have | implement | the system `S` is |
+//! | to test | implement | and use this as `S` |
 //! |---|---|---|
-//! | a state machine to replicate | [`Application`], with the [derives](specification::TestedApplication) | `Raft<YourApplication>` |
-//! | a replication protocol or a consensus library | [`Replica`] | your type |
+//! | a state machine on the built-in Raft | [`Application`], with the [required derives](specification::TestedApplication) | `Raft<YourApplication>` |
+//! | a replication protocol or a consensus library | [`Replica`] | your own type |
 //!
-//! Then `seaworthy_sim::main::<S>()` is the whole command line for it, and [`Sweep::<S>`](Sweep) runs it in `cargo test`.
-//! A [`System`] adds properties, commands or a model of your own. The [`prelude`] imports all of this. In the repository,
-//! `docs/your-application.md` and `docs/your-protocol.md` are the guides, and `examples/` has complete programs.
-//! A system in another language needs no Rust: see the module `process`, with the feature of that name.
+//! You can then run it from `cargo test` with [`Sweep::<S>`](Sweep), or get a complete command line for it by calling
+//! `seaworthy_sim::main::<S>()`. Use a [`System`] to add your own properties, commands or model. The [`prelude`]
+//! imports these types.
+//!
+//! The repository has guides in `docs/your-application.md` and `docs/your-protocol.md`, and complete programs in
+//! `examples/`. To test a system written in another language, see the `process` module, which requires the Cargo
+//! feature of the same name.
 //!
 //! # Modules
-//! | for | modules |
+//! | topic | modules |
 //! |---|---|
-//! | the system under test | [`replica`], [`host`], [`workloads`], [`capabilities`], [`replica::guarantees`], [`observation`], [`raft_state`], [`system`], [`specification`], [`custom_property`]; [`raft_replica`] and `process` are two such systems |
+//! | the system under test | [`replica`], [`host`], [`workloads`], [`capabilities`], [`replica::guarantees`], [`observation`], [`raft_state`], [`system`], [`specification`], [`custom_property`] |
+//! | ready-made systems | [`raft_replica`], `process` |
 //! | what happens in a run | [`scenario`], [`fault`], [`swarm`], [`time`], [`randomness`] |
 //! | running | [`cargo_test`], [`fuzz_message_orders!`], [`run`], [`sweep`], [`shrink`] |
 //! | results | [`report`], [`property`], [`history`], [`explanation`], [`artifact`], [`viewer`], `link` |
 //!
-//! The event loop, the checkers and other inner parts are hidden here. `ARCHITECTURE.md` in the repository shows their layers.
+//! Internals such as the event loop and the checkers are hidden from these docs. The repository's `ARCHITECTURE.md`
+//! describes them.
 //!
-//! # Words
-//! | word | meaning |
+//! # Terminology
+//! | term | meaning |
 //! |---|---|
-//! | node | a member of the cluster, as a participant with an id |
-//! | host | the simulated machine on which a node runs: disk, clock, up or down |
-//! | replica | an implementation of a node, behind the trait |
-//! | fault | a disturbance that the simulator injects: crash, partition, message loss, disk or clock error |
-//! | action | one applied change of the cluster: a fault, a repair, an operator's request or a client's operation |
+//! | node | a member of the cluster, identified by its id |
+//! | host | the simulated machine that a node runs on, with its own disk and clock |
+//! | replica | the code of a node: an implementation of [`Replica`] |
+//! | fault | a disturbance that the simulator injects, such as a crash, a partition or a disk error |
+//! | action | a single change to the cluster: a fault, a repair, an operator's request or a client's operation |
 //! | timeline | the actions that a scenario schedules at fixed times |
 //! | nemesis | a source of faults at random times |
-//! | property, checker, violation | what must hold; the code that checks it; the evidence that it does not |
-//! | injected bug | a deliberate bug of a system, used to test the checkers |
+//! | property | something that must hold in every run |
+//! | checker | the code that checks a property |
+//! | violation | the evidence that a property doesn't hold |
+//! | injected bug | a deliberate bug, used to test the checkers |
 //! | converged | all members have applied the same entries |
 //!
 //! # Invariants
-//! - **One source of randomness.** All random numbers come from [`Randomness`](randomness::Randomness). Each link,
-//!   disk, client and nemesis has its own stream: removing one does not change the numbers of the others.
-//! - **One order.** Events are handled by time, and events of the same time in the order in which they were scheduled.
-//! - **Only facts.** Checkers cannot look into a replica. They see facts that every implementation can provide.
-//! - **No outside influence.** A run depends on no real clock, environment variable, hash map order or thread. Threads
-//!   execute whole runs, and results are processed in the order of their seeds.
+//! - **One source of randomness.** All random numbers come from [`Randomness`](randomness::Randomness). Every link,
+//!   disk, client and nemesis has its own stream, so removing one doesn't affect the others.
+//! - **One order.** Events are handled in order of time. Simultaneous events are handled in the order in which they
+//!   were scheduled.
+//! - **Only facts.** Checkers can't look inside a replica. They see only facts that any implementation can provide.
+//! - **No outside influence.** A run never depends on the real clock, environment variables, hash map order or thread
+//!   scheduling. Each thread executes whole runs, and their results are processed in seed order.
 //!
 //! # Limitations
-//! - It proves nothing. It searches for counterexamples, in as many runs as you give it.
-//! - It does not enumerate all orders of events.
-//! - It does not corrupt messages, and nodes do not lie. It corrupts the disk of a replica only where recovery can detect
-//!   it. The log of a server can also be truncated, which no server can detect.
-//! - A replica is one synchronous state machine. Its sockets and files, if it has any, are those of a simulated [`host`].
-//! - Only the same binary repeats the run of a seed. A scenario file states what must hold in every version.
+//! - Seaworthy searches for counterexamples, and doesn't try every order of events, so a passing sweep isn't a proof.
+//! - Messages are never corrupted, and nodes never lie. A replica's disk is corrupted only in ways that recovery can
+//!   detect. A server's log can also be truncated, which no server can detect.
+//! - A replica is a single synchronous state machine. If it uses sockets and files, they belong to a simulated
+//!   [`host`].
+//! - A seed reproduces a run only with the same binary. To keep a test across versions, save it as a scenario file.
 
 #![forbid(unsafe_code)]
 

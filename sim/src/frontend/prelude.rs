@@ -1,4 +1,4 @@
-//! All that an application, a replica or their tests usually need: `use seaworthy_sim::prelude::*;`
+//! The imports that most applications, replicas and tests need: `use seaworthy_sim::prelude::*;`
 
 pub use crate::base::observation::View;
 pub use crate::interface::custom_property::ActiveFault;

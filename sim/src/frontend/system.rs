@@ -1,4 +1,4 @@
-//! A system under test, with the properties, commands and model of its user.
+//! Add your own properties, commands and model to a system under test.
 
 use crate::base::catch_panic::catch_panic;
 use crate::base::declaration::Declaration;
@@ -25,25 +25,26 @@ use seaworthy_history::Model;
 use std::any::type_name;
 use std::sync::Arc;
 
-/// A type that the simulator can run: [`Raft<A>`](crate::Raft) for an application `A`, and every [`Replica`].
+/// A type that the simulator can run. This is implemented for every [`Replica`], and for [`Raft<A>`](crate::Raft) with
+/// an application `A`.
 pub trait Simulated: 'static {
-    /// The state that it replicates.
+    /// The state machine that the system replicates.
     type Application: TestedApplication;
-    /// One node.
+    /// The type of the system's nodes.
     type Replica: Replica<Application = Self::Application>;
-    /// One node of a scenario with injected bugs.
+    /// The type of the nodes in a scenario that injects bugs.
     type ReplicaWithBugs: Replica<Application = Self::Application>;
-    /// The names of its injected bugs; `None` if it has those of the [catalogue](crate::bug_catalogue).
+    /// The names of the system's injected bugs, or `None` if it uses the [catalogue](crate::bug_catalogue).
     #[doc(hidden)]
     const OWN_BUGS: Option<&'static [&'static str]>;
 
-    /// Adds to its description what its replica does not declare.
+    /// Completes the system's description with anything that the replica doesn't declare.
     #[doc(hidden)]
     fn describe(description: SystemDescription, _: &Specification<Self::Application>) -> SystemDescription {
         description
     }
 
-    /// Makes one run.
+    /// Runs one scenario.
     #[doc(hidden)]
     fn run_scenario(
         specification: &Specification<Self::Application>,
@@ -86,14 +87,16 @@ impl<S: Replicas> Simulated for S {
     }
 }
 
-/// The commands of a system.
+/// The type of the commands that clients send to the system `S`.
 pub type CommandOf<S> = <<S as Simulated>::Application as Application>::Command;
 
-/// The answers of a system.
+/// The type of the answers that the system `S` returns.
 pub type AnswerOf<S> = <<S as Simulated>::Application as Application>::Answer;
 
-/// The system `S`, and what is demanded of it. One definition serves the command line (`main`), tests
-/// ([`Sweep::system`](crate::Sweep::system)) and fuzz targets (`fuzz`).
+/// The system `S`, together with the properties that it must satisfy.
+///
+/// You can define a `System` once, and use it on the command line (`main`), in tests
+/// ([`Sweep::system`](crate::Sweep::system)) and in fuzz targets (`fuzz`).
 ///
 /// ```
 /// use seaworthy_sim::{Property, Raft, Sweep, System};
@@ -103,7 +106,8 @@ pub type AnswerOf<S> = <<S as Simulated>::Application as Application>::Answer;
 /// Sweep::random().system(system).assert_violates(Property::custom("there is one election"));
 /// ```
 ///
-/// Each run gets a clone of the closure of a property. So a `move` closure can remember what it has seen in this run.
+/// Every run gets its own clone of each property's closure, so a `move` closure can keep state from one step to the
+/// next without affecting other runs.
 #[must_use]
 pub struct System<S: Simulated> {
     pub(crate) specification: Specification<S::Application>,
@@ -123,12 +127,21 @@ impl<S: Simulated> From<System<S>> for Simulator {
 }
 
 impl<S: Simulated> System<S> {
-    /// The system with the built-in properties that apply to it.
+    /// Creates the system with all the built-in properties that apply to it.
     pub fn new() -> Self {
         Self { specification: S::Application::specification(), switches: Switches::default() }
     }
 
     /// Adds a property that must hold after every step.
+    ///
+    /// The closure returns either a `bool`, or a `Result<(), String>` whose error explains what went wrong.
+    ///
+    /// ```
+    /// # use seaworthy_sim::prelude::*;
+    /// let system = System::<Raft>::new().always("only committed entries are applied", |cluster| {
+    ///     cluster.nodes().all(|node| node.view().applied <= node.view().commit)
+    /// });
+    /// ```
     pub fn always<T: PropertyResult>(
         self,
         name: &str,
@@ -137,8 +150,15 @@ impl<S: Simulated> System<S> {
         self.with(CustomProperty::new(name, When::Always, check))
     }
 
-    /// Adds a property that must hold at some step after all faults have ended, within `liveness.within`. The run goes on
-    /// until it does. Scenarios without a liveness phase do not check it.
+    /// Adds a property that must hold at least once after the faults end, within the scenario's `liveness.within`. The
+    /// run continues until it does. Scenarios without a liveness phase don't check it.
+    ///
+    /// ```
+    /// # use seaworthy_sim::prelude::*;
+    /// let system = System::<Raft>::new().eventually("a leader is elected", |cluster| {
+    ///     cluster.nodes().any(|node| node.view().role == Role::Leader)
+    /// });
+    /// ```
     pub fn eventually<T: PropertyResult>(
         self,
         name: &str,
@@ -147,9 +167,18 @@ impl<S: Simulated> System<S> {
         self.with(CustomProperty::new(name, When::Eventually, check))
     }
 
-    /// Adds a property that must become true and stay true. For `liveness.within` after all faults have ended, it may still
-    /// change. From then on it must hold after every step, and the run goes on until it has held for `liveness.within`
-    /// without a break. Scenarios without a liveness phase do not check it.
+    /// Adds a property that must become true and then stay true.
+    ///
+    /// After the faults end, the system gets `liveness.within` to settle. From then on, the property must hold after
+    /// every step, and the run continues until it has held for `liveness.within` without a break. Scenarios without a
+    /// liveness phase don't check it.
+    ///
+    /// ```
+    /// # use seaworthy_sim::prelude::*;
+    /// let system = System::<Raft>::new().eventually_always("there is exactly one leader", |cluster| {
+    ///     cluster.members().filter(|node| node.view().role == Role::Leader).count() == 1
+    /// });
+    /// ```
     pub fn eventually_always<T: PropertyResult>(
         self,
         name: &str,
@@ -158,8 +187,13 @@ impl<S: Simulated> System<S> {
         self.with(CustomProperty::new(name, When::EventuallyAlways, check))
     }
 
-    /// Adds a property that must hold when a run ends. The members have converged by then, unless the scenario has no
-    /// liveness phase.
+    /// Adds a property that must hold at the end of a run. By then the members have converged, unless the scenario has
+    /// no liveness phase.
+    ///
+    /// ```
+    /// # use seaworthy_sim::prelude::*;
+    /// let system = System::<Raft>::new().at_end("a client got an answer", |cluster| !cluster.answered().is_empty());
+    /// ```
     pub fn at_end<T: PropertyResult>(
         self,
         name: &str,
@@ -168,11 +202,16 @@ impl<S: Simulated> System<S> {
         self.with(CustomProperty::new(name, When::AtEnd, check))
     }
 
-    /// Switches a property off. If other checkers rely on one of its rules, a run goes on without them once that rule is
-    /// broken.
+    /// Disables a property. If other checkers depend on one of its rules, a run that breaks the rule continues without
+    /// those checkers.
+    ///
+    /// ```
+    /// # use seaworthy_sim::prelude::*;
+    /// let system = System::<Raft>::new().without(Property::Linearizability);
+    /// ```
     ///
     /// # Panics
-    /// For `NoPanic` and `ProcessProtocol`, after whose violation a run cannot go on.
+    /// Panics for `NoPanic` and `ProcessProtocol`, because a run can't continue after violating them.
     #[track_caller]
     pub fn without(mut self, property: Property) -> Self {
         assert!(
@@ -183,10 +222,15 @@ impl<S: Simulated> System<S> {
         self
     }
 
-    /// Switches one rule of a property off, such as `"monotonicity.vote"`. The other rules of that property stay on.
+    /// Disables a single rule, and keeps checking the other rules of the same property.
+    ///
+    /// ```
+    /// # use seaworthy_sim::prelude::*;
+    /// let system = System::<Raft>::new().without_rule("monotonicity.vote");
+    /// ```
     ///
     /// # Panics
-    /// If there is no such rule, or a run cannot go on after its violation.
+    /// Panics if the rule doesn't exist, or if a run can't continue after breaking it.
     #[track_caller]
     pub fn without_rule(mut self, name: &str) -> Self {
         match PropertyRule::to_switch_off(name) {
@@ -196,14 +240,29 @@ impl<S: Simulated> System<S> {
         self
     }
 
-    /// Switches off all rules whose violation is no [harm](crate::report::FoundViolation::is_harm).
+    /// Checks only for failures that users would notice, by disabling every rule whose violation isn't a
+    /// [harm](crate::report::FoundViolation::is_harm).
     pub fn harms_only(mut self) -> Self {
         self.switches.harms_only = true;
         self
     }
 
-    /// Replaces the commands from `Arbitrary`. `generate` gets random bytes and the latest answers to all clients, the
-    /// newest last, so that a command can use an id from an answer. After an error it is called again with other bytes.
+    /// Generates the clients' commands with your own function, instead of with `Arbitrary`.
+    ///
+    /// `generate` receives random bytes and the most recent answers to all clients, oldest first, so a command can
+    /// refer to an id from an earlier answer. If it returns an error, it is called again with different bytes.
+    ///
+    /// ```
+    /// # use seaworthy_sim::prelude::*;
+    /// // Every command reads or writes the same key.
+    /// let system = System::<Raft>::new().commands(|random, _answers| {
+    ///     let key = "hot".into();
+    ///     Ok(match random.arbitrary::<Option<u8>>()? {
+    ///         Some(value) => kv::Command::Set { key, value: value.to_string().as_str().into() },
+    ///         None => kv::Command::Get { key },
+    ///     })
+    /// });
+    /// ```
     pub fn commands(
         mut self,
         generate: impl Fn(&mut Unstructured<'_>, &[AnswerOf<S>]) -> arbitrary::Result<CommandOf<S>>
@@ -215,8 +274,16 @@ impl<S: Simulated> System<S> {
         self
     }
 
-    /// Checks the answers against a model, instead of a single copy of the application. This also finds mistakes in the
-    /// logic of `apply`.
+    /// Checks the answers against a separate model. By default they are checked against a single copy of the
+    /// application, which can't reveal a mistake in `apply` itself.
+    ///
+    /// ```
+    /// # use seaworthy_sim::{prelude::*, system::{AnswerOf, CommandOf, Simulated}};
+    /// # fn example<Bank: Simulated, M>(bank_model: M)
+    /// # where M: Model<Command = CommandOf<Bank>, Answer = AnswerOf<Bank>> + Clone + Send + Sync + 'static {
+    /// let system = System::<Bank>::new().model(bank_model);
+    /// # }
+    /// ```
     pub fn model(
         mut self,
         model: impl Model<Command = CommandOf<S>, Answer = AnswerOf<S>> + Clone + Send + Sync + 'static,
@@ -225,7 +292,12 @@ impl<S: Simulated> System<S> {
         self
     }
 
-    /// The system without its types, to run single scenarios.
+    /// Converts the system into a [`Simulator`], which has no type parameters and runs one scenario at a time.
+    ///
+    /// ```
+    /// # use seaworthy_sim::prelude::*;
+    /// let simulator = System::<Raft>::new().simulator();
+    /// ```
     pub fn simulator(self) -> Simulator {
         Simulator::new(self.description(), move |scenario, random, settings| {
             let specification = &self.specification;
@@ -293,7 +365,7 @@ pub(crate) struct Switches {
 }
 
 impl Switches {
-    /// Moves those of `other` here.
+    /// Moves the disabled checks of `other` into `self`.
     pub(crate) fn append(&mut self, other: &mut Self) {
         self.properties.append(&mut other.properties);
         self.rules.append(&mut other.rules);
@@ -311,7 +383,7 @@ impl Switches {
 /// The names that the types of a system give it.
 struct Described {
     system: &'static str,
-    /// The name of its type; `None` if it has the commands of the store.
+    /// The name of the application's type, or `None` if it uses the store's commands.
     application: Option<&'static str>,
     type_in_tests: &'static str,
     marks: &'static [&'static str],

@@ -1,8 +1,8 @@
-//! The documented modules that differ from those of the layers. Each has the items of its layer, the released forms of the private
-//! ones, and former names hidden beside them.
+//! The public modules that combine items from several places: a layer's own items, the released forms of private types,
+//! and hidden aliases for former names.
 
-/// The facts that checkers see, in the order in which they became true. Every [`Replica`](crate::Replica) yields the
-/// same kinds of facts.
+/// The facts that the checkers observe, in the order in which they became true. Every [`Replica`](crate::Replica)
+/// produces the same kinds of facts.
 pub mod observation {
     pub use crate::base::observation::{
         CarriedEntries, EntryFact, Environment, Fact, FollowerView, HardStateFact, HostFacts, LogFacts,
@@ -12,32 +12,32 @@ pub mod observation {
     pub use crate::released::items::observation::*;
 }
 
-/// The properties that checkers verify, and their violations.
+/// The properties that Seaworthy checks, and their violations.
 ///
-/// Programs match on all variants of [`Property`](crate::Property), so it gets no more of them. Further built-in properties are
-/// constants, such as [`Property::CATCH_UP`](crate::Property::CATCH_UP).
+/// [`Property`](crate::Property) never gains variants, because programs match on it exhaustively. Newer built-in
+/// properties are constants instead, such as [`Property::CATCH_UP`](crate::Property::CATCH_UP).
 pub mod property {
     pub use crate::base::property::reported::Violation;
     pub use crate::base::property::{Property, PropertyName};
 }
 
-/// The faults that a nemesis injects, and the kinds that reports count. A fault is counted when it takes effect: the
-/// crash of a node that is already down does not count.
+/// The faults that a nemesis can inject, and the kinds of faults that reports count. A fault is counted only if it
+/// takes effect, so crashing a node that is already down doesn't count.
 pub mod fault {
     pub use crate::base::fault::frozen::{FAULT_KINDS, FAULTS, Fault, FaultKind, FaultProperties};
     #[doc(hidden)]
     pub use crate::released::items::fault::*;
 }
 
-/// Draws a random scenario from a seed: its settings, its clients and its faults. Faults mask each other, so most
-/// kinds are off in most scenarios (swarm testing, Groce et al. 2012).
+/// Generate a random scenario from a seed, including its settings, clients and faults. Because faults can mask each
+/// other, each scenario enables only a few kinds (swarm testing, Groce et al. 2012).
 pub mod swarm {
     #[doc(hidden)]
     pub use crate::released::items::swarm::*;
     pub use crate::released::swarm::*;
 }
 
-/// Runs one scenario with one seed: a `Simulator` for any system, and functions for the built-in one.
+/// Run one scenario with one seed. Use a `Simulator` for any system, or the free functions for the built-in Raft.
 pub mod run {
     pub use crate::engine::run::DEFAULT_MAX_STEPS;
     #[doc(hidden)]
@@ -48,7 +48,7 @@ pub mod run {
     pub use crate::simulator::Simulator;
 }
 
-/// The result of a run: verdict and figures, as data, as JSON and as text.
+/// The verdict and statistics of a run, available as data, JSON or text.
 pub mod report {
     pub use crate::engine::report::{
         Cutoff, Fingerprint, FoundViolation, MessageCounts, OperationCounts, Reached, RunRecord, RunReport,
@@ -58,8 +58,8 @@ pub mod report {
     pub use crate::released::items::report::*;
 }
 
-/// Many runs on several threads. One consumer receives the outcomes in the order of batches and seeds, so the
-/// results do not depend on the number of threads.
+/// Execute many runs in parallel. The outcomes are delivered to a single consumer, ordered by batch and seed, so the
+/// results don't depend on the number of threads.
 pub mod sweep {
     #[doc(hidden)]
     pub use crate::released::items::sweep::*;
@@ -69,8 +69,8 @@ pub mod sweep {
     pub use crate::search::sweep::*;
 }
 
-/// Saves failing runs in `OUT/<fingerprint>/`, with everything that is needed to repeat them. The folder is created
-/// completely or not at all. `docs/output.md` in the repository lists its files.
+/// Save a failing run in `OUT/<fingerprint>/`, along with everything needed to replay it. The folder is created
+/// atomically. The repository's `docs/output.md` lists its files.
 pub mod artifact {
     pub use crate::output::artifact::*;
     pub use crate::released::failures::artifact::{Artifact, Recorder, capture, compare, read, write};
@@ -78,9 +78,11 @@ pub mod artifact {
     pub use crate::released::items::artifact::*;
 }
 
-/// Shrinks a failing run: finds a scenario that violates the same property with as few nodes, faults and operations
-/// as possible. If bugs are injected, the property must also hold without them. The result is a function of the
-/// scenario, the seed and the number of candidates, not of the number of threads.
+/// Shrink a failing run to a scenario that violates the same property with as few nodes, faults and operations as
+/// possible.
+///
+/// If the run injects bugs, the smaller scenario must also satisfy the property without them. The result depends on the
+/// scenario, the seed and the number of candidates, but not on the number of threads.
 pub mod shrink {
     pub use crate::released::failures::shrink::{ShrunkScenario, shrink};
     #[doc(hidden)]
@@ -88,42 +90,43 @@ pub mod shrink {
     pub use crate::search::shrink::*;
 }
 
-/// Shows a recorded run as one self-contained HTML page: a timeline with a lane per node and client, and the trace.
+/// Render a recorded run as a self-contained HTML page, with the trace and a timeline for each node and client.
 ///
-/// The page is a function of the run, and loads nothing from elsewhere. The texts of a scenario are not trusted: they
-/// are embedded as escaped JSON, and the page shows them as text, never as markup.
+/// The same run always produces the same page, and the page loads no external resources. Text from a scenario is
+/// treated as untrusted: it is embedded as escaped JSON, and never rendered as markup.
 pub mod viewer {
     pub use crate::output::viewer::counterexample_page;
     pub use crate::released::failures::viewer::{data, page};
 }
 
-/// Scenario files: a cluster, its faults and operations, and what must hold, in JSON.
+/// Load and validate scenario files, which describe a cluster, its faults and operations, and what must hold.
 ///
-/// Every error names the file, the line and the column, shows the line with a caret, and says what would be right.
-/// `seaworthy explain` lists the error codes. A scenario never refers to another file.
+/// A scenario is a single JSON file that never refers to other files. Errors point to the line and column, and suggest
+/// a fix. Run `seaworthy explain` to list the error codes.
 ///
-/// Programs construct [`Scenario`](crate::scenario::Scenario) and match on its actions, so these types get no more fields and
-/// variants. The command line and [`Sweep::file`](crate::Sweep::file) also run the files that they cannot express: those with
-/// the faults of a server, with upgrades, or with `late_nodes` or `faults_after_first_answer`.
+/// [`Scenario`](crate::scenario::Scenario) and its actions never gain fields or variants, because programs construct
+/// them and match on them. As a result, they can't represent server faults, upgrades, `late_nodes` or
+/// `faults_after_first_answer`. To run a file that uses those, use the command line or
+/// [`Sweep::file`](crate::Sweep::file).
 pub mod scenario {
     pub use crate::released::scenario::{load, parse, parse_with_warnings, validate};
     pub use crate::scenarios::model::frozen::Scenario;
     pub use crate::scenarios::*;
 
     pub mod evaluate_expectations {
-        //! Checks the expectations of a scenario, and explains those that do not hold.
+        //! Checks a scenario's expectations, and explains any that aren't met.
 
         pub use seaworthy_engine::scenarios::evaluate_expectations::{RunState, holds};
     }
 
     pub mod scalar {
-        //! The scalar values of scenario files: durations, probabilities, and targets by number or role.
+        //! The scalar values in scenario files: probabilities, and targets that select a node by number or role.
 
         pub use seaworthy_engine::scenarios::scalar::{Ppm, Target};
     }
 
-    /// The types of scenario files. Their doc comments are the descriptions in the JSON Schema. Every field but `name` and
-    /// `claim` has a default; unknown fields are errors.
+    /// The types that make up a scenario file. Their doc comments also serve as the descriptions in the JSON Schema.
+    /// Every field except `name` and `claim` has a default, and unknown fields are rejected.
     pub mod model {
         pub use crate::scenarios::model::frozen::{Action, Fault, Nemesis, Scenario, TimelineEvent};
         pub use seaworthy_engine::scenarios::model::{

@@ -1,13 +1,15 @@
-//! The documented modules whose items are all in the engine. They are listed, because more is public there than users may rely on.
+//! The public modules that re-export items from the engine. Each item is listed by name, because the engine makes more
+//! public than users should rely on.
 
 pub mod capabilities {
-    //! What a system under test shows to the checkers, assumes of its links, and supports.
+    //! Declare what a system exposes to the checkers, what it assumes about the network, and which features it
+    //! supports.
 
     pub use crate::base::capabilities::{Activation, Capabilities, Feature, Shows};
 }
 
 pub mod history {
-    //! What clients saw: invocations and completions.
+    //! The client history of a run: when each operation was invoked, and how it completed.
 
     pub use crate::base::history::{
         ClientId, CommandText, Completion, HistoryEvent, OperationId, RecordedEvent,
@@ -15,29 +17,33 @@ pub mod history {
 }
 
 pub mod randomness {
-    //! The only source of random decisions: [`Randomness`] draws one of n, yes or no, or an amount. A draw of 0 is always
-    //! the answer that disturbs least: the first, no, the least amount.
+    //! The source of every random decision in a run. [`Randomness`] can pick one of several options, flip a coin or
+    //! draw an amount. A draw of 0 always gives the least disruptive result: the first option, "no", or the smallest
+    //! amount.
 
     pub use crate::base::randomness::{Randomness, Stream};
 }
 
 pub mod time {
-    //! Virtual time: nanoseconds since the start of a run. The clocks of nodes differ from it.
+    //! Virtual time, measured in nanoseconds since the start of a run. Each node's own clock may deviate from it.
 
     pub use crate::base::time::{Span, Time};
 }
 
 pub mod workloads {
-    //! The workloads of a server: kinds of operations, each with its checker. `docs/workloads.md` is the guide.
+    //! Workloads for servers. A workload is a set of operations, together with the checker for their answers. See
+    //! `docs/workloads.md` for a guide.
     //!
-    //! A server declares each with [`ServerDesign::workload`](crate::ServerDesign::workload), and has the application [`Workloads`]. The
-    //! simulator draws the operations and judges their answers, so the server's client only carries out each [`Command`].
+    //! To use one, declare it with [`ServerDesign::workload`](crate::ServerDesign::workload), and make [`Workloads`]
+    //! your replica's application. The simulator generates the operations and checks their answers, so your client only
+    //! has to execute each [`Command`].
 
     pub use crate::base::workloads::{Access, Answer, Command, Entries, Entry, Start, Workload, Workloads};
 }
 
 pub mod specification {
-    //! How an application is tested: the commands that clients send, their text form, and what must hold.
+    //! Describe how to test an application: which commands its clients send, how they are written as text, and what
+    //! must hold.
 
     pub use crate::engine::specification::{
         DefaultSpecification, Specification, TestedApplication, TextForm,
@@ -45,20 +51,22 @@ pub mod specification {
 }
 
 pub mod custom_property {
-    //! Properties that a user writes, and the cluster as they see it.
+    //! The view of the cluster that your own properties receive.
 
     pub use crate::interface::custom_property::{ActiveFault, Cluster, Faults, PropertyResult, RunningNode};
 }
 
 pub mod host {
-    //! The host of a *server*: a program with sockets and files instead of messages and records.
+    //! The simulated machine that a *server* runs on. A server uses sockets and files instead of messages and records.
     //!
-    //! A [`Replica`](crate::Replica) becomes a server with [`Design::server`](crate::Design::server). It starts from
-    //! [`Boot::host`](crate::replica::Boot::host), makes [`Call`]s with [`Effects::call`](crate::replica::Effects::call), and hears
-    //! [`HostEvent`]s in [`Replica::on_host_events`](crate::Replica::on_host_events). Each client is a further replica on a host of its
-    //! own, which gets its operations in [`Replica::perform`](crate::Replica::perform).
+    //! To turn a [`Replica`](crate::Replica) into a server, declare [`Design::server`](crate::Design::server). The
+    //! replica then starts from [`Boot::host`](crate::replica::Boot::host), makes [`Call`]s with
+    //! [`Effects::call`](crate::replica::Effects::call), and receives [`HostEvent`]s in
+    //! [`Replica::on_host_events`](crate::Replica::on_host_events). Each client is another replica on its own host, and
+    //! receives its operations in [`Replica::perform`](crate::Replica::perform).
     //!
-    //! `docs/hosts.md` says what the network and the disk do. These types are also the lines of `docs/server-protocol.md`.
+    //! `docs/hosts.md` describes how the network and the disk behave, and `docs/server-protocol.md` shows how these
+    //! types are sent to another process.
 
     pub use crate::interface::host::{
         Call, Extent, FileKind, HostEvent, HostId, HostStart, LingeringPort, MemberStep, ROOT, SEND_BUFFER,
@@ -67,7 +75,8 @@ pub mod host {
 }
 
 pub mod replica {
-    //! The trait that a system under test implements. [`crate::raft_replica`] implements it for `seaworthy-core`.
+    //! The [`Replica`] trait, which a system under test implements. See [`crate::raft_replica`] for our own Raft's
+    //! implementation.
 
     #[doc(hidden)]
     pub use crate::interface::replica::SparseFile;
@@ -78,7 +87,8 @@ pub mod replica {
     };
 
     pub mod guarantees {
-        //! What a system promises: linearizability, or convergence with optional guarantees for the reads of each client.
+        //! Declare what a system promises its clients: linearizability, or convergence with optional guarantees about
+        //! each client's reads.
 
         pub use crate::interface::replica::guarantees::{
             ClientCommand, CommandAndAnswer, Guarantees, NodeRole, Reflects, Requests, WithoutModel,
@@ -86,22 +96,23 @@ pub mod replica {
     }
 
     pub mod disk_content {
-        //! Records and durable state for the adapter of any Raft library, with their description for the checkers.
+        //! Ready-made disk records and durable state for adapting a Raft library. They know how to describe themselves
+        //! to the checkers.
 
         pub use crate::interface::replica::disk_content::{Disk, Entry, HardState, Snapshot, Write};
     }
 
     pub mod kv_service {
-        //! The service on top of consensus: sessions, the key-value store, and the waiting clients. For the adapter of
-        //! any Raft library.
+        //! A ready-made key-value service for adapting a Raft library. It manages the sessions, the store and the
+        //! waiting clients.
 
         pub use crate::interface::replica::kv_service::{Consensus, KvService, Reply};
     }
 }
 
 pub mod raft_state {
-    //! All that a Raft needs besides the [`prelude`](crate::prelude) to show its state: `use seaworthy_sim::raft_state::*;`.
-    //! `docs/your-raft.md` is the guide.
+    //! The imports that a Raft implementation needs, in addition to the [`prelude`](crate::prelude), to expose its
+    //! state: `use seaworthy_sim::raft_state::*;`. See `docs/your-raft.md` for a guide.
 
     pub use crate::base::observation::{FollowerView, HardStateFact, LogFacts, Promise, SnapshotFact};
     pub use crate::interface::replica::{InitialState, MessageFacts, MessageKind, RaftMessage, WriteFacts};
@@ -110,7 +121,8 @@ pub mod raft_state {
 }
 
 pub mod raft_replica {
-    //! `seaworthy-core` as a [`Replica`](crate::Replica): the simulator runs the same code as the real server.
+    //! The [`Replica`](crate::Replica) implementation for `seaworthy-core`, which lets the simulator run the same code
+    //! as the real server.
 
     pub use crate::systems::builtin::raft_replica::{FromInjected, RaftReplica, SYSTEM};
 }

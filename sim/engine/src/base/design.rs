@@ -1,4 +1,4 @@
-//! The legal ways in which a system may differ from the published Raft, and from what a scenario sets.
+//! How a system declares the ways in which it differs from the Raft paper, or overrides a scenario's settings.
 
 use super::invalid_field::InvalidField;
 use crate::base::capabilities::Feature;
@@ -8,8 +8,11 @@ use crate::base::server_design::{DeclaredServer, ServerDesign};
 use crate::base::time::Span;
 use std::time::Duration;
 
-/// The result of [`Replica::design`](crate::interface::replica::Replica::design). Checkers and random scenarios keep to it, so that the system
-/// keeps all its properties. `docs/declarations.md` is the guide.
+/// Describes how your system differs from the Raft paper, and which scenario settings it overrides.
+///
+/// Return a `Design` from [`Replica::design`](crate::interface::replica::Replica::design). The checkers and the random
+/// scenarios take it into account, so you don't have to disable a property just because your system made a different
+/// design choice. See `docs/declarations.md` for a guide.
 ///
 /// ```
 /// # mod seaworthy_sim { pub use seaworthy_engine::base::{capabilities::Feature, design::Design}; }
@@ -18,7 +21,7 @@ use std::time::Duration;
 /// let design = Design::new().quorums(4, 3, 2).always_on(Feature::PreVote).blocking_sync();
 /// ```
 ///
-/// A design that is not valid is refused before the first run, with a panic that names the mistake.
+/// If the design is invalid, Seaworthy panics before the first run with a message that explains the mistake.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 #[must_use]
@@ -42,11 +45,11 @@ pub struct DeclaredDesign {
     pub one_leader_per_term: bool,
     pub answers_every_request: bool,
     pub recovers_answer_rate: bool,
-    /// Whether it has an old version besides the new one.
+    /// Whether the system runs in both an old and a new version.
     pub upgrades: bool,
     pub downgrades: bool,
     pub timeouts: Option<Timeouts>,
-    /// Numbers of voters; empty for any.
+    /// The supported numbers of voters. Empty means that any number works.
     pub cluster_sizes: Vec<u64>,
     pub unchecked_rules: Vec<&'static PropertyRule>,
     pub server: Option<DeclaredServer>,
@@ -63,110 +66,156 @@ pub struct Timeouts {
 }
 
 impl Design {
-    /// That of the published Raft, with the settings of each scenario.
+    /// Creates a design that follows the Raft paper, and accepts the settings of every scenario.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Of so many `voters`, `election` elect a leader and `commit` commit an entry. Together they must be more than
-    /// `voters`. Other numbers of voters use majorities.
+    /// Declares flexible quorums: in a cluster of `voters` voters, it takes `election` of them to elect a leader, and
+    /// `commit` of them to commit an entry.
+    ///
+    /// The two quorums must overlap, so their sum must exceed `voters`. Clusters of other sizes use majorities.
+    ///
+    /// ```
+    /// # use seaworthy_engine::base::design::Design;
+    /// // With four voters, an election needs three, but a commit needs only two.
+    /// let design = Design::new().quorums(4, 3, 2);
+    /// ```
     pub fn quorums(mut self, voters: u64, election: u64, commit: u64) -> Self {
         let result = self.declared.quorums.set(voters, election, commit);
         self.with_mistake("quorums", result.err())
     }
 
-    /// [`Feature::PreVote`] or [`Feature::CheckQuorum`] is on, whatever a scenario sets.
+    /// Declares that [`Feature::PreVote`] or [`Feature::CheckQuorum`] is always enabled, even if a scenario disables
+    /// it.
+    ///
+    /// ```
+    /// # use seaworthy_engine::base::{capabilities::Feature, design::Design};
+    /// let design = Design::new().always_on(Feature::PreVote).always_on(Feature::CheckQuorum);
+    /// ```
     pub fn always_on(mut self, feature: Feature) -> Self {
         self.declared.always_on.push(feature);
         let is_setting = matches!(feature, Feature::PreVote | Feature::CheckQuorum);
         self.demand("always_on", is_setting, "only `pre_vote` and `check_quorum` can be `always_on`")
     }
 
-    /// A node may campaign as soon as it starts, without waiting for a timeout.
+    /// Allows a node to start an election as soon as it boots, without waiting for a timeout.
     pub fn campaigns_at_boot(mut self) -> Self {
         self.declared.campaigns_at_boot = true;
         self
     }
 
-    /// A node waits for its disk. After a step with writes it gets no input, and its replies wait, until they are durable.
+    /// Declares that nodes block while they sync. After a step that writes to disk, the node receives no input and its
+    /// replies are held back until the writes are durable.
+    ///
+    /// ```
+    /// # use seaworthy_engine::base::design::Design;
+    /// let design = Design::new().blocking_sync();
+    /// ```
     pub fn blocking_sync(mut self) -> Self {
         self.declared.blocking_sync = true;
         self
     }
 
-    /// A leader may append a proposal in a later step: see
+    /// Allows a leader to append a proposal in a later step than the one that proposed it. See
     /// [`Consensus::propose`](crate::interface::replica::kv_service::Consensus::propose).
     pub fn late_proposals(mut self) -> Self {
         self.declared.late_proposals = true;
         self
     }
 
-    /// Once its term has a leader, a node may drop its vote, or take that leader as its vote.
+    /// Allows a node to clear its vote, or replace it with the leader's id, once its term has a leader.
     pub fn leader_replaces_vote(mut self) -> Self {
         self.declared.leader_replaces_vote = true;
         self
     }
 
-    /// A candidate may ask for votes before its own vote is durable. It counts that vote only afterwards.
+    /// Allows a candidate to request votes before its own vote is durable. The candidate still must not count its own
+    /// vote until then.
     pub fn early_vote_requests(mut self) -> Self {
         self.declared.early_vote_requests = true;
         self
     }
 
-    /// A node names only the leader of its current term. Without this declaration, it may name any node as a hint for clients,
-    /// until it knows that leader.
+    /// Promises that a node only ever names the leader of its current term. By default, a node that doesn't know that
+    /// leader yet may name any node as a hint for clients.
     pub fn names_current_leader(mut self) -> Self {
         self.declared.names_current_leader = true;
         self
     }
 
-    /// A node stops for good when it learns of its removal, or its id must not be used again. No operator adds it back.
+    /// Declares that a removed node can never rejoin, either because it shuts down when it learns of its removal or
+    /// because its id must not be reused. The operator won't add such a node back.
     pub fn removal_is_final(mut self) -> Self {
         self.declared.removal_is_final = true;
         self
     }
 
-    /// A learner may campaign after a candidate with an older log has asked for its vote.
+    /// Allows a learner to start an election after a candidate with an older log has asked for its vote.
     pub fn learners_campaign(mut self) -> Self {
         self.declared.learners_campaign = true;
         self
     }
 
-    /// No two nodes ever show the role of a leader with the same term. This switches on `election_safety` for a system that shows
-    /// only `role` and `term` in its [`view`](crate::interface::replica::Replica::view).
+    /// Promises that no two nodes ever lead the same term. This enables the `election_safety` property for a system
+    /// that reports only `role` and `term` in its [`view`](crate::interface::replica::Replica::view).
+    ///
+    /// ```
+    /// # use seaworthy_engine::base::design::Design;
+    /// let design = Design::new().one_leader_per_term();
+    /// ```
     pub fn one_leader_per_term(mut self) -> Self {
         self.declared.one_leader_per_term = true;
         self
     }
 
-    /// Every node replies to every request, even a follower, and even after a fault or a change of leader. Without this
-    /// declaration, only a steady leader must reply.
+    /// Promises that every node replies to every request, even if it is a follower, and even after a fault or a leader
+    /// change. By default, only a stable leader has to reply.
     pub fn answers_every_request(mut self) -> Self {
         self.declared.answers_every_request = true;
         self
     }
 
-    /// Ten election timeouts after its faults have ended, a cluster answers writes at least half as often as before them.
+    /// Promises that throughput recovers: ten election timeouts after the faults end, the cluster answers writes at no
+    /// less than half its earlier rate.
     pub fn recovers_answer_rate(mut self) -> Self {
         self.declared.recovers_answer_rate = true;
         self
     }
 
-    /// The system has an old and a new version, and a cluster can be upgraded while it runs.
-    /// [`Boot::is_old_version`](crate::interface::replica::Boot::is_old_version) tells a node which one it is. `docs/upgrades.md` is the guide.
+    /// Declares that the system supports rolling upgrades from an old version to a new one.
+    ///
+    /// A node finds out which version to run from
+    /// [`Boot::is_old_version`](crate::interface::replica::Boot::is_old_version). See `docs/upgrades.md` for a guide.
+    ///
+    /// ```
+    /// # use seaworthy_engine::base::design::Design;
+    /// let design = Design::new().upgrades();
+    /// ```
     pub fn upgrades(mut self) -> Self {
         self.declared.upgrades = true;
         self
     }
 
-    /// As [`Design::upgrades`], and a node may also go back to the old version at any time.
+    /// Like [`Design::upgrades`], but also lets a node roll back to the old version at any time.
     pub fn downgrades(mut self) -> Self {
         self.declared.upgrades = true;
         self.declared.downgrades = true;
         self
     }
 
-    /// The system has these timeouts, whatever a scenario sets. Random and bundled scenarios are scaled to them.
+    /// Declares that the system uses fixed timeouts instead of taking them from the scenario. Seaworthy scales random
+    /// and bundled scenarios to match.
+    ///
+    /// The values must satisfy 1 ms ≤ `heartbeat_interval` < `election_timeout_min` ≤ `election_timeout_max` ≤ 120 s.
+    ///
+    /// ```
+    /// # use seaworthy_engine::base::design::Design;
+    /// use std::time::Duration;
+    ///
+    /// let ms = Duration::from_millis;
+    /// let design = Design::new().timeouts(ms(100), ms(1_000), ms(2_000));
+    /// ```
     pub fn timeouts(
         mut self,
         heartbeat_interval: Duration,
@@ -190,8 +239,13 @@ impl Design {
         )
     }
 
-    /// The numbers of voters with which the system works. No change of the membership asks for another. Only a server can
-    /// have no size above 1.
+    /// Restricts the number of voters to the sizes that the system supports, from 1 to 15. Membership changes stay
+    /// within these sizes too. Unless the system is a server, at least one size must be greater than 1.
+    ///
+    /// ```
+    /// # use seaworthy_engine::base::design::Design;
+    /// let design = Design::new().cluster_sizes([3, 5]);
+    /// ```
     pub fn cluster_sizes(mut self, sizes: impl IntoIterator<Item = u64>) -> Self {
         let cluster_sizes = Vec::from_iter(sizes.into_iter().take(4 * MAX_NODES as usize));
         let are_valid =
@@ -200,13 +254,25 @@ impl Design {
         self.demand("cluster_sizes", are_valid, "`cluster_sizes` must be from 1 to 15")
     }
 
-    /// The system is not meant to keep this rule, such as `"monotonicity.vote"`. `list rules` shows the names.
+    /// Declares that the system doesn't follow a rule, which disables its check. Run `seaworthy list rules` to see the
+    /// names.
+    ///
+    /// ```
+    /// # use seaworthy_engine::base::design::Design;
+    /// let design = Design::new().without_rule("monotonicity.vote");
+    /// ```
     pub fn without_rule(mut self, name: &str) -> Self {
         let result = PropertyRule::to_switch_off(name).map(|rule| self.declared.unchecked_rules.push(rule));
         self.with_mistake("unchecked", result.err())
     }
 
-    /// Its nodes are programs with sockets and files, and its clients run on hosts of their own: see the module `host`.
+    /// Declares that the system is a server: its nodes are programs that use sockets and files, and its clients run on
+    /// separate hosts. See the `host` module.
+    ///
+    /// ```
+    /// # use seaworthy_engine::base::{design::Design, server_design::ServerDesign};
+    /// let design = Design::new().server(ServerDesign::new().supervised().operator_command("compact"));
+    /// ```
     pub fn server(mut self, server: ServerDesign) -> Self {
         self.declared.server = Some(server.into());
         self
@@ -229,12 +295,13 @@ impl From<Design> for DeclaredDesign {
 }
 
 impl DeclaredDesign {
-    /// The builder that continues from here.
+    /// Converts the declarations back into a builder, so that more can be added.
     pub fn builder(self) -> Design {
         Design { declared: self }
     }
 
-    /// Whether it has a declaration that a rule names. Only those count whose checkers cannot tell that themselves.
+    /// Whether the design includes a declaration that a rule requires. This covers only the declarations that the
+    /// rule's checker doesn't look up itself.
     pub(crate) fn has(&self, declaration: &str) -> bool {
         match declaration {
             "timeouts" => self.timeouts.is_some(),

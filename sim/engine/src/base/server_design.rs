@@ -1,10 +1,11 @@
-//! What a server declares besides that which every system does.
+//! The declarations that apply only to servers.
 
 use super::time::Span;
 use super::workloads::{SIZE_MAX, Workload};
 use std::collections::BTreeMap;
 
-/// The argument of [`Design::server`](crate::base::design::Design::server). `docs/hosts.md` is the guide.
+/// Describes what a server supports and which faults it should survive. Pass it to
+/// [`Design::server`](crate::base::design::Design::server), and see `docs/hosts.md` for a guide.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 #[must_use]
@@ -38,17 +39,17 @@ pub struct DeclaredServer {
     pub max_value_size: u64,
     pub assertions: Vec<String>,
     pub changes_members: bool,
-    /// Whether its operator has something to do for each member once the faults have ended.
+    /// Whether the operator runs a command for each member once the faults have ended.
     pub operates_after_faults: bool,
-    /// Whether each node states the mark `READY`.
+    /// Whether each node reports the `READY` mark.
     pub has_ready_command: bool,
-    /// Whether its hosts are processes that handle `copy` and `reseed`.
+    /// Whether the hosts are processes that support `copy` and `reseed`.
     pub has_checkpoints: bool,
-    /// Whether its hosts take the bytes of their files by reference.
+    /// Whether the hosts accept file contents by reference.
     pub has_shared_extents: bool,
     /// Whether a client needs much more real time for an operation than the server does.
     pub has_costly_operations: bool,
-    /// The path at which its programs see the root of the disk; empty for `/`.
+    /// The path at which the server's programs see the root of the disk. Empty means `/`.
     pub mount: String,
     /// The values of each variable that varies between runs. The first is the default.
     pub settings: BTreeMap<String, Vec<String>>,
@@ -89,12 +90,13 @@ impl Default for DeclaredServer {
 }
 
 impl ServerDesign {
-    /// A server without operator commands, on a disk of 8 GiB with ext4.
+    /// Creates the default design: a server with no operator commands, on an 8 GiB ext4 disk.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Clients ask for the operations of this workload. The application must be [`Workloads`](crate::base::workloads::Workloads).
+    /// Adds a workload for the clients to run, replacing any earlier one of the same kind. The replica's application
+    /// must be [`Workloads`](crate::base::workloads::Workloads).
     pub fn workload(mut self, workload: Workload) -> Self {
         let workloads = &mut self.declared.workloads;
         workloads.retain(|other| other.kind != workload.kind);
@@ -102,61 +104,65 @@ impl ServerDesign {
         self
     }
 
-    /// The most bytes of a value of a workload, up to 8 MiB. The default is 60,000. With 0, all values are numbers below 2³¹.
+    /// Sets the maximum size of a workload's values, up to 8 MiB. The default is 60,000 bytes. Pass 0 to limit values
+    /// to numbers below 2³¹.
     pub fn max_value_size(mut self, bytes: u64) -> Self {
         self.declared.max_value_size = bytes.min(SIZE_MAX);
         self
     }
 
-    /// The name of an assertion, which a sweep lists if no run reaches it.
+    /// Declares an assertion by name, so that a sweep can report it if no run reaches it.
     pub fn assertion(mut self, name: &str) -> Self {
         self.declared.assertions.push(name.to_owned());
         self
     }
 
-    /// The operator can add and remove nodes, and so replace one that has lost its disk.
+    /// Lets the operator add and remove nodes, for example to replace a node that has lost its disk.
     pub fn changes_members(mut self) -> Self {
         self.declared.changes_members = true;
         self
     }
 
-    /// A command that an operator may give at any time, such as `"compact"`.
+    /// Declares a command, such as `"compact"`, that the operator may run at any time.
     pub fn operator_command(mut self, name: &str) -> Self {
         self.declared.operator_commands.push(name.to_owned());
         self
     }
 
-    /// The server does not claim to survive this kind of fault, by its name in reports, such as `"crash"` or `"kill"`.
+    /// Excludes a kind of fault that the server isn't designed to survive. Use the name that appears in reports, such
+    /// as `"crash"` or `"kill"`.
     pub fn without_fault(mut self, name: &str) -> Self {
         self.declared.unsupported_faults.push(name.to_owned());
         self
     }
 
-    /// The bytes that the files of a node may take.
+    /// Sets the capacity of each node's disk.
     pub fn disk_size(mut self, bytes: u64) -> Self {
         self.declared.disk_size = bytes;
         self
     }
 
-    /// A new name is durable only after a sync of its directory. On ext4, most syncs of any file will do.
+    /// Makes a new file name durable only once its directory is synced, which is all that POSIX guarantees. By default
+    /// the disk behaves like ext4, where syncing almost any file is enough.
     pub fn posix_names(mut self) -> Self {
         self.declared.posix_names = true;
         self
     }
 
-    /// A supervisor starts a node again after it has exited. A panic stays a violation.
+    /// Restarts a node after it exits, as a service manager would. A panic still counts as a violation.
     pub fn supervised(mut self) -> Self {
         self.declared.is_supervised = true;
         self
     }
 
-    /// A node may lose its disk, and start with a blank one under its old number.
+    /// Declares that a node can lose its disk, and rejoin with a blank one under the same id.
     pub fn survives_lost_disk(mut self) -> Self {
         self.declared.survives_lost_disk = true;
         self
     }
 
-    /// For the author of an SDK: the revision of `docs/server-protocol.md` that the program follows. The default is 1.
+    /// Sets the revision of `docs/server-protocol.md` that the program implements. The default is 1. You only need this
+    /// if you're writing an SDK.
     pub fn revision(mut self, revision: u32) -> Self {
         self.declared.revision = revision.max(1);
         self
@@ -170,7 +176,7 @@ impl From<ServerDesign> for DeclaredServer {
 }
 
 impl DeclaredServer {
-    /// The builder that continues from here.
+    /// Converts the declarations back into a builder, so that more can be added.
     pub fn builder(self) -> ServerDesign {
         ServerDesign { declared: self }
     }

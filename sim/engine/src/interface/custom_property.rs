@@ -1,4 +1,4 @@
-//! Properties that a user writes, and the cluster as they see it.
+//! User-defined properties, and the view of the cluster that they receive.
 
 pub use super::faults::{ActiveFault, Faults};
 
@@ -12,7 +12,7 @@ use std::any::Any;
 use std::sync::Arc;
 use std::time::Duration;
 
-/// A cluster at one moment of a run.
+/// The state of the cluster at one moment in a run, as passed to your properties.
 pub struct Cluster<'a, A: Application> {
     pub(crate) now: Time,
     pub(crate) nodes: Vec<RunningNode<'a, A>>,
@@ -21,18 +21,18 @@ pub struct Cluster<'a, A: Application> {
 }
 
 impl<'a, A: Application> Cluster<'a, A> {
-    /// The virtual time.
+    /// Returns the current virtual time.
     pub fn now(&self) -> Time {
         self.now
     }
 
-    /// The nodes that are not down, by ascending id. Some may be far behind the others.
+    /// Returns the running nodes, in order of id. Some of them may be far behind the others.
     pub fn nodes(&self) -> impl Iterator<Item = &RunningNode<'a, A>> + Clone {
         self.nodes.iter()
     }
 
-    /// Those of them that must converge: without spares, removed members, roles without state, and nodes that have lost
-    /// their disk.
+    /// Returns the running nodes that are required to converge. This excludes spares, removed members, stateless roles,
+    /// and nodes that have lost their disk.
     pub fn members(&self) -> impl Iterator<Item = &RunningNode<'a, A>> + Clone {
         let newest = self.nodes().max_by_key(|node| (node.view.applied, node.view.last));
         self.nodes().filter(move |node| {
@@ -42,30 +42,32 @@ impl<'a, A: Application> Cluster<'a, A> {
         })
     }
 
-    /// The nodes that have applied entries or have started since the last step. An `always` property about each single
-    /// application is many times faster with these, and misses nothing. For other properties these are all nodes.
+    /// Returns the nodes that have applied entries or restarted since the previous step.
+    ///
+    /// If an `always` property examines each node's application separately, checking only these nodes is many times
+    /// faster and misses nothing. For other kinds of properties, this returns every running node.
     pub fn nodes_that_applied(&self) -> impl Iterator<Item = &RunningNode<'a, A>> + Clone {
         self.nodes().filter(|node| node.has_applied)
     }
 
-    /// All commands whose clients have an answer, in the order in which the answers arrived. Further commands may have
-    /// taken effect, since answers can be lost.
+    /// Returns every command that has been answered, in the order in which the answers reached the clients. Other
+    /// commands may have taken effect too, because answers can be lost.
     pub fn answered(&self) -> &'a [(A::Command, A::Answer)] {
         self.answered
     }
 
-    /// The faults that are in force, and when the others ended.
+    /// Returns the active faults, and the times at which earlier ones ended.
     pub fn faults(&self) -> &'a Faults {
         self.faults
     }
 
-    /// How long there has been no fault at all; zero while one is in force.
+    /// Returns how long the cluster has been free of faults, or zero if a fault is active.
     pub fn healthy_for(&self) -> Duration {
         self.faults.healthy_since().map_or(Duration::ZERO, |since| (self.now - since).into())
     }
 }
 
-/// A node that is not down.
+/// A node that is currently running.
 pub struct RunningNode<'a, A: Application> {
     pub(crate) has_applied: bool,
     pub(crate) has_lost_disk: bool,
@@ -82,38 +84,39 @@ impl<'a, A: Application> RunningNode<'a, A> {
         self.view.node
     }
 
-    /// Role, term, applied index and so on, as far as the system shows them.
+    /// Returns the node's role, term, applied index and so on, to the extent that the system reports them.
     pub fn view(&self) -> &'a View {
         self.view
     }
 
-    /// Its copy of the application.
+    /// Returns the node's copy of the application.
     ///
     /// # Panics
-    /// If the replica does not show it.
+    /// Panics if the replica implements neither `Replica::service` nor `Replica::application`.
     #[track_caller]
     pub fn application(&self) -> &'a A {
         self.application.expect("the replica implements `Replica::service` or `Replica::application`")
     }
 
-    /// The commands that have led to its state, in order: without reads and retries, with those in its snapshot.
+    /// Returns the commands that produced the node's state, in order. This includes the commands covered by its
+    /// snapshot, but not reads or retries.
     pub fn commands(&self) -> &'a [A::Command] {
         self.commands
     }
 
-    /// The [`Replica`](crate::interface::replica::Replica) itself.
+    /// Returns the [`Replica`](crate::interface::replica::Replica) itself, so that a property can inspect its fields.
     ///
     /// # Panics
-    /// If `R` is not its type.
+    /// Panics if `R` isn't the replica's type.
     #[track_caller]
     pub fn replica<R: 'static>(&self) -> &'a R {
         self.replica.downcast_ref().expect("`R` is the replica under test")
     }
 }
 
-/// The result of a property: a `bool`, or a `Result<(), String>` whose error says what is wrong.
+/// The return type of a property: either a `bool`, or a `Result<(), String>` whose error explains what went wrong.
 pub trait PropertyResult {
-    /// `None` if the property holds, otherwise the text for the report.
+    /// Returns the message for the report, or `None` if the property holds.
     fn into_failure(self) -> Option<String>;
 }
 
@@ -176,8 +179,8 @@ impl<A: Application> CustomCheckers<A> {
         self.0.iter().any(|(_, other, _)| *other == when)
     }
 
-    /// Checks the properties of one kind, and returns the first violation. Those that had to hold once are removed if they
-    /// do.
+    /// Checks the properties of one kind, and returns the first violation. An `eventually` property is removed as soon
+    /// as it holds.
     pub(crate) fn check(&mut self, when: When, cluster: &Cluster<'_, A>) -> Result<(), Violation> {
         let mut first = None;
         self.0.retain_mut(|(property, other, check)| {

@@ -4,39 +4,39 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use seaworthy_core::types::NodeId;
 
-/// A fault of one node, or of the link from the first node to the second.
+/// A fault that affects one node, or the link from the first node to the second.
 ///
-/// *Slow* means that something can take longer than the settings of the scenario say, or longer than a quarter of
-/// `election_timeout_min`. So the settings themselves can be a fault, which then never ends.
+/// *Slow* means that something can take longer than the scenario's settings allow, or longer than a quarter of
+/// `election_timeout_min`. The settings themselves can therefore count as a fault, which then lasts for the whole run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum ActiveFault {
     /// The node has crashed, or was shut down.
     Down(NodeId),
-    /// The node takes no steps, and its inputs wait.
+    /// The node is paused, and its inputs are queued until it resumes.
     Paused(NodeId),
-    /// A hundred steps take the node longer than a heartbeat interval, or its last one was slow.
+    /// The node's last step was slow, or it needs more than a heartbeat interval for a hundred steps.
     SlowHost(NodeId),
-    /// Its syncs are slow.
+    /// The node's disk is slow to sync.
     SlowDisk(NodeId),
-    /// Its disk has no space.
+    /// The node's disk is full.
     FullDisk(NodeId),
-    /// Its clock runs faster or slower than virtual time, for the whole run.
+    /// The node's clock runs faster or slower than virtual time. This lasts for the whole run.
     ClockDrift(NodeId),
-    /// Its clock jumps forward, also for a `campaign`. This ends at once.
+    /// The node's clock jumps forward, which also happens in a `campaign` action. This fault ends immediately.
     ClockJump(NodeId),
-    /// One of its fault points fires. This ends at once.
+    /// One of the node's fault points fires. This fault ends immediately.
     FaultPoint(NodeId),
-    /// No message passes: all are lost or held back.
+    /// Every message on the link is lost or held back.
     CutLink(NodeId, NodeId),
-    /// Some messages can be lost.
+    /// The link can lose some of its messages.
     LossyLink(NodeId, NodeId),
-    /// Messages are slow, or a slow one or its copy is still under way.
+    /// The link is slow, or a delayed message or its duplicate is still in flight.
     SlowLink(NodeId, NodeId),
 }
 
 impl ActiveFault {
-    /// Whether it is a fault of this node, or of a link from or to it.
+    /// Returns whether the fault affects `node`, or a link to or from it.
     pub fn affects(self, node: NodeId) -> bool {
         match self {
             Self::Down(one)
@@ -54,7 +54,8 @@ impl ActiveFault {
     }
 }
 
-/// The faults that are in force, and when the others ended. See [`Cluster::faults`](crate::interface::custom_property::Cluster::faults).
+/// The active faults, and the times at which earlier ones ended. See
+/// [`Cluster::faults`](crate::interface::custom_property::Cluster::faults).
 #[derive(Debug, Default)]
 pub struct Faults {
     pub(crate) now: Time,
@@ -64,30 +65,32 @@ pub struct Faults {
 
 #[derive(Debug, Default)]
 struct Period {
-    /// Whether it lasts until it is repaired.
+    /// Whether the fault lasts until it is repaired.
     is_open: bool,
-    /// Otherwise it ends, or has ended, at this time.
+    /// When the fault ends or ended, unless it is open.
     end: Time,
 }
 
 impl Faults {
-    /// The faults that are in force.
+    /// Returns the faults that are currently active.
     pub fn in_force(&self) -> impl Iterator<Item = ActiveFault> + Clone {
         self.periods.iter().filter(|(_, period)| self.end_of(period).is_none()).map(|(fault, _)| *fault)
     }
 
-    /// Since when there has been no fault at all; `None` while one is in force.
+    /// Returns the time at which the last fault ended, or `None` if a fault is active.
     pub fn healthy_since(&self) -> Option<Time> {
         self.none_since(|_| true)
     }
 
-    /// The same for the faults that `matter`, as in `none_since(|fault| fault.affects(node))`.
+    /// Like [`healthy_since`](Self::healthy_since), but considers only the faults that `matter`. For example,
+    /// `none_since(|fault| fault.affects(node))`.
     pub fn none_since(&self, matter: impl Fn(ActiveFault) -> bool) -> Option<Time> {
         let mut periods = self.periods.iter().filter(|(fault, _)| matter(**fault));
         periods.try_fold(Time::ZERO, |since, (_, period)| Some(since.max(self.end_of(period)?)))
     }
 
-    /// When the `duration` of the scenario ended, and its faults were repaired; `None` before.
+    /// Returns the time at which the scenario's `duration` ended and its faults were repaired, or `None` if that hasn't
+    /// happened yet.
     pub fn repaired_at(&self) -> Option<Time> {
         self.repaired_at
     }

@@ -1,4 +1,4 @@
-//! What a user implements: a replica, and properties of their own.
+//! The traits and types that users implement: a replica, and their own properties.
 
 pub use seaworthy_protocol::{host, process_end};
 

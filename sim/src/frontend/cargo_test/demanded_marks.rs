@@ -8,7 +8,7 @@ use crate::scenarios::message_wording::quoted;
 #[derive(Debug, Default)]
 pub(super) struct DemandedMarks {
     pub(super) names: Vec<String>,
-    /// Whether all declared ones are demanded, too.
+    /// Whether every declared mark is required as well.
     pub(super) all: bool,
 }
 

@@ -1,4 +1,4 @@
-//! Sweeps as tests. A failure prints its seed and the command that replays it.
+//! Run sweeps from `cargo test`. When a run fails, the test prints its seed and a command that replays it.
 //!
 //! ```
 //! use seaworthy_sim::prelude::*;
@@ -12,9 +12,10 @@
 //! # a_leader_is_elected();
 //! ```
 //!
-//! `SEAWORTHY_SEED=7 cargo test NAME` runs a single seed, which need not be in the range. The recording of a failed run
-//! is written to `seaworthy.out/`, or to the directory in `SEAWORTHY_OUT`. The test shrinks a violation, and saves a
-//! regression test and a picture there.
+//! To run a single seed, use `SEAWORTHY_SEED=7 cargo test NAME`. The seed doesn't have to be in the test's range.
+//!
+//! A failed run is saved to `seaworthy.out/`, or to the directory in `SEAWORTHY_OUT`. If it violated a property, the
+//! test also shrinks it, and saves a regression test and a picture in the same place.
 #![allow(clippy::disallowed_methods, reason = "the environment selects runs, but does not influence them")]
 
 mod scenarios;
@@ -49,8 +50,14 @@ use std::path::{Path, PathBuf};
 #[cfg(feature = "process")]
 pub use system_file::SystemFileSweep;
 
-/// A test that runs scenarios on the system `S` with many seeds. `S` is `Raft` for the key-value store, `Raft<A>` for the
-/// application `A`, or a [`Replica`](crate::Replica).
+/// A test that runs scenarios against the system `S` with many seeds.
+///
+/// `S` can be your own [`Replica`](crate::Replica), `Raft<A>` for your application `A` on the built-in Raft, or plain
+/// `Raft` for the built-in key-value store. A test has three parts:
+///
+/// 1. Choose the scenarios, for example with [`random`](Self::random) or [`file`](Self::file).
+/// 2. Optionally, set the [`seeds`](Self::seeds) or add properties, for example with [`always`](Self::always).
+/// 3. Run the sweep with [`assert_holds`](Self::assert_holds) or [`assert_violates`](Self::assert_violates).
 #[must_use = "a sweep only runs when `assert_holds` is called"]
 pub struct Sweep<S: Simulated> {
     system: System<S>,
@@ -68,60 +75,87 @@ struct Runs {
 }
 
 impl<S: Simulated> Sweep<S> {
-    /// A sweep of the mix of all generators, as `sweep` and `bugs` run them: each seed stands for about a hundred runs.
+    /// Creates a sweep of random scenarios from all the generators, in the same mix that the `sweep` and `bugs`
+    /// commands use. Each seed expands to about a hundred runs.
+    ///
+    /// ```no_run
+    /// # use seaworthy_sim::prelude::*;
+    /// Sweep::<Raft>::random().assert_holds();
+    /// ```
     pub fn random() -> Self {
         Self::of(Scenarios::Mix)
     }
 
-    /// A sweep of one generator of random scenarios, such as `"staged"`: each seed is one run. `seaworthy list generators` shows
-    /// the names.
+    /// Creates a sweep of random scenarios from a single generator, with one run per seed. Run
+    /// `seaworthy list generators` to see the names.
+    ///
+    /// ```no_run
+    /// # use seaworthy_sim::prelude::*;
+    /// Sweep::<Raft>::generator("staged").seeds(0..500).assert_holds();
+    /// ```
     pub fn generator(name: &str) -> Self {
         Self::of(Scenarios::Generator(name.to_owned()))
     }
 
-    /// A sweep of the swarm: each seed generates its own scenario.
+    /// Creates a sweep that uses the `swarm` generator, which picks different settings and faults for each seed.
     pub fn swarm() -> Self {
         Self::generator(SWARM.name)
     }
 
-    /// A sweep of small random scenarios, in which messages arrive in any order.
+    /// Creates a sweep of small random scenarios in which messages can arrive in any order.
     pub fn message_orders() -> Self {
         Self::generator(MESSAGE_ORDERS.name)
     }
 
-    /// A sweep of small random scenarios, with faults while a node catches up or the leader changes.
+    /// Creates a sweep of small random scenarios that inject faults while a node catches up or the leader changes.
     pub fn transitions() -> Self {
         Self::generator(TRANSITIONS.name)
     }
 
-    /// A sweep of a scenario that was built in code.
+    /// Creates a sweep of a scenario that you built in code.
     pub fn scenario(scenario: Scenario) -> Self {
         Self::of(Scenarios::InCode(Box::new(scenario.current())))
     }
 
-    /// A sweep of the scenario in this text, which is read like a file for the system of the sweep.
+    /// Creates a sweep of a scenario given as JSON text, in the same format as a scenario file.
+    ///
+    /// ```no_run
+    /// # use seaworthy_sim::prelude::*;
+    /// let scenario = r#"{ "name": "quiet", "claim": "The cluster works without faults.", "duration": "2s" }"#;
+    /// Sweep::<Raft>::json(scenario).assert_holds();
+    /// ```
     pub fn json(text: impl Into<String>) -> Self {
         Self::of(Scenarios::Json(text.into()))
     }
 
-    /// A sweep of a scenario file, or of all `.json` files in a folder and below it. It names the other files, and fails if
-    /// the path does not exist.
+    /// Creates a sweep of a scenario file, or of every `.json` file in a folder and its subfolders. The test lists any
+    /// files that it skips, and fails if the path doesn't exist.
+    ///
+    /// ```no_run
+    /// # use seaworthy_sim::prelude::*;
+    /// Sweep::<Raft>::file("tests/scenarios").assert_holds();
+    /// ```
     pub fn file(path: impl AsRef<Path>) -> Self {
         Self::of(Scenarios::Path(path.as_ref().to_string_lossy().into_owned()))
     }
 
-    /// A sweep of a scenario that is bundled with this crate, such as `"elections/first-election"`, or of a topic.
+    /// Creates a sweep of a bundled scenario, such as `"elections/first-election"`, or of all the scenarios in a topic.
+    ///
+    /// ```no_run
+    /// # use seaworthy_sim::prelude::*;
+    /// Sweep::<Raft>::bundled("elections").assert_holds();
+    /// ```
     pub fn bundled(name: &str) -> Self {
         Self::of(Scenarios::Bundled(name.to_owned()))
     }
 
-    /// A sweep of all bundled scenarios that hold for the system.
+    /// Creates a sweep of all the bundled scenarios that apply to the system.
     pub fn all_bundled() -> Self {
         Self::of(Scenarios::AllBundled)
     }
 
-    /// The runs of a fuzzer's inputs: of all in a folder, or of one file. They are those of
-    /// [`fuzz_message_orders!`](crate::fuzz_message_orders), and each has its own seed.
+    /// Creates a sweep that replays inputs saved by [`fuzz_message_orders!`](crate::fuzz_message_orders). The path can
+    /// be a single input or a folder of them. Each input includes its own seed.
     pub fn corpus(path: impl AsRef<Path>) -> Self {
         Self::of(Scenarios::Corpus(path.as_ref().to_owned()))
     }
@@ -138,12 +172,18 @@ impl<S: Simulated> Sweep<S> {
         Self { system: System::new(), runs }
     }
 
-    /// Sets the seeds. The default is 0..10. Seeds that the scenario itself lists are run as well.
+    /// Sets the range of seeds, which defaults to `0..10`. Any seeds that a scenario lists itself are run as well.
+    ///
+    /// ```no_run
+    /// # use seaworthy_sim::prelude::*;
+    /// Sweep::<Raft>::swarm().seeds(0..1_000).assert_holds();
+    /// ```
     pub fn seeds(self, seeds: Range<u64>) -> Self {
         Self { runs: Runs { seeds, ..self.runs }, ..self }
     }
 
-    /// Injects one of the system's [bugs](crate::Replica::BUGS) into every run, to test that it is found.
+    /// Injects one of the system's [bugs](crate::Replica::BUGS) into every run, so that you can check that the sweep
+    /// finds it.
     ///
     /// ```
     /// use seaworthy_sim::prelude::*;
@@ -155,14 +195,30 @@ impl<S: Simulated> Sweep<S> {
         self
     }
 
-    /// Uses the commands and the model of `system`, and adds its properties.
+    /// Uses the commands and the model from `system`, and adds its properties to the sweep. This lets several tests
+    /// share one definition.
+    ///
+    /// ```no_run
+    /// # use seaworthy_sim::prelude::*;
+    /// let system = System::<Raft>::new().harms_only();
+    /// Sweep::random().system(system).assert_holds();
+    /// ```
     pub fn system(mut self, mut system: System<S>) -> Self {
         system.specification.properties_mut().append(self.system.specification.properties_mut());
         system.switches.append(&mut self.system.switches);
         Self { system, ..self }
     }
 
-    /// See [`System::always`].
+    /// Adds a property that must hold after every step. See [`System::always`].
+    ///
+    /// ```no_run
+    /// # use seaworthy_sim::prelude::*;
+    /// Sweep::<Raft>::random()
+    ///     .always("only committed entries are applied", |cluster| {
+    ///         cluster.nodes().all(|node| node.view().applied <= node.view().commit)
+    ///     })
+    ///     .assert_holds();
+    /// ```
     pub fn always<T: PropertyResult>(
         self,
         name: &str,
@@ -171,7 +227,7 @@ impl<S: Simulated> Sweep<S> {
         Self { system: self.system.always(name, check), ..self }
     }
 
-    /// See [`System::eventually`].
+    /// Adds a property that must hold at some point after the faults end. See [`System::eventually`].
     pub fn eventually<T: PropertyResult>(
         self,
         name: &str,
@@ -180,7 +236,8 @@ impl<S: Simulated> Sweep<S> {
         Self { system: self.system.eventually(name, check), ..self }
     }
 
-    /// See [`System::eventually_always`].
+    /// Adds a property that must become true after the faults end, and then stay true. See
+    /// [`System::eventually_always`].
     pub fn eventually_always<T: PropertyResult>(
         self,
         name: &str,
@@ -189,7 +246,7 @@ impl<S: Simulated> Sweep<S> {
         Self { system: self.system.eventually_always(name, check), ..self }
     }
 
-    /// See [`System::at_end`].
+    /// Adds a property that must hold at the end of a run. See [`System::at_end`].
     pub fn at_end<T: PropertyResult>(
         self,
         name: &str,
@@ -198,37 +255,53 @@ impl<S: Simulated> Sweep<S> {
         Self { system: self.system.at_end(name, check), ..self }
     }
 
-    /// See [`System::without`].
+    /// Disables a property. See [`System::without`].
     #[track_caller]
     pub fn without(self, property: Property) -> Self {
         Self { system: self.system.without(property), ..self }
     }
 
-    /// See [`System::without_rule`].
+    /// Disables one rule of a property. See [`System::without_rule`].
     #[track_caller]
     pub fn without_rule(self, name: &str) -> Self {
         Self { system: self.system.without_rule(name), ..self }
     }
 
-    /// See [`System::harms_only`].
+    /// Checks only for failures that users would notice. See [`System::harms_only`].
     pub fn harms_only(self) -> Self {
         Self { system: self.system.harms_only(), ..self }
     }
 
-    /// Demands of [`assert_holds`](Self::assert_holds) that at least one run reaches a [mark](crate::replica::Effects::mark).
+    /// Makes [`assert_holds`](Self::assert_holds) fail unless at least one run reaches this
+    /// [mark](crate::replica::Effects::mark). Use it to confirm that the sweep exercises a rare path.
+    ///
+    /// ```no_run
+    /// # use seaworthy_sim::prelude::*;
+    /// # fn test<MyNode: seaworthy_sim::system::Simulated>() {
+    /// Sweep::<MyNode>::random().reaches("installed a snapshot").assert_holds();
+    /// # }
+    /// ```
     pub fn reaches(mut self, mark: &str) -> Self {
         self.runs.marks.names.push(mark.to_owned());
         self
     }
 
-    /// The same for each mark in [`Replica::MARKS`](crate::Replica::MARKS).
+    /// Like [`reaches`](Self::reaches), for every mark in [`Replica::MARKS`](crate::Replica::MARKS).
     pub fn reaches_all_marks(mut self) -> Self {
         self.runs.marks.all = true;
         self
     }
 
-    /// Lets [`assert_holds`](Self::assert_holds) go on past the causes in a file, and fail only for others. Each line has the id that a
-    /// failed test prints after `Cause:`, and a reason. The default is the file in the variable `SEAWORTHY_KNOWN`, if any.
+    /// Makes [`assert_holds`](Self::assert_holds) tolerate the failures listed in a file, so that only new ones fail
+    /// the test.
+    ///
+    /// Each line of the file contains the id that a failing test prints after `Cause:`, followed by a reason. By
+    /// default, the test uses the file named by the `SEAWORTHY_KNOWN` environment variable, if it is set.
+    ///
+    /// ```no_run
+    /// # use seaworthy_sim::prelude::*;
+    /// Sweep::<Raft>::random().known("tests/known-causes.txt").assert_holds();
+    /// ```
     pub fn known(mut self, path: impl AsRef<Path>) -> Self {
         self.runs.known = Some(path.as_ref().to_owned());
         self
@@ -247,32 +320,46 @@ impl<S: Simulated> Sweep<S> {
         self
     }
 
-    /// Runs all seeds. The scenarios and generators take turns.
+    /// Runs every seed, alternating between the scenarios and generators, and fails the test if any run fails.
+    ///
+    /// ```no_run
+    /// # use seaworthy_sim::prelude::*;
+    /// Sweep::<Raft>::all_bundled().assert_holds();
+    /// ```
     ///
     /// # Panics
-    /// If a property does not hold, an expectation is missed, a run is undecided, a scenario is not valid, or there are no
-    /// seeds. The message contains the seed, an explanation, and the command that replays the run. Also if no run reaches a
-    /// demanded mark, unless `SEAWORTHY_SEED` selects a single seed.
+    /// Panics if a run violates a property, misses an expectation or is undecided. The message includes the seed, an
+    /// explanation, and a command that replays the run.
     ///
-    /// If a test catches the panic and the same call fails again, as while proptest shrinks its input, the run is saved, but not
-    /// recorded or shrunk. That applies to a scenario from [`json`](Self::json) or [`scenario`](Self::scenario), and to one seed of
-    /// a generator.
+    /// It also panics if a scenario is invalid, if there are no seeds, if the runs checked nothing, or if no run
+    /// reaches a required mark. Marks aren't required when `SEAWORTHY_SEED` selects a single seed.
+    ///
+    /// If your test catches the panic and the same call fails again, as happens while proptest shrinks its input, the
+    /// run is saved without being recorded or shrunk. This applies to scenarios from [`json`](Self::json) and
+    /// [`scenario`](Self::scenario), and to a generator with a single seed.
     #[track_caller]
     pub fn assert_holds(self) {
         self.runs.assert_holds(&self.system.simulator());
     }
 
-    /// Runs seeds until one violates `property`, and returns the violation: a test that a known bug is found.
+    /// Runs seeds until one violates `property`, and returns the violation. Use it to test that a known bug is found.
+    ///
+    /// ```no_run
+    /// # use seaworthy_sim::prelude::*;
+    /// let violation = Sweep::<Raft>::random().inject("votes_twice").assert_violates(Property::VoteOnce);
+    /// println!("{violation}");
+    /// ```
     ///
     /// # Panics
-    /// If no seed does, the first runs are all undecided for one cause, or a scenario is not valid.
+    /// Panics if no run violates the property, if the first runs are all undecided for the same reason, or if a
+    /// scenario is invalid.
     #[track_caller]
     pub fn assert_violates(self, property: Property) -> FoundViolation {
         self.runs.assert_violates(&self.system.simulator(), property)
     }
 
-    /// Makes the run of one seed, and returns it in a few lines for a snapshot test: the faults, the leaders, the operations of
-    /// the timeline with their answers, and the verdict. The text changes only if the run does.
+    /// Runs one seed and returns a short summary for a snapshot test. The summary lists the faults, the leaders, the
+    /// timeline's operations with their answers, and the verdict. It changes only when the run does.
     ///
     /// ```
     /// use seaworthy_sim::prelude::*;
@@ -285,7 +372,8 @@ impl<S: Simulated> Sweep<S> {
     /// ```
     ///
     /// # Panics
-    /// If the scenario is not valid, or the sweep has more than one scenario or generator. A violation is no reason to panic.
+    /// Panics if the scenario is invalid, or if the sweep has more than one scenario or generator. A violation doesn't
+    /// cause a panic.
     #[track_caller]
     #[must_use]
     pub fn outline(self, seed: u64) -> String {

@@ -13,7 +13,8 @@ use crate::systems::process::system_file::{FILE_TIMEOUT, SystemFile};
 use seaworthy_core::Raft;
 use std::path::Path;
 
-/// A [`Sweep`] of a system file. It needs the program `seaworthy`: on the path, or named by the variable `SEAWORTHY`.
+/// A [`Sweep`] of the programs in a system file. It requires the `seaworthy` executable, which must be on the `PATH` or
+/// named by the `SEAWORTHY` environment variable.
 #[must_use = "a sweep only runs when `assert_holds` is called"]
 pub struct SystemFileSweep {
     runs: Runs,
@@ -22,14 +23,15 @@ pub struct SystemFileSweep {
 }
 
 impl Sweep<Raft> {
-    /// Runs the Linux programs of a system file, in place of a system in Rust. `docs/programs.md` is the guide.
+    /// Runs the Linux programs described by a system file, instead of a system written in Rust. See `docs/programs.md`
+    /// for a guide.
     ///
     /// ```no_run
     /// seaworthy_sim::Sweep::generator("servers").seeds(0..20).system_file("redis.toml").assert_holds();
     /// ```
     ///
     /// # Panics
-    /// If the sweep has added or removed properties. The file declares those.
+    /// Panics if you have added or disabled properties on this sweep. Declare those in the system file instead.
     #[track_caller]
     pub fn system_file(self, path: impl AsRef<Path>) -> SystemFileSweep {
         let System { specification, switches } = self.system;
@@ -46,25 +48,25 @@ impl Sweep<Raft> {
 }
 
 impl SystemFileSweep {
-    /// Tests upgrades from the version in another system file.
+    /// Tests upgrades from an older version, which is described by the system file at `path`.
     pub fn upgrade_from(self, path: impl AsRef<Path>) -> Self {
         Self { old_path: Some(path.as_ref().to_string_lossy().into_owned()), ..self }
     }
 
-    /// See [`Sweep::assert_holds`].
+    /// Runs every seed, and fails the test if any run fails.
     ///
     /// # Panics
-    /// Also if the file is not valid.
+    /// Panics in the same cases as [`Sweep::assert_holds`], or if the system file is invalid.
     #[track_caller]
     pub fn assert_holds(self) {
         let simulator = self.simulator();
         self.runs.assert_holds(&simulator);
     }
 
-    /// See [`Sweep::assert_violates`].
+    /// Runs seeds until one violates `property`, and returns the violation.
     ///
     /// # Panics
-    /// Also if the file is not valid.
+    /// Panics in the same cases as [`Sweep::assert_violates`], or if the system file is invalid.
     #[track_caller]
     pub fn assert_violates(self, property: Property) -> FoundViolation {
         let simulator = self.simulator();

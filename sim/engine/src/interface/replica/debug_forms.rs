@@ -3,8 +3,10 @@
 use super::Replica;
 use std::fmt::Debug;
 
-/// Which types of a replica traces show in their `Debug` form. The trait does not demand `Debug` of them, so only the replica
-/// can say that they have it: `const DEBUG_FORMS: DebugForms<Self> = DebugForms::ALL;`.
+/// Controls whether traces show a replica's writes and durable state in their `Debug` form.
+///
+/// `Replica` doesn't require these types to implement `Debug`, so you have to opt in with
+/// `const DEBUG_FORMS: DebugForms<Self> = DebugForms::ALL;`.
 #[non_exhaustive]
 pub struct DebugForms<R: Replica> {
     pub(crate) write: fn(&R::Write) -> Option<&dyn Debug>,
@@ -12,11 +14,11 @@ pub struct DebugForms<R: Replica> {
 }
 
 impl<R: Replica> DebugForms<R> {
-    /// Traces show only that a record is written.
+    /// Traces show that a record was written, but not its contents.
     pub const NONE: Self = Self { write: |_| None, durable: |_| None };
 }
 
 impl<R: Replica<Write: Debug, DurableState: Debug>> DebugForms<R> {
-    /// Traces show each write, and the disk of each node.
+    /// Traces show the contents of every write, and of each node's disk.
     pub const ALL: Self = Self { write: |write| Some(write), durable: |durable| Some(durable) };
 }

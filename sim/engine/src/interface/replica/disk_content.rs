@@ -1,4 +1,4 @@
-//! Records and durable state for the adapter of any Raft library, with their description for the checkers.
+//! Ready-made disk records and durable state for adapting a Raft library.
 
 use super::{Boot, InitialState, WriteFacts};
 use crate::base::observation::{EntryFact, HardStateFact, LogFacts, SnapshotFact};
@@ -12,9 +12,9 @@ use xxhash_rust::xxh3::xxh3_64;
 pub struct Entry {
     /// Term and index.
     pub id: EntryId,
-    /// The request of a client, or a membership change as the library encodes it; empty in a no-op entry.
+    /// A client's request, or a membership change in the library's own encoding. Empty for a no-op entry.
     pub data: Bytes,
-    /// The configuration to which a membership change leads; `None` in other entries.
+    /// The new configuration, if this entry is a membership change.
     pub membership: Option<Box<Membership>>,
 }
 
@@ -23,9 +23,9 @@ pub struct Entry {
 pub struct HardState {
     /// The current term.
     pub term: Term,
-    /// The node that got this node's vote in the term; `None` if it has not voted.
+    /// The node that this node voted for in the current term, if any.
     pub vote: Option<NodeId>,
-    /// The commit index. It may be outdated, since it is written only together with other changes.
+    /// The commit index. It can lag behind, because it is only written along with other changes.
     pub commit: LogIndex,
 }
 
@@ -40,20 +40,20 @@ pub struct Snapshot {
     pub data: Bytes,
 }
 
-/// A record, which is written atomically.
+/// A record that is written to disk atomically.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Write {
-    /// Term and vote.
+    /// Stores a new term, vote and commit index.
     HardState(HardState),
-    /// Removes all entries from the first of these on, and appends these. Never empty.
+    /// Appends entries, replacing any existing ones from the first entry's index onwards. The list is never empty.
     Append(Vec<Entry>),
     /// Removes the end of the log.
     Truncate {
-        /// The last entry that stays.
+        /// The last entry to keep.
         after: LogIndex,
     },
-    /// Replaces the log up to `compacted` by a snapshot; the whole log if it does not contain the snapshot's last
-    /// entry.
+    /// Replaces the log up to `compacted` with a snapshot. If the log doesn't contain the snapshot's last entry, the
+    /// whole log is discarded.
     Snapshot {
         /// The new snapshot.
         snapshot: Snapshot,
@@ -62,11 +62,12 @@ pub enum Write {
     },
 }
 
-/// The content of a disk. Also used for the writes of a running server, durable or not.
+/// The contents of a node's disk. A running node can also use this type to track everything that it has written,
+/// whether or not it is durable yet.
 ///
-/// - The entries follow `base` without a gap.
-/// - The snapshot's last entry is in the log, or is `base`.
-/// - An initial member has a snapshot, at first of the empty log; a blank disk has none.
+/// - The entries follow `base` without gaps.
+/// - The snapshot's last entry is either in the log, or is `base`.
+/// - A founding member always has a snapshot, which initially covers the empty log. A blank disk has none.
 #[derive(Clone, Debug, Default)]
 pub struct Disk {
     hard_state: HardState,
@@ -76,7 +77,7 @@ pub struct Disk {
 }
 
 impl Disk {
-    /// The disk of an initial member of the cluster.
+    /// Creates the disk of a founding member.
     pub fn founding(initial: &InitialState) -> Self {
         let HardStateFact { term, vote } = initial.hard_state;
         let entries = (1..).zip(&initial.log).map(|(index, term)| Entry {
@@ -94,8 +95,8 @@ impl Disk {
         }
     }
 
-    /// Gives the blank disk of a later member the snapshot of the founders, to which the changes in the log apply. Returns
-    /// the record that does the same to the simulated disk.
+    /// If the disk is blank, gives it the founders' snapshot, so that a node that joins later has a configuration to
+    /// apply the log's changes to. Returns the record that makes the same change to the simulated disk.
     pub fn name_founders_if_blank(&mut self, boot: &Boot<'_>) -> Option<Write> {
         if self.snapshot.is_some() {
             return None;
@@ -128,19 +129,20 @@ impl Disk {
         }
     }
 
-    /// Term, vote and commit index. A snapshot may be newer than the stored commit index, and then raises it.
+    /// Returns the term, vote and commit index. If the snapshot is newer than the stored commit index, the commit index
+    /// is raised to match.
     pub fn hard_state(&self) -> HardState {
         let covered = self.snapshot.as_ref().map_or(LogIndex::ZERO, |snapshot| snapshot.last.index);
         let commit = self.hard_state.commit.max(covered);
         HardState { commit, ..self.hard_state }
     }
 
-    /// The snapshot; `None` on a blank disk.
+    /// Returns the snapshot, or `None` if the disk is blank.
     pub fn snapshot(&self) -> Option<&Snapshot> {
         self.snapshot.as_ref()
     }
 
-    /// The entry before the first one of the log.
+    /// Returns the id of the entry just before the start of the log.
     pub fn base(&self) -> EntryId {
         self.base
     }
@@ -160,7 +162,7 @@ impl Disk {
         self.entries.is_empty()
     }
 
-    /// The term of an entry or of the base; `None` if it is compacted or does not exist.
+    /// Returns the term of an entry or of the base, or `None` if the entry has been compacted or doesn't exist.
     pub fn term(&self, index: LogIndex) -> Option<Term> {
         if index == self.base.index {
             return Some(self.base.term);
@@ -169,19 +171,19 @@ impl Disk {
         entry.map(|entry| entry.id.term)
     }
 
-    /// The entries from `low` to `high`, exclusive. All of them must be in the log.
+    /// Returns the entries in `low..high`, all of which must be in the log.
     pub fn entries(&self, low: LogIndex, high: LogIndex) -> &[Entry] {
         &self.entries[self.position(low)..self.position(high)]
     }
 
-    /// The configuration that results from all entries before `index`, which lies after the snapshot.
+    /// Returns the configuration in effect just before `index`, which must come after the snapshot.
     pub fn membership_before(&self, index: LogIndex) -> Option<&Membership> {
         let before = &self.entries[..self.position(index)];
         let changed = before.iter().rev().find_map(|entry| entry.membership.as_deref());
         changed.or(self.snapshot.as_ref().map(|snapshot| &snapshot.membership))
     }
 
-    /// The index of the last entry in the log that changes the configuration; 0 if there is none.
+    /// Returns the index of the last configuration change in the log, or 0 if there is none.
     pub fn last_configuration(&self) -> LogIndex {
         self.entries
             .iter()

@@ -16,20 +16,21 @@ use seaworthy_protocol::log_lines::{LineClass, NewLine};
 use seaworthy_protocol::mistakes::Excerpt;
 use std::fmt::{Debug, Display};
 
-/// The reply of the replica `R` to a client or an operator.
+/// The reply that the replica `R` sends to a client or an operator.
 pub type ReplyOf<R> = Result<Outcome<<<R as Replica>::Application as Application>::Answer>, Refusal>;
 
-/// The effects of one step. The caller owns the buffers and drains them.
+/// Collects everything that a replica wants to do in one step, such as writing to disk, sending messages and replying
+/// to clients. The simulator owns these buffers, and drains them after the step.
 pub struct Effects<R: Replica> {
-    /// Records for the disk, in order. Records with the same number become durable together or not at all.
+    /// The records to write, in order. Records that share a sequence number become durable atomically.
     pub writes: Vec<(WriteSeq, R::Write)>,
-    /// Messages, each with the write that must be durable before it leaves, and with its receiver.
+    /// The messages to send, each with the write that must be durable first, and with its receiver.
     pub sends: Vec<(WriteSeq, NodeId, R::Message)>,
     /// Replies to clients and operators.
     pub replies: Vec<(Token, ReplyOf<R>)>,
     /// Entries that were applied, in order.
     pub applied: Vec<AppliedEntry>,
-    /// Work that the replica does beside its steps. The caller decides when it is done.
+    /// Work to run in the background while the replica keeps taking steps. The simulator decides when it finishes.
     pub background_work: Vec<BackgroundWork>,
     /// The calls of a server, in order.
     pub(crate) calls: Vec<Call>,
@@ -49,11 +50,11 @@ pub struct Effects<R: Replica> {
     pub(crate) marks: Marks,
     /// The fault points of the whole run.
     pub(crate) fault_points: FaultPoints,
-    /// Those of this step, in order, for the trace.
+    /// The marks reached and fault points fired in this step, in order, for the trace.
     pub(crate) marks_and_firings: Vec<MarkOrFiring>,
     /// The facts of this step: the write that must be durable before one counts, its key and its value.
     pub(crate) facts: Vec<(WriteSeq, String, String)>,
-    /// `None` in most steps.
+    /// The coverage that this step reported, which is `None` for most steps.
     pub(crate) features: Option<Box<StepFeatures>>,
 }
 
@@ -74,26 +75,27 @@ pub(crate) enum MarkOrFiring {
 }
 
 impl<R: Replica> Effects<R> {
-    /// Queues a record for the disk. [`Input::Persisted`](super::Input::Persisted) with the returned number, or a higher
-    /// one, says that it is durable. The numbers begin at 1 with each start of the node.
+    /// Queues a record for the disk, and returns its sequence number. The record is durable once the node receives
+    /// [`Input::Persisted`](super::Input::Persisted) with that number or a higher one. Numbering restarts at 1 each
+    /// time the node boots.
     pub fn write(&mut self, record: R::Write) -> WriteSeq {
         self.write_atomically([record])
     }
 
-    /// Queues records of which a crash keeps all or none. Not for a system with a
-    /// [`StorageFormat`](super::StorageFormat), which decides that itself.
+    /// Queues several records so that a crash keeps either all of them or none. Don't use this with a
+    /// [`StorageFormat`](super::StorageFormat), because the format determines what is atomic.
     pub fn write_atomically(&mut self, records: impl IntoIterator<Item = R::Write>) -> WriteSeq {
         let seq = self.last_write().next();
         self.writes.extend(records.into_iter().map(|record| (seq, record)));
         self.last_write()
     }
 
-    /// The number of the last write since the node has started; 0 if there is none.
+    /// Returns the sequence number of the last write since the node booted, or 0 if there hasn't been one.
     pub fn last_write(&self) -> WriteSeq {
         self.writes.last().map_or(self.written, |(seq, _)| *seq)
     }
 
-    /// Sends a message as soon as all writes so far are durable.
+    /// Sends a message once all the node's earlier writes are durable.
     pub fn send(&mut self, to: NodeId, message: R::Message) {
         self.sends.push((self.last_write(), to, message));
     }
@@ -103,16 +105,17 @@ impl<R: Replica> Effects<R> {
         self.sends.push((WriteSeq::ZERO, to, message));
     }
 
-    /// Replies to a client, without waiting for the disk. Does nothing unless this node has received `token` since its
-    /// start, and has not replied yet.
+    /// Replies to a client without waiting for the disk. The reply is ignored if this node hasn't received `token`
+    /// since it booted, or has already replied to it.
     ///
-    /// Every refusal but [`Refusal::Unknown`] promises that this attempt never takes effect. Without any reply, the
-    /// client tries again after a timeout.
+    /// Any refusal other than [`Refusal::Unknown`] promises that this attempt will never take effect. If you don't
+    /// reply at all, the client retries after a timeout.
     pub fn reply(&mut self, token: Token, result: ReplyOf<R>) {
         self.replies.push((token, result));
     }
 
-    /// Makes a call on the [host](crate::interface::host) of a server. Any other system has no sockets or files, and must not use it.
+    /// Makes a call to a server's [host](crate::interface::host). Only servers may use this, because other systems have
+    /// no sockets or files.
     pub fn call(&mut self, call: Call) {
         let Call::InternalError { text } = call else { return self.calls.push(call) };
         // The violation only stops the run, which gets no report.
@@ -120,28 +123,30 @@ impl<R: Replica> Effects<R> {
         self.internal_error.get_or_insert(text);
     }
 
-    /// Shows the checkers the state of a Raft after the effects so far, as if its step ended here. A node that becomes
-    /// leader, appends and steps down within one step would otherwise seem to have appended as a follower.
+    /// Reports a Raft node's intermediate state to the checkers, as if the step ended here. Without this, a node that
+    /// becomes leader, appends and steps down in a single step would appear to have appended as a follower.
     pub fn show(&mut self, view: View) {
         self.shown.push((self.counts(), view));
     }
 
-    /// Adds a note to this step, which traces, reports and the viewer show. It is not a part of the fingerprint.
+    /// Attaches a note to this step, which appears in traces, reports and the viewer. Notes don't affect the
+    /// fingerprint.
     pub fn log(&mut self, line: impl Into<String>) {
         self.log_with(|| line.into());
     }
 
-    /// The same for a note that takes time to make. `line` is called only if the run is recorded.
+    /// Like [`log`](Self::log), for a note that is expensive to build. `line` is only called if the run is being
+    /// recorded.
     pub fn log_with(&mut self, line: impl FnOnce() -> String) {
         if self.is_recorded {
             self.logged.push(line());
         }
     }
 
-    /// Says that something has happened, such as a rare path. Sweeps count marks, tests and scenarios can demand them, and
-    /// the trace shows them. A mark changes nothing in the run, not even its fingerprint.
+    /// Records that the code reached a point of interest, such as a rare path. Sweeps count marks, traces show them,
+    /// and tests and scenarios can require them. A mark has no effect on the run or its fingerprint.
     ///
-    /// A sweep lists the marks in [`Replica::MARKS`] that it has not reached. Others are only counted.
+    /// If you list the name in [`Replica::MARKS`], a sweep also tells you when no run reached it.
     pub fn mark(&mut self, name: &'static str) {
         self.mark_by_text(name);
     }
@@ -152,22 +157,23 @@ impl<R: Replica> Effects<R> {
         self.marks_and_firings.push(MarkOrFiring::Mark(position));
     }
 
-    /// States a fact on which all nodes must agree, as in `effects.fact(format!("the leader of term {term}"), id)`. Another
-    /// value for the same key, from any node at any time, violates [`Property::FACTS_AGREE`](crate::base::property::Property::FACTS_AGREE).
+    /// States a fact that all nodes must agree on, for example
+    /// `effects.fact(format!("the leader of term {term}"), id)`. If any node ever states a different value for the same
+    /// key, the run violates [`Property::FACTS_AGREE`](crate::base::property::Property::FACTS_AGREE).
     ///
-    /// Like a message, the fact counts once all writes so far are durable. Values are compared by their `Debug` forms. A
-    /// fact changes nothing in the run, not even its fingerprint.
+    /// Like a message, a fact counts only once the node's earlier writes are durable. Values are compared by their
+    /// `Debug` output. A fact has no effect on the run or its fingerprint.
     pub fn fact(&mut self, key: impl Display, value: impl Debug) {
         self.facts.push((self.last_write(), key.to_string(), format!("{value:?}")));
     }
 
-    /// Asks whether something unusual but legal shall happen here, such as a batch that is cut short.
+    /// Returns whether the code should take an unusual but legal path here, such as cutting a batch short.
     ///
-    /// In a random scenario each point is off for the whole run, or fires now and then. Any other scenario says in
-    /// `fault_points` when a point fires. None fires after all faults have ended.
+    /// In a random scenario, each fault point is either disabled for the whole run or fires occasionally. Other
+    /// scenarios control this with their `fault_points` key. Fault points never fire after the faults have ended.
     ///
     /// # Panics
-    /// If `name` is not in [`Replica::FAULT_POINTS`], so that it could never fire.
+    /// Panics if `name` isn't listed in [`Replica::FAULT_POINTS`], because it could then never fire.
     #[must_use]
     #[track_caller]
     pub fn fault_point(&mut self, name: &'static str) -> bool {
@@ -235,14 +241,14 @@ impl<R: Replica> Default for Effects<R> {
     }
 }
 
-/// Work that a replica has begun, and that takes the longer the larger its state is, such as encoding that state for a
-/// snapshot. The replica takes steps meanwhile. A crash ends the work without a result.
+/// A background task whose duration grows with the size of the state, such as encoding a snapshot. The replica keeps
+/// taking steps while it runs. If the node crashes, the task is abandoned.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BackgroundWork {
-    /// An id that the replica gives to no other work.
+    /// An id chosen by the replica, which must be unique among its tasks.
     pub id: u64,
-    /// The bytes that are encoded or decoded.
+    /// The number of bytes to encode or decode.
     pub bytes: u64,
-    /// Operations on files that belong to the work. The disk carries them out beside those of the write queue.
+    /// The task's file operations. The disk performs them alongside the queued writes.
     pub disk_operations: Vec<DiskOperation>,
 }

@@ -1,4 +1,5 @@
-//! What a system promises: linearizability, or convergence with optional guarantees for the reads of each client.
+//! What a system promises its clients: linearizability, or convergence with optional guarantees about each client's
+//! reads.
 
 pub use crate::base::declaration::Requests;
 pub use crate::base::node_role::NodeRole;
@@ -12,18 +13,20 @@ use serde::{Deserialize, Serialize};
 use std::fmt::Debug;
 use std::marker::PhantomData;
 
-/// Whether the answer of a read, the first pair, reflects an acknowledged update, the second pair: it shows the update, or
-/// a later one that overrides it. `None` if the read says nothing about the update, as one of another key.
+/// Decides whether a read (the first argument) reflects an acknowledged update (the second), meaning that it shows
+/// either that update or a later one that overrides it. Returns `None` if the read says nothing about the update, for
+/// example because it is for a different key.
 pub type Reflects<A> = fn(CommandAndAnswer<'_, A>, CommandAndAnswer<'_, A>) -> Option<bool>;
 
-/// An operation that has ended with an answer.
+/// A completed operation: a command and its answer.
 pub type CommandAndAnswer<'a, A> = (&'a <A as Application>::Command, &'a <A as Application>::Answer);
 
 type AreEqual<R> = dyn Fn([&R; 2]) -> bool;
 type Contains<R, A> = dyn Fn(&R, &<A as Application>::Command, &<A as Application>::Answer) -> bool;
 type UpdateId<A> = dyn Fn(CommandAndAnswer<'_, A>) -> Option<String>;
 
-/// The result of [`Replica::guarantees`]. `docs/other-guarantees.md` is the guide.
+/// The consistency guarantees that a system declares in [`Replica::guarantees`]. See `docs/other-guarantees.md` for a
+/// guide.
 #[must_use]
 pub struct Guarantees<R: Replica> {
     requests: Requests,
@@ -45,7 +48,8 @@ pub(crate) struct ConvergentState<R: Replica> {
 }
 
 impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
-    /// All answers agree with one order of the operations. Requests are sent [in sessions](Requests::InSessions).
+    /// Promises that all answers are consistent with a single order of the operations. Clients send their requests [in
+    /// sessions](Requests::InSessions).
     pub fn linearizability() -> Self {
         Self {
             requests: Requests::InSessions,
@@ -56,11 +60,13 @@ impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
         }
     }
 
-    /// After the last fault, `value` becomes equal on all nodes, and each node `contains` every acknowledged update.
-    /// Requests are sent [at most once](Requests::AtMostOnce), and the checkers see only answers.
+    /// Promises that after the last fault, `value` becomes equal on all nodes, and every node `contains` every
+    /// acknowledged update. Clients send each request [at most once](Requests::AtMostOnce), and the checkers see only
+    /// the answers.
     ///
-    /// `contains` gets a node, an update and its answer. It is true if the node's state has the effect of the update, or
-    /// of a later one that overrides it. If that depends on a version or a timestamp, put that into the answer.
+    /// `contains` receives a node, an update and the update's answer. It should return true if the node's state
+    /// includes the effect of that update, or of a later one that overrides it. If you need a version or timestamp to
+    /// decide, include it in the answer.
     pub fn convergence<V: PartialEq + Debug + 'static>(
         value: fn(&R) -> V,
         contains: fn(&R, &A::Command, &A::Answer) -> bool,
@@ -86,7 +92,7 @@ impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
         Self { state: self.state.map(|state| ConvergentState { shows_value, can_follow, ..state }), ..self }
     }
 
-    /// The same for a replica that wraps this one, which `inner` returns.
+    /// Adapts these guarantees to a wrapper around this replica. `inner` returns the wrapped replica.
     pub(crate) fn of_wrapper<W: Replica<Application = A>>(self, inner: fn(&W) -> &R) -> Guarantees<W> {
         let Self { requests, state, update_id, read_your_writes, monotonic_reads } = self;
         let state = state.map(|state| ConvergentState {
@@ -99,20 +105,22 @@ impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
         Guarantees { requests, state, update_id, read_your_writes, monotonic_reads }
     }
 
-    /// No two acknowledged updates have the same id; `None` is no id. A node that has lost its fifth update gives that number
-    /// to its next one, and `contains` would then be true for both.
+    /// Promises that no two acknowledged updates have the same id. Return `None` for an update that has no id.
+    ///
+    /// This catches losses that `contains` would miss. For example, a node that loses its fifth update may reuse that
+    /// number for the next one, so it appears to contain both.
     pub fn unique_ids<I: Debug + 'static>(self, id: fn(&A::Command, &A::Answer) -> Option<I>) -> Self {
         let text =
             move |(update, answer): CommandAndAnswer<'_, A>| Some(format!("{:?}", id(update, answer)?));
         Self { update_id: Some(Box::new(text)), ..self }
     }
 
-    /// Each read reflects the earlier updates of its client.
+    /// Promises that every read reflects the same client's earlier updates.
     pub fn read_your_writes(self, reflects: Reflects<A>) -> Self {
         Self { read_your_writes: Some(reflects), ..self }
     }
 
-    /// Each read reflects the updates that earlier reads of its client have reflected.
+    /// Promises that once a client has read an update, its later reads reflect that update too.
     pub fn monotonic_reads(self, reflects: Reflects<A>) -> Self {
         Self { monotonic_reads: Some(reflects), ..self }
     }
@@ -124,7 +132,7 @@ impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
 }
 
 impl Declaration {
-    /// That of a system in this process. Panics if its roles or its design are not valid.
+    /// Collects the declarations of a system that runs in this process. Panics if its roles or its design are invalid.
     pub fn of<R: Replica>() -> Self {
         let guarantees = R::guarantees();
         let declared = Self {
@@ -145,17 +153,20 @@ impl Declaration {
     }
 }
 
-/// The commands of a system that is no sequential state machine: see [`WithoutModel`]. Derive `Clone`, `Debug`,
-/// `Serialize`, `Deserialize` and `Arbitrary` for them, and all but the last for the answers.
+/// A command for a system that isn't a sequential state machine. See [`WithoutModel`].
+///
+/// Derive `Clone`, `Debug`, `Serialize` and `Deserialize` for both the command and its answer, and `Arbitrary` for the
+/// command.
 pub trait ClientCommand: Clone + Debug + Encoding + Send + Sync + 'static {
     /// The result of a command.
     type Answer: Clone + Debug + Encoding + Send + Sync + 'static;
 
-    /// Whether it changes nothing. All other commands are updates.
+    /// Returns whether the command leaves the state unchanged. Every other command counts as an update.
     fn is_read(&self) -> bool;
 }
 
-/// The `Application` of a system that has the commands `C` and their answers, but no sequential meaning for them.
+/// The `Application` for a system that accepts commands of type `C`, but has no sequential model to check their answers
+/// against.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(bound = "")]
 pub struct WithoutModel<C>(PhantomData<C>);

@@ -3,38 +3,38 @@
 use crate::base::property::{Property, PropertyName};
 use seaworthy_core::injected_bug::{Bug, InjectedBugs};
 
-/// One injected bug.
+/// Describes a deliberate bug, which is used to test the checkers and the search.
 #[derive(Clone, Copy, Debug)]
 pub struct InjectedBug {
-    /// Name in scenario files.
+    /// The name that scenario files use to inject the bug.
     pub name: &'static str,
     /// An earlier name, which scenario files may still use.
     pub former_name: Option<&'static str>,
-    /// The deviations of `seaworthy-core`: the bug itself, and others that remove what would mask it. Empty for a bug of
-    /// another system, which asks [`Boot::has_bug`](super::Boot::has_bug). A bug that the core
-    /// [knows by name](InjectedBugs::with_named) is not listed.
+    /// The switches to enable in `seaworthy-core`: the bug itself, and any others that disable code that would mask it.
+    /// Bugs that the core [knows by name](InjectedBugs::with_named) aren't listed. Other systems leave this empty, and
+    /// call [`Boot::has_bug`](super::Boot::has_bug) instead.
     pub bugs: &'static [Bug],
-    /// What the node does wrong, as a sentence without a capital letter and a full stop.
+    /// What the node does wrong, as a lowercase sentence without a full stop.
     pub wrong: &'static str,
     /// Where the bug is documented.
     pub source: &'static str,
-    /// The properties of which one must be the first that is violated, the most frequent one first. Empty for a bug
-    /// that violates no property of a single run: two runs of the same seed differ. See also
+    /// The properties that are expected to catch the bug, most likely first. A run's first violation must be one of
+    /// them. Leave this empty for a bug that only shows up as a difference between two runs of the same seed. See also
     /// [`ANY_PROPERTY`](Self::ANY_PROPERTY).
     pub caught_by: &'static [Property],
-    /// Number of nodes of the smallest cluster in which the bug has an effect.
+    /// The smallest cluster size at which the bug has an effect.
     pub nodes: u64,
-    /// The scenario that shows the bug; `None` if the swarm finds it.
+    /// A scenario that triggers the bug, or `None` if the swarm finds it unaided.
     pub directed: Option<DirectedScenario>,
-    /// Number of events in which a model checker showed the bug in another system, where that is known.
+    /// The number of events that a model checker needed to trigger the bug in another system, if known.
     pub depth: Option<u64>,
 }
 
 impl InjectedBug {
-    /// The value of `caught_by` for a bug that any violation reveals.
+    /// Use this as `caught_by` to accept a violation of any property.
     pub const ANY_PROPERTY: &[Property] = &[Property::Custom(PropertyName("any property"))];
 
-    /// A bug of which only the name is known. Any violation reveals it.
+    /// Declares a bug by name alone. A violation of any property counts as finding it.
     pub const fn named(name: &'static str) -> Self {
         Self {
             name,
@@ -75,10 +75,10 @@ pub(crate) fn deviations<'a>(
     named.iter().fold(variants, |bugs, bug| bugs.with_named(bug.name).unwrap_or(bugs))
 }
 
-/// A scenario that shows a bug which the swarm finds too rarely, or never.
+/// A scenario written to trigger a bug that the swarm rarely or never finds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DirectedScenario {
-    /// Name of a bundled scenario that injects the bug, and in which it is found with every seed.
+    /// The name of a bundled scenario that injects the bug, and triggers it with every seed.
     pub scenario: &'static str,
     /// Why the swarm finds the bug too rarely.
     pub why: &'static str,

@@ -1,5 +1,5 @@
-//! The service on top of consensus: sessions, the key-value store, and the waiting clients. For the adapter of
-//! any Raft library.
+//! A ready-made key-value service for adapting a Raft library. It manages the sessions, the store and the waiting
+//! clients.
 
 use super::Boot;
 use super::disk_content::{Entry, Snapshot};
@@ -10,31 +10,31 @@ use seaworthy_core::kv::{Command, Store};
 use seaworthy_core::raft::{AppliedEntry, ReadMode, Refusal};
 use seaworthy_core::types::{Bytes, EntryId, Instant, LogIndex, NodeId, Term, Token};
 
-/// The answer to the request with this token.
+/// A reply, paired with the token of the request that it answers.
 pub type Reply = (Token, Result<Outcome, Refusal>);
 
-/// The functions of the consensus library that the service needs.
+/// The operations that [`KvService`] needs from a consensus library.
 pub trait Consensus {
     /// Whether this node is the leader.
     fn leads(&self) -> bool;
 
-    /// The leader; `None` if this node knows none.
+    /// Returns the current leader, if this node knows it.
     fn leader(&self) -> Option<NodeId>;
 
     /// Whether this leader has committed an entry of its own term.
     fn has_committed_in_own_term(&self) -> bool;
 
-    /// Appends data to the log of this leader. Returns the entry, or `None` if the library refuses.
+    /// Appends data to this leader's log. Returns the new entry's id, or `None` if the library refuses.
     ///
-    /// With [`late_proposals`](crate::base::design::Design::late_proposals) and [`KvService::start`], the library may append the data in a
-    /// later step. Then return the next free index with the current term.
+    /// If you declare [`late_proposals`](crate::base::design::Design::late_proposals) and use [`KvService::start`], the
+    /// library may append the data in a later step. In that case, return the next free index with the current term.
     fn propose(&mut self, data: Bytes) -> Option<EntryId>;
 
-    /// Asks a majority to confirm a read. `context` identifies it in the answer.
+    /// Asks a majority to confirm a read. Pass `context` to [`KvService::confirm`] when the confirmation arrives.
     fn read_index(&mut self, context: Vec<u8>);
 }
 
-/// The state machine, and the clients that wait for it.
+/// A key-value state machine, together with the clients that are waiting for replies.
 #[derive(Debug)]
 pub struct KvService {
     settings: Settings,
@@ -61,7 +61,7 @@ struct Read {
 }
 
 impl KvService {
-    /// Starts from a snapshot; with an empty state on a blank disk.
+    /// Creates the service from a snapshot, or with an empty state if there is none.
     pub fn new(settings: &Settings, snapshot: Option<&Snapshot>) -> Self {
         let machine = snapshot.map_or_else(StateMachine::default, |snapshot| decode(&snapshot.data));
         let applied = snapshot.map_or(LogIndex::ZERO, |snapshot| snapshot.last.index);
@@ -78,7 +78,7 @@ impl KvService {
         }
     }
 
-    /// As [`KvService::new`], and keeps to the [design](crate::base::design::Design) of the system.
+    /// Like [`KvService::new`], but also follows the system's [design](crate::base::design::Design).
     pub fn start(boot: &Boot<'_>, snapshot: Option<&Snapshot>) -> Self {
         Self { late_writers: boot.design.late_proposals.then(Vec::new), ..Self::new(boot.config, snapshot) }
     }
@@ -88,7 +88,7 @@ impl KvService {
         self.applied
     }
 
-    /// The keys and values after that entry.
+    /// Returns the keys and values as of the last applied entry.
     pub fn store(&self) -> &Store {
         self.machine.application()
     }
@@ -103,7 +103,7 @@ impl KvService {
         self.machine.encode()
     }
 
-    /// Replaces the state by that of a snapshot.
+    /// Replaces the state with the contents of a snapshot.
     pub fn restore(&mut self, snapshot: &Snapshot) {
         self.machine = decode(&snapshot.data);
         self.applied = snapshot.last.index;
@@ -214,7 +214,7 @@ impl KvService {
         self.unconfirmed.len() + self.ready.len()
     }
 
-    /// Confirms the read with this context: it may be answered once `index` is applied.
+    /// Confirms the read identified by `context`, so that it can be answered once `index` is applied.
     pub fn confirm(&mut self, context: &[u8], index: LogIndex) {
         if let Some(number) = context.last_chunk().copied().map(u64::from_le_bytes)
             && context == self.context(number)
@@ -241,8 +241,8 @@ impl KvService {
         }
     }
 
-    /// Answers all waiting clients after a change of the leader: the outcome of their writes is unknown, and they must
-    /// send their reads again.
+    /// Replies to all waiting clients after a leader change. Writes are reported as having an unknown outcome, and
+    /// reads are refused so that the clients retry them.
     pub fn fail_waiting_clients(&mut self, leader: Option<NodeId>, replies: &mut Vec<Reply>) {
         let writers = std::mem::take(&mut self.writers).into_values();
         let late = self.late_writers.iter_mut().flat_map(|writers| writers.drain(..));

@@ -6,7 +6,7 @@ use seaworthy_core::types::{EntryId, NodeId, Term};
 use std::fmt;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// A message as rules, traces and checkers see it.
+/// Describes a message to the network rules, the trace and the checkers.
 #[derive(Clone, Copy, Debug, Eq)]
 #[cfg_attr(not(any(test, feature = "testing")), derive(PartialEq))]
 pub struct MessageFacts {
@@ -14,18 +14,18 @@ pub struct MessageFacts {
     pub from: NodeId,
     /// The receiver.
     pub to: NodeId,
-    /// The term that it carries.
+    /// The term that the message carries.
     pub term: Term,
     /// The kind of the message.
     pub kind: MessageKind,
-    /// What must be durable before it leaves.
+    /// What must be durable before the message is sent.
     pub promise: Promise,
-    /// The entry that it refers to: a candidate's last one, the one before the carried entries, the hint of a
-    /// rejection.
+    /// The entry that the message refers to: a candidate's last entry, the entry before the ones being sent, or the
+    /// hint in a rejection.
     pub about: EntryId,
-    /// The number of entries that it carries.
+    /// The number of entries in the message.
     pub entries: u32,
-    /// Whether it grants or accepts, if it is a reply.
+    /// For a reply, whether it grants the vote or accepts the entries.
     pub granted: bool,
 }
 
@@ -77,7 +77,7 @@ pub enum MessageKind {
 }
 
 impl MessageFacts {
-    /// A message that Raft does not have. Its kind is the first word of `name`.
+    /// Describes a message that isn't part of Raft. The first word of `name` becomes its kind.
     pub fn named(from: NodeId, to: NodeId, name: impl fmt::Display) -> Self {
         let kind = MessageKind::Other(MessageName::new(name));
         Self {
@@ -117,7 +117,7 @@ pub impl MessageKind {
         }
     }
 
-    /// The same from the whole name, which also tells wrapped kinds apart.
+    /// Like `number`, but hashes the whole name, so that wrapped kinds can be told apart.
     #[inline]
     fn whole_number(&self) -> u8 {
         match self {

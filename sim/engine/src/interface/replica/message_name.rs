@@ -22,13 +22,14 @@ pub struct MessageName(Text);
 /// A text is inline whenever it fits, so equal texts have equal forms.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 enum Text {
-    /// It is padded with zeros.
+    /// A short name, padded with zeros.
     Inline([u8; INLINE_MAX]),
     Interned(&'static str),
 }
 
 impl MessageName {
-    /// The first word of a text. The rest of the text is not formatted. For any other name, convert a `String`.
+    /// Creates a name from the first word of `text`, without formatting the rest. To use a longer name, convert it from
+    /// a `String`.
     pub fn new(text: impl fmt::Display) -> Self {
         let mut word = FirstWord(Builder::default());
         // An error only means that the word has ended.
@@ -107,7 +108,7 @@ impl Write for FirstWord {
     }
 }
 
-/// The whole text is the name. Its control characters are replaced, as in a trace.
+/// Uses the whole text as the name, replacing control characters as a trace would.
 impl From<String> for MessageName {
     fn from(text: String) -> Self {
         let mut name = Builder::default();

@@ -1,4 +1,4 @@
-//! The trait that a system under test implements. [`crate::systems::builtin::raft_replica`] implements it for `seaworthy-core`.
+//! The [`Replica`] trait, which a system under test implements.
 
 mod effects;
 mod fault_points;
@@ -53,64 +53,66 @@ use std::any::Any;
 use std::fmt::Debug;
 use std::ops::AddAssign;
 
-/// One node of the system under test: a synchronous state machine without clock, randomness or I/O.
+/// One node of the system under test, written as a synchronous state machine with no clock, randomness or I/O of its
+/// own.
 ///
-/// # Required
-/// The name [`SYSTEM`](Self::SYSTEM), the four types, and four methods:
+/// # Required items
+/// Provide a name ([`SYSTEM`](Self::SYSTEM)), the four associated types, and four methods:
 ///
-/// | method | does |
+/// | method | purpose |
 /// |---|---|
 /// | [`boot`](Self::boot) | starts a node from its disk |
 /// | [`step`](Self::step) | handles one input |
-/// | [`deadline`](Self::deadline) | says when the next timeout is due |
+/// | [`deadline`](Self::deadline) | returns the time of the next timeout |
 /// | [`persist`](Self::persist) | applies one write to the disk |
 ///
-/// The contract of [`Effects`]: writes form one ordered queue. A message leaves only when the write that it names is
-/// durable. All other effects may happen in any order, late, or, after a crash, not at all.
+/// A node acts on the world through [`Effects`]. Writes become durable in order, and a message is sent only once the
+/// write that it depends on is durable. All other effects can be delayed, reordered, or lost in a crash.
 ///
-/// # Optional, for any system
+/// # Optional items
 /// | to | implement |
 /// |---|---|
-/// | say what the system assumes and promises | [`CAPABILITIES`](Self::CAPABILITIES), [`guarantees`](Self::guarantees) |
-/// | declare other quorums, fixed timeouts, a blocking sync and the like | [`design`](Self::design) |
-/// | give nodes different parts, such as that of a proxy | [`ROLES`](Self::ROLES) |
-/// | show the replicated state to checkers and properties | [`service`](Self::service), or else [`application`](Self::application) |
-/// | have reports in its own words | [`DEBUG_FORMS`](Self::DEBUG_FORMS) and [`state_text`](Self::state_text); [`write_text`](Self::write_text) and [`durable_text`](Self::durable_text) for types without `Debug` |
-/// | have rare paths counted and provoked | [`MARKS`](Self::MARKS), [`FAULT_POINTS`](Self::FAULT_POINTS) |
-/// | inject bugs | [`BUGS`](Self::BUGS), or [`declared_bugs`](Self::declared_bugs) |
-/// | tell faults which node leads | [`view`](Self::view) |
-/// | start from a disk that is not blank | [`founding_disk`](Self::founding_disk) |
-/// | let work take time | [`message_work`](Self::message_work), [`write_work`](Self::write_work), [`state_size`](Self::state_size) |
+/// | declare what the system assumes and promises | [`CAPABILITIES`](Self::CAPABILITIES), [`guarantees`](Self::guarantees) |
+/// | declare flexible quorums, fixed timeouts, blocking syncs and so on | [`design`](Self::design) |
+/// | give nodes different jobs, such as proxy and storage | [`ROLES`](Self::ROLES) |
+/// | expose the replicated state to checkers and properties | [`service`](Self::service) or [`application`](Self::application) |
+/// | show your own state in reports | [`DEBUG_FORMS`](Self::DEBUG_FORMS) and [`state_text`](Self::state_text), or [`write_text`](Self::write_text) and [`durable_text`](Self::durable_text) for types without `Debug` |
+/// | count and trigger rare paths | [`MARKS`](Self::MARKS), [`FAULT_POINTS`](Self::FAULT_POINTS) |
+/// | inject bugs | [`BUGS`](Self::BUGS) or [`declared_bugs`](Self::declared_bugs) |
+/// | let faults target the leader | [`view`](Self::view) |
+/// | start with data on the disk | [`founding_disk`](Self::founding_disk) |
+/// | simulate CPU time | [`message_work`](Self::message_work), [`write_work`](Self::write_work), [`state_size`](Self::state_size) |
 /// | test a file format | [`format`](Self::format) |
 /// | use [sockets and files](crate::interface::host) | [`design`](Self::design), [`on_host_events`](Self::on_host_events), [`perform`](Self::perform) |
 ///
-/// # Only for a Raft
-/// It gets Raft's properties if it declares [`Shows::RaftState`](crate::base::capabilities::Shows::RaftState) and implements
-/// [`view`](Self::view), [`describe_message`](Self::describe_message), [`describe_write`](Self::describe_write) and
-/// [`describe_durable`](Self::describe_durable). With leases it also needs [`lease_until`](Self::lease_until).
-/// `docs/your-raft.md` is the guide. With only `role` and `term` in its view, a system can declare
-/// [`Design::one_leader_per_term`].
+/// # Raft implementations
+/// To check Raft's own properties, declare [`Shows::RaftState`](crate::base::capabilities::Shows::RaftState) and
+/// implement [`view`](Self::view), [`describe_message`](Self::describe_message),
+/// [`describe_write`](Self::describe_write) and [`describe_durable`](Self::describe_durable). If you use leases, also
+/// implement [`lease_until`](Self::lease_until). See `docs/your-raft.md` for a guide. A system that reports only `role`
+/// and `term` can still declare [`Design::one_leader_per_term`].
 pub trait Replica: Sized + 'static {
-    /// The name of the system, such as `raft-rs 0.7`. Saved runs carry it: only a program that contains the system can
-    /// repeat them.
+    /// The system's name, such as `raft-rs 0.7`. It is stored in saved runs, which can only be replayed by a program
+    /// that includes the same system.
     const SYSTEM: &'static str;
-    /// What the system shows, assumes and supports.
+    /// What the system exposes to the checkers, assumes about the network, and supports.
     const CAPABILITIES: Capabilities = Capabilities::BASIC;
-    /// The names of the bugs that a scenario can inject: see [`Boot::has_bug`].
+    /// The names of the bugs that a scenario can inject. Test for them with [`Boot::has_bug`].
     const BUGS: &'static [&'static str] = &[];
-    /// The parts that its nodes play, such as proxy and storage; none if all are alike. See [`Boot::role`].
+    /// The jobs that nodes can have, such as proxy and storage. Empty if all nodes are alike. See [`Boot::role`].
     const ROLES: &'static [NodeRole] = &[];
-    /// The names of [`Effects::mark`] that a sweep lists if no run reaches them.
+    /// The [marks](Effects::mark) that a sweep should report if no run reaches them.
     const MARKS: &'static [&'static str] = &[];
-    /// The names of all [`Effects::fault_point`]s.
+    /// The names of all the system's [fault points](Effects::fault_point).
     const FAULT_POINTS: &'static [&'static str] = &[];
-    /// [`DebugForms::ALL`] makes traces and reports show the writes and the durable state, which need `Debug` for it.
+    /// Set this to [`DebugForms::ALL`] to show writes and durable state in traces and reports. Both must implement
+    /// `Debug`.
     const DEBUG_FORMS: DebugForms<Self> = DebugForms::NONE;
-    /// Whether each run needs a new thread, because its nodes keep state in thread-local variables.
+    /// Set this to run each simulation on a new thread, if your nodes keep state in thread-local variables.
     const NEEDS_NEW_THREAD: bool = false;
 
-    /// The state that it replicates. [`Store`](seaworthy_core::kv::Store) has a ready workload and model.
-    /// [`NoClients`] declares a system without requests.
+    /// The state machine that the system replicates. [`Store`](seaworthy_core::kv::Store) comes with a workload and a
+    /// model. Use [`NoClients`] if the system takes no requests.
     type Application: Application;
     /// A message between replicas. Traces show its `Debug` form.
     type Message: Clone + Debug;
@@ -119,27 +121,78 @@ pub trait Replica: Sized + 'static {
     /// The durable state of a node: the result of applying all its writes in order. The default is a blank disk.
     type DurableState: Clone + Default;
 
-    /// Starts a node from its durable state, at the start of a run and after each crash.
+    /// Starts a node from its durable state. This is called at the start of a run, and on every restart.
+    ///
+    /// ```
+    /// # use {seaworthy_core::types::*, seaworthy_engine::interface::replica::*};
+    /// # struct Node { id: NodeId, highest: u64 }
+    /// # impl Replica for Node {
+    /// # const SYSTEM: &str = "example";
+    /// # type Application = NoClients; type Message = u64; type Write = u64; type DurableState = u64;
+    /// fn boot(boot: &Boot<'_>, _now: Instant, durable: &u64, _effects: &mut Effects<Self>) -> Self {
+    ///     Node { id: boot.config.id, highest: *durable }
+    /// }
+    /// # fn step(&mut self, _: Instant, _: InputOf<Self>, _: &mut Effects<Self>) {}
+    /// # fn deadline(&self) -> Instant { Instant::NEVER }
+    /// # fn persist(_: &mut u64, _: u64) {}
+    /// # }
+    /// ```
     fn boot(boot: &Boot<'_>, now: Instant, durable: &Self::DurableState, effects: &mut Effects<Self>)
     -> Self;
 
-    /// Handles one input and appends what follows from it to `effects`.
+    /// Handles one input, and adds the resulting writes, messages and replies to `effects`.
+    ///
+    /// ```
+    /// # use {seaworthy_core::types::*, seaworthy_engine::interface::replica::*};
+    /// # struct Node { next: NodeId, highest: u64 }
+    /// # impl Replica for Node {
+    /// # const SYSTEM: &str = "example";
+    /// # type Application = NoClients; type Message = u64; type Write = u64; type DurableState = u64;
+    /// fn step(&mut self, _now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
+    ///     if let Input::Message(number) = input && self.highest < number {
+    ///         self.highest = number;
+    ///         effects.write(number);
+    ///         effects.send(self.next, number); // Sent once the write is durable.
+    ///     }
+    /// }
+    /// # fn boot(_: &Boot<'_>, _: Instant, _: &u64, _: &mut Effects<Self>) -> Self { unimplemented!() }
+    /// # fn deadline(&self) -> Instant { Instant::NEVER }
+    /// # fn persist(_: &mut u64, _: u64) {}
+    /// # }
+    /// ```
     fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>);
 
-    /// The time of the next [`Input::Timeout`] by the node's own clock, or [`Instant::NEVER`]. Every step may change it,
-    /// and that input must move it on.
+    /// Returns when the node wants its next [`Input::Timeout`], by its own clock, or [`Instant::NEVER`]. Any step may
+    /// change the deadline, and a step that handles a timeout must move it forward.
+    ///
+    /// ```
+    /// # use seaworthy_core::types::Instant;
+    /// # struct Node { next_heartbeat: Instant, next_election: Instant }
+    /// # impl Node {
+    /// fn deadline(&self) -> Instant {
+    ///     self.next_heartbeat.min(self.next_election)
+    /// }
+    /// # }
+    /// ```
     fn deadline(&self) -> Instant;
 
     /// Applies one write to the durable state.
+    ///
+    /// ```
+    /// # type Entry = u64;
+    /// fn persist(log: &mut Vec<Entry>, entry: Entry) {
+    ///     log.push(entry);
+    /// }
+    /// ```
     fn persist(durable: &mut Self::DurableState, write: Self::Write);
 
-    /// For a [server](crate::interface::host): handles what has happened on its host since its last step.
+    /// Handles the events that have occurred on a [server's host](crate::interface::host) since its last step.
     fn on_host_events(&mut self, _now: Instant, _events: Vec<HostEvent>, _effects: &mut Effects<Self>) {
         panic!("a server must implement `Replica::on_host_events`");
     }
 
-    /// For a [server](crate::interface::host), on the host of a client: begins to perform a request at `node`. A later step
-    /// [replies](Effects::reply) to `token`.
+    /// Starts sending a request to `node`. This is called on the client hosts of a [server](crate::interface::host),
+    /// and a later step should [reply](Effects::reply) to `token`.
     fn perform(
         &mut self,
         now: Instant,
@@ -151,61 +204,90 @@ pub trait Replica: Sized + 'static {
         self.step(now, Input::Request { token, request, mode: ReadMode::Leader }, effects);
     }
 
-    /// The state of the node in a line, such as `view 3, primary, 7 entries`. Traces and reports show its changes, and
-    /// the viewer shows it at the cursor. It is called after each step of a recorded run, and in no other run.
-    /// Further lines after an empty one, such as stacks, are shown only at the end of the run.
+    /// Summarizes the node's state in one line, which traces, reports and the viewer display. This is only called in
+    /// recorded runs, after each step. Anything after a blank line, such as a stack, is shown only at the end of the
+    /// run.
+    ///
+    /// ```
+    /// # struct Node { view: u64, log: Vec<u64> }
+    /// # impl Node {
+    /// fn state_text(&self) -> Option<String> {
+    ///     Some(format!("view {}, {} entries", self.view, self.log.len()))
+    /// }
+    /// # }
+    /// ```
     fn state_text(&self) -> Option<String> {
         None
     }
 
-    /// A write as traces show it, instead of its `Debug` form.
+    /// Formats a write for traces, instead of using its `Debug` form.
     fn write_text(_write: &Self::Write) -> Option<String> {
         None
     }
 
-    /// A durable state as traces show it, instead of its `Debug` form. Not for a Raft, whose log is shown.
+    /// Formats the durable state for traces, instead of using its `Debug` form. For a Raft, traces show the log
+    /// instead.
     fn durable_text(_durable: &Self::DurableState) -> Option<String> {
         None
     }
 
-    /// The bugs that a scenario can inject. By default those of [`BUGS`](Self::BUGS), by name only. The commands `bugs`
-    /// and `list` also use a description, the properties that must find a bug, and a scenario that shows it.
+    /// Returns the bugs that a scenario can inject, which default to the names in [`BUGS`](Self::BUGS). Override this
+    /// to give the `bugs` and `list` commands each bug's description, expected properties and scenario.
     fn declared_bugs() -> Vec<InjectedBug> {
         Self::BUGS.iter().copied().map(InjectedBug::named).collect()
     }
 
-    /// What the system promises its clients, and how they send their requests. By default linearizability.
+    /// Declares what the system promises its clients, and how they send requests. The default is linearizability.
     fn guarantees() -> Guarantees<Self> {
         Guarantees::linearizability()
     }
 
-    /// How the system differs from the published Raft, and from what a scenario sets.
+    /// Declares how the system differs from the Raft paper, and which scenario settings it overrides.
+    ///
+    /// ```
+    /// # use seaworthy_engine::base::design::Design;
+    /// fn design() -> Design {
+    ///     Design::new().blocking_sync().cluster_sizes([3, 5])
+    /// }
+    /// ```
     fn design() -> Design {
         Design::new()
     }
 
-    /// The node's [`Service`], if it has one.
+    /// Returns the node's [`Service`], if it uses one.
     fn service(&self) -> Option<&Service<Self::Application>> {
         None
     }
 
-    /// The node's copy of the application, for custom properties.
+    /// Returns the node's copy of the application, for custom properties to inspect.
     fn application(&self) -> Option<&Self::Application> {
         Some(self.service()?.machine().application())
     }
 
-    /// Updates the state that checkers see; `view` is that of the step before. Every system may set `role` and `term`, by
-    /// which faults find the leader, and `usage`. Without roles, the last node that answered a write counts as leader.
-    /// With a [`service`](Self::service), `applied` and `state_hash` are set already.
+    /// Updates the state that the checkers see. On entry, `view` holds the values from the previous step. If the node
+    /// has a [`service`](Self::service), `applied` and `state_hash` are already filled in.
+    ///
+    /// Any system may set `usage`, and also `role` and `term`, which let faults target the leader. If you don't report
+    /// roles, the last node to answer a write is treated as the leader.
+    ///
+    /// ```
+    /// # use {seaworthy_core::role::Role, seaworthy_engine::base::observation::View};
+    /// # struct Node { is_primary: bool }
+    /// # impl Node {
+    /// fn view(&self, view: &mut View) {
+    ///     view.role = if self.is_primary { Role::Leader } else { Role::Follower };
+    /// }
+    /// # }
+    /// ```
     fn view(&self, _view: &mut View) {}
 
-    /// The durable state with which a founding member starts. Other nodes start with a blank disk.
+    /// Returns the initial durable state of a founding member. Other nodes start with a blank disk.
     fn founding_disk(_initial: &InitialState) -> Self::DurableState {
         Self::DurableState::default()
     }
 
-    /// The file format of a new disk that begins with `durable`. By default there is none: the disk then stores whole
-    /// records, and faults of files have no effect.
+    /// Returns the file format for a new disk that initially holds `durable`. By default there is no format, so the
+    /// disk stores whole records and file faults have no effect.
     fn format(
         _identity: Identity,
         _journal_config: JournalConfig,
@@ -215,7 +297,7 @@ pub trait Replica: Sized + 'static {
         None
     }
 
-    /// Until when the node may answer reads on a lease, by its own clock. The default means that it has no lease.
+    /// Returns when the node's read lease expires, by its own clock. The default means that it has no lease.
     fn lease_until(&self) -> Instant {
         Instant::default()
     }
@@ -235,8 +317,8 @@ pub trait Replica: Sized + 'static {
         0
     }
 
-    /// Describes a message, for network rules, traces and checkers. By default its kind is the first word of its `Debug`
-    /// form: the name of its variant.
+    /// Describes a message to the network rules, the trace and the checkers. By default, the message's kind is the
+    /// first word of its `Debug` form, which is usually the name of its variant.
     fn describe_message(from: NodeId, to: NodeId, message: &Self::Message) -> MessageFacts {
         MessageFacts::named(from, to, format_args!("{message:?}"))
     }
@@ -247,13 +329,13 @@ pub trait Replica: Sized + 'static {
         None
     }
 
-    /// Describes a write, for checkers. An append puts its entries into `log`.
+    /// Describes a write to the checkers. For an append, add the entries to `log`.
     fn describe_write<'a>(_write: &'a Self::Write, _log: &mut LogFacts) -> WriteFacts<'a> {
         WriteFacts::Other
     }
 
-    /// Describes a durable state, for checkers. Its log goes into `log`. A disk without a snapshot counts as blank,
-    /// unless it is that of a founding member which has had none from the start, and was not lost.
+    /// Describes the durable state to the checkers, adding its entries to `log`. A disk without a snapshot counts as
+    /// blank, unless it belongs to a founding member that started without one and has never lost its disk.
     fn describe_durable<'a>(
         _durable: &'a Self::DurableState,
         _log: &mut LogFacts,
@@ -262,18 +344,18 @@ pub trait Replica: Sized + 'static {
     }
 }
 
-/// The parameters of a replica's start.
+/// The information that a replica receives when it boots.
 #[derive(Clone, Debug)]
 pub struct Boot<'a> {
     /// The node's id, its random seed and its settings.
     pub config: &'a Config,
-    /// The members with which the cluster was founded.
+    /// The cluster's founding members.
     pub founders: &'a Membership,
     /// The limits of client sessions.
     pub limits: Limits,
     /// The names of the bugs to inject.
     pub injected: &'a [String],
-    /// Those among them that are bugs of `seaworthy-core`.
+    /// The injected bugs that belong to `seaworthy-core`.
     pub bugs: InjectedBugs,
     /// The connection to the process, for a system in another one.
     #[cfg_attr(not(feature = "process"), expect(dead_code))]
@@ -285,38 +367,38 @@ pub struct Boot<'a> {
 }
 
 impl Boot<'_> {
-    /// The host and the files with which the program of a [server](crate::interface::host) starts; `None` for any other system.
+    /// Returns the host and files that a [server](crate::interface::host) starts with, or `None` for any other system.
     pub fn host(&self) -> Option<&HostStart> {
         self.host
     }
 
-    /// Whether the node starts as the old version of a system that declares [`Design::upgrades`]. It keeps its disk when it changes
-    /// its version.
+    /// Returns whether the node should run the old version, in a system that declares [`Design::upgrades`]. A node
+    /// keeps its disk when it changes version.
     pub fn is_old_version(&self) -> bool {
         self.version == Version::Old
     }
 
-    /// Whether the scenario injects this one of [`Replica::BUGS`].
+    /// Returns whether the scenario injects the named bug from [`Replica::BUGS`].
     pub fn has_bug(&self, name: &str) -> bool {
         self.injected.iter().any(|injected| injected == name)
     }
 
-    /// The name of the node's role among [`Replica::ROLES`]; empty in a system without roles.
+    /// Returns the name of the node's role in [`Replica::ROLES`], or an empty string if the system has no roles.
     pub fn role(&self) -> &'static str {
         self.roles.of(self.config.id).name
     }
 
-    /// The nodes that have this role, ascending.
+    /// Returns the founding nodes that have this role, in order of id.
     ///
     /// # Panics
-    /// If it is none of [`Replica::ROLES`].
+    /// Panics if the role isn't listed in [`Replica::ROLES`].
     pub fn nodes_with_role(&self, name: &str) -> Vec<NodeId> {
         assert!(self.roles.0.iter().any(|role| role.name == name), "{name:?} is none of `Replica::ROLES`");
         self.founders.nodes().filter(|node| self.roles.of(*node).name == name).collect()
     }
 }
 
-/// The state from which a founding member starts. It need not be empty: runs can start from logs as in Raft Figure 7.
+/// The state that a founding member starts with. A scenario can give it a non-empty log, as in Raft Figure 7.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct InitialState {
     /// The members of the cluster.
@@ -325,14 +407,14 @@ pub struct InitialState {
     pub limits: Limits,
     /// Term and vote.
     pub hard_state: HardStateFact,
-    /// The terms of the entries from index 1 on; all are no-op entries.
+    /// The term of each log entry, starting at index 1. All the entries are no-ops.
     pub log: Vec<Term>,
 }
 
 /// An input of the replica `R`. [`Input::WorkFinished`] carries the id of a [`BackgroundWork`].
 pub type InputOf<R> = Input<<R as Replica>::Application, <R as Replica>::Message, u64>;
 
-/// What a step did, as far as its duration depends on it.
+/// The amount of work in a step, which determines how much simulated time it takes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Work {
     /// The number of entries applied.
@@ -348,16 +430,16 @@ impl AddAssign for Work {
     }
 }
 
-/// A write as checkers see it.
+/// Describes a write to the checkers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum WriteFacts<'a> {
     /// Term and vote.
     HardState(HardStateFact),
-    /// The log is truncated before the first of the entries and extended by them.
+    /// Appends entries, replacing any existing ones from the first entry's index onwards.
     Append,
     /// The log is truncated, without new entries.
     Truncate {
-        /// The last entry that stays.
+        /// The last entry to keep.
         after: LogIndex,
     },
     /// Anything else, such as a commit index. Checkers ignore it.

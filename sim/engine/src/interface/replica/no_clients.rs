@@ -4,10 +4,11 @@ use seaworthy_core::Application;
 use serde::{Deserialize, Serialize};
 use std::any::TypeId;
 
-/// `type Application = NoClients` declares a system that gets no requests, such as a membership protocol.
+/// The application for a system that takes no client requests, such as a membership protocol. Declare it with
+/// `type Application = NoClients`.
 ///
-/// Its scenarios have no workload. It is judged by the [facts](super::Effects::fact) that its nodes state, and by
-/// properties of its own.
+/// Scenarios for such a system have no workload. Seaworthy checks the [facts](super::Effects::fact) that its nodes
+/// state, and any properties that you add.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct NoClients;

@@ -4,7 +4,8 @@ use super::{MessageFacts, MessageKind};
 use crate::base::observation::Promise;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 
-/// What a message of your Raft is in the words of the paper (Raft Figure 2). For any other message, use [`MessageFacts::named`].
+/// Describes one of your Raft's messages in the paper's terms (Raft Figure 2). For any other message, use
+/// [`MessageFacts::named`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum RaftMessage {
@@ -20,7 +21,7 @@ pub enum RaftMessage {
     },
     /// A candidate asks for a vote.
     RequestVote {
-        /// The last entry of its log.
+        /// The last entry in the candidate's log.
         last: EntryId,
     },
     /// The reply to `RequestVote`.
@@ -30,20 +31,21 @@ pub enum RaftMessage {
     },
     /// A leader sends entries, or a heartbeat.
     AppendEntries {
-        /// The entry before them.
+        /// The entry just before the ones being sent.
         previous: EntryId,
-        /// Their number; 0 for a heartbeat.
+        /// The number of entries being sent, which is 0 for a heartbeat.
         entries: usize,
     },
     /// The reply to `AppendEntries`.
     AppendReply {
-        /// The index up to which the sender says that its log agrees with the leader's; `None` for a rejection.
+        /// The index up to which the sender's log matches the leader's, or `None` for a rejection.
         matched: Option<LogIndex>,
     },
 }
 
 impl RaftMessage {
-    /// The result of [`Replica::describe_message`](super::Replica::describe_message), for a message that carries `term`.
+    /// Builds the return value of [`Replica::describe_message`](super::Replica::describe_message), for a message that
+    /// carries `term`.
     #[inline]
     pub fn facts(self, from: NodeId, to: NodeId, term: Term) -> MessageFacts {
         let facts = |kind, promise, about, granted| MessageFacts {

@@ -37,7 +37,8 @@ impl<R: Replica> ReplicaType<R> {
         is_erased: false,
     };
 
-    /// The same as the field. The world of a Raft that is not erased is compiled without the other case.
+    /// Returns the `shows_raft_state` field. Checking the constant first lets the compiler drop the other case for a
+    /// Raft that isn't erased.
     #[inline(always)]
     pub(crate) fn shows_raft_state(&self) -> bool {
         R::CAPABILITIES.shows.is_raft_state() || self.shows_raft_state

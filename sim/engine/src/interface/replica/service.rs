@@ -7,11 +7,13 @@ use seaworthy_core::raft::AppliedEntry;
 use seaworthy_core::state_machine::{Operation, Outcome, Request, StateMachine};
 use seaworthy_core::types::{EntryId, LogIndex, Term, Token};
 
-/// The part of a node above its protocol. The protocol decides on one order of the clients' requests, and every node
-/// passes them to [`apply`](Self::apply) in that order. The service opens sessions, runs each request once although
-/// clients retry, answers the clients, and reports to the checkers.
+/// The part of a node that sits on top of your protocol, and runs the application.
 ///
-/// A clone is a snapshot: it can be written to the disk, or sent to another node.
+/// Your protocol decides on an order for the clients' requests, and every node passes them to [`apply`](Self::apply) in
+/// that order. The service then opens sessions, executes each request once even if it is retried, replies to the
+/// clients, and reports to the checkers.
+///
+/// To take a snapshot, clone the service. You can write the clone to disk, or send it to another node.
 #[derive(Clone, Debug)]
 pub struct Service<A: Application = Store> {
     machine: StateMachine<A>,
@@ -22,7 +24,7 @@ pub struct Service<A: Application = Store> {
 }
 
 impl<A: Application> Service<A> {
-    /// The state before the first entry.
+    /// Creates a service that hasn't applied any entries.
     pub fn new(boot: &Boot<'_>) -> Self {
         Self { machine: StateMachine::new(boot.limits), applied: LogIndex::ZERO, requests: LogIndex::ZERO }
     }
@@ -32,15 +34,16 @@ impl<A: Application> Service<A> {
         usize::try_from(self.applied.0).expect("a run has a limit of steps")
     }
 
-    /// Sessions and application after these entries.
+    /// Returns the sessions and the application, as of the last applied entry.
     pub fn machine(&self) -> &StateMachine<A> {
         &self.machine
     }
 
-    /// Applies the next entry, which is any request: a write, a read, or the opening of a session. Its client gets the
-    /// answer if it sent `token` to this node.
+    /// Applies the next entry, which can be a write, a read or a request to open a session. If the client sent `token`
+    /// to this node, it receives the answer.
     ///
-    /// This declares the entry committed: no node may ever apply another one in its place, not even after a crash.
+    /// Applying an entry declares it committed: no node may ever apply a different entry at the same position, even
+    /// after a crash.
     pub fn apply<R: Replica<Application = A>>(
         &mut self,
         token: Token,
@@ -53,9 +56,9 @@ impl<A: Application> Service<A> {
         effects.reply(token, Ok(outcome));
     }
 
-    /// Replaces [`apply`](Self::apply) and [`apply_empty`](Self::apply_empty) in a Raft that
-    /// [shows its state](crate::base::capabilities::Shows::RaftState). Applies the next entry of the log, which has this `term`,
-    /// and a request with its token unless it is a no-op.
+    /// Applies the next log entry in a Raft that [exposes its state](crate::base::capabilities::Shows::RaftState). Use
+    /// this instead of [`apply`](Self::apply) and [`apply_empty`](Self::apply_empty). Pass the entry's `term`, and its
+    /// token and request, or `None` for a no-op.
     pub fn apply_in_term<R: Replica<Application = A>>(
         &mut self,
         term: Term,
@@ -86,8 +89,8 @@ impl<A: Application> Service<A> {
         )
     }
 
-    /// Applies the next entry, which holds no request: a no-op that fills a gap, or an entry of the protocol itself. So
-    /// [`applied`](Self::applied) and the indexes in reports stay those of the protocol's log.
+    /// Applies an entry that contains no request, such as a no-op or one of the protocol's own entries. This keeps
+    /// [`applied`](Self::applied) and the indexes in reports in step with your log.
     pub fn apply_empty<R: Replica<Application = A>>(&mut self, effects: &mut Effects<R>) {
         effects.applied.push(self.next_entry(Term::ZERO));
     }
@@ -99,8 +102,8 @@ impl<A: Application> Service<A> {
         AppliedEntry { id, request: None, executed: false, state_hash: self.machine.hash() }
     }
 
-    /// The answer to a read in the current state, for a protocol that reads without an entry; `None` if the request is
-    /// no read.
+    /// Answers a read from the current state, for protocols that serve reads without logging them. Returns `None` if
+    /// the request isn't a read.
     pub fn read(&self, request: &Request<A::Command>) -> Option<Outcome<A::Answer>> {
         match &request.operation {
             Operation::Command(command) if A::is_read(command) => {

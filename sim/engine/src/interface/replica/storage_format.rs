@@ -12,23 +12,23 @@ pub trait StorageFormat<R: Replica>: fmt::Debug {
     /// Adds the next write to the current batch.
     fn append(&mut self, write: R::Write);
 
-    /// Ends the batch: its writes become durable with the operations that this adds.
+    /// Ends the current batch, and queues the file operations that make its writes durable.
     fn sync(&mut self);
 
-    /// The next operation on the files. The caller has carried out all earlier ones with success.
+    /// Returns the next file operation. The caller must have completed all earlier ones successfully.
     fn next_operation(&mut self) -> Option<DiskOperation>;
 
-    /// The last write that is durable, with all before it.
+    /// Returns the last write that is durable, along with all the writes before it.
     fn durable(&self) -> WriteSeq;
 
-    /// Recovers the durable state from the files. A replica may start from it once the operations that follow have
-    /// been carried out.
+    /// Recovers the durable state from the files. The replica may start once any file operations that recovery queues
+    /// have completed.
     ///
     /// # Errors
-    /// If crashes alone cannot have left the files like this.
+    /// Returns an error if the files are damaged in a way that crashes alone can't explain.
     fn recover(&mut self, files: &[(String, &[u8])]) -> Result<R::DurableState, RecoveryError>;
 
-    /// The files among these that no recovery would need. Checkers demand that a recovery leaves none.
+    /// Returns the files that no recovery could need. The checkers require that none remain after a recovery.
     fn unneeded_files(&self, files: &[(String, &[u8])]) -> Vec<File>;
 
     /// What the simulator calls in place of [`recover`](Self::recover). Our journal need not read the zeros that these
@@ -38,7 +38,7 @@ pub trait StorageFormat<R: Replica>: fmt::Debug {
         SparseFile::with_all_bytes(files, |files| self.recover(files))
     }
 
-    /// The same for [`unneeded_files`](Self::unneeded_files).
+    /// The sparse counterpart of [`unneeded_files`](Self::unneeded_files).
     #[doc(hidden)]
     fn unneeded_sparse_files(&self, files: &[SparseFile<'_>]) -> Vec<File> {
         SparseFile::with_all_bytes(files, |files| self.unneeded_files(files))
