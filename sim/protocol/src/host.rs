@@ -19,13 +19,13 @@ use std::collections::BTreeMap;
 /// The number of the root directory.
 pub const ROOT: u64 = 1;
 
-/// The bytes that a writer may send before the reader has consumed any.
+/// How many bytes a writer may send before the reader has consumed any.
 pub const WINDOW: u64 = 256 << 10;
 
-/// With the host fault `short_write`, the most bytes that one send takes from a writer that does not block.
+/// The most bytes that one non-blocking send accepts when the `short_write` host fault is enabled.
 pub const SEND_BUFFER: usize = 32 << 10;
 
-/// What a program finds when it starts. It keeps its own copy of the files, and answers reads from that.
+/// The state of the host when a program starts. The program keeps its own copy of the files, and serves reads from it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(default = "blank_start")]
 #[non_exhaustive]
@@ -33,16 +33,17 @@ pub struct HostStart {
     /// The host.
     #[serde(skip)]
     pub id: HostId,
-    /// Whether the disk has nothing but the root directory.
+    /// Whether the disk contains only the root directory.
     pub is_blank: bool,
     /// Whether the run is recorded, so that the lines of [`Call::Print`] are shown.
     pub keeps_log: bool,
-    /// The bytes that the files may take. The program enforces it.
+    /// The disk's capacity in bytes, which the program must enforce.
     pub disk_size: u64,
-    /// The most written bytes in the files, and the most in the calls of one step. Beyond it, the program calls
-    /// [`Call::Unsupported`].
+    /// The limit on the data written to the files, and on the data in one step's calls. A program that exceeds it must
+    /// call [`Call::Unsupported`].
     pub max_data: u64,
-    /// The same for all that this start prints, whether or not the log is kept.
+    /// A limit like `max_data`, on everything that the program prints until it next restarts, whether or not the log is
+    /// kept.
     pub max_log: u64,
     /// See [`HostEvent::Disk`].
     pub is_full: bool,
@@ -50,7 +51,7 @@ pub struct HostStart {
     pub window: u64,
     /// The number for the next [`Call::Create`].
     pub next_file: u64,
-    /// All files and directories that have a name, from [`ROOT`] on.
+    /// Every file and directory that is reachable from [`ROOT`].
     pub files: Vec<StoredFile>,
     /// The names of the scenario's `host_faults`, from revision 2 on.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "leaked_names")]
@@ -58,16 +59,16 @@ pub struct HostStart {
     /// See [`HostEvent::WallClock`].
     #[serde(skip_serializing_if = "is_zero")]
     pub wall_offset: i64,
-    /// With the host fault `time_wait`: the ports that closed connections of earlier processes still hold.
+    /// The ports still held by an earlier process's closed connections, when the `time_wait` host fault is enabled.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub lingering: Vec<LingeringPort>,
-    /// The hosts of all nodes, also of those that are no members.
+    /// The hosts of all nodes, including the ones that aren't members.
     #[serde(skip)]
     pub nodes: Vec<HostId>,
     /// The members as the operator knows them, with a node that is joining. Empty unless the server changes its members.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub members: Vec<HostId>,
-    /// Whether the operator has added this node, so that it is no founder.
+    /// Whether the operator added this node, as opposed to it being a founder.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub joins: bool,
     /// Only for a node, from revision 4 on.
@@ -129,7 +130,7 @@ fn is_zero(number: &i64) -> bool {
 pub struct LingeringPort {
     /// The port.
     pub port: u16,
-    /// The microseconds until it is free.
+    /// The number of microseconds until the port is free.
     pub left: u64,
 }
 
@@ -145,16 +146,16 @@ pub impl LingeringPort {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct StoredFile {
-    /// Its number.
+    /// The number that identifies the file, like an inode.
     pub file: u64,
-    /// Its kind.
+    /// Whether this is a file, a directory or a symbolic link.
     pub kind: FileKind,
-    /// Its permissions.
+    /// The permission bits.
     pub mode: u32,
-    /// Its length in bytes.
+    /// The length in bytes.
     #[serde(default)]
     pub size: u64,
-    /// Its bytes, ascending. All others are zeros.
+    /// The file's data, in order of offset. Any gaps read as zeros.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub extents: Vec<Extent>,
     /// In place of `extents`, for a process that declares them.
@@ -191,7 +192,7 @@ pub impl StoredFile {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Extent {
-    /// The position of the first one.
+    /// The offset of the first byte within the file.
     pub offset: u64,
     /// The bytes.
     #[serde(with = "base64_text")]
@@ -206,7 +207,7 @@ pub impl Extent {
     }
 }
 
-/// What a name stands for.
+/// The type of a file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
@@ -220,33 +221,36 @@ pub enum FileKind {
     Symlink,
 }
 
-/// What a program does on its host. A call that names a stream which has failed does nothing.
+/// A request that a program makes to its host. Calls on a stream that has failed are ignored.
 #[allow(missing_docs)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum Call {
-    /// Without a listener, a connection is refused.
+    /// Accepts connections on a port. Connections to a port without a listener are refused.
     Listen { port: u16 },
-    /// Connections that were accepted stay open.
+    /// Stops accepting connections on a port. Existing connections stay open.
     StopListening { port: u16 },
-    /// Opens a stream to another host, under a new, odd number.
+    /// Opens a stream to another host. `stream` must be a new, odd number.
     Connect { stream: u64, to: HostId, port: u16, from_port: u16 },
-    /// The program must wait while it has sent [`WINDOW`] bytes more than [`HostEvent::Writable`] has reported.
+    /// Sends data on a stream. The program must wait once it is [`WINDOW`] bytes ahead of what [`HostEvent::Writable`]
+    /// has reported.
     Send {
         stream: u64,
         #[serde(with = "base64_text")]
         data: Vec<u8>,
     },
-    /// The program has read so many more bytes. It reports them when they reach a quarter of [`WINDOW`].
+    /// Reports that the program has read this many more bytes. Make this call whenever they add up to a quarter of
+    /// [`WINDOW`].
     Consume { stream: u64, bytes: u64 },
-    /// The program sends no more, but still reads.
+    /// Closes the sending side of a stream. The program can still read from it.
     Shutdown { stream: u64 },
-    /// The same, and data that arrives later resets the connection. No further event names the stream.
+    /// Closes a stream, which receives no more events. Data that arrives later resets the connection.
     Close { stream: u64 },
-    /// As `Close`, but the peer sees a reset.
+    /// Like `Close`, but the peer sees a reset.
     Reset { stream: u64 },
-    /// The idle time before a probe, and how long data may stay undelivered. In microseconds; 0 for Linux's defaults.
+    /// Sets the idle time before a keep-alive probe, and how long data may stay undelivered. Both are in microseconds,
+    /// and 0 selects Linux's default.
     SetTimeouts {
         stream: u64,
         #[serde(default)]
@@ -262,7 +266,7 @@ pub enum Call {
         #[serde(with = "base64_text")]
         data: Vec<u8>,
     },
-    /// Numbers count up from [`HostStart::next_file`].
+    /// Creates a file, directory or symbolic link. File numbers count up from [`HostStart::next_file`].
     Create {
         directory: u64,
         name: String,
@@ -271,28 +275,30 @@ pub enum Call {
         kind: FileKind,
         mode: u32,
     },
-    /// Gives a file a further name.
+    /// Adds a hard link to a file.
     Link { directory: u64, name: String, file: u64 },
-    /// It replaces what has the new name.
+    /// Renames a file, replacing anything that already has the new name.
     Rename { directory: u64, name: String, to_directory: u64, to_name: String },
     /// Removes a name.
     Remove { directory: u64, name: String },
-    /// The file grows if the data ends beyond it.
+    /// Writes to a file, extending it if necessary.
     Write {
         file: u64,
         offset: u64,
         #[serde(with = "base64_text")]
         data: Vec<u8>,
     },
-    /// The next [`Call::Write`] has only a part of a call of the program for `length` bytes. It changes only the trace.
+    /// Notes that the next [`Call::Write`] is only part of a write of `length` bytes by the program. This affects only
+    /// the trace.
     PartOfWrite { length: u64 },
-    /// Cuts a file, or appends zeros.
+    /// Truncates a file, or extends it with zeros.
     Resize { file: u64, size: u64 },
     /// Changes the permissions.
     SetMode { file: u64, mode: u32 },
-    /// Begins a sync of a file or a directory; of everything for the file 0. [`HostEvent::Synced`] ends it.
+    /// Starts syncing a file or directory, or everything if `file` is 0. [`HostEvent::Synced`] reports when it has
+    /// finished.
     Sync { file: u64, id: u64 },
-    /// All so far is durable at once, as if an administrator had put it there.
+    /// Makes everything written so far durable immediately, as if an administrator had installed it.
     Install,
     /// A line of the program's own log.
     #[serde(skip)]
@@ -300,20 +306,23 @@ pub enum Call {
     /// A hash of what the program has done within its host. It goes into the run's fingerprint, and has no other effect.
     #[serde(skip)]
     Fingerprint { hash: u64 },
-    /// The process ends. Without a signal, a fault of its disk or a supervisor, that violates `no_panic`, with `text` as the cause.
+    /// Ends the process. Unless a signal, a disk fault or a supervisor excuses it, this violates `no_panic` with `text`
+    /// as the cause.
     #[serde(skip)]
     Exit { text: String },
     /// The program needs something that cannot be simulated. The run ends undecided.
     #[serde(skip)]
     Unsupported { text: String },
-    /// The SDK has made a mistake of its own. No call of the step counts, and the run ends like a panic of the simulator.
+    /// Reports a bug in the SDK itself. The step's other calls are discarded, and the run ends as if the simulator had
+    /// panicked.
     #[serde(skip)]
     InternalError { text: String },
-    /// As `Exit`, but the program has not chosen to end, so that a supervisor is no excuse. Nothing is one if `text` is
-    /// the message of a crash, such as an index out of range.
+    /// Like `Exit`, but for an unintended end, which a supervisor doesn't excuse. If `text` is a crash message, such as
+    /// an index out of range, nothing excuses it.
     #[serde(skip)]
     Panic { text: String },
-    /// As `Sync`, for `fdatasync`, `msync` and a write with `O_DSYNC`. The `length` 0 means up to the end of the file.
+    /// Like `Sync`, for `fdatasync`, `msync` and writes with `O_DSYNC`. A `length` of 0 means up to the end of the
+    /// file.
     SyncData {
         file: u64,
         id: u64,
@@ -322,11 +331,13 @@ pub enum Call {
         #[serde(default)]
         length: u64,
     },
-    /// With the host fault `refused_datagram`: a datagram from `port` of the host `to` has found no socket at `from_port`.
+    /// Reports that a datagram from `port` on the host `to` found no socket at `from_port`. Used with the
+    /// `refused_datagram` host fault.
     RefuseDatagram { to: HostId, port: u16, from_port: u16 },
-    /// With the host fault `keep_alive_probes`: the microseconds between two probes, and how many may stay unanswered.
+    /// Sets the microseconds between keep-alive probes, and how many may go unanswered. Used with the
+    /// `keep_alive_probes` host fault.
     SetProbes { stream: u64, interval: u64, count: u32 },
-    /// The program has reached an assertion. Unless that `holds`, the run violates the custom property of this name.
+    /// Reports an assertion. If `holds` is false, the run violates a custom property with this name.
     Assert {
         name: String,
         holds: bool,
@@ -340,7 +351,8 @@ pub enum Call {
     MembersChanged { id: u64, done: bool },
     /// The command of a [`HostEvent::AfterFaults`] has succeeded for this node.
     AfterFaultsDone { node: HostId },
-    /// The `command` of a [`HostEvent::Operate`] has ended, and is `done` if it has succeeded. A sweep warns of one that never is.
+    /// Reports that the `command` of a [`HostEvent::Operate`] has finished, and whether it succeeded. A sweep warns
+    /// about any command that never succeeds.
     Operated { command: String, done: bool },
     #[doc(hidden)]
     #[serde(skip)]
@@ -353,13 +365,13 @@ pub enum Call {
     Test { report: TestReport },
 }
 
-/// What happens to a program on its host.
+/// An event that a program receives from its host.
 #[allow(missing_docs)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum HostEvent {
-    /// Another host has connected. The number of the stream is even.
+    /// Another host has connected. Accepted streams have even numbers.
     Accepted { stream: u64, port: u16, from: HostId, from_port: u16 },
     /// A [`Call::Connect`] has succeeded.
     Connected { stream: u64 },
@@ -369,13 +381,13 @@ pub enum HostEvent {
         #[serde(with = "base64_text")]
         data: Vec<u8>,
     },
-    /// The peer sends no more.
+    /// The peer has finished sending.
     Ended { stream: u64 },
-    /// The stream is gone.
+    /// The stream has failed, and can no longer be used.
     Failed { stream: u64, error: StreamError },
-    /// The peer has consumed so many more bytes.
+    /// The peer has consumed this many more bytes.
     Writable { stream: u64, bytes: u64 },
-    /// It comes whether or not the program has bound the port.
+    /// A datagram has arrived. This event is delivered even if the program hasn't bound the port.
     Datagram {
         port: u16,
         from: HostId,
@@ -383,35 +395,39 @@ pub enum HostEvent {
         #[serde(with = "base64_text")]
         data: Vec<u8>,
     },
-    /// A [`Call::Sync`] has ended. If it has failed, its writes can still be read, but never become durable.
+    /// A [`Call::Sync`] has finished. If it failed, its writes can still be read, but will never become durable.
     Synced {
         id: u64,
         #[serde(default)]
         failed: bool,
     },
-    /// While the disk is full, the program must fail each call that needs more space.
+    /// The disk has filled up, or has space again. While it is full, the program must fail any call that needs more
+    /// space.
     Disk { is_full: bool },
-    /// The signal SIGTERM.
+    /// The process has received SIGTERM.
     Terminate,
-    /// Only at [`HostId::OPERATOR`]: carry out this command at the node `to`.
+    /// Asks the operator's host ([`HostId::OPERATOR`]) to run this command against the node `to`.
     Operate { command: String, to: HostId },
-    /// The wall clock is so many microseconds ahead of the monotonic one, from the beginning of this step on.
+    /// From the start of this step, the wall clock is `offset` microseconds ahead of the monotonic clock.
     WallClock { offset: i64 },
-    /// A datagram from `port` has found no socket. Only a socket that is connected to that address gets an error.
+    /// A datagram sent from `port` found no socket. Only a socket that is connected to that address should get an
+    /// error.
     DatagramRefused { port: u16, to: HostId, to_port: u16 },
-    /// No overdue timer may fire in this step, which is the first after a pause.
+    /// This is the first step after a pause, and overdue timers must not fire in it.
     LateTimers,
-    /// The shared start of the run has ended, and the host's random numbers come from this seed. Only for a process that
-    /// declares `copies`.
+    /// The run's shared start has ended, and the host must now take its random numbers from this seed. This is only
+    /// sent to a process that declares `copies`.
     Reseed { seed: u64 },
-    /// Only at [`HostId::OPERATOR`]: ask the member `to` for a step of `node`. `members` are all others. The step is repeated until
-    /// [`Call::MembersChanged`] says that it is done.
+    /// Asks the operator's host ([`HostId::OPERATOR`]) to have the member `to` perform one step of a membership change
+    /// for `node`. `members` lists all the other members. The event repeats until [`Call::MembersChanged`] reports
+    /// success.
     ChangeMembers { id: u64, step: MemberStep, node: HostId, to: HostId, members: Vec<HostId> },
-    /// Only at [`HostId::OPERATOR`], of a process that declares `after_faults`: the faults have ended, so do what the node `to` needs.
-    /// Try until it succeeds, and then call [`Call::AfterFaultsDone`].
+    /// Tells the operator's host ([`HostId::OPERATOR`]) that the faults have ended, so it should do whatever the node
+    /// `to` needs. Retry until that succeeds, and then call [`Call::AfterFaultsDone`]. This is only sent to a process
+    /// that declares `after_faults`.
     AfterFaults { to: HostId },
-    /// From revision 4 on, after a pause: these streams have events that have arrived, and come in the next steps. It replaces
-    /// the last such list.
+    /// Lists the streams whose events arrived during a pause, and will be delivered in the next steps. This replaces
+    /// any earlier list. Sent from revision 4 onwards.
     Withheld { streams: Vec<u64> },
     /// Only for a node that has reported test commands.
     #[doc(hidden)]
@@ -427,14 +443,14 @@ pub enum HostEvent {
     Volume { node: u64, call: Box<Call> },
 }
 
-/// A part of a change of the members. Each must be safe to repeat.
+/// One step of a membership change. Each step must be safe to repeat.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum MemberStep {
     /// Announces a node, which then starts with a blank disk.
     Add,
-    /// Makes it a full member.
+    /// Makes the announced node a full member.
     Promote,
     /// Removes a node, which is then killed.
     Remove,
@@ -452,14 +468,14 @@ pub impl MemberStep {
     }
 }
 
-/// Why a stream is gone.
+/// Why a stream failed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[non_exhaustive]
 pub enum StreamError {
     /// Nothing listens at the port.
     Refused,
-    /// The peer has reset it, or does not know it.
+    /// The peer reset the connection, or doesn't recognize it.
     Reset,
     /// The peer cannot be reached.
     TimedOut,

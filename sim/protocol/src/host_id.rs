@@ -18,12 +18,12 @@ impl HostId {
         Self(Self::OPERATOR.0 + u64::from(client))
     }
 
-    /// `None` for a client and the operator.
+    /// Returns the node on this host, or `None` for a client or the operator.
     pub fn node(self) -> Option<NodeId> {
         NodeId::try_new(self.0).filter(|_| self < Self::OPERATOR)
     }
 
-    /// `None` for a node, and 0 for the operator.
+    /// Returns the number of the client on this host, which is 0 for the operator, or `None` for a node.
     pub fn client(self) -> Option<u32> {
         u32::try_from(self.0.checked_sub(Self::OPERATOR.0)?).ok()
     }

@@ -15,7 +15,7 @@ const SCENARIO_BYTES_MAX: usize = 4 << 20;
 
 const BEST_COMPRESSION: u8 = 9;
 
-/// The content of a link.
+/// The run that a playground link contains.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Link {
     /// The text of the scenario, which need not be valid.
@@ -29,19 +29,19 @@ pub struct Link {
 /// Why a link cannot be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LinkError {
-    /// The address has no field `run`.
+    /// The URL has no `run` field.
     #[error("this link contains no run: the button Share of the playground makes one that does")]
     NoRun,
-    /// The field has the wrong form, or the checksum of the scenario is wrong.
+    /// The field is malformed, or the scenario's checksum doesn't match.
     #[error("this link is damaged: was it copied completely?")]
     Damaged,
-    /// The scenario is larger than a file may be.
+    /// The scenario exceeds the size limit for scenario files.
     #[error("the scenario in this link is larger than {} MiB", SCENARIO_BYTES_MAX >> 20)]
     TooLarge,
 }
 
 impl Link {
-    /// Reads an address, or its end from `#` on.
+    /// Parses a whole URL, or just its fragment starting at `#`.
     pub fn parse(address: &str) -> Result<Self, LinkError> {
         let (_, fragment) = address.trim_end().split_once('#').ok_or(LinkError::NoRun)?;
         let run = fragment.split('&').find_map(|field| field.strip_prefix("run=")).ok_or(LinkError::NoRun)?;
@@ -55,7 +55,7 @@ impl Link {
         Ok(Self { scenario, seed, fingerprint: fingerprint.transpose()? })
     }
 
-    /// The end of the address, from `#` on.
+    /// Returns the URL fragment, starting at `#`.
     pub fn fragment(&self) -> String {
         let scenario =
             URL_SAFE_NO_PAD.encode(compress_to_vec_zlib(self.scenario.as_bytes(), BEST_COMPRESSION));

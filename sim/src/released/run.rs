@@ -15,23 +15,26 @@ impl Simulator {
         self.simulate(&scenario.current(), seed)
     }
 
-    /// The same run, to verify determinism. A system in another process gets one process per node this time.
+    /// Repeats a run in order to verify determinism. For a system in another process, the repeat uses a separate
+    /// process for each node.
     pub fn run_again(&self, scenario: &Scenario, seed: u64) -> RunReport {
         self.simulate_again(&scenario.current(), seed)
     }
 
-    /// For a system in another process, the first output that differs when the inputs of this run are sent again, with the
-    /// likely cause.
+    /// Sends a run's inputs again to a system in another process, and describes the first output that differs, along
+    /// with the likely cause.
     pub fn first_difference(&self, scenario: &Scenario, seed: u64) -> Option<String> {
         self.find_difference(&scenario.current(), seed)
     }
 
-    /// The same run with its trace, history and actions. They are complete, so their memory grows with the run.
+    /// Like [`run`](Self::run), but also returns the complete trace, history and actions, whose memory use grows with
+    /// the length of the run.
     pub fn run_recorded(&self, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
         self.simulate_recorded(&scenario.current(), seed)
     }
 
-    /// Runs `scenario` with random numbers of any source, such as a fuzzer's input. `seed` is only copied into the report.
+    /// Runs `scenario` with random numbers from any source, such as a fuzzer's input. `seed` is only copied into the
+    /// report.
     pub fn run_with(
         &self,
         scenario: &Scenario,
@@ -55,7 +58,7 @@ pub fn run_recorded(scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
     Simulator::default().run_recorded(scenario, seed)
 }
 
-/// The same run as [`run`] without checkers, to measure the cost of the simulation alone.
+/// Like [`run`], but without the checkers, so that you can measure the cost of the simulation alone.
 #[cfg_attr(not(feature = "cli"), inline)]
 pub fn run_unchecked(scenario: &Scenario, seed: u64) -> RunReport {
     let options = Options { check: false, ..Options::default() };
@@ -64,14 +67,15 @@ pub fn run_unchecked(scenario: &Scenario, seed: u64) -> RunReport {
 
 #[cfg(feature = "process")]
 impl crate::process::ProcessSystem {
-    /// The lines of a run, without `hello` and `reset`. A transcript ends early after 256 MiB.
+    /// Returns the lines exchanged with the process during a run, except for `hello` and `reset`. The transcript is cut
+    /// off after 256 MiB.
     pub fn transcript(&self, scenario: &Scenario, seed: u64) -> Vec<crate::process::Exchange> {
         self.transcript_of(&scenario.current(), seed)
     }
 }
 
 impl Coverage {
-    /// Makes a run, and records only what its coverage needs.
+    /// Executes a run, recording only what is needed to measure its coverage.
     pub fn measure(simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Self) {
         Self::of_new_run(simulator, &scenario.current(), seed)
     }

@@ -5,20 +5,21 @@ use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
 use crate::scenarios::{Diagnostics, Problem, SystemDescription};
 use std::path::Path;
 
-/// Reads a scenario for the built-in system from the text of the file `name`, which is only used in messages. For your own system,
-/// use [`Sweep::json`](crate::Sweep::json) or [`SystemDescription::parse`].
+/// Parses a scenario for the built-in system. `name` is the file name to show in messages. For your own system, use
+/// [`Sweep::json`](crate::Sweep::json) or [`SystemDescription::parse`].
 ///
 /// # Errors
-/// If the text is not valid: the first place that is not JSON, or else every place that does not have the form of a
-/// scenario or makes no sense (up to 100 problems). Also if [`Scenario`] cannot express it.
+/// Returns the first JSON syntax error, or else up to 100 problems with the scenario's structure and values. It is also
+/// an error if [`Scenario`] can't represent the scenario.
 pub fn parse(name: &str, text: &str) -> Result<Scenario, Diagnostics> {
     parse_with_warnings(name, text).map(|(scenario, _)| scenario)
 }
 
-/// As [`parse`], with what should be changed in the text although it still works, such as old names of fields.
+/// Like [`parse`], but also returns warnings about things that still work but should be changed, such as old field
+/// names.
 ///
 /// # Errors
-/// As [`parse`].
+/// Fails in the same cases as [`parse`].
 pub fn parse_with_warnings(name: &str, text: &str) -> Result<(Scenario, Diagnostics), Diagnostics> {
     SystemDescription::default().parse(name, text).map_err(with_way_for_own_system)
 }
@@ -26,7 +27,7 @@ pub fn parse_with_warnings(name: &str, text: &str) -> Result<(Scenario, Diagnost
 /// Reads a scenario for the built-in system from a file.
 ///
 /// # Errors
-/// As [`parse`]; or if the file is missing, a directory, larger than 4 MiB, or no text.
+/// Fails in the same cases as [`parse`], or if the file is missing, is a directory, exceeds 4 MiB or isn't text.
 pub fn load(path: &Path) -> Result<Scenario, Diagnostics> {
     SystemDescription::default().load(path).map(|(scenario, _)| scenario).map_err(with_way_for_own_system)
 }
@@ -42,37 +43,37 @@ fn with_way_for_own_system(mut all: Diagnostics) -> Diagnostics {
     all
 }
 
-/// Checks a scenario that was built in Rust, as [`parse`] does for files.
+/// Validates a scenario that was built in Rust, with the same checks that [`parse`] applies to files.
 ///
 /// # Errors
-/// All mistakes, at most 100.
+/// Returns up to 100 problems.
 pub fn validate(scenario: &Scenario) -> Result<(), Vec<Problem>> {
     SystemDescription::default().validate(scenario)
 }
 
 impl SystemDescription {
-    /// As [`parse_with_warnings`], for this system.
+    /// Like [`parse_with_warnings`], for this system.
     ///
     /// # Errors
-    /// As [`parse`].
+    /// Fails in the same cases as [`parse`].
     pub fn parse(&self, name: &str, text: &str) -> Result<(Scenario, Diagnostics), Diagnostics> {
         let (scenario, file) = self.parse_scenario(name, text)?;
         Ok((frozen(&scenario, Some(&file))?, file))
     }
 
-    /// As [`load`], for this system and with warnings.
+    /// Like [`load`], for this system. It also returns any warnings.
     ///
     /// # Errors
-    /// As [`load`].
+    /// Fails in the same cases as [`load`].
     pub fn load(&self, path: &Path) -> Result<(Scenario, Diagnostics), Diagnostics> {
         let (scenario, file) = self.load_scenario(path)?;
         Ok((frozen(&scenario, Some(&file))?, file))
     }
 
-    /// As [`validate`], for this system.
+    /// Like [`validate`], for this system.
     ///
     /// # Errors
-    /// All mistakes, at most 100.
+    /// Returns up to 100 problems.
     pub fn validate(&self, scenario: &Scenario) -> Result<(), Vec<Problem>> {
         self.validate_scenario(&scenario.current())
     }

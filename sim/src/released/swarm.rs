@@ -8,13 +8,14 @@ use crate::search::generators::{GENERATORS, Generator, SWARM};
 /// A generator of random scenarios.
 #[derive(Clone, Copy)]
 pub struct RandomScenarios {
-    /// The argument that selects them. The part before a slash is their topic, as for bundled scenarios.
+    /// The command-line argument that selects this generator. As with bundled scenarios, the part before a slash is the
+    /// topic.
     pub argument: &'static str,
     /// One sentence for `seaworthy list`.
     pub description: &'static str,
-    /// The scenario of a seed.
+    /// Generates the scenario for a seed.
     pub generate: fn(u64) -> Scenario,
-    /// Whether a system is meant to survive them.
+    /// Returns whether a system with the given capabilities should survive these scenarios.
     pub applies_to: fn(&Capabilities) -> bool,
 }
 
@@ -23,25 +24,25 @@ impl RandomScenarios {
         Self { argument: name, description, generate: for_full_raft, applies_to }
     }
 
-    /// All kinds but `servers` and `upgrades`, whose scenarios [`Scenario`] cannot express.
+    /// Returns every generator whose scenarios [`Scenario`] can represent, which excludes `servers` and `upgrades`.
     pub fn all() -> impl Iterator<Item = Self> {
         GENERATORS.iter().filter(|generator| generator.added_field().is_none()).map(Self::of)
     }
 
-    /// The kind that `argument` selects.
+    /// Finds the generator that `argument` selects.
     pub fn find(argument: &str) -> Option<Self> {
         Self::all().find(|kind| kind.argument == argument)
     }
 }
 
-/// The scenario of `seed`, valid and named `swarm-<seed>`. The run draws from other streams of randomness, so the same
-/// seed can be used for both.
+/// Generates a valid scenario named `swarm-<seed>`. You can run it with the same seed, because the run draws from
+/// different random streams.
 pub fn generate(seed: u64) -> Scenario {
     (SWARM.for_full_raft)(seed)
 }
 
-/// The features of a scenario that differ from the defaults, in one line: `3 nodes, no PreVote, 4 clients, loss 0.012,
-/// crash, one_way`.
+/// Summarizes how a scenario differs from the defaults in one line, such as
+/// `3 nodes, no PreVote, 4 clients, loss 0.012, crash, one_way`.
 pub fn describe(scenario: &Scenario) -> String {
     claim::describe(&scenario.current())
 }
@@ -51,10 +52,10 @@ pub mod random_message_order {
     use crate::scenarios::model::frozen::Scenario;
     use crate::search::generators::MESSAGE_ORDERS;
 
-    /// The number of these scenarios that a sweep or a search runs for each scenario of the swarm.
+    /// How many of these scenarios a sweep or a search runs for each swarm scenario.
     pub const PER_SWARM_SEED: u64 = MESSAGE_ORDERS.shares.raft;
 
-    /// The scenario of `seed`, valid and named `message-orders-<seed>`.
+    /// Generates a valid scenario named `message-orders-<seed>`.
     pub fn generate(seed: u64) -> Scenario {
         (MESSAGE_ORDERS.for_full_raft)(seed)
     }
@@ -65,10 +66,10 @@ pub mod transitions {
     use crate::scenarios::model::frozen::Scenario;
     use crate::search::generators::TRANSITIONS;
 
-    /// The number of these scenarios that a sweep or a search runs for each scenario of the swarm.
+    /// How many of these scenarios a sweep or a search runs for each swarm scenario.
     pub const PER_SWARM_SEED: u64 = TRANSITIONS.shares.raft;
 
-    /// The scenario of `seed`, valid and named `transitions-<seed>`.
+    /// Generates a valid scenario named `transitions-<seed>`.
     pub fn generate(seed: u64) -> Scenario {
         (TRANSITIONS.for_full_raft)(seed)
     }
@@ -79,7 +80,7 @@ pub mod fault_classes {
     use super::RandomScenarios;
     use crate::search::generators;
 
-    /// The columns of the crash test.
+    /// The generators for the crash test, one for each column of its results.
     pub const FAULT_CLASSES: [RandomScenarios; 10] = [
         RandomScenarios::of(&generators::LOSS),
         RandomScenarios::of(&generators::REORDERING),

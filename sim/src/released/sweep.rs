@@ -14,27 +14,27 @@ use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::AtomicBool;
 
-/// The scenario for each seed.
+/// Where a sweep gets the scenario for each seed.
 #[derive(Clone, Debug)]
 pub enum Source {
-    /// The same for every seed.
+    /// A single scenario that every seed runs.
     Fixed {
-        /// The argument that selects it: a path, or the name of a bundled scenario.
+        /// The argument that selects the scenario: a path, or the name of a bundled scenario.
         argument: String,
-        /// The file that it was read from. For a bundled scenario, its path in the repository.
+        /// The file that the scenario was read from. For a bundled scenario, this is its path in the repository.
         file: Option<String>,
         /// The scenario.
         scenario: Box<Scenario>,
-        /// The text that it was read from, with its warnings; `None` for a scenario made in code.
+        /// The scenario's source text and warnings, or `None` if it was built in code.
         diagnostics: Option<Diagnostics>,
     },
-    /// Generated from the seed.
+    /// A different scenario for each seed.
     Generated {
-        /// The argument that selects it.
+        /// The argument that selects the generator.
         argument: &'static str,
-        /// The scenario of a seed.
+        /// Generates the scenario for a seed.
         generate: fn(u64) -> Scenario,
-        /// The system that the scenario must suit; `None` for the scenario as `generate` returns it.
+        /// The system to adapt the scenario to, or `None` to use it exactly as generated.
         system: Option<Box<SystemDescription>>,
     },
 }
@@ -53,14 +53,16 @@ impl Source {
         Self::Generated { argument: generator.name, generate: generator.for_full_raft, system: None }
     }
 
-    /// Finds what `argument` names: random scenarios, a file, or a bundled scenario by its name, with or without its topic.
-    /// `#without-bugs` after it leaves out its injected bugs, and `#inject=NAME` adds one. `-` is the standard input.
+    /// Resolves a command-line argument to a generator, a file, or a bundled scenario, whose topic is optional. `-`
+    /// reads from standard input.
+    ///
+    /// Append `#without-bugs` to remove the scenario's injected bugs, or `#inject=NAME` to add one.
     pub fn find(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
         Self::of(current::Source::find(argument, system)?)
     }
 
-    /// As [`Source::find`], but a folder stands for all scenarios in it and in the folders below, and a topic such as
-    /// `elections` for those of its scenarios that the system must pass.
+    /// Like [`Source::find`], but also expands a folder to every scenario under it, and a topic such as `elections` to
+    /// those of its scenarios that the system must pass.
     pub fn find_all(argument: &str, system: &SystemDescription) -> Result<Vec<Self>, SourceError> {
         current::Source::find_all(argument, system)?.into_iter().map(Self::of).collect()
     }
@@ -70,7 +72,7 @@ impl Source {
         Self::of(current::Source::bundled(argument, system)?)
     }
 
-    /// Random scenarios that keep to what a system supports.
+    /// Restricts a generator's scenarios to what the system supports.
     #[must_use]
     pub fn for_system(mut self, description: &SystemDescription) -> Self {
         if let Self::Generated { system, .. } = &mut self {
@@ -79,13 +81,13 @@ impl Source {
         self
     }
 
-    /// A scenario that `argument` selects.
+    /// Creates a source for a single scenario, identified by `argument`.
     pub fn fixed(argument: &str, scenario: Scenario) -> Self {
         let (argument, scenario) = (argument.to_owned(), Box::new(scenario));
         Self::Fixed { argument, file: None, scenario, diagnostics: None }
     }
 
-    /// The same scenario without its injected bugs; `None` if it has none.
+    /// Returns the source without its injected bugs, or `None` if it doesn't inject any.
     pub fn without_bugs(&self) -> Option<Self> {
         Self::of(self.current().without_bugs()?).ok()
     }
@@ -98,7 +100,7 @@ impl Source {
         }
     }
 
-    /// The argument that selects it again.
+    /// Returns the command-line argument that selects this source.
     pub fn argument(&self) -> &str {
         match self {
             Self::Fixed { argument, .. } => argument,
@@ -106,13 +108,13 @@ impl Source {
         }
     }
 
-    /// Its file; `None` for random scenarios, and for a scenario made in code.
+    /// Returns the scenario's file, or `None` if it was generated or built in code.
     pub fn file(&self) -> Option<&str> {
         let Self::Fixed { file, .. } = self else { return None };
         file.as_deref()
     }
 
-    /// What should be changed in the file although it still works, if anything.
+    /// Returns the file's warnings, if it has any.
     pub fn warnings(&self) -> Option<&Diagnostics> {
         let Self::Fixed { diagnostics, .. } = self else { return None };
         diagnostics.as_ref().filter(|found| !found.warnings.is_empty())
@@ -124,7 +126,7 @@ impl Source {
         &scenario.seeds
     }
 
-    /// The first of them, or 0.
+    /// Returns the first of the [listed seeds](Self::listed_seeds), or 0 if there are none.
     pub fn first_seed(&self) -> u64 {
         self.listed_seeds().first().copied().unwrap_or(0)
     }
@@ -191,19 +193,19 @@ impl Source {
     }
 }
 
-/// All bundled scenarios that hold for a system.
+/// Returns all the bundled scenarios that apply to a system.
 ///
 /// # Errors
-/// If one is not valid.
+/// Fails if any of them is invalid.
 pub fn bundled_sources(system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
     current::bundled_sources(system)?.into_iter().map(Source::of).collect()
 }
 
-/// What a sweep of `argument` runs: the scenarios of [`Source::find_all`], and those that test the checkers also without
-/// their injected bugs.
+/// Returns everything that a sweep of `argument` runs: the scenarios from [`Source::find_all`], plus a copy without
+/// injected bugs of each one that tests the checkers.
 ///
 /// # Errors
-/// If it names no scenario, or one that is not valid.
+/// Fails if the argument matches no scenario, or an invalid one.
 pub fn find_sources(argument: &str, system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
     current::find_sources(argument, system)?.into_iter().map(Source::of).collect()
 }
@@ -221,8 +223,8 @@ pub struct Batch {
 }
 
 impl Batch {
-    /// The seeds of `range`, after those at which the scenario is known to have failed. With `shard`, only the part of
-    /// them that belongs to it.
+    /// Creates a batch that runs the seeds at which the scenario is known to have failed, followed by `range`. If you
+    /// pass a `shard`, the batch includes only that shard's seeds.
     pub fn new(source: Source, range: &Range<u64>, shard: Option<Shard>) -> Self {
         Self { seeds: current::Batch::new(source.current(), range, shard).seeds, source }
     }
@@ -236,7 +238,7 @@ fn current_batches(batches: &[Batch]) -> Vec<current::Batch> {
 }
 
 impl PlannedBatch {
-    /// The plan of what [`Batch::new`] divides among the shards.
+    /// Describes the whole batch, before [`Batch::new`] divides it among the shards.
     pub fn new(source: &Source, seeds: &Range<u64>) -> Self {
         Self::of(&source.current(), seeds)
     }
@@ -249,14 +251,14 @@ impl Summary {
     }
 }
 
-/// How a sweep is made. No option changes an outcome.
+/// Controls how a sweep is executed. None of these options affects the runs themselves.
 #[derive(Clone, Copy)]
 pub struct Options<'a> {
     /// Number of threads that run scenarios.
     pub jobs: NonZeroUsize,
-    /// To verify determinism: runs each seed a second time. The two runs must be equal.
+    /// If set, each seed is run again with this runner to verify determinism. The two runs must be identical.
     pub second_run: Option<Runner<'a>>,
-    /// Once this is true, no further run is started. Those that have started are finished and consumed.
+    /// Set this to stop starting new runs. Runs that have already started still finish, and are passed to the consumer.
     pub interrupt: &'a AtomicBool,
 }
 
@@ -284,7 +286,7 @@ pub fn sweep(
     });
 }
 
-/// As [`sweep`], but the batches take turns, so that each has had its share whenever the sweep ends.
+/// Like [`sweep`], but alternates between the batches, so that each gets its share even if the sweep ends early.
 pub fn sweep_in_turns(
     batches: &[Batch],
     options: Options<'_>,

@@ -23,8 +23,8 @@ use std::sync::Arc;
 /// The most names of bugs that a message lists.
 const LISTED_BUGS_MAX: usize = 20;
 
-/// A system under test, without its types and its code. All that differs between systems is in here. The default is
-/// `seaworthy-core` with the key-value store.
+/// Describes a system under test as plain data, without its types or code. It holds everything that differs between
+/// systems. The default describes `seaworthy-core` with the key-value store.
 #[derive(Clone)]
 pub struct SystemDescription {
     pub(crate) name: String,
@@ -132,7 +132,7 @@ impl SystemDescription {
         })
     }
 
-    /// Whether a property applies to the system, and is not switched off.
+    /// Returns whether a property applies to the system and is enabled.
     pub fn checks(&self, property: Property) -> bool {
         self.declaration.checks(property)
     }

@@ -91,8 +91,8 @@ fn list(name: &str, elements: &[String]) -> String {
     format!("\"{name}\": [\n    {}\n  ]", elements.join(",\n    "))
 }
 
-/// The value of `$schema` for a scenario file: the schema in the folder above, if there is one, or else the path of a
-/// schema beside the file.
+/// Returns the `$schema` value for a scenario file. It points to the schema in the parent folder if there is one, and
+/// otherwise to a schema next to the file.
 pub fn schema_for(file: &Path) -> String {
     const ABOVE: &str = "../scenario.schema.json";
     let is_above = file.parent().is_some_and(|folder| folder.join(ABOVE).is_file());
@@ -106,7 +106,7 @@ pub fn template(name: &str) -> String {
     FOR_RAFT.text(name)
 }
 
-/// The same for a system that need not elect another leader.
+/// Like [`template`], for a system that doesn't have to elect a new leader.
 pub fn template_for_any_system(name: &str) -> String {
     Template { expects_new_leader: false, ..FOR_RAFT }.text(name)
 }
@@ -146,7 +146,8 @@ pub(crate) fn template_for(system: &crate::base::declaration::Declaration, name:
     template.text(name)
 }
 
-/// The name of a scenario in the file `name`: in lower case with dashes, without folder and extension.
+/// Derives a scenario's name from a file name, by dropping the folder and extension and converting it to lowercase with
+/// dashes.
 pub fn name_for(name: &str) -> String {
     let file = name.rsplit(['/', '\\']).next().unwrap_or(name);
     let stem = file.strip_suffix(".json").unwrap_or(file);

@@ -30,8 +30,10 @@ use std::sync::Arc;
 
 type Run = dyn Fn(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + Send + Sync;
 
-/// Runs scenarios on one system, whose types it hides: sweeps, shrinking and the command line are compiled once for all
-/// systems. [`System::simulator`](crate::System::simulator) makes one. The default runs `seaworthy-core` with the
+/// Runs scenarios against one system. It hides the system's types, so that sweeps, shrinking and the command line only
+/// have to be compiled once.
+///
+/// Create one with [`System::simulator`](crate::System::simulator). The default runs `seaworthy-core` with the
 /// key-value store.
 #[derive(Clone)]
 pub struct Simulator {
@@ -125,7 +127,7 @@ impl Simulator {
         Settings { options, visibility: self.visibility, ..Settings::of(&self.system.declaration) }
     }
 
-    /// The system, to read and validate scenarios for it.
+    /// Returns the system's description, which you can use to parse and validate scenarios for it.
     pub fn system(&self) -> &SystemDescription {
         &self.system
     }

@@ -3,8 +3,8 @@
 use crate::base::fault::{FaultKind, frozen};
 use crate::base::property::Property;
 
-/// The declaration of a [`Replica`](crate::interface::replica::Replica). Random scenarios keep to it, and a scenario file that needs more is
-/// refused.
+/// Declares what a [`Replica`](crate::interface::replica::Replica) exposes, assumes and supports. Random scenarios stay
+/// within these capabilities, and a scenario file that needs more is rejected.
 ///
 /// ```
 /// # mod seaworthy_sim { pub use seaworthy_engine::base::capabilities::*; }
@@ -19,46 +19,51 @@ use crate::base::property::Property;
 /// ```
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Capabilities {
-    /// What the checkers see of a node.
+    /// How much of a node's state the checkers can see.
     pub shows: Shows,
-    /// Whether messages from one node to another must arrive in the order in which they were sent. Some may be lost.
+    /// Whether the system requires messages between two nodes to arrive in the order they were sent. They may still be
+    /// lost.
     pub assumes_ordered_links: bool,
-    /// Whether a message must arrive at most once.
+    /// Whether the system requires that messages are never duplicated.
     pub assumes_no_duplicates: bool,
-    /// The smallest number of voters with which a cluster works.
+    /// The smallest number of voters that the system supports.
     pub min_voters: u64,
-    /// When a Raft begins to use a new configuration.
+    /// When a Raft switches to a new configuration.
     pub activation: Activation,
-    /// The features that the system has.
+    /// The features that the system supports.
     pub features: &'static [Feature],
-    /// Faults that the system is not meant to survive, besides those that need a feature which it lacks.
+    /// The faults that the system isn't designed to survive. You don't need to list faults that require an unsupported
+    /// feature.
     pub unsupported_faults: &'static [frozen::FaultKind],
-    /// Properties that the system is not meant to have: see `System::without`.
+    /// The properties that the system doesn't promise, and that shouldn't be checked. See `System::without`.
     pub unchecked: &'static [Property],
 }
 
-/// What the checkers see of a node. Each level adds properties to those of the levels before it.
+/// How much of a node's state the checkers can see. Each level enables more properties than the one before.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Shows {
-    /// Only its answers, as in a system without one order of all commands: `linearizability`, `stale_reads`,
-    /// `liveness`, `no_panic`, and `bounded_resources` for the figures that it reports.
+    /// Only the node's answers are visible, as in a system that doesn't put all commands in one order. This enables
+    /// `linearizability`, `stale_reads`, `liveness` and `no_panic`, and `bounded_resources` for any usage that the node
+    /// reports.
     Answers,
-    /// Also the entries that it applies, which a [`Service`](crate::interface::replica::Service) reports: `durability`,
-    /// `state_machine_safety`, `replicas_agree`, `exactly_once`, `order` and `node_availability`.
+    /// The applied entries are visible too, as reported by a [`Service`](crate::interface::replica::Service). This adds
+    /// `durability`, `state_machine_safety`, `replicas_agree`, `exactly_once`, `order` and `node_availability`.
     AppliedEntries,
-    /// Also role, term, vote, log, commit index and followers, through the `view` and `describe_…` methods of
-    /// [`Replica`](crate::interface::replica::Replica): all properties. `docs/your-raft.md` is the guide.
+    /// The role, term, vote, log, commit index and followers are visible too, through the `view` and `describe_…`
+    /// methods of [`Replica`](crate::interface::replica::Replica). This enables every property. See `docs/your-raft.md`
+    /// for a guide.
     RaftState,
 }
 
-/// When a Raft begins to use the configuration in a log entry. `membership_safety` checks the rules that go with it.
+/// When a Raft switches to the configuration in a log entry. This determines which rules `membership_safety` checks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Activation {
-    /// When it appends the entry (thesis §4.1).
+    /// As soon as the node appends the entry (thesis §4.1).
     WhenAppended,
-    /// When it applies the entry, as etcd and raft-rs do. If a leader commits more entries by the new configuration in the
-    /// same step, it must [show](crate::interface::replica::Effects::show) the state in between.
+    /// When the node applies the entry, as in etcd and raft-rs. If a leader goes on to commit more entries under the
+    /// new configuration in the same step, it must [show](crate::interface::replica::Effects::show) the intermediate
+    /// state.
     WhenApplied,
 }
 
@@ -103,7 +108,7 @@ impl Shows {
 }
 
 impl Capabilities {
-    /// A fixed set of nodes that apply entries in one order, and survive all faults of links, clocks and hosts.
+    /// A fixed set of nodes that apply entries in a single order, and tolerate all network, clock and host faults.
     pub const BASIC: Self = Self {
         shows: Shows::AppliedEntries,
         assumes_ordered_links: false,
@@ -115,7 +120,7 @@ impl Capabilities {
         unchecked: &[],
     };
 
-    /// A Raft with all features.
+    /// A Raft that supports every feature.
     pub const FULL_RAFT: Self = Self {
         shows: Shows::RaftState,
         features: &[
@@ -137,12 +142,12 @@ impl Capabilities {
         ..Self::BASIC
     };
 
-    /// Whether the system has a feature.
+    /// Returns whether the system supports a feature.
     pub fn has(&self, feature: Feature) -> bool {
         self.features.contains(&feature)
     }
 
-    /// Whether scenarios for the system may have this kind of fault.
+    /// Returns whether the system's scenarios may include this kind of fault.
     pub fn supports(&self, fault: frozen::FaultKind) -> bool {
         self.allows(FaultKind::of_frozen(fault))
     }

@@ -19,20 +19,22 @@ use seaworthy_core::types::NodeId;
 /// The least time for which a server may lag at the end. Shrinking must not make a loss out of a delay.
 pub(crate) const FINAL_READS_TIME_LIMIT: Span = Span::seconds(60);
 
-/// How clients send a request that changes the state. They repeat a read in every case.
+/// How clients send requests that change the state. Reads are always retried.
 ///
-/// Without sessions, `request.session` is the number of the client, and `request.sequence` counts its operations from 1.
-/// A system that shows its applied entries always gets sessions, because its [`Service`](crate::interface::replica::Service) needs them.
+/// Without sessions, `request.session` is the client's number, and `request.sequence` counts its operations from 1. A
+/// system that exposes its applied entries always uses sessions, because its
+/// [`Service`](crate::interface::replica::Service) needs them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Requests {
-    /// A client opens a session first, and sends the request until it has an answer, to any node.
+    /// The client opens a session first, and retries each request, at any node, until it gets an answer.
     #[default]
     InSessions,
-    /// The same without sessions, for a system that recognizes a repeated request, or can run it twice.
+    /// The client retries without a session. Use this if the system detects duplicate requests itself, or can safely
+    /// execute them twice.
     Retried,
-    /// A client sends the request once, without a session. Without an answer, the outcome stays unknown. Only a refusal,
-    /// which promises that the request has no effect, makes the client send it again.
+    /// The client sends each request once, without a session. If no answer arrives, the outcome is unknown. The client
+    /// retries only after a refusal, which promises that the request had no effect.
     AtMostOnce,
 }
 

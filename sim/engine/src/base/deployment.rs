@@ -80,7 +80,8 @@ impl FaultKind {
             || matches!(self, Loss | Duplication | Latency | Drop | Duplicate)
     }
 
-    /// Whether single nodes can be exempt from it. The others are repairs, consequences of a fault, or settings of a whole run.
+    /// Whether individual nodes can be exempted from this kind. The remaining kinds are repairs, consequences of
+    /// another fault, or settings for a whole run.
     pub const fn can_spare_a_role(self) -> bool {
         use FaultKind::*;
         self.is_of_links()

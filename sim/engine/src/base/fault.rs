@@ -392,7 +392,7 @@ fault_kinds! {
 }
 
 impl FaultKind {
-    /// Whether it needs a process with sockets of its own, which only a server has.
+    /// Whether this fault needs a process with its own sockets, and so applies only to servers.
     pub const fn needs_server(self) -> bool {
         matches!(self, Self::Kill | Self::Stop | Self::ResetConnections | Self::CutClient | Self::Operate)
             || matches!(

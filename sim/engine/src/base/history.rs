@@ -5,11 +5,11 @@ use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_history::Outcome;
 
-/// An operation of a run, numbered from 0 in order of invocation.
+/// Identifies an operation within a run. Operations are numbered from 0, in the order in which they were invoked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct OperationId(pub u64);
 
-/// A client, numbered from 1. One operation at a time.
+/// Identifies a client. Clients are numbered from 1, and each runs one operation at a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ClientId(pub u32);
 
@@ -24,7 +24,7 @@ pub enum HistoryEvent<C = Command, R = Answer> {
         client: ClientId,
         /// The command.
         command: C,
-        /// How it is to be answered if it is a read.
+        /// The read mode, if the command is a read.
         mode: ReadMode,
         /// The time of the invocation.
         at: Time,
@@ -35,7 +35,7 @@ pub enum HistoryEvent<C = Command, R = Answer> {
         operation: OperationId,
         /// The client.
         client: ClientId,
-        /// How it ended.
+        /// How the operation ended.
         completion: Completion<R>,
         /// The time of the completion.
         at: Time,
@@ -45,28 +45,28 @@ pub enum HistoryEvent<C = Command, R = Answer> {
 /// How an operation ended.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Completion<R = Answer> {
-    /// It took effect once, between its invocation and its completion, with this answer.
+    /// The operation took effect exactly once, between its invocation and its completion, and returned this answer.
     Ok(R),
-    /// It did not take effect and never will.
+    /// The operation didn't take effect, and never will.
     Failed,
-    /// Unknown: it may take effect at any time after its invocation, or never. A checker must not ignore it.
+    /// The operation may take effect at any time after its invocation, or never. A checker must not ignore it.
     Unknown,
 }
 
-/// An event of any application, as text.
+/// A history event whose command and answer are stored as text, so that it works for any application.
 pub type RecordedEvent = HistoryEvent<CommandText, String>;
 
 /// A command of any application, as text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CommandText {
-    /// Its key; empty if the application has no keys.
+    /// The key that the command uses, or an empty string if the application has no keys.
     pub key: String,
-    /// The command as in scenario files.
+    /// The command, in the syntax of scenario files.
     pub text: String,
 }
 
 impl HistoryEvent {
-    /// An event of the key-value store as text.
+    /// Converts an event from the key-value store to text.
     pub fn recorded(&self) -> RecordedEvent {
         let text = |command: &Command| CommandText { key: key_text(command), text: command.to_string() };
         self.map(text, ToString::to_string)

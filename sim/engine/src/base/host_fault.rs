@@ -86,8 +86,8 @@ impl HostFault {
 }
 
 impl FaultKind {
-    /// The first revision of the protocol of servers with which it can be simulated; `None` if it is no fault of a host or of its
-    /// wall clock.
+    /// The first revision of the server protocol that can simulate this fault. Returns `None` unless it is a host fault
+    /// or a wall clock fault.
     pub const fn first_revision(self) -> Option<u32> {
         match self {
             Self::RenameBeforeData

@@ -35,7 +35,7 @@ fn is_well_formed(name: &str) -> bool {
     (1..=NAME_MAX).contains(&name.len()) && name.chars().all(is_plain)
 }
 
-/// The part that some nodes play for a whole run. Roles are given to the nodes in order, from node 1 on.
+/// A job that some of the nodes do for a whole run. Roles are assigned in order, starting with node 1.
 ///
 /// ```
 /// # mod seaworthy_sim { pub use seaworthy_engine::base::node_role::NodeRole; }
@@ -59,12 +59,12 @@ pub struct NodeRole {
 }
 
 impl NodeRole {
-    /// The role of the next `count` nodes.
+    /// Creates a role for the next `count` nodes.
     pub const fn fixed(name: &'static str, count: u64) -> Self {
         Self { count: Some(count), ..Self::rest(name) }
     }
 
-    /// The role of all remaining nodes, of which there is at least one. It is the last of the list.
+    /// Creates a role for all the remaining nodes, of which there is at least one. It must come last in the list.
     pub const fn rest(name: &'static str) -> Self {
         Self {
             name,
@@ -76,17 +76,17 @@ impl NodeRole {
         }
     }
 
-    /// Its nodes always start from a blank disk, whatever they have written.
+    /// Makes the role's nodes always boot from a blank disk, regardless of what they wrote.
     pub const fn without_disk(self) -> Self {
         Self { has_disk: false, ..self }
     }
 
-    /// Its nodes hold no copy of the replicated state, and so need not converge.
+    /// Declares that the role's nodes hold no copy of the replicated state, so they don't have to converge.
     pub const fn without_state(self) -> Self {
         Self { has_state: false, ..self }
     }
 
-    /// Its nodes get no requests: clients ask the other nodes.
+    /// Stops clients from sending requests to the role's nodes.
     pub const fn without_clients(self) -> Self {
         Self { has_clients: false, ..self }
     }

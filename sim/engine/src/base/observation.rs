@@ -11,11 +11,14 @@ use std::hash::Hash;
 use std::sync::Arc;
 use xxhash_rust::xxh3::Xxh3Default;
 
-/// One fact about a run.
+/// Something that happened in a run, as reported to the checkers.
 #[derive(Clone, Debug)]
 pub enum Fact<'a> {
-    /// A node started from its durable state, at the start of a run or after a crash. `applied` starts again at the
-    /// last entry of the snapshot, at 0 until that is loaded, or where a durable state machine has been. The node's first [`Fact::Stepped`] follows at once.
+    /// A node booted from its durable state, either at the start of the run or after a crash. Its first
+    /// [`Fact::Stepped`] follows immediately.
+    ///
+    /// `applied` restarts from the snapshot's last entry. It can also be 0 until the snapshot is loaded, or resume from
+    /// where a durable state machine left off.
     Booted {
         /// The node.
         node: NodeId,
@@ -25,10 +28,11 @@ pub enum Fact<'a> {
         snapshot: Option<SnapshotFact<'a>>,
         /// The log that the disk held.
         log: &'a LogFacts,
-        /// Whether this is the start of the run: the state is then given by the scenario, without earlier facts.
+        /// Whether this is the start of the run, in which case the state comes from the scenario and not from earlier
+        /// facts.
         initial: bool,
     },
-    /// The recovery of a node has carried out all its disk operations. [`Fact::Booted`] follows.
+    /// A node's recovery finished its disk operations. [`Fact::Booted`] follows.
     Recovered {
         /// The node.
         node: NodeId,
@@ -40,19 +44,19 @@ pub enum Fact<'a> {
         /// The node.
         node: NodeId,
     },
-    /// The disk of a node that is down lost all data, and so all votes and acknowledgements of the node.
+    /// A stopped node's disk was erased, along with all its votes and acknowledgements.
     Wiped {
         /// The node.
         node: NodeId,
     },
-    /// The disk of a node that is down was replaced by an older copy: the node's votes and acknowledgements since then
-    /// are lost. It starts from the copy next.
+    /// A stopped node's disk was replaced with an older copy, losing any votes and acknowledgements made since. The
+    /// node will boot from that copy.
     BackupRestored {
         /// The node.
         node: NodeId,
     },
-    /// A node's term or vote changed. The write is queued, not yet durable. Facts of queued writes come in the order
-    /// of the queue.
+    /// A node changed its term or vote. The write is queued, but not yet durable. Writes are reported in the order in
+    /// which they were queued.
     HardStateWritten {
         /// The node.
         node: NodeId,
@@ -64,12 +68,14 @@ pub enum Fact<'a> {
     Appended {
         /// The node.
         node: NodeId,
-        /// The entries, contiguous. If there are none, the log is only truncated after `log.base`.
+        /// The contiguous entries. If there are none, the log is just truncated after `log.base`.
         log: &'a LogFacts,
     },
-    /// A node replaced its log up to `compacted` by a snapshot, or all of it if the log lacks the snapshot's last
-    /// entry. The write is queued, not yet durable. The node has applied an own snapshot's entries by the end of
-    /// the step. It may load a received one in this step or a later one.
+    /// A node replaced its log up to `compacted` with a snapshot, or its whole log if that doesn't contain the
+    /// snapshot's last entry. The write is queued, but not yet durable.
+    ///
+    /// If the node took the snapshot itself, it has applied the covered entries by the end of the step. If it received
+    /// the snapshot, it may load it in this step or a later one.
     SnapshotWritten {
         /// The node.
         node: NodeId,
@@ -78,23 +84,22 @@ pub enum Fact<'a> {
         /// The last entry that is removed from the log on disk. In memory it may stay until the write is durable.
         compacted: LogIndex,
     },
-    /// The next write of a node's queue is durable: a term and a vote. Writes that survive a crash are reported in the
-    /// same way, or only by the next [`Fact::Booted`].
+    /// A node's next queued write, a term and vote, became durable. Writes that survive a crash are reported either
+    /// this way, or only by the next [`Fact::Booted`].
     DurableHardState {
         /// The node.
         node: NodeId,
         /// The durable term and vote.
         hard_state: HardStateFact,
     },
-    /// The next write of a node's queue is durable: its log was truncated before `entries[0]` and extended by
-    /// `entries`.
+    /// A node's next queued write became durable, truncating its log before `entries[0]` and appending `entries`.
     DurableAppend {
         /// The node.
         node: NodeId,
-        /// The entries, contiguous. If there are none, the log is only truncated after `log.base`.
+        /// The contiguous entries. If there are none, the log is just truncated after `log.base`.
         log: &'a LogFacts,
     },
-    /// The next write of a node's queue is durable: a snapshot, which replaces the log up to `compacted`.
+    /// A node's next queued write became durable, replacing its log up to `compacted` with a snapshot.
     DurableSnapshot {
         /// The node.
         node: NodeId,
@@ -103,8 +108,8 @@ pub enum Fact<'a> {
         /// The last entry that was removed from the log.
         compacted: LogIndex,
     },
-    /// A message left its sender, because the write that it waited for was reported durable. A message that waits for
-    /// nothing leaves after the [`Fact::Stepped`] of its step.
+    /// A message left its sender, because the write that it depended on became durable. A message that depends on no
+    /// write leaves after its step's [`Fact::Stepped`].
     Released {
         /// The sender.
         from: NodeId,
@@ -114,14 +119,14 @@ pub enum Fact<'a> {
         term: Term,
         /// What must be durable at the sender by now.
         promise: Promise,
-        /// The entries that it carries.
+        /// The entries in the message.
         entries: CarriedEntries,
     },
     /// A client's request arrived at a node, which takes a step at once.
     Requested {
         /// The node that received it.
         node: NodeId,
-        /// The id of the request at that node; the reply carries it.
+        /// The request's id at that node, which the reply also carries.
         token: Token,
         /// What the client asks for.
         asks: RequestKind,
@@ -133,14 +138,14 @@ pub enum Fact<'a> {
         node: NodeId,
         /// The id of the request.
         token: Token,
-        /// Whether the request was carried out, not refused.
+        /// Whether the request was carried out rather than refused.
         granted: bool,
     },
-    /// A node has begun or finished work beside its steps, such as encoding its state for a snapshot.
+    /// A node started or finished a background task, such as encoding a snapshot.
     BackgroundWork {
         /// The node.
         node: NodeId,
-        /// The number of pieces of work that are not finished. A crash ends them all.
+        /// The number of unfinished tasks. A crash cancels all of them.
         count: usize,
     },
     /// A node applied one entry. This includes no-op entries.
@@ -149,23 +154,23 @@ pub enum Fact<'a> {
         node: NodeId,
         /// The entry.
         id: EntryId,
-        /// The session and the sequence number of the client's request in it; `None` if it holds none.
+        /// The session and sequence number of the entry's client request, if it contains one.
         request: Option<(SessionId, u64)>,
-        /// Whether a command was executed, not answered from the session table or refused.
+        /// Whether a command was executed, rather than refused or answered from the session table.
         executed: bool,
-        /// A hash of the state machine after it.
+        /// A hash of the state machine after applying the entry.
         state_hash: u64,
     },
-    /// A node took a step. This follows the facts of the step's writes and applied entries, and precedes those of its
-    /// other effects, also if a crash interrupts them.
+    /// A node took a step. This comes after the facts about the step's writes and applied entries, and before the facts
+    /// about its other effects, even if a crash interrupts them.
     Stepped {
         /// The time of the step.
         at: Time,
-        /// The state of the node after it.
+        /// The node's state after the step.
         view: &'a View,
     },
-    /// A client learned that its request took effect, now or at an earlier attempt. Only for requests that need a log
-    /// entry and were not refused.
+    /// A client learned that its request took effect, in this attempt or an earlier one. This is only reported for
+    /// requests that need a log entry and weren't refused.
     Acknowledged {
         /// The session.
         session: SessionId,
@@ -176,27 +181,28 @@ pub enum Fact<'a> {
     OperationBegan,
     /// An operation ended, with or without an answer.
     OperationEnded,
-    /// A fault began or ended, or an operator sent an instruction. Until the next such fact the environment of the nodes
-    /// stays as it is.
+    /// A fault began or ended, or an operator sent an instruction. The environment stays the same until the next such
+    /// fact.
     EnvironmentChanged {
         /// The time of the change.
         at: Time,
         /// The environment from now on.
         environment: &'a Environment,
     },
-    /// The last fault is over and all nodes have restarted that can. From now on the cluster must make progress.
+    /// The last fault ended, and every node that can restart has done so. From now on, the cluster must make progress.
     Healed,
     /// The run ended.
     Ended,
 }
 
-/// The environment of the nodes, as faults have left it.
+/// The current condition of the hosts and the network.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Environment {
-    /// The hosts of all nodes, by ascending id of the node.
+    /// Every node's host, in order of node id.
     pub hosts: Vec<HostFacts>,
-    /// Since when nothing has disturbed a leader: all nodes run, every message between them arrives in time, no clock has
-    /// jumped, and no operator has sent an instruction. Slow disks are no disturbance. `None` if something does.
+    /// When the last disturbance to a leader ended, or `None` if one is ongoing. The cluster is undisturbed while all
+    /// nodes are running, all messages arrive in time, no clock jumps and no operator sends an instruction. Slow disks
+    /// don't count.
     pub undisturbed_since: Option<Time>,
 }
 
@@ -207,9 +213,9 @@ pub struct HostFacts {
     pub responds: bool,
     /// Whether writes to its disk become durable in time.
     pub disk_works: bool,
-    /// The nodes whose messages usually arrive here in time: bit n - 1 stands for node n.
+    /// The nodes whose messages usually arrive here in time, as a bit set in which bit n - 1 stands for node n.
     pub hears: u32,
-    /// The nodes whose messages can arrive here at all, however late, in the same form.
+    /// The nodes whose messages can arrive here at all, however late, as a bit set like `hears`.
     pub hears_eventually: u32,
 }
 
@@ -225,7 +231,7 @@ pub struct HardStateFact {
 /// A snapshot, as checkers see it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SnapshotFact<'a> {
-    /// The last entry that it replaces.
+    /// The last entry that the snapshot covers.
     pub last: EntryId,
     /// The configuration at that entry.
     pub membership: &'a Membership,
@@ -233,14 +239,14 @@ pub struct SnapshotFact<'a> {
     pub data: u64,
 }
 
-/// A part of a log, as checkers see it. The buffer is reused.
+/// Describes part of a log to the checkers. The simulator reuses this buffer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LogFacts {
-    /// The entry before the first.
+    /// The entry just before the first of `entries`.
     pub base: EntryId,
     /// The entries.
     pub entries: Vec<EntryFact>,
-    /// The entries among them that hold a configuration, with that configuration.
+    /// The entries that contain a configuration, each with that configuration.
     pub memberships: Vec<(EntryId, Membership)>,
 }
 
@@ -250,8 +256,8 @@ impl LogFacts {
         self.entries.first().map_or(self.base.index.next(), |entry| entry.id.index)
     }
 
-    /// Adds an entry. `content` is what tells it from any other entry, such as its bytes or the token of its request; `None` for a
-    /// no-op entry.
+    /// Adds an entry. `content` is anything that distinguishes it from other entries, such as its bytes or its
+    /// request's token. Pass `None` for a no-op.
     pub fn push(&mut self, id: EntryId, content: Option<impl Hash>) {
         let hash = |content| {
             let mut hasher = Xxh3Default::new();
@@ -272,15 +278,15 @@ impl LogFacts {
 /// A log entry, as checkers see it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EntryFact {
-    /// Its index and term.
+    /// The entry's index and term.
     pub id: EntryId,
-    /// A hash of its payload.
+    /// A hash of the entry's payload.
     pub payload: u64,
-    /// Its size where limits count bytes; 0 if it does not count.
+    /// The entry's size for the purpose of byte limits, or 0 if it doesn't count towards them.
     pub bytes: u64,
 }
 
-/// What a message asserts, and so must be durable when it leaves (thesis §3.8).
+/// What a message promises its receiver, and therefore what must be durable before it is sent (thesis §3.8).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Promise {
     /// The sender campaigns in this term with this log. Its vote, term and log must be durable.
@@ -304,7 +310,7 @@ pub enum Promise {
 /// The entries of a message: `count` entries that follow the index `previous`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct CarriedEntries {
-    /// The entry before them.
+    /// The index just before the first entry.
     pub previous: LogIndex,
     /// The number of entries; 0 for most messages.
     pub count: u32,
@@ -319,7 +325,7 @@ pub enum RequestKind {
     Write {
         /// The client's session.
         session: SessionId,
-        /// The request's number in it.
+        /// The request's sequence number within the session.
         sequence: u64,
     },
 }
@@ -329,49 +335,50 @@ pub enum RequestKind {
 pub struct View {
     /// The node.
     pub node: NodeId,
-    /// Its role.
+    /// The node's role.
     pub role: Role,
-    /// Its current term.
+    /// The node's current term.
     pub term: Term,
-    /// Its vote in that term.
+    /// The candidate that the node voted for in this term.
     pub vote: Option<NodeId>,
-    /// The leader of the term, if the node knows it; until then any hint for clients.
+    /// The leader of this term. Until the node knows it, this can be any hint for clients.
     pub leader: Option<NodeId>,
-    /// Its commit index.
+    /// The node's commit index.
     pub commit: LogIndex,
-    /// The last index that it applied since it started.
+    /// The last index that the node has applied since it booted.
     pub applied: LogIndex,
-    /// The last entry of its log, durable or not.
+    /// The last entry in the node's log, whether or not it is durable.
     pub last: EntryId,
-    /// The last entry of its snapshot, after which its log begins; `None` while its disk is blank.
+    /// The last entry covered by the node's snapshot, or `None` while its disk is blank.
     pub snapshot: Option<EntryId>,
-    /// A hash of its state machine.
+    /// A hash of the node's state machine.
     pub state_hash: u64,
-    /// The progress of its followers as far as it knows; empty unless it leads.
+    /// What the node knows about its followers' progress. Empty unless it is the leader.
     pub followers: Vec<FollowerView>,
-    /// The configuration in force; see [`View::show_membership`].
+    /// The active configuration. Set it with [`View::show_membership`].
     pub membership: Arc<Membership>,
-    /// The index of the log entry that holds this configuration, or an index at which it was in force.
+    /// The index of the entry that contains this configuration, or any index at which it was active.
     pub membership_index: LogIndex,
-    /// Until when it may answer reads on its lease; `None` without a lease. The world fills this in, because it knows
+    /// When the node's read lease expires, or `None` if it has no lease. The simulator fills this in, because it knows
     /// the node's clock.
     pub lease_until: Option<Time>,
-    /// The resources that it uses and that must stay bounded.
+    /// The node's usage of resources that must stay bounded.
     pub usage: ReportedUsage,
 }
 
-/// The resources that a node uses. `None` stands for a figure that is unknown, and is not checked. A known figure must
-/// stay within its limit in [`Config`](seaworthy_core::config::Config), and that of a Raft must not be below what its
-/// writes and messages show.
+/// The resources that a node is using. Leave a figure as `None` to skip its check.
+///
+/// A reported figure must stay within its limit in [`Config`](seaworthy_core::config::Config). For a Raft, it also must
+/// not be lower than the node's writes and messages imply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ReportedUsage {
     /// Entries in the log: at least those after the snapshot, and at most `trailing_entries` more.
     pub log_entries: Option<usize>,
-    /// Bytes that a leader has accepted and not committed, each entry counted as in [`EntryFact::bytes`].
+    /// The bytes that a leader has accepted but not committed, measured as in [`EntryFact::bytes`].
     pub uncommitted_bytes: Option<usize>,
-    /// Unacknowledged messages with entries, to the follower that has the most of them.
+    /// The largest number of unacknowledged messages with entries that are outstanding to any one follower.
     pub inflight_messages: Option<usize>,
-    /// Reads that wait for their confirmation.
+    /// The number of reads that are waiting for confirmation.
     pub pending_reads: Option<usize>,
 }
 
@@ -388,7 +395,7 @@ impl From<Usage> for ReportedUsage {
 }
 
 impl View {
-    /// A follower with a blank disk.
+    /// Creates the view of a follower with a blank disk.
     pub fn new(node: NodeId, membership: Arc<Membership>) -> Self {
         Self {
             node,
@@ -409,8 +416,8 @@ impl View {
         }
     }
 
-    /// Sets the configuration in force. If it has not changed, the `Arc` stays the same, so that checkers can compare
-    /// pointers.
+    /// Sets the active configuration. If it hasn't changed, the existing `Arc` is kept, so that the checkers can
+    /// compare pointers.
     pub fn show_membership(&mut self, membership: &Membership) {
         if *self.membership != *membership {
             self.membership = Arc::new(membership.clone());
@@ -436,6 +443,6 @@ pub struct FollowerView {
     pub matched: LogIndex,
     /// The index of the next entry to send.
     pub next: LogIndex,
-    /// Whether the leader believes that the follower has lost its disk, and sends it nothing any more.
+    /// Whether the leader has stopped sending to this follower, because it believes that the follower lost its disk.
     pub given_up: bool,
 }

@@ -27,7 +27,7 @@ use seaworthy_core::types::NodeId;
 use std::fmt;
 use std::sync::Arc;
 
-/// The name of a custom property. Each name is stored once for the whole process, so that a [`Property`] is `Copy`.
+/// The name of a custom property. Names are interned for the life of the process, so that [`Property`] can be `Copy`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize)]
 pub struct PropertyName(pub &'static str);
 
@@ -49,7 +49,7 @@ impl Property {
         Self::Custom(PropertyName::new(name))
     }
 
-    /// The name of a property that the program under test defines; `None` for a built-in one.
+    /// Returns the name of a user-defined property, or `None` for a built-in one.
     pub fn custom_name(self) -> Option<&'static str> {
         self.definition().is_none().then(|| self.name())
     }

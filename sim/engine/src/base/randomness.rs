@@ -5,8 +5,8 @@ use rand_chacha::ChaCha8Rng;
 use rand_chacha::rand_core::{Rng, SeedableRng};
 use seaworthy_core::types::NodeId;
 
-/// The stream that a draw is taken from. Streams are independent: removing a fault or a client from a scenario does
-/// not change the draws of the other streams.
+/// An independent sequence of random numbers. Removing a fault or a client from a scenario doesn't change what the
+/// other streams draw.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stream {
     /// The choice of a swarm's scenario.
@@ -73,12 +73,12 @@ fn scaled(generator: &mut ChaCha8Rng, bound: u64) -> u64 {
 }
 
 impl Randomness {
-    /// Random numbers from a seed.
+    /// Creates a source of random numbers from a seed.
     pub fn seeded(seed: u64) -> Self {
         Self::from_source(Source::Seeded { seed, streams: vec![None; STREAMS] })
     }
 
-    /// Draws from a fuzzer's input. When it runs out, every draw is 0.
+    /// Creates a source that draws from a fuzzer's input. Once the input runs out, every draw is 0.
     pub fn from_bytes(bytes: &[u8]) -> Self {
         Self::from_source(Source::Bytes { bytes: bytes.to_vec(), position: 0 })
     }
@@ -110,10 +110,10 @@ impl Randomness {
         self.record.as_deref()
     }
 
-    /// One of `0..bound`, all equally likely.
+    /// Draws a number uniformly from `0..bound`.
     ///
     /// # Panics
-    /// If `bound` is 0.
+    /// Panics if `bound` is 0.
     pub fn below(&mut self, stream: Stream, bound: u64) -> u64 {
         assert!(bound > 0, "a draw from an empty range");
         if bound == 1 {
@@ -159,7 +159,8 @@ impl Randomness {
         answer
     }
 
-    /// True with a probability of `ppm` parts per million. Draws nothing if the answer is certain.
+    /// Returns true with a probability of `ppm` parts per million. If the result is certain, no random number is
+    /// consumed.
     #[inline]
     pub fn chance(&mut self, stream: Stream, ppm: u32) -> bool {
         const WHOLE: u64 = 1_000_000;
@@ -170,7 +171,7 @@ impl Randomness {
         }
     }
 
-    /// One of `min..=max`, all equally likely; `min` if `max` is below it.
+    /// Draws a number uniformly from `min..=max`. Returns `min` if the range is empty.
     pub fn between(&mut self, stream: Stream, min: u64, max: u64) -> u64 {
         match max.checked_sub(min) {
             None => min,
@@ -179,7 +180,8 @@ impl Randomness {
         }
     }
 
-    /// A position in `weights`, with a probability proportional to its weight; 0 if all weights are 0.
+    /// Draws an index into `weights`, with a probability proportional to its weight. Returns 0 if all the weights are
+    /// 0.
     pub fn weighted(&mut self, stream: Stream, weights: &[u32]) -> usize {
         let total: u64 = weights.iter().map(|weight| u64::from(*weight)).sum();
         if total == 0 {
@@ -195,7 +197,7 @@ impl Randomness {
         unreachable!("the point lies below the total")
     }
 
-    /// A random seed, for the generator of a replica.
+    /// Draws a seed for a replica's own random number generator.
     pub fn word(&mut self, stream: Stream) -> u64 {
         self.below(stream, u64::MAX)
     }

@@ -15,7 +15,7 @@ use crate::scenarios::Scenario;
 use seaworthy_core::kv::Store;
 use std::any::Any;
 
-/// The default limit of steps. The longest runs of the swarm take some hundred thousand.
+/// The default limit on the steps in a run. The longest swarm runs take a few hundred thousand.
 pub const DEFAULT_MAX_STEPS: u64 = 20_000_000;
 
 /// Whether [`run_replica`] runs all replicas of an application in one world. `build.rs` decides that.

@@ -25,7 +25,8 @@ use serde::de::DeserializeOwned;
 use std::marker::PhantomData;
 use std::sync::Arc;
 
-/// An [`Application`] that the simulator can test: the key-value store, and every application with these derives.
+/// An [`Application`] that the simulator can test. This is implemented for the key-value store, and for any application
+/// with these derives:
 ///
 /// | type | derives |
 /// |---|---|
@@ -33,13 +34,13 @@ use std::sync::Arc;
 /// | its commands | `Clone`, `Debug`, `Serialize`, `Deserialize`, `Arbitrary` |
 /// | its answers | `Clone`, `Debug`, `Serialize`, `Deserialize` |
 ///
-/// If commands have an [`Encoding`] of their own instead, implement [`DefaultSpecification`].
+/// If your commands implement [`Encoding`] by hand, implement [`DefaultSpecification`] instead.
 pub trait TestedApplication: Application {
     /// Whether it is the key-value store, whose worlds the engine has compiled.
     #[doc(hidden)]
     const IS_BUILT_IN_STORE: bool = false;
 
-    /// How it is tested unless a `System` says otherwise.
+    /// Returns the default way to test the application, which a `System` can override.
     fn specification() -> Specification<Self>;
 }
 
@@ -54,8 +55,9 @@ where
     }
 }
 
-/// Provides the specification of `A`. The trait is implemented for the [`Encoding::Method`] of its commands, so that
-/// `impl DefaultSpecification<Mine> for ByHand` does not conflict with the implementation for all types with derives.
+/// Provides the specification of `A`. Implement it for the [`Encoding::Method`] of the commands, as in
+/// `impl DefaultSpecification<Mine> for ByHand`, so that it doesn't conflict with the blanket implementation for
+/// derived types.
 pub trait DefaultSpecification<A: Application> {
     /// Whether `A` is the key-value store.
     #[doc(hidden)]
@@ -84,19 +86,20 @@ pub struct Specification<A: Application> {
     pub(crate) carrier: Option<Carrier<A>>,
 }
 
-/// Commands and answers in scenario files, traces and histories.
+/// Converts commands and answers to and from the text used in scenario files, traces and histories.
 #[derive(Clone)]
 pub struct TextForm<A: Application> {
-    /// Reads a command. The error says what would be right.
+    /// Parses a command. The error should explain the expected syntax.
     pub parse: fn(&str) -> Result<A::Command, String>,
-    /// Writes a command so that `parse` reads it.
+    /// Formats a command so that `parse` can read it back.
     pub command: fn(&A::Command) -> String,
-    /// Writes an answer.
+    /// Formats an answer.
     pub answer: fn(&A::Answer) -> String,
 }
 
 impl<A: Application> Specification<A> {
-    /// The specification of an application that is its own model. `generate` makes a command from random bytes.
+    /// Creates a specification in which the application serves as its own model. `generate` builds a command from
+    /// random bytes.
     pub fn new(
         text: TextForm<A>,
         generate: fn(&mut Unstructured<'_>) -> arbitrary::Result<A::Command>,
@@ -116,7 +119,8 @@ impl<A: Application> Specification<A> {
         }
     }
 
-    /// Checks the answers against a model with its own types. `key` names the part of the state that a command uses.
+    /// Checks the answers against a model that has its own command and answer types. `key` returns the part of the
+    /// state that a command uses.
     #[must_use]
     pub fn with_model<M>(self, model: M, key: fn(&A::Command) -> String) -> Self
     where

@@ -2,15 +2,15 @@
 
 /// The commands of an application, as text.
 pub trait CommandText: Send + Sync {
-    /// Says why a text is no command.
+    /// Checks that `text` is a valid command, and otherwise explains why not.
     fn check(&self, text: &str) -> Result<(), String>;
 
-    /// Says what a command looks like.
+    /// Describes the syntax of the commands.
     fn help(&self) -> String;
 
-    /// Whether they are those of the key-value store.
+    /// Whether these are the key-value store's commands.
     fn are_of_the_store(&self) -> bool;
 
-    /// The command to send where a random scenario has this one of the key-value store; `None` if it is the same.
+    /// The command to send in place of a key-value command in a random scenario, or `None` to keep it.
     fn instead_of(&self, store_command: &str, seed: u64) -> Option<String>;
 }

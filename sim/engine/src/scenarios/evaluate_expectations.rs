@@ -15,7 +15,7 @@ use std::fmt::Write;
 
 /// The state of a run at a given time.
 pub struct RunState<'a> {
-    /// Whether each node runs, and its view; of a stopped node the last one. In ascending order of node.
+    /// For each node in order, whether it is running, and its most recent view.
     pub nodes: Vec<(bool, &'a View)>,
     /// The terms of the entries in a node's log, from index 1 or from the end of its snapshot.
     pub log_terms: &'a dyn Fn(NodeId) -> Vec<Term>,
@@ -59,7 +59,7 @@ impl Missed {
 /// Checks that `predicate` holds.
 ///
 /// # Errors
-/// What was expected and what was found, in the notation (`n1@3`, `7@2`).
+/// Returns what was expected and what was found, in the trace's notation (`n1@3`, `7@2`).
 pub fn holds(predicate: &Predicate, state: &RunState<'_>) -> Result<(), String> {
     check(predicate, state).map_err(|missed| missed.text)
 }

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
 
-/// A probability in parts per million; written as a number from 0 to 1.
+/// A probability, stored in parts per million and written as a number from 0 to 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Default)]
 pub struct Ppm(u32);
 

@@ -3,7 +3,7 @@
 use super::values::text;
 use serde::{Deserialize, Serialize};
 
-/// A part of a transaction.
+/// A single read or append within a transaction.
 #[allow(missing_docs)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case", deny_unknown_fields)]

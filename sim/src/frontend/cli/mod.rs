@@ -94,24 +94,33 @@ fn threads(jobs: Option<NonZeroUsize>) -> NonZeroUsize {
     jobs.or_else(|| available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN)
 }
 
-/// The whole command line for the system `S`: `run`, `sweep`, `replay`, `shrink`, `keep` and the rest. With properties of
-/// your own, use [`System::main`].
+/// Runs the complete command line for the system `S`, including `run`, `sweep`, `replay`, `shrink` and `keep`. To add
+/// your own properties, use [`System::main`] instead.
 pub fn main<S: Simulated>() -> ExitCode {
     System::<S>::new().main()
 }
 
 impl<S: Simulated> System<S> {
-    /// The whole command line for this system.
+    /// Runs the complete command line for this system.
+    ///
+    /// ```no_run
+    /// use seaworthy_sim::prelude::*;
+    ///
+    /// fn main() -> std::process::ExitCode {
+    ///     System::<Raft>::new().harms_only().main()
+    /// }
+    /// ```
     pub fn main(self) -> ExitCode {
         self.simulator().main()
     }
 }
 
 impl Simulator {
-    /// Parses the arguments of the process, runs the command, and returns its exit code.
+    /// Parses the process's arguments, runs the command, and returns its exit code.
     ///
-    /// To report a fatal signal in a system of your own, a command that makes runs starts the program a second time, on Unix. So the
-    /// code before this call runs in both processes, unless `SEAWORTHY_SINGLE_PROCESS` is set.
+    /// On Unix, commands that execute runs start a second copy of the program, so that they can report a fatal signal
+    /// in your system. Any code before this call therefore runs in both processes, unless `SEAWORTHY_SINGLE_PROCESS` is
+    /// set.
     pub fn main(&self) -> ExitCode {
         // The program of a user is rarely installed, so that suggested commands need its path.
         let path =

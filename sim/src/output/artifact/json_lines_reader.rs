@@ -13,7 +13,7 @@ pub(super) const TEXT_MAX: u64 = 1 << 30;
 /// Size limit of a line, in bytes.
 const LINE_MAX: u64 = 1 << 20;
 
-/// The records of a file of JSON lines. The iterator ends after the first error.
+/// An iterator over the records in a JSON Lines file. It stops after the first error.
 pub struct JsonLines<T> {
     path: PathBuf,
     reader: Box<dyn BufRead>,

@@ -103,9 +103,9 @@ pub enum ArtifactError {
     OtherProgram {
         /// Path of the artifact.
         path: PathBuf,
-        /// What is missing, as in `is a run of raft-rs 0.7`.
+        /// What is missing, phrased like `is a run of raft-rs 0.7`.
         what: String,
-        /// The command of the program or test that made it.
+        /// The command for the program or test that saved the run.
         program: String,
     },
     /// The saved scenario is not valid.
@@ -116,17 +116,17 @@ pub enum ArtifactError {
 /// The function that runs a scenario with recording: [`crate::run::run_recorded`], or a stub in tests.
 pub(crate) type Recorder<'a> = &'a dyn Fn(&Scenario, u64) -> (RunReport, Recording);
 
-/// The repetition of a failing run with recording.
+/// The result of repeating a failed run in order to record it.
 #[derive(Debug)]
 pub enum Capture {
-    /// The repetition was the same run.
+    /// The repeated run matched the original.
     Same {
         /// Trace and history of the run.
         recording: Recording,
         /// The folder in which the run was saved, or why it could not be saved.
         artifact: Result<PathBuf, ArtifactError>,
     },
-    /// The report of the repetition differs from the first one.
+    /// The repeated run produced a different report.
     Differed {
         /// Report of the repetition.
         report: Box<RunReport>,
@@ -348,8 +348,7 @@ fn repro(target: &Path, report: &RunReport, recording: Option<&Recording>) -> St
     lines.join("\n")
 }
 
-/// The commands with which to examine a saved failure, each with a label. In a test, that is the test
-/// itself.
+/// Returns labelled commands for investigating a saved failure. Inside a test, the only command reruns the test itself.
 pub fn next_commands(artifact: &Path, report: &RunReport) -> Vec<(&'static str, String)> {
     if let Some(test) = test_command(report.seed) {
         return vec![("Replay:", test)];

@@ -26,7 +26,7 @@ pub(crate) struct Artifact {
     pub(crate) evidence: Evidence,
 }
 
-/// The folder of the artifact at `path`, which may be that folder or the scenario file in it; `None` if there is none.
+/// Finds the folder of a saved run, given either that folder or the scenario file inside it.
 pub fn find_artifact(path: &Path) -> Option<PathBuf> {
     let dir = if path.is_dir() {
         path

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 pub struct ResultRecord {
     /// The version of the simulator that made the run.
     pub version: String,
-    /// The command that runs the program or the test which made the run; empty in files of earlier versions.
+    /// The command for the program or test that produced the run. Empty in files from earlier versions.
     #[serde(default)]
     pub program: String,
     /// Seed, verdict and counts of the run.
@@ -31,7 +31,7 @@ pub struct TraceRecord {
     pub at: Span,
     /// Number of the step.
     pub step: u64,
-    /// Number of the node; `None` if the event is not of a node.
+    /// The node's number, or `None` if the event doesn't belong to a node.
     pub node: Option<u64>,
     /// What happened, such as `n1@3 ⇨ leader`.
     pub text: String,
@@ -62,7 +62,7 @@ pub struct HistoryRecord {
     pub time: u64,
 }
 
-/// The type of an event of the history. In files it has the names that Jepsen and its tools use.
+/// The type of a history event. Files use the same names as Jepsen and its tools.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum HistoryKind {
@@ -102,7 +102,7 @@ impl TryFrom<TraceRecord> for TraceLine {
 }
 
 impl HistoryRecord {
-    /// The records of a history. The end of an operation repeats its command, so that each line is complete.
+    /// Converts a history into records. Each completion repeats its command, so that every line stands alone.
     pub fn all(history: &[RecordedEvent]) -> impl Iterator<Item = Self> {
         let mut open: SortedMap<OperationId, (&CommandText, ReadMode)> = SortedMap::new();
         history.iter().map(move |event| match event {

@@ -6,7 +6,7 @@ use crate::engine::report::{RunRecord, RunReport, RunReportExt, Verdict};
 use crate::engine::trace::TraceLine;
 use std::convert::Infallible;
 
-/// The comparison of a saved run with its repetition.
+/// How a replay compares with the saved run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Comparison {
     /// Whether the failure is still the same.
@@ -15,24 +15,24 @@ pub struct Comparison {
     pub difference: Option<Difference>,
 }
 
-/// How the verdict of the repetition compares with the saved one.
+/// How a replay's verdict compares with the saved one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplayOutcome {
-    /// The same verdict for the same reason, and the same fingerprint.
+    /// The verdict, its reason and the fingerprint are all unchanged.
     Same,
     /// The same property is violated or the same expectation is missed, but the fingerprint differs.
     SameFailure,
-    /// Another property is violated, a process or a test command ends in another way, or another expectation is missed.
+    /// The run fails differently: it violates another property, misses another expectation, or a process or test
+    /// command ends in a different way.
     OtherFailure,
-    /// The run does not fail any more, and this version of the simulator saved it.
+    /// The run now passes, and was saved by this version of the simulator.
     Fixed,
-    /// The run does not fail this time, which proves little: the saved failure is that runs differ, or another version
-    /// of the simulator saved it, in which the seed may have been a different run.
+    /// The run passes this time, but that proves little. Either the saved failure was nondeterminism, or it was saved
+    /// by another version of the simulator, in which the seed may have produced a different run.
     NotRepeated,
-    /// The run is the same, event for event, but nothing that is checked here fails: the saved failure is that of a
-    /// property of the user's own test.
+    /// The run is identical, but passes because it originally violated a property that only the user's own test checks.
     NotJudged,
-    /// The repetition exceeded a limit.
+    /// The replay exceeded a limit.
     Undecided,
 }
 

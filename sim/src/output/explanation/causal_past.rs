@@ -10,8 +10,8 @@ use crate::engine::trace::arrows::sending_lines;
 use crate::engine::trace::{Record, Recording, RecordingExt, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
 
-/// Number of events in the causal past of the violation: received messages, timeouts, requests, instructions, crashes
-/// and restarts. A model checker calls this the depth.
+/// Counts the events that led to the violation: received messages, timeouts, requests, instructions, crashes and
+/// restarts. This corresponds to a model checker's depth.
 pub fn causal_depth(report: &RunReport, recording: &Recording) -> u64 {
     let past = CausalPast::of(report.violation.as_ref(), &report.evidence().subjects.nodes, recording);
     let counts = |line: &TraceLine| match line.record {

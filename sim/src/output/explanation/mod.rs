@@ -88,22 +88,22 @@ pub struct Explanation {
 pub struct ShownStep {
     /// The virtual time.
     pub at: Time,
-    /// Its number in the trace, which `--break` takes.
+    /// The step's number in the trace, which you can pass to `--break`.
     pub number: u64,
     /// `None` for events of clients and of the whole network.
     pub node: Option<NodeId>,
-    /// Whether it is one of the facts that contradict each other.
+    /// Whether this step is one of the contradictory facts.
     pub is_fact: bool,
     /// The step in the notation of the trace.
     pub text: String,
-    /// The message that arrived, as the system prints it. Only for the step that violates the property, and for
-    /// messages that are repeated without progress.
+    /// The incoming message, as the system formats it. This is only set for the step that violates the property, and
+    /// for messages that repeat without progress.
     pub message: Option<String>,
-    /// What the node logged in the step that violates the property, if that has several lines, as a stack trace does.
+    /// What the node logged in the violating step, if it spans several lines, as a stack trace does.
     pub logged: Vec<String>,
-    /// The position in the trace of its last event, or of the one before it if it has none.
+    /// The trace position of the step's last event, or of the preceding event if the step has none.
     pub line: usize,
-    /// The positions in the trace of all its events. Messages that waited for the disk come after `line`.
+    /// The trace positions of all the step's events. Messages that waited for the disk come after `line`.
     pub lines: Vec<usize>,
 }
 

@@ -75,7 +75,7 @@ pub(crate) fn data(
     PageData::new(scenario, report, recording)
 }
 
-/// The page of a recorded history that is not linearizable. `name` is that of its file.
+/// Renders the HTML page for a recorded history that isn't linearizable. `name` is the name of the history's file.
 pub fn counterexample_page(name: &str, counterexample: &Counterexample) -> String {
     let (rule, cycle, quotations) = ("linearizability", &[], &[]);
     history_page(&BrokenHistory { name, rule, counterexample, cycle, quotations })

@@ -20,16 +20,17 @@ const LONG: usize = 200;
 /// The number of characters of a long line that are shown before, under and after the caret.
 const MARGIN: usize = 80;
 
-/// A mistake in a scenario that may have no file.
+/// A problem in a scenario, without a position in a file.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Problem {
     /// The error code, which `seaworthy explain` describes.
     pub code: &'static str,
     /// What is wrong, without a full stop.
     pub message: String,
-    /// The place, as in `timeline[2].do.crash[0]`; empty for the whole scenario.
+    /// The path to the offending value, such as `timeline[2].do.crash[0]`. Empty if the problem concerns the whole
+    /// scenario.
     pub path: String,
-    /// What would be right.
+    /// A suggestion for fixing the problem.
     pub help: String,
 }
 
@@ -48,28 +49,28 @@ pub struct Diagnostic {
     pub code: &'static str,
     /// What is wrong, without a full stop.
     pub message: String,
-    /// The place in the scenario, as in `timeline[2].do.crash[0]`; empty if the error is about the text.
+    /// The path to the offending value, such as `timeline[2].do.crash[0]`. Empty if the error concerns the text itself.
     pub path: String,
     /// The line, from 1; 0 if the file could not be read.
     pub line: usize,
     /// The column in characters, from 1; 0 if the file could not be read.
     pub column: usize,
-    /// What would be right.
+    /// A suggestion for fixing the problem.
     pub help: String,
     /// The bytes in the text that the caret marks.
     #[serde(skip)]
     span: Range<usize>,
 }
 
-/// Why a scenario file is refused, or what should be changed in a valid one. Its [`Display`](fmt::Display) is plain
-/// text in the format of rustc.
+/// The errors and warnings for a scenario file. [`Display`](fmt::Display) prints them as plain text, in the style of
+/// rustc.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnostics {
     /// The errors in the order in which they were found, at most 100. Empty if the file is valid.
     pub problems: Vec<Diagnostic>,
-    /// The number of further errors.
+    /// The number of errors beyond that limit.
     pub omitted: usize,
-    /// What should be changed although it still works.
+    /// Things that still work, but should be changed.
     pub warnings: Vec<Diagnostic>,
     name: String,
     text: String,
@@ -100,8 +101,8 @@ impl Diagnostics {
         Self { problems: vec![diagnostic], ..Self::new(name, "") }
     }
 
-    /// An error in a file that is no scenario. `line` is the line or a part of it, with the wrong bytes. `place` has its
-    /// line and column in the file.
+    /// Creates an error for a file that isn't a scenario. `line` is the offending line or part of it, together with the
+    /// bytes at fault. `place` gives the line and column in the file.
     pub fn in_line(
         name: &str,
         code: &'static str,
@@ -187,7 +188,7 @@ impl Diagnostics {
         self.omitted += count;
     }
 
-    /// The text for people; with colours if `styled`.
+    /// Formats the diagnostics for a terminal, using colour if `styled` is true.
     pub fn render(&self, styled: bool) -> String {
         let renderer = if styled { Renderer::styled() } else { Renderer::plain() };
         let renderer = renderer.decor_style(DecorStyle::Ascii).term_width(2 * LONG);

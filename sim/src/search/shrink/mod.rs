@@ -71,7 +71,7 @@ use std::fmt;
 use std::num::{NonZeroU64, NonZeroUsize};
 use timing::Timing;
 
-/// The default number of candidates. More have hardly made any run smaller.
+/// The default number of candidates to try. Trying more has rarely produced a smaller run.
 pub const CANDIDATES: NonZeroU64 = NonZeroU64::new(20_000).expect("it is not zero");
 
 /// The most runs of the reduced scenario that are written out. The first with a short explanation ends the search.
@@ -86,9 +86,10 @@ pub struct Options<'a> {
     pub simulator: &'a Simulator,
     /// The number of threads. It does not change the result.
     pub jobs: NonZeroUsize,
-    /// The most candidates to try. With a multiple of [`CANDIDATES`], the search is that much more patient.
+    /// The maximum number of candidates to try. Passing a multiple of [`CANDIDATES`] makes the search proportionally
+    /// more patient.
     pub candidates: u64,
-    /// Called often. Returns whether to stop with the best scenario so far.
+    /// Polled frequently. Return true to stop with the best scenario found so far.
     pub stop: &'a (dyn Fn() -> bool + Sync),
     /// Called whenever a smaller scenario is found, and for a server also when a step begins.
     pub progress: &'a (dyn Fn(&Progress) + Sync),
@@ -108,9 +109,9 @@ pub struct Progress {
 /// How a run fails.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failure {
-    /// It violates this property.
+    /// The run violates this property.
     Violates(Property),
-    /// It misses this expectation.
+    /// The run misses this expectation.
     Misses(Expectation),
 }
 
@@ -190,7 +191,7 @@ pub enum ShrinkError {
     /// The scenario is not valid.
     #[error("the scenario is not valid: {0}")]
     Invalid(String),
-    /// The search was stopped before it had a failing run.
+    /// The search was stopped before it had reproduced the failure.
     #[error("shrinking was stopped before it had a failing run")]
     Stopped,
     /// The run panics.
@@ -201,13 +202,13 @@ pub enum ShrinkError {
         /// The panic message and its place.
         panic: Panic,
     },
-    /// The run violates the property without the injected bugs, too.
+    /// The run violates the property even without the injected bugs.
     #[error("{} is also violated without the injected bugs: remove them from the scenario, and shrink it again", property_name(*.property))]
     FailsWithoutBug {
         /// The property.
         property: Property,
     },
-    /// The run violates no property, and misses no expectation other than that of a violation.
+    /// The run doesn't fail, except possibly by missing an expected violation.
     #[error("there is nothing to shrink: the run at seed {seed} violates no property")]
     Holds {
         /// The seed.

@@ -10,7 +10,7 @@ use crate::scenarios::message_wording::count;
 use crate::scenarios::model::Action;
 use std::fmt;
 
-/// The size of a failing run up to the violation: how much there is to read.
+/// The size of a failing run up to its violation, which measures how much there is to read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default, serde::Serialize)]
 pub struct Size {
     /// The number of nodes.

@@ -12,11 +12,15 @@ use std::time::Duration;
 /// How many missing shards are named.
 const MISSING_NAMED: usize = 50;
 
-/// The plan of a sweep and its summary, from the results of its shards in any order, each with the name of its file. Unless
-/// a shard has stopped early, the summary equals that of the sweep without shards. Its real time is that of the slowest.
+/// Merges the results of a sweep's shards into its plan and summary. The results can be in any order, and each is
+/// paired with its file name.
+///
+/// Unless a shard stopped early, the summary is the same as for an unsharded sweep. The real time is taken from the
+/// slowest shard.
 ///
 /// # Errors
-/// One sentence for each result that is doubled or of another sweep, and one for the missing shards.
+/// Returns a message for each result that is a duplicate or belongs to another sweep, and one that lists any missing
+/// shards.
 pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<String>> {
     let shards = one_of_each(results)?;
     let plan = &shards[0].plan;

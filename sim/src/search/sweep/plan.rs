@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use std::ops::Range;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// A whole sweep, without the options that may differ between machines.
+/// Describes a whole sweep, leaving out the options that may differ between machines.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Plan {
     /// The version of the simulator.
@@ -29,7 +29,7 @@ pub struct Plan {
 pub struct PlannedBatch {
     /// The argument that selects the scenario.
     pub argument: String,
-    /// Its file; `None` for random scenarios, and for one made in code.
+    /// The scenario's file, or `None` if it was generated or built in code.
     pub file: Option<String>,
     /// A hash of the scenario; `None` for random ones.
     content: Option<Fingerprint>,

@@ -8,8 +8,8 @@ use crate::scenarios::{Diagnostics, SystemDescription, bundled, warnings_about};
 use crate::search::generators::Generator;
 
 impl Summary {
-    /// Adds the marks and fault points that `system` declares, so that those which no run reaches are counted with 0.
-    /// Also notes what it checks.
+    /// Registers the marks and fault points that `system` declares, so that unreached ones appear with a count of 0.
+    /// This also records which properties the system checks.
     pub fn declare(&mut self, system: &SystemDescription) {
         self.reached.add(&Reached::declared(system.marks, system.fault_points));
         self.checks = Some(Checks::of(system));

@@ -6,10 +6,10 @@ use std::num::NonZeroU64;
 use std::ops::Range;
 use std::str::FromStr;
 
-/// The part of a sweep that one of several machines runs, written `K/N`, with K from 1 to N.
+/// The part of a sweep that one machine runs, written `K/N`, where K is from 1 to N.
 ///
-/// Shard K/N runs the seeds whose remainder by N is K - 1. So each seed belongs to exactly one shard, whatever the
-/// range of the sweep, and the shards of a scenario differ by at most one seed in size.
+/// Shard K/N runs the seeds that equal K - 1 modulo N. Every seed therefore belongs to exactly one shard regardless of
+/// the sweep's range, and a scenario's shards differ in size by at most one seed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shard {
     pub(super) number: NonZeroU64,
@@ -24,13 +24,13 @@ impl Shard {
     }
 }
 
-/// Why a text is not a shard.
+/// Why a shard could not be parsed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ShardError {
-    /// It does not have the form `K/N`.
+    /// The text isn't of the form `K/N`.
     #[error("a shard is written K/N, such as 1/4 for the first of four")]
     Form,
-    /// K is not from 1 to N.
+    /// K isn't between 1 and N.
     #[error("there is no shard {number} of {of}: the shards are 1/{of} to {of}/{of}")]
     Number {
         /// The number K.
@@ -76,7 +76,7 @@ impl<'de> Deserialize<'de> for Shard {
     }
 }
 
-/// The seeds of a batch: some that are listed one by one, and then those of a range, in ascending order.
+/// The seeds of a batch: first any that are listed individually, and then a range in ascending order.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Seeds {
     listed: Vec<u64>,
@@ -108,7 +108,7 @@ impl Seeds {
         Self { listed: Vec::new(), first, step, count }
     }
 
-    /// The same seeds, after those of `seeds` that are not among them and belong to `shard`.
+    /// Prepends any of `seeds` that belong to `shard` and aren't already included.
     #[must_use]
     pub fn after(self, seeds: &[u64], shard: Option<Shard>) -> Self {
         let is_new = |seed: &u64| {

@@ -66,10 +66,11 @@ impl ShardResult {
         }
     }
 
-    /// Reads the JSON of a result.
+    /// Parses a shard's result from JSON.
     ///
     /// # Errors
-    /// If it is not that of a shard, or contradicts itself. The text is a sentence about "it".
+    /// Fails if the JSON isn't a shard's result, or is inconsistent. The message refers to the file as "it", so name
+    /// the file first.
     pub fn read(json: &Value) -> Result<Self, String> {
         let version = json["schema_version"].as_u64().ok_or("it is damaged: it has no schema_version")?;
         check_schema_version(version).map_err(|reason| format!("its {reason}"))?;

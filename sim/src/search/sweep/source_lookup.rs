@@ -31,7 +31,7 @@ pub enum SourceError {
     Folder {
         /// The argument.
         argument: String,
-        /// What would be right.
+        /// A suggestion for what to pass instead.
         right: String,
     },
     /// The system is not meant to survive this class of faults.

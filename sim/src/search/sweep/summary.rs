@@ -20,7 +20,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// A sweep as one JSON object. Everything except [`Summary::speed`] is a function of the batches.
+/// The results of a sweep, which serialize to one JSON object. Everything except [`Summary::speed`] is determined by
+/// the batches.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Summary {
     /// [`SCHEMA_VERSION`].
@@ -39,8 +40,8 @@ pub struct Summary {
     pub reached: Reached,
     /// Number of different runs.
     pub distinct_fingerprints: usize,
-    /// A hash over the fingerprints of all runs in their order. Two sweeps of the same seeds have the same one, on any
-    /// machine, with any number of threads and in any build profile.
+    /// A hash of all the runs' fingerprints, in order. Sweeps of the same seeds produce the same hash on any machine,
+    /// with any number of threads and in any build profile.
     pub fingerprint: Fingerprint,
     /// Real time and speed.
     #[serde(flatten)]
@@ -53,7 +54,8 @@ pub struct Summary {
     pub failures: Vec<Failure>,
     /// The first ten undecided runs, in the same order.
     pub undecided: Vec<UndecidedRun>,
-    /// The numbers of bundled scenarios that need another design, by the part of the declaration that differs.
+    /// How many bundled scenarios were skipped because they need a different design, keyed by the declaration that
+    /// differs.
     #[serde(default)]
     pub skipped_scenarios: BTreeMap<String, u64>,
     /// The number of scenarios and generators for which `--runs` left no run.
@@ -247,8 +249,8 @@ impl Summary {
         }
     }
 
-    /// Counts one outcome of the batch at `position`. Returns the failure, if it is one: the caller saves the run, and
-    /// then adds the failure to [`Summary::failures`].
+    /// Counts an outcome from the batch at `position`. If the run failed, this returns the failure, and you should save
+    /// the run and then add the failure to [`Summary::failures`].
     pub fn count(&mut self, position: usize, seed: u64, outcome: &Outcome) -> Option<Failure> {
         let argument = self.scenarios[position].argument.clone();
         self.count_run(position, (&argument, seed), outcome);
@@ -340,7 +342,7 @@ impl Tally {
         self.violations + self.expectations + self.panics + self.not_deterministic
     }
 
-    /// The sum of [`faults`](Self::faults), which has repairs and settings too.
+    /// Returns the sum of [`faults`](Self::faults), which also includes repairs and settings.
     pub fn faults_fired(&self) -> u64 {
         self.faults.values().sum()
     }

@@ -184,10 +184,10 @@ impl ProcessSystem {
         })
     }
 
-    /// Checks on one short run with clients and a restart that the outputs depend on the inputs alone.
+    /// Checks that the program's outputs depend only on its inputs, using one short run with clients and a restart.
     ///
     /// # Errors
-    /// The first line that differs, with the likely cause; or the line at which a process has ended.
+    /// Returns the first line that differs and its likely cause, or the line at which a process ended.
     pub fn check_determinism(&self) -> Result<(), String> {
         self.programs().try_for_each(|program| {
             program

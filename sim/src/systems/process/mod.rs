@@ -61,7 +61,7 @@ use system_file::SystemFile;
 pub use system_file::{HOST_ARGUMENT, give_host_its_commands, use_this_program_as_host};
 use time_spent::TimeSpent;
 
-/// The default for the time that a process may take for one output.
+/// The default time limit for a process to produce each output.
 pub const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The bytes after which a transcript ends early.
@@ -70,7 +70,8 @@ const TRANSCRIPT_BYTES_MAX: usize = 256 << 20;
 /// The same for the short runs that check a program.
 const SAMPLE_BYTES_MAX: usize = 32 << 20;
 
-/// A program that speaks the protocol. Clones share its processes, which end with the last clone.
+/// An external program that speaks the process protocol. Clones share its processes, which exit when the last clone is
+/// dropped.
 #[derive(Clone)]
 pub struct ProcessSystem {
     pool: Arc<Pool>,
@@ -94,15 +95,15 @@ pub struct ProcessSystem {
 pub struct StartError {
     /// The shell command.
     pub command: String,
-    /// What the process did, with the end of its stderr.
+    /// What the process did, followed by the end of its stderr.
     pub detail: String,
 }
 
 impl ProcessSystem {
-    /// Runs `command` with `sh`, and asks the process what it can do.
+    /// Runs `command` with `sh`, and asks the process for its capabilities.
     ///
     /// # Errors
-    /// If it gives no valid answer.
+    /// Fails if the process doesn't give a valid answer.
     pub fn start(command: &str, timeout: Duration) -> Result<Self, StartError> {
         Self::start_named(command, command, timeout)
             .map_err(|Violation { detail, .. }| StartError { command: command.to_owned(), detail })
@@ -126,10 +127,11 @@ impl ProcessSystem {
         })
     }
 
-    /// This program as the new version of `old`. Scenarios then use what both support. `docs/upgrades.md` is the guide.
+    /// Treats this program as the new version of `old`, in order to test upgrades. Scenarios then use only what both
+    /// versions support. See `docs/upgrades.md` for a guide.
     ///
     /// # Errors
-    /// If the two cannot be one cluster.
+    /// Fails if the two versions can't form a cluster.
     pub fn upgrade_from(self, old: Self) -> Result<Self, StartError> {
         let both = pair::combined(&old.hello, &self.hello).map_err(|mistake| StartError {
             command: old.pool.name.clone(),
@@ -166,7 +168,7 @@ impl ProcessSystem {
         (description, kind)
     }
 
-    /// The simulator that runs scenarios on this program.
+    /// Returns a simulator that runs scenarios against this program.
     pub fn simulator(&self) -> Simulator {
         let system = self.clone();
         let simulator = Simulator::new(self.description.clone(), move |scenario, random, settings| {

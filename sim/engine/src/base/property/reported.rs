@@ -9,9 +9,9 @@ use seaworthy_core::types::NodeId;
 pub struct Violation {
     /// The property that does not hold.
     pub property: Property,
-    /// The node that broke it; `None` if it was not a single one.
+    /// The node responsible, or `None` if no single node is.
     pub node: Option<NodeId>,
-    /// The facts that contradict each other, in one or two sentences in the notation (`n1@3`, `7@2`).
+    /// The contradictory facts, in a sentence or two that use the trace's notation (`n1@3`, `7@2`).
     pub detail: String,
 }
 

@@ -20,38 +20,38 @@ pub enum Answer {
     Done,
     /// The value of a key, or a message; `None` if there is none.
     Value(Option<String>),
-    /// Whether a compare-and-set has found its value.
+    /// Whether a compare-and-set found the expected value.
     Swapped(bool),
     /// The value of a counter.
     Sum(i64),
     /// One list for each read of a transaction.
     Lists(Vec<Vec<String>>),
-    /// That of a new entry in the log. Positions ascend, and may have gaps.
+    /// The position of a new log entry. Positions increase, but may have gaps.
     Position(Option<u64>),
-    /// What a subscription has got since its last answer.
+    /// What a subscription has received since its last answer.
     Entries(Entries),
     /// A lock was granted with this fencing token, which is at least 1.
     Token(u64),
     /// Whether a lock was granted without a token, a lease was renewed, or a resource was used.
     Accepted(bool),
-    /// A lock was granted or renewed, and its client says how long it relies on that.
+    /// A lock was granted or renewed, and the client reports how long it will rely on the lease.
     Lease {
         /// The fencing token of a grant, which is at least 1.
         token: Option<u64>,
-        /// Counted from this answer. It is 0 or less if no time is left.
+        /// The remaining lease time, counted from this answer. Zero or negative if the lease has already expired.
         valid_ms: i64,
     },
 }
 
-/// A part of a subscription.
+/// A batch of entries that a subscription received.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Entries {
-    /// In the order of their arrival.
+    /// The entries, in the order in which they arrived.
     pub entries: Vec<Entry>,
-    /// The subscription has ended, because this is the lowest position that the log has left.
+    /// The log's lowest remaining position, if the subscription ended because the log was trimmed.
     pub trimmed: Option<u64>,
-    /// It has ended for another reason.
+    /// Whether the subscription ended for any other reason.
     pub has_ended: bool,
     /// The position at which it has begun, in its first answer.
     pub(crate) from: Option<u64>,
@@ -61,14 +61,14 @@ pub struct Entries {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Entry {
-    /// The one that its append was answered with.
+    /// The position that was returned when the entry was appended.
     pub position: u64,
     /// `None` for a tombstone.
     pub value: Option<String>,
 }
 
 impl Entry {
-    /// An entry without a value is a tombstone.
+    /// Creates an entry. Pass `None` as the value for a tombstone.
     pub fn new(position: u64, value: Option<String>) -> Self {
         Self { position, value }
     }

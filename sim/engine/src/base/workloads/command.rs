@@ -11,24 +11,25 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::num::NonZeroU32;
 use std::time::Duration;
 
-/// An operation. A key is a short word, and a value is a number or a long word.
+/// An operation for a client to perform. Keys are short words, and values are numbers or long words. Unless a variant
+/// says otherwise, answer it with [`Answer::Done`](super::Answer::Done).
 #[allow(missing_docs)]
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "type", rename_all = "snake_case", deny_unknown_fields)]
 #[serde(expecting = "an object with a `type`")]
 #[non_exhaustive]
 pub enum Command {
-    /// Its answer is [`Answer::Value`](super::Answer::Value).
+    /// Reads a key. Answer with [`Answer::Value`](super::Answer::Value).
     Read { key: String },
-    /// Its answer is [`Answer::Done`](super::Answer::Done), like that of each command that names no other.
+    /// Sets a key to a value.
     Write {
         key: String,
         #[serde(with = "text")]
         value: String,
     },
-    /// The key has no value afterwards.
+    /// Removes a key's value.
     Delete { key: String },
-    /// Writes `to` if the value is `from`. Its answer is [`Answer::Swapped`](super::Answer::Swapped).
+    /// Writes `to` if the current value is `from`. Answer with [`Answer::Swapped`](super::Answer::Swapped).
     Cas {
         key: String,
         #[serde(with = "optional_text")]
@@ -38,25 +39,27 @@ pub enum Command {
     },
     /// Adds to a counter, which begins at 0.
     Add { key: String, value: i64 },
-    /// Its answer is [`Answer::Sum`](super::Answer::Sum).
+    /// Reads a counter. Answer with [`Answer::Sum`](super::Answer::Sum).
     ReadCounter { key: String },
-    /// Its answer is [`Answer::Lists`](super::Answer::Lists). An abort is a refusal.
+    /// Runs a transaction. Answer with [`Answer::Lists`](super::Answer::Lists), or with a refusal if it aborts.
     Transaction { accesses: Vec<Access> },
-    /// Adds an entry to the log, whatever the key. Its answer is [`Answer::Position`](super::Answer::Position).
+    /// Appends an entry to the log, which all keys share. Answer with [`Answer::Position`](super::Answer::Position).
     Append {
         key: String,
         #[serde(with = "text")]
         value: String,
     },
-    /// Adds an entry that deletes the key. The position is `None` if the key had no value, so that no entry was made.
+    /// Appends an entry that deletes the key. If the key had no value and no entry was added, answer with a position of
+    /// `None`.
     Tombstone { key: String },
-    /// Ends the client's subscription, begins another, and goes on like `Receive`.
+    /// Replaces the client's subscription with a new one, and then behaves like `Receive`.
     Subscribe {
         from: Start,
         #[serde(default = "usual_wait")]
         wait_ms: u32,
     },
-    /// Waits so long for the next entries of the subscription. Its answer is [`Answer::Entries`](super::Answer::Entries).
+    /// Waits up to `wait_ms` for the subscription's next entries. Answer with
+    /// [`Answer::Entries`](super::Answer::Entries).
     Receive {
         #[serde(default = "usual_wait")]
         wait_ms: u32,
@@ -66,12 +69,12 @@ pub enum Command {
         #[serde(with = "text")]
         value: String,
     },
-    /// Waits so long for a message. Its answer is [`Answer::Value`](super::Answer::Value).
+    /// Waits up to `wait_ms` for a message. Answer with [`Answer::Value`](super::Answer::Value).
     Take {
         #[serde(default = "usual_wait")]
         wait_ms: u32,
     },
-    /// Confirms a message that the client has taken. If a scenario leaves out its value, that is the last one.
+    /// Confirms a message that the client has taken. If a scenario omits the value, it means the last message taken.
     Confirm {
         #[serde(with = "text", default, skip_serializing_if = "String::is_empty")]
         value: String,
@@ -79,15 +82,16 @@ pub enum Command {
     /// Only in histories: the server has had its time, and later reads must show all that it has acknowledged.
     #[doc(hidden)]
     Settle {},
-    /// Takes a lock if it is free. Its answer is [`Answer::Token`](super::Answer::Token) or
-    /// [`Answer::Accepted`](super::Answer::Accepted). A scenario leaves out each optional field of a lock, and a client gets all.
+    /// Takes a lock if it is free. Answer with [`Answer::Token`](super::Answer::Token) or
+    /// [`Answer::Accepted`](super::Answer::Accepted). Scenarios omit the optional fields of lock commands, but a client
+    /// always receives all of them.
     Acquire {
         key: String,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         owner: Option<u64>,
         lease_ms: NonZeroU32,
     },
-    /// Begins the lease anew if the owner still holds the lock. Its answer is [`Answer::Accepted`](super::Answer::Accepted).
+    /// Restarts the lease if the owner still holds the lock. Answer with [`Answer::Accepted`](super::Answer::Accepted).
     Renew {
         key: String,
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -105,19 +109,20 @@ pub enum Command {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         token: Option<u64>,
     },
-    /// Only in scenarios and histories: a holder accesses the resource behind its lock, for which the simulator answers.
+    /// A lock's holder accesses the resource that it protects. This appears only in scenarios and histories, because
+    /// the simulator answers it.
     Use { key: String },
 }
 
-/// Where a subscription begins. A server's client gets only a [`Start::Position`].
+/// Where a subscription starts. A server's client only ever receives [`Start::Position`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Start {
-    /// The first entry has this position, or a higher one.
+    /// The first entry at or after this position.
     Position(u64),
-    /// The lowest position that clients know, and that was not trimmed.
+    /// The lowest position that the clients know of and that hasn't been trimmed.
     First,
-    /// So far from the position after the highest one that clients know.
+    /// An offset from the end of the log, which is one past the highest position that the clients know of.
     End(i64),
 }
 

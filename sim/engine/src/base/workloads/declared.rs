@@ -83,7 +83,8 @@ fn option_names(kind: Kind) -> &'static [&'static str] {
     }
 }
 
-/// The argument of [`ServerDesign::workload`](crate::base::server_design::ServerDesign::workload). Each method belongs to the workloads that it names.
+/// A workload to pass to [`ServerDesign::workload`](crate::base::server_design::ServerDesign::workload). Start with a
+/// constructor such as [`register`](Self::register), and then adjust it with the methods that apply to that kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 #[must_use]
@@ -125,77 +126,78 @@ enum Isolation {
 }
 
 impl Workload {
-    /// Reads, writes, deletes and compare-and-sets of keys, which are linearizable.
+    /// Linearizable reads, writes, deletes and compare-and-sets on individual keys.
     pub fn register() -> Self {
         Self::of(Kind::Register)
     }
 
-    /// Additions and reads, which are linearizable.
+    /// Linearizable additions to a counter, and reads of its total.
     pub fn counter() -> Self {
         Self::of(Kind::Counter)
     }
 
-    /// Transactions that append to lists and read them, which are strictly serializable.
+    /// Strictly serializable transactions that append to lists and read them.
     pub fn transactions() -> Self {
         Self::of(Kind::Transactions)
     }
 
-    /// Appends and subscriptions. Each subscriber gets each entry once, in the order of the log.
+    /// Appends and subscriptions. Every subscriber must receive each entry once, in log order.
     pub fn log() -> Self {
         Self::of(Kind::Log)
     }
 
-    /// Puts, takes and confirms. Each acknowledged message is delivered, and none after its confirm.
+    /// Puts, takes and confirms. Every acknowledged message must be delivered, and never again once it is confirmed.
     pub fn queue() -> Self {
         Self::of(Kind::Queue)
     }
 
-    /// The register lacks `"delete"` or `"cas"`, or the queue lacks `"confirm"`.
+    /// Leaves out an operation that the server doesn't support: `"delete"` or `"cas"` for a register, or `"confirm"`
+    /// for a queue.
     pub fn without(self, operation: &str) -> Self {
         self.with(|options| options.without.push(operation.to_owned()))
     }
 
-    /// A read of a register or a counter may show an earlier state.
+    /// Allows reads of a register or a counter to return an earlier state.
     pub fn stale_reads(self) -> Self {
         self.with(|options| options.stale_reads = true)
     }
 
-    /// The order of transactions need not respect real time.
+    /// Allows the order of transactions to disagree with real time.
     pub fn serializable(self) -> Self {
         self.with(|options| options.isolation = Isolation::Serializable)
     }
 
-    /// Transactions have only snapshot isolation.
+    /// Requires only snapshot isolation of transactions.
     pub fn snapshot_isolation(self) -> Self {
         self.with(|options| options.isolation = Isolation::Snapshot)
     }
 
-    /// The log has [`Command::Tombstone`].
+    /// Adds [`Command::Tombstone`] to a log's operations.
     pub fn tombstones(self) -> Self {
         self.with(|options| options.tombstones = true)
     }
 
-    /// The log may drop its oldest entries.
+    /// Allows a log to drop its oldest entries.
     pub fn trims(self) -> Self {
         self.with(|options| options.trims = true)
     }
 
-    /// A subscription to the log may begin beyond its end.
+    /// Lets a subscription start beyond the end of the log.
     pub fn starts_ahead(self) -> Self {
         self.with(|options| options.starts_ahead = true)
     }
 
-    /// The log or the queue may deliver the same thing again.
+    /// Allows a log or a queue to deliver the same item more than once.
     pub fn repeated_deliveries(self) -> Self {
         self.with(|options| options.repeated_deliveries = true)
     }
 
-    /// The log may store one append twice.
+    /// Allows a log to store the same append twice.
     pub fn repeated_appends(self) -> Self {
         self.with(|options| options.repeated_appends = true)
     }
 
-    /// The queue delivers a message again by itself if it is not confirmed.
+    /// Declares that a queue automatically redelivers messages that aren't confirmed.
     pub fn redelivers(self) -> Self {
         self.with(|options| options.redelivers = true)
     }

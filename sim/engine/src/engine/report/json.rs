@@ -10,14 +10,14 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-/// The version of the JSON that this crate writes. It increases when a field is removed or changes its meaning.
-/// Saved failures and results of shards are also read in every lower version.
+/// The version of the JSON output format. It increases whenever a field is removed or changes its meaning. Saved
+/// failures and shard results from earlier versions can still be read.
 pub const SCHEMA_VERSION: u32 = 1;
 
-/// The version of the simulator. Only the same version repeats the run of a seed.
+/// The simulator's version. A seed is only guaranteed to reproduce its run with the same version.
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
-/// A run as one JSON object.
+/// The JSON form of a run's result.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 pub struct RunRecord {
     /// [`SCHEMA_VERSION`].
@@ -31,7 +31,7 @@ pub struct RunRecord {
     pub seed: u64,
     /// How the run ended.
     pub verdict: Verdict,
-    /// The violation that was found, also if the scenario expects it.
+    /// The violation that was found, even if the scenario expected it.
     pub violation: Option<FoundViolation>,
     /// The expectation that was not met, in words.
     pub missed: Option<String>,
@@ -43,7 +43,7 @@ pub struct RunRecord {
     pub steps: u64,
     /// Virtual time, in seconds.
     pub virtual_seconds: f64,
-    /// Real time, in seconds, if it was measured. The only field that differs between equal runs.
+    /// The real time in seconds, if it was measured. This is the only field that can differ between identical runs.
     #[serde(default)]
     pub wall_seconds: Option<f64>,
     /// The messages between nodes.
@@ -58,7 +58,7 @@ pub struct RunRecord {
 }
 
 impl RunRecord {
-    /// The record of `report`. `wall` is the real time that the run took, if it is to be included.
+    /// Creates the record for `report`. To include the real time that the run took, pass it as `wall`.
     pub fn new(report: &RunReport, wall: Option<Duration>) -> Self {
         Self {
             schema_version: SCHEMA_VERSION,

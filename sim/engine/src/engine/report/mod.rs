@@ -62,7 +62,7 @@ pub enum Verdict {
     Violation,
     /// An expectation of the scenario was not met.
     Expectation,
-    /// The run reached a limit, so that its result is unknown. [`Cutoff`] says which.
+    /// The run hit a limit before it reached a result. See [`Cutoff`].
     Cutoff,
 }
 
@@ -70,13 +70,13 @@ pub enum Verdict {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Cutoff {
-    /// The number of steps. It also stands for what a server needs and is not supported, which the command line calls
-    /// `unsupported` in JSON.
+    /// The run took too many steps. This variant is also used when a server needs something that can't be simulated,
+    /// which the command line's JSON reports as `unsupported`.
     #[serde(alias = "unsupported")]
     Steps,
-    /// The number of future events: messages kept causing more messages.
+    /// Too many events were pending, because messages kept causing more messages.
     Pending,
-    /// The search budget of the linearizability checker.
+    /// The linearizability checker used up its search budget.
     Linearizability,
 }
 
@@ -91,7 +91,7 @@ impl Cutoff {
     }
 }
 
-/// The result of a run. Equal for equal binary, scenario and seed.
+/// The result of a run. The same binary, scenario and seed always produce the same report.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct RunReport {
     /// The system under test, with its application unless that is the key-value store.
@@ -102,7 +102,7 @@ pub struct RunReport {
     pub seed: u64,
     /// How the run ended.
     pub verdict: Verdict,
-    /// The violation that was found, also if the scenario expects it.
+    /// The violation that was found, even if the scenario expected it.
     pub violation: Option<FoundViolation>,
     /// The expectation that was not met, in words.
     pub missed: Option<String>,
@@ -124,7 +124,7 @@ pub struct RunReport {
     pub faults: BTreeMap<&'static str, u64>,
     /// The kinds of faults that the scenario enables, whether they happened or not.
     pub enabled_faults: BTreeSet<FaultKind>,
-    /// The marks and the fault points of the system.
+    /// The marks and fault points that the run reached.
     pub reached: Reached,
 }
 
@@ -228,25 +228,25 @@ pub struct FoundViolation {
     pub step: u64,
     /// The node that broke the property, if it was a single one.
     pub node: Option<NodeId>,
-    /// The facts that contradict each other.
+    /// A description of the contradictory facts.
     pub detail: String,
 }
 
 impl FoundViolation {
-    /// Adds time and step to what a checker reported.
+    /// Combines a checker's violation with the time and step at which it was found.
     pub fn new(violation: Violation, at: Time, step: u64) -> Self {
         let Violation { property, node, detail } = violation;
         Self { property, at, step, node, detail }
     }
 
-    /// The name of the condition that does not hold, such as `monotonicity.vote`. That of the property if it has only one,
-    /// or if a saved violation names none.
+    /// Returns the name of the broken rule, such as `monotonicity.vote`. If the property has only one rule, or a saved
+    /// violation doesn't name one, this is the property's name.
     pub fn rule(&self) -> &'static str {
         evidence_in_old_text(self).rule_name(self.property)
     }
 
-    /// Whether it shows a harm, such as a wrong answer, lost data or a standstill. Otherwise it shows a broken rule of the
-    /// protocol, which usually leads to one.
+    /// Returns whether users would notice this violation, for example as a wrong answer, lost data or a standstill.
+    /// Other violations break a rule of the protocol, which usually leads to such harm later.
     pub fn is_harm(&self) -> bool {
         PropertyRule::is_harm(self.property, evidence_in_old_text(self).rule)
     }

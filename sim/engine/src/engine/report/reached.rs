@@ -13,21 +13,21 @@ use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
-/// The counts of marks and fault points, by all nodes together. Those of a run have only the names that it has reached.
-/// Those of a sweep also have the other declared names, with 0.
+/// How often marks and fault points were reached, summed over all nodes. A run's counts include only the names that it
+/// reached. A sweep's counts also include the other declared names, with a count of 0.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Reached {
     /// How often each mark was reached.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub marks: BTreeMap<String, u64>,
-    /// How often each fault point was asked.
+    /// How often each fault point was evaluated.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub fault_points_asked: BTreeMap<String, u64>,
     /// How often each fault point has fired.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub fault_points_fired: BTreeMap<String, u64>,
-    /// Only for a system without clients: whether there was no fact, custom property or expectation to check.
+    /// For a system without clients, whether there were no facts, custom properties or expectations to check.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nothing_checked: Option<bool>,
     #[serde(flatten)]

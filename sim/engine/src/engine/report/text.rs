@@ -6,8 +6,8 @@ use crate::base::property::Property;
 use crate::engine::report::{ReachedExt, RunReportExt, WithEvidence};
 use std::fmt;
 
-/// The line that says how a run ended, as its first word and the rest, so that the word can be coloured: `VIOLATION`
-/// and `election_safety at 3.39s (step 1247): …`. Further lines of the rest are indented.
+/// Describes how a run ended. The first word is returned separately so that you can colour it, for example `VIOLATION`
+/// and `election_safety at 3.39s (step 1247): …`. Any continuation lines are indented.
 pub fn headline(report: &RunReport) -> (&'static str, String) {
     let violation = |found: &WithEvidence<FoundViolation>| found.to_string().replace('\n', "\n  ");
     match (report.verdict, &report.violation_with_evidence(), &report.missed) {

@@ -37,12 +37,13 @@ pub struct Expectation {
 }
 
 impl Expectation {
-    /// Whether it limits how long something takes. Then it is checked at every step until `at`.
+    /// Returns whether this expectation limits how long something takes, in which case it is checked at every step
+    /// until `at`.
     pub fn is_time_limit(&self) -> bool {
         matches!(self.that, Predicate::AnsweredWithin(_) | Predicate::LeaderlessAtMost(_))
     }
 
-    /// Whether it expects a violation, which ends the run when it is found.
+    /// Returns whether this expectation is for a violation, which ends the run as soon as it is found.
     pub fn is_violation(&self) -> bool {
         matches!(self.that, Predicate::Violated(_))
     }

@@ -42,7 +42,7 @@ pub struct FaultPointRule {
 }
 
 impl FaultPointRule {
-    /// The rule by which a point fires at each call.
+    /// Creates a rule that fires the named fault point every time it is reached.
     pub fn named(name: &str) -> Self {
         Self {
             name: name.to_owned(),

@@ -228,7 +228,7 @@ pub enum CommandName {
 }
 
 impl ReadModeName {
-    /// The name of `mode` in files, which leave out the default: `None` for reads by the leader.
+    /// Returns the name of `mode` in scenario files, or `None` for leader reads, which are the default and are omitted.
     pub fn non_default(mode: ReadMode) -> Option<Self> {
         Some(Self::from(mode)).filter(|name| *name != Self::Leader)
     }

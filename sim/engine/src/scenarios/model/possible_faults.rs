@@ -47,7 +47,7 @@ macro_rules! kind_of {
 }
 
 impl frozen::Action {
-    /// The kind under which reports count the action; `None` if they do not count it.
+    /// Returns the kind of fault that reports count this action as, if any.
     pub const fn fault_kind(&self) -> Option<fault::frozen::FaultKind> {
         use fault::frozen::FaultKind;
         kind_of!(self,)
@@ -64,7 +64,7 @@ impl Action {
         }
     }
 
-    /// The kind under which reports count the action; `None` if they do not count it.
+    /// Returns the kind of fault that reports count this action as, if any.
     pub const fn fault_kind(&self) -> Option<FaultKind> {
         kind_of! {
             self,

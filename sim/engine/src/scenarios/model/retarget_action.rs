@@ -10,9 +10,10 @@ struct TargetFields<'a> {
 }
 
 impl Action {
-    /// The same action with each target replaced by those that `aim` returns for it. An action with a single target
-    /// becomes one action per new target. The result is empty if `aim` returns none for a target that the action needs.
-    /// `aim` is called for the targets in the order of the fields.
+    /// Replaces each of the action's targets with the ones that `aim` returns for it, visiting the fields in order.
+    ///
+    /// An action that takes a single target becomes one action for each new target. The result is empty if `aim`
+    /// returns nothing for a required target.
     pub fn map_targets(&self, aim: &mut dyn FnMut(Target) -> Vec<Target>) -> Vec<Self> {
         let mut action = self.clone();
         for list in action.target_fields().lists {

@@ -167,7 +167,7 @@ fn default_duration() -> Span {
 }
 
 impl Scenario {
-    /// The name at each start of a test command on the timeline.
+    /// The name of the test command in each of the timeline's `test` actions.
     pub fn test_commands(&self) -> impl Iterator<Item = &str> {
         self.timeline.iter().filter_map(|event| match &event.action {
             super::Action::Test { command, .. } => Some(command.as_str()),
@@ -175,7 +175,7 @@ impl Scenario {
         })
     }
 
-    /// Each as `NAME=value`, as the server's shell would take it.
+    /// Formats each setting as `NAME=value`, quoted for the server's shell.
     pub fn named_settings(&self) -> Vec<String> {
         let named = |(name, value): (&String, &String)| {
             printable(&format!("{name}={}", Shell::Posix.word(value)), 200)
@@ -183,7 +183,7 @@ impl Scenario {
         self.settings.iter().map(named).collect()
     }
 
-    /// Whether its faults wait for a setup.
+    /// Whether the scenario's faults wait for a setup to finish.
     pub fn has_setup(&self) -> bool {
         self.setup.is_some() || self.test_commands().next().is_some()
     }
@@ -228,8 +228,7 @@ impl Scenario {
         }
     }
 
-    /// The same scenario with correct code: without its injected bugs, and without the violations that it expects from
-    /// them.
+    /// Returns a copy without the injected bugs, or the expectations of the violations that they cause.
     pub fn without_bugs(&self) -> Self {
         let mut scenario = self.clone();
         scenario.injected.clear();
@@ -242,7 +241,7 @@ impl Scenario {
         (self.cluster.nodes.max(2), self.injected.clone())
     }
 
-    /// The same operations and test commands in a world without faults.
+    /// Removes all faults, and keeps the operations and test commands.
     #[must_use]
     pub fn without_faults(mut self) -> Self {
         // A node that is down at the beginning needs its `restart`.

@@ -31,7 +31,7 @@ use std::fmt;
 use std::sync::Arc;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The name of the system that the command line runs.
+/// The name of the built-in system, which the command line runs by default.
 pub const SYSTEM: &str = "seaworthy-core";
 
 /// A fault point: a bit flips in a received part of a snapshot, so that the snapshot fails to load.
@@ -39,7 +39,7 @@ const CHUNK_IS_DAMAGED: &str = "snapshot_chunk_is_damaged";
 /// A fault point: a leader cannot read a part of its snapshot, and does not send it.
 const CHUNK_IS_UNREADABLE: &str = "snapshot_chunk_is_unreadable";
 
-/// A [`Raft`] as a replica, without or with injected bugs.
+/// A [`Raft`] node as a replica. `F` selects whether bugs can be injected into it.
 pub struct RaftReplica<A: Application = Store, F: Bugs = NoBugs> {
     raft: Raft<A, WithMarks<F>>,
     bugs: F,
@@ -54,7 +54,7 @@ pub struct RaftReplica<A: Application = Store, F: Bugs = NoBugs> {
 
 /// Converts the bugs to inject into the type parameter of a replica and its journal.
 pub trait FromInjected: Bugs + fmt::Debug + 'static {
-    /// The bugs that this type can inject.
+    /// Selects the bugs in `injected` that this type can represent.
     fn from_injected(injected: InjectedBugs) -> Self;
 }
 

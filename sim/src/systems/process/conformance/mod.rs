@@ -26,11 +26,12 @@ use step::Step;
 pub enum CheckResult {
     /// The process does what the specification says.
     Passed,
-    /// It can be tested, but bugs may stay hidden, or a legal design may be reported as one; with the reason.
+    /// The process can be tested, but bugs may stay hidden or a valid design may be reported as a bug. Contains the
+    /// reason.
     Warning(String),
-    /// It cannot be tested yet; with what is wrong.
+    /// The process can't be tested yet. Contains a description of the problem.
     Failed(String),
-    /// The check was not made; with the reason.
+    /// The check was skipped. Contains the reason.
     Skipped(String),
 }
 
@@ -55,7 +56,8 @@ impl CheckResult {
     }
 }
 
-/// Makes all checks, and returns their names and results. `hello` and `reset` were checked when the system started.
+/// Runs all the conformance checks, and returns their names and results. `hello` and `reset` have already been checked
+/// when the system started.
 pub fn check(system: &ProcessSystem) -> Vec<(&'static str, CheckResult)> {
     let mut results = Vec::new();
     check_each(system, &mut |name, result| results.push((name, result)));
