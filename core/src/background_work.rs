@@ -21,7 +21,7 @@ use alloc::sync::Arc;
 use alloc::vec::Vec;
 use xxhash_rust::xxh3::Xxh3Default;
 
-/// Work that a driver does beside the steps.
+/// A slow task, such as encoding a snapshot, that the driver runs outside the node's steps.
 #[derive(Clone, Debug)]
 pub struct BackgroundWork<A: Application = Store>(Work<A>);
 
@@ -38,7 +38,7 @@ enum Work<A: Application> {
     DropLog(Vec<Entry>, Option<Box<Snapshot>>),
 }
 
-/// The result of [`BackgroundWork`], for the node that handed it out.
+/// The result of [`BackgroundWork`], to be passed back to the node that requested it.
 #[derive(Clone, Debug)]
 pub struct FinishedWork<A: Application = Store> {
     pub(crate) result: WorkResult<A>,
@@ -57,16 +57,16 @@ pub trait SnapshotDisk {
     /// A failure of the disk.
     type Error;
 
-    /// Carries out one operation.
+    /// Performs one operation.
     ///
     /// # Errors
-    /// The disk has failed.
+    /// Returns an error if the disk has failed.
     fn perform(&mut self, operation: DiskOperation) -> Result<(), Self::Error>;
 
-    /// Opens a file to read the state in it, once all operations that write it were carried out.
+    /// Opens a snapshot file for reading, once all the operations that write it have completed.
     ///
     /// # Errors
-    /// The disk has failed.
+    /// Returns an error if the disk has failed.
     fn open(&self, file: File) -> Result<Arc<dyn StateSource>, Self::Error>;
 }
 
@@ -89,10 +89,11 @@ impl<A: Application> BackgroundWork<A> {
         Self(Work::DropLog(entries, snapshot))
     }
 
-    /// Does the work. Returns its result, for [`Input::WorkFinished`](crate::raft::Input::WorkFinished), if it has any.
+    /// Does the work, and returns the result, if any, to pass to
+    /// [`Input::WorkFinished`](crate::raft::Input::WorkFinished).
     ///
-    /// Calls `go_on` between pieces of at most some hundred kilobytes. It may wait there, to leave the processor to
-    /// others. If it returns `false`, the work is cancelled and has no result: only for a node that is stopped.
+    /// `go_on` is called every few hundred kilobytes, and may block to yield the CPU. If it returns `false`, the work
+    /// is cancelled and produces no result, so only do that when the node is shutting down.
     pub fn run(self, mut go_on: impl FnMut() -> bool) -> Option<FinishedWork<A>> {
         let mut cancelled = false;
         let mut pause = || {
@@ -121,11 +122,11 @@ impl<A: Application> BackgroundWork<A> {
         (!cancelled).then_some(FinishedWork { result, file })
     }
 
-    /// As [`run`](Self::run), and also makes the state durable in its [file](FinishedWork::snapshot_file). The node's own
-    /// state is written while it is encoded, so that its bytes are never in memory as a whole.
+    /// Like [`run`](Self::run), but also writes the state durably to its [file](FinishedWork::snapshot_file). The
+    /// node's own state is written as it is encoded, so it never has to be in memory all at once.
     ///
     /// # Errors
-    /// The disk has failed.
+    /// Returns an error if the disk has failed.
     pub fn run_with_disk<D: SnapshotDisk>(
         self,
         disk: &mut D,
@@ -182,9 +183,11 @@ fn decode<A: Application>(
 }
 
 impl<A: Application> FinishedWork<A> {
-    /// A state that the node may make its snapshot, and the file for it. A driver with a disk makes it durable there
-    /// before it gives the node this result, see [`write_snapshot_file`], and calls
-    /// [`stored`](Self::stored). Otherwise the state goes through the write queue, which it holds up if it is large.
+    /// Returns the state that the node may adopt as its snapshot, and the file to store it in.
+    ///
+    /// A driver with a disk should write the file with [`write_snapshot_file`] and call [`stored`](Self::stored) before
+    /// it passes this result to the node. Otherwise the state goes through the write queue, where a large state holds
+    /// up other writes.
     pub fn snapshot_file(&self) -> Option<(File, &EncodedState)> {
         let (index, data) = match &self.result {
             WorkResult::Encoded { index, data } => (*index, data),
@@ -196,7 +199,7 @@ impl<A: Application> FinishedWork<A> {
         Some((File::Snapshot { index: index.0, number: self.file }, data))
     }
 
-    /// The state is durable in its file. From now on it is read from `source`.
+    /// Records that the state is durable in its file, and should be read from `source` from now on.
     pub fn stored(&mut self, source: Arc<dyn StateSource>) {
         let data = match &mut self.result {
             WorkResult::Encoded { data, .. } => data,
@@ -206,7 +209,7 @@ impl<A: Application> FinishedWork<A> {
         *data = data.moved_to(self.file, source);
     }
 
-    /// The size of the encoded state. The duration of the work is in proportion to it.
+    /// Returns the size of the encoded state, which is proportional to how long the work takes.
     pub fn bytes(&self) -> u64 {
         match &self.result {
             WorkResult::Encoded { data, .. } => data.size(),

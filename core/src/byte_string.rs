@@ -26,7 +26,7 @@ enum Content {
 }
 
 impl Bytes {
-    /// The bytes of `slice`, copied once.
+    /// Copies `slice` into a new byte string.
     pub fn new(slice: &[u8]) -> Self {
         let mut bytes = [0; INLINE_MAX];
         let Some(start) = bytes.get_mut(..slice.len()) else {

@@ -12,17 +12,16 @@ use core::time::Duration;
 pub struct Config {
     /// The id of the node.
     pub id: NodeId,
-    /// The seed of the node's election timeouts and of the ids that it never uses twice: the core has no other
-    /// randomness. Each start needs another seed; with the same one, late answers to the previous incarnation would be
-    /// taken for answers to this one.
+    /// The core's only source of randomness, used for election timeouts and unique ids. Use a different seed every time
+    /// the node starts. Otherwise, late replies to the previous incarnation could be mistaken for replies to this one.
     pub seed: u64,
-    /// The shortest election timeout. It is also how long a voter that has heard a leader refuses to help other
-    /// candidates.
+    /// The shortest election timeout. This is also how long a voter refuses to help other candidates after it hears
+    /// from a leader.
     pub election_timeout_min: Duration,
-    /// The longest election timeout, exclusive. At least twice the shortest, or split votes may repeat endlessly. A node
-    /// adds several times what its disk needs for a write, so that votes are written before the next candidate comes.
+    /// The longest election timeout, exclusive. Make it at least twice the shortest, or split votes may repeat forever.
+    /// A node adds several times its disk's write latency, so that votes are written before the next candidate arrives.
     pub election_timeout_max: Duration,
-    /// The time between two heartbeats of a leader. Well below the shortest election timeout.
+    /// The time between a leader's heartbeats. Keep it well below the shortest election timeout.
     pub heartbeat_interval: Duration,
     /// Whether a node asks the voters before it campaigns, so that a returning node does not depose a healthy leader
     /// (thesis §9.6).
@@ -30,8 +29,8 @@ pub struct Config {
     /// Whether a leader that has not heard from a quorum for an election timeout steps down, and voters that hear a
     /// leader refuse to vote (thesis §6.2, §4.2.3).
     pub check_quorum: bool,
-    /// The largest difference between the rates of two nodes' clocks, in parts per million, for which leases are safe
-    /// (thesis §6.4.1). `None`: no leases. It must be the same on all members.
+    /// The largest difference between two nodes' clock rates, in parts per million, for which leases are safe (thesis
+    /// §6.4.1). `None` disables leases. All members must use the same value.
     pub lease_drift_ppm: Option<u32>,
     /// Maximum number of entries in one AppendEntries.
     pub max_batch_entries: usize,
@@ -47,44 +46,47 @@ pub struct Config {
     pub max_uncommitted_bytes: usize,
     /// Maximum number of reads that wait to be confirmed.
     pub max_pending_reads: usize,
-    /// Maximum number of entries applied in one step. The rest is applied in the next step, which is due at once.
+    /// Maximum number of entries applied in one step. Any remaining entries are applied in the next step, which is due
+    /// immediately.
     pub max_apply_entries: usize,
-    /// A snapshot is due once the entries applied since the last one have this percentage of its bytes (thesis §5.1). So
-    /// the cost of snapshots stays in proportion to that of the log, whatever the size of the state. A voter then waits
-    /// for its turn, until there are twice as many at the latest.
+    /// Triggers a snapshot once the entries applied since the last one reach this percentage of its size (thesis §5.1).
+    /// This keeps the cost of snapshots proportional to the cost of the log, however large the state is. A voter then
+    /// waits for its turn, but at most until twice as many bytes have accumulated.
     pub snapshot_log_percent: u64,
-    /// Minimum bytes of entries that make a snapshot due by `snapshot_log_percent`.
+    /// Minimum bytes of entries before `snapshot_log_percent` triggers a snapshot.
     pub snapshot_bytes_min: u64,
-    /// Maximum number of entries applied between one snapshot and the next. `None`: no maximum.
+    /// Maximum number of entries applied between snapshots, or `None` for no limit.
     pub snapshot_interval: Option<NonZeroU64>,
-    /// Number of entries up to a snapshot's last that stay in the log, for followers that lag a little.
+    /// Number of entries to keep in the log after a snapshot covers them, for followers that are slightly behind.
     pub trailing_entries: u64,
-    /// Maximum bytes of entries applied between one snapshot and the next, and of `trailing_entries`. `None`: no
-    /// maximum for the former, and `snapshot_bytes_min` for the latter.
+    /// Maximum bytes of entries applied between snapshots, which also limits the size of `trailing_entries`. With
+    /// `None`, there is no limit between snapshots, and `snapshot_bytes_min` limits the trailing entries.
     pub snapshot_bytes: Option<NonZeroU64>,
-    /// Maximum bytes of entries that stay in a leader's log while a follower receives the snapshot before them.
+    /// Maximum bytes of entries that a leader keeps in its log for a follower that is still receiving an earlier
+    /// snapshot.
     pub max_transfer_log_bytes: u64,
     /// Maximum bytes of a snapshot in one message.
     pub max_chunk_bytes: usize,
-    /// Maximum bytes of a received snapshot. A larger one is refused, so that the node cannot catch up.
+    /// Maximum bytes in a received snapshot. A node refuses a larger one, and then can't catch up.
     pub max_snapshot_bytes: u64,
 }
 
-/// How much a node holds of what [`Config`] limits.
+/// A node's current usage of the resources that [`Config`] limits.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct Usage {
     /// Entries in the log.
     pub log_entries: usize,
     /// Bytes that a leader has appended and not yet committed, or holds back during a transfer of the leadership.
     pub uncommitted_bytes: usize,
-    /// Unacknowledged messages with entries, to the follower that has the most of them.
+    /// The largest number of unacknowledged messages with entries that are outstanding to any one follower.
     pub inflight_messages: usize,
     /// Reads that wait until the leader or a quorum confirms them.
     pub pending_reads: usize,
 }
 
 impl Config {
-    /// The defaults for node `id`: elections after 150–300 ms (Raft §9.3), a heartbeat every 50 ms.
+    /// Creates the default configuration for node `id`, with election timeouts of 150–300 ms (Raft §9.3) and a
+    /// heartbeat every 50 ms.
     pub fn new(id: NodeId, seed: u64) -> Self {
         Self {
             id,
@@ -168,7 +170,8 @@ pub enum ConfigError {
     ElectionTimeout,
     /// A limit is zero.
     Limit,
-    /// Leases are enabled without CheckQuorum, or the drift is a million or more, so that a clock may stand still.
+    /// Leases are enabled without CheckQuorum, or the drift is a million ppm or more, which would allow a clock to
+    /// stand still.
     Lease,
 }
 
@@ -192,7 +195,7 @@ impl core::error::Error for ConfigError {}
 pub enum StartError {
     /// The configuration is invalid.
     Config(ConfigError),
-    /// The durable state is one that no node writes.
+    /// The durable state is invalid: no node could have written it.
     DurableState(DurableStateError),
     /// The state in the snapshot cannot be read from its file.
     StateNotRead,

@@ -13,16 +13,16 @@ use core::fmt;
 pub struct DurableState {
     /// Term and vote.
     pub hard_state: HardState,
-    /// The latest snapshot. A disk without one is *blank*: its node has either never belonged to a cluster, or has lost
-    /// its state, and nothing on the disk distinguishes the two.
+    /// The latest snapshot. A disk without one is *blank*, which means that its node either never belonged to a cluster
+    /// or lost its state. The disk alone can't tell you which.
     pub snapshot: Option<Snapshot>,
     /// The log, which continues the snapshot.
     pub log: Log,
 }
 
 impl DurableState {
-    /// The disk of a founding member, before its first start: a snapshot before the first entry, with the initial
-    /// members and the initial state `data` of the state machine. All founding members start with the same snapshot.
+    /// Creates a founding member's initial disk. It holds a snapshot of the empty log, with the initial members and the
+    /// state machine's initial state, `data`. All founding members must start with the same snapshot.
     pub fn founding(membership: Membership, data: Bytes) -> Self {
         let snapshot = Snapshot { last: EntryId::ZERO, membership, data: data.into() };
         Self { snapshot: Some(snapshot), ..Self::default() }
@@ -46,10 +46,10 @@ impl DurableState {
         }
     }
 
-    /// Checks that a node can have written this state.
+    /// Checks that a node could have written this state.
     ///
     /// # Errors
-    /// The first part that no node writes.
+    /// Returns the first inconsistency.
     pub fn validate(&self) -> Result<(), DurableStateError> {
         let covered = self.snapshot.as_ref().map_or(EntryId::ZERO, |snapshot| snapshot.last);
         if !self.log.contains(covered) {

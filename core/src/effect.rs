@@ -10,12 +10,12 @@ use crate::types::{EntryId, LogIndex, NodeId, Term, Token, WriteSeq};
 use alloc::boxed::Box;
 use alloc::vec::Vec;
 
-/// The effects of one step, in a buffer that the caller owns and drains after each step.
+/// The effects of one step. The caller owns this buffer, and drains it after each step.
 #[derive(Clone, Debug, Default)]
 pub struct Effects {
     /// Writes for the disk, in order.
     pub writes: Vec<Write>,
-    /// Messages for the network. Each may leave as soon as the write that it names is durable.
+    /// Messages for the network. Each may be sent as soon as the write that it depends on is durable.
     pub sends: Vec<Send>,
     /// Notifications for the layer above, in order.
     pub events: Vec<Event>,
@@ -35,17 +35,18 @@ pub struct Write {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum Record {
-    /// Term and vote, always together: written apart, a crash between them forgets a vote.
+    /// The term and vote. They are always written together, because a crash between separate writes could forget a
+    /// vote.
     HardState(HardState),
-    /// Removes the log from the index of the first of these entries on, then appends them. Never empty.
+    /// Appends entries, replacing any existing ones from the first entry's index onwards. The list is never empty.
     Append(Vec<Entry>),
-    /// The snapshot replaces the previous one and the log up to `compacted`. If the log does not hold the snapshot's
-    /// last entry, the whole log is removed: its entries belong to another history than the snapshot.
+    /// Replaces the previous snapshot, and the log up to `compacted`. If the log doesn't contain the snapshot's last
+    /// entry, it belongs to a different history and is removed entirely.
     Snapshot {
         /// The snapshot.
         snapshot: Box<Snapshot>,
-        /// The last entry that is removed from the log, at most the snapshot's last. The entries between them stay for
-        /// followers that lag a little.
+        /// The last entry to remove from the log, which is at most the snapshot's last entry. The entries in between
+        /// are kept for followers that are slightly behind.
         compacted: LogIndex,
     },
 }
@@ -63,7 +64,8 @@ pub struct HardState {
 /// A message and the write that it waits for.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Send {
-    /// The message may leave once this write is durable; at once if this is [`WriteSeq::ZERO`].
+    /// The write that must be durable before the message is sent. [`WriteSeq::ZERO`] means that it can be sent
+    /// immediately.
     pub after: WriteSeq,
     /// The message.
     pub message: Message,
@@ -72,8 +74,8 @@ pub struct Send {
 /// A notification for the layer above the consensus.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Event {
-    /// A proposal was appended at `id`. It commits if the entry applied at that index has that term, and never
-    /// if it has another.
+    /// A proposal was appended at `id`. It has committed if the entry later applied at that index has the same term.
+    /// Otherwise it never will.
     Proposed {
         /// The caller's handle for the request.
         token: Token,
@@ -104,9 +106,9 @@ pub enum Event {
         /// The new commit index.
         index: LogIndex,
     },
-    /// A whole snapshot has arrived. The layer above decodes it, which may take any time, and then reports by
-    /// [`Input::SnapshotChecked`](crate::input::Input::SnapshotChecked) whether it can continue from it. Meanwhile the
-    /// node goes on as before.
+    /// A complete snapshot has arrived. The layer above should decode it, taking as long as it needs, and then report
+    /// whether it is usable with [`Input::SnapshotChecked`](crate::input::Input::SnapshotChecked). The node carries on
+    /// as usual in the meantime.
     SnapshotReceived {
         /// The snapshot.
         snapshot: ReceivedSnapshot,
@@ -116,24 +118,24 @@ pub enum Event {
         /// The last entry that the snapshot covers.
         last: EntryId,
     },
-    /// A snapshot has replaced much data, which is no longer needed. To drop it may take long, so that the layer above
-    /// may want to do that elsewhere.
+    /// A snapshot has made some data obsolete. Dropping a lot of data can be slow, so the layer above may want to do it
+    /// on another thread.
     Compacted {
         /// The entries that were removed from the log.
         entries: Vec<Entry>,
-        /// The snapshot before.
+        /// The previous snapshot.
         snapshot: Option<Box<Snapshot>>,
     },
-    /// A follower that needs a snapshot cannot take it. It is asked again and again, and the transfer continues as soon
-    /// as it can; otherwise it gets the next snapshot.
+    /// A follower that needs a snapshot can't accept it. The leader keeps asking, and resumes the transfer as soon as
+    /// it can. Otherwise, the follower gets the next snapshot.
     SnapshotRefused {
         /// The follower.
         node: NodeId,
-        /// Its reason.
+        /// Why the follower refused.
         refusal: SnapshotRefusal,
     },
-    /// A member has returned without state that it had acknowledged. The leader replicates nothing to it under its old
-    /// id: it must be removed, and may be added again under a new id.
+    /// A member has come back without state that it had acknowledged. The leader stops replicating to it under its old
+    /// id, so you must remove it. You can then add it again under a new id.
     StateLost {
         /// The node that has lost its state.
         node: NodeId,
@@ -148,8 +150,8 @@ pub enum Refusal {
         /// The leader as far as this node knows; `None` if it knows none.
         leader: Option<NodeId>,
     },
-    /// The node lost leadership before the request was committed: it may still take effect. Only a retry with the same
-    /// session and sequence is safe.
+    /// The node lost leadership before the request committed, so the request may still take effect. It is only safe to
+    /// retry with the same session and sequence number.
     Unknown {
         /// The leader as far as this node knows; `None` if it knows none.
         leader: Option<NodeId>,
@@ -168,7 +170,7 @@ pub enum Refusal {
         /// The node that lags.
         node: NodeId,
     },
-    /// Only a voter can be handed the leadership.
+    /// Leadership can only be transferred to a voter.
     NotVoter {
         /// The node without a vote.
         node: NodeId,

@@ -9,10 +9,10 @@ use xxhash_rust::xxh3::{Xxh3Default, xxh3_64};
 /// The number of bytes that are read at once.
 const PIECE: usize = 256 << 10;
 
-/// Where the bytes of an encoded state are: in memory, or in a file of the driver.
+/// Provides the bytes of an encoded state, either from memory or from one of the driver's files.
 pub trait StateSource: fmt::Debug + Send + Sync {
-    /// Reads `length` bytes from `offset` on. `None` if that fails. It may take as long as a disk does, so that no step
-    /// calls it.
+    /// Reads `length` bytes starting at `offset`, or returns `None` on failure. This may block on the disk, so steps
+    /// never call it.
     fn read(&self, offset: u64, length: usize) -> Option<Vec<u8>>;
 }
 
@@ -23,8 +23,10 @@ impl StateSource for Vec<u8> {
     }
 }
 
-/// The bytes of a state machine, with their size and hash. Both are computed once, outside of a step: the state may be
-/// large. For the same reason the bytes are read only where they are needed. States are equal if size and hash are.
+/// The encoded bytes of a state machine, with their size and hash.
+///
+/// Because the state may be large, the size and hash are computed once, outside any step, and the bytes are read only
+/// when needed. Two states are equal if their sizes and hashes are.
 #[derive(Clone)]
 pub struct EncodedState {
     size: u64,
@@ -41,13 +43,13 @@ impl EncodedState {
         Self { size, checksum, source: None, file: Some(number) }
     }
 
-    /// The same state, whose bytes are durable in the file with this number, and are read from `source`.
+    /// Returns a copy that records that the bytes are durable in file `number`, and reads them from `source`.
     #[must_use]
     pub fn moved_to(&self, number: u64, source: Arc<dyn StateSource>) -> Self {
         Self { source: Some(source), file: Some(number), ..*self }
     }
 
-    /// The same state, read from `source`, which has the same bytes.
+    /// Returns a copy that reads from `source`, which must contain the same bytes.
     #[must_use]
     pub fn read_from(&self, source: Arc<dyn StateSource>) -> Self {
         Self { source: Some(source), ..*self }
@@ -95,7 +97,7 @@ impl EncodedState {
         Some(hasher.digest() == self.checksum)
     }
 
-    /// All bytes, in parts of some hundred kilobytes.
+    /// Splits the state into parts of a few hundred kilobytes.
     pub fn parts(&self) -> impl Iterator<Item = StatePart> {
         (0..self.size).step_by(PIECE).map(|offset| self.part(offset, PIECE))
     }
@@ -146,7 +148,7 @@ impl fmt::Debug for EncodedState {
     }
 }
 
-/// A part of an encoded state, which is read where it is needed.
+/// A range within an encoded state, whose bytes are read on demand.
 #[derive(Clone)]
 pub struct StatePart {
     source: Option<Arc<dyn StateSource>>,

@@ -8,8 +8,8 @@
 
 /// The bugs that are injected in a node.
 pub trait Bugs: Copy {
-    /// Whether there can be any. A node with bugs may break its own assertions, so it does not check them: the checkers
-    /// outside must notice.
+    /// Whether this type can inject any bugs. A node with bugs may violate its own assertions, so it skips them and
+    /// leaves detection to the external checkers.
     const INJECTED: bool;
     /// Whether the node notes its [marks](crate::mark).
     const MARKS: bool = false;
@@ -17,13 +17,14 @@ pub trait Bugs: Copy {
     /// Whether `bug` is injected.
     fn has(self, bug: Bug) -> bool;
 
-    /// A set with its bugs that are [injected by name](InjectedBugs::with_named). By default there are none.
+    /// Returns a set containing the bugs that are [injected by name](InjectedBugs::with_named). By default there are
+    /// none.
     fn named(self) -> InjectedBugs {
         InjectedBugs::default()
     }
 }
 
-/// No bugs: the node as it should be.
+/// Injects no bugs, so the node behaves correctly.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct NoBugs;
 
@@ -41,7 +42,7 @@ impl Bugs for NoBugs {
 pub struct InjectedBugs([u64; 4]);
 
 impl InjectedBugs {
-    /// These bugs and no others.
+    /// Creates a set that contains exactly these bugs.
     pub fn new(bugs: impl IntoIterator<Item = Bug>) -> Self {
         let mut set = Self::default();
         for bug in bugs {
@@ -50,7 +51,8 @@ impl InjectedBugs {
         set
     }
 
-    /// Adds a bug that is no variant of [`Bug`], by its name in the simulator's catalogue. `None` if there is no such bug.
+    /// Adds a bug that isn't a variant of [`Bug`], using its name in the simulator's catalogue. Returns `None` if there
+    /// is no such bug.
     pub fn with_named(mut self, name: &str) -> Option<Self> {
         self.0[3] |= 1 << NAMES.iter().position(|known| *known == name)?;
         Some(self)
@@ -125,8 +127,11 @@ impl NamedBug {
     }
 }
 
-/// One bug. The simulator's catalogue says where each really happened, and which property must catch it. Programs match on
-/// all variants, so further bugs are [injected by name](InjectedBugs::with_named).
+/// A bug that can be injected into a node. The simulator's catalogue records where each one occurred in a real system,
+/// and which property must catch it.
+///
+/// This enum never gains variants, because programs match on it exhaustively. Newer bugs are [injected by
+/// name](InjectedBugs::with_named).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// Grants a vote without writing it to the disk.
@@ -149,7 +154,7 @@ pub enum Bug {
     IndexBeforeTerm,
     /// Requires that neither the last index nor the last term is lower.
     IndexAndTerm,
-    /// Compares a candidate's log only with the durable part of the own log.
+    /// Compares a candidate's log with only the durable part of the voter's own log.
     StaleViewOfOwnLog,
     /// Counts vote replies of any term.
     StaleVoteCounted,
@@ -185,8 +190,8 @@ pub enum Bug {
     CommitsUnverified,
     /// A follower that refuses a message commits its whole log.
     CommitsAtRefusal,
-    /// A refusal hints at the own commit index, not at the place where the logs may agree. This is legal, but it
-    /// removes what hides the two bugs around it.
+    /// A refusal hints at the follower's commit index, rather than at where the logs may agree. This is legal, but it
+    /// exposes the two neighbouring bugs.
     ConservativeHint,
     /// A leader keeps sending to a follower that has lost acknowledged entries.
     LostAcknowledgementIgnored,
@@ -376,7 +381,7 @@ pub enum Bug {
     SoleVoterIgnoresReadIndex,
     /// A leader compacts the entries behind a snapshot that a follower is still receiving.
     CompactsPastSentSnapshot,
-    /// Refuses to vote for a candidate that is no voter in the own configuration.
+    /// Refuses to vote for a candidate that isn't a voter in the node's own configuration.
     UnknownCandidateRefused,
     /// Refusing a vote restarts the election timer.
     RefusalRestartsTimer,

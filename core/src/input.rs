@@ -14,14 +14,14 @@ pub enum Input {
     Timeout,
     /// A message arrived. It may be late, duplicated or out of order.
     Message(Message),
-    /// A request of the layer above to replicate these bytes.
+    /// Asks the node to replicate these bytes.
     Propose {
         /// The caller's handle for the outcome.
         token: Token,
         /// The payload.
         data: Bytes,
     },
-    /// A request of the layer above for a log index at which a read is linearizable.
+    /// Asks for a log index at which a read is linearizable.
     Read {
         /// The caller's handle for the outcome.
         token: Token,
@@ -43,7 +43,7 @@ pub enum Input {
         /// The next leader.
         to: NodeId,
     },
-    /// An operator's request that the leader steps down. The next leader is left open.
+    /// An operator's request for the leader to step down, without choosing a successor.
     StepDown {
         /// The caller's handle for the outcome.
         token: Token,
@@ -75,26 +75,26 @@ pub enum Input {
 /// What the layer above found out about a received snapshot.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum SnapshotCheck {
-    /// It can continue from this snapshot.
+    /// The snapshot is valid, and the layer above can continue from it.
     Usable(Box<Snapshot>),
-    /// The bytes are not those that the leader announced.
+    /// The bytes don't match what the leader announced.
     Damaged,
-    /// The bytes are those of the leader, but it cannot read them: the leader runs another version.
+    /// The bytes are intact but can't be decoded, because the leader runs a different version.
     Unreadable,
 }
 
-/// How a read is confirmed. All modes but the last are linearizable.
+/// How a read is confirmed. Every mode except `Stale` is linearizable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum ReadMode {
-    /// By the leader, once a quorum has confirmed that it still leads (ReadIndex, thesis §6.4). All other nodes refuse.
+    /// The leader answers once a quorum has confirmed that it still leads (ReadIndex, thesis §6.4). Other nodes refuse.
     #[default]
     Leader,
-    /// By the leader alone while its lease lasts. This is linearizable as long as the drift of the clocks stays within
-    /// the configured bound (thesis §6.4.1). Without a lease like [`ReadMode::Leader`].
+    /// The leader answers on its own while its lease lasts, and otherwise falls back to [`ReadMode::Leader`]. This is
+    /// linearizable as long as clock drift stays within the configured bound (thesis §6.4.1).
     Lease,
-    /// By any node: it asks the leader for the index to read at (thesis §6.4).
+    /// Any node answers, after asking the leader which index to read at (thesis §6.4).
     Follower,
-    /// By any node, at once and without confirmation: the answer may come from an arbitrarily old state of the cluster.
+    /// Any node answers immediately, without confirmation. The answer can be arbitrarily out of date.
     Stale,
 }

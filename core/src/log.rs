@@ -104,8 +104,8 @@ impl Log {
         self.entries.truncate(keep);
     }
 
-    /// Removes the entries up to `index`, which becomes the base. Beyond the last entry removes all of them; below the
-    /// base does nothing. Returns the removed entries: if they are many, it takes long to drop them.
+    /// Removes the entries up to `index`, which becomes the new base. An index past the end removes every entry, and
+    /// one below the base does nothing. The removed entries are returned, because dropping many of them can be slow.
     pub fn compact(&mut self, index: LogIndex) -> Vec<Entry> {
         let index = index.min(self.last().index);
         let Some(term) = self.term(index).filter(|_| self.base.index < index) else { return Vec::new() };
@@ -118,8 +118,8 @@ impl Log {
         mem::replace(&mut self.entries, kept)
     }
 
-    /// The new base if only the latest entries up to `last` stay in the log: at most `entries` of them, and
-    /// at most `bytes` bytes.
+    /// Returns the base that would keep only the most recent entries up to `last`, limited to `entries` entries and
+    /// `bytes` bytes.
     pub fn trailing_base(&self, last: LogIndex, entries: u64, bytes: u64) -> LogIndex {
         let base = LogIndex(last.0.saturating_sub(entries)).max(self.base.index);
         let limit = usize::try_from(last.0.saturating_sub(base.0)).unwrap_or(usize::MAX);
@@ -134,8 +134,8 @@ impl Log {
         self.slice(base.next(), limit).iter().rev().find(exceeds).map_or(base, |entry| entry.id.index)
     }
 
-    /// Makes this the log that continues a snapshot whose last entry is `last`: removes the entries up to `compacted`,
-    /// or all entries if the log does not hold `last`, because it then belongs to another history.
+    /// Adjusts the log to follow a snapshot whose last entry is `last`, by removing the entries up to `compacted`. If
+    /// the log doesn't contain `last`, it belongs to a different history, so every entry is removed.
     pub fn continue_from_snapshot(&mut self, last: EntryId, compacted: LogIndex) {
         if self.contains(last) {
             self.compact(compacted);
@@ -144,10 +144,11 @@ impl Log {
         }
     }
 
-    /// The last entry whose index is at most `bound.index` and whose term is at most `bound.term`. If another
-    /// log holds `bound`, no entry of this one after the answer can be in that other log at or before
-    /// `bound`: both sides skip that far when their logs diverge (Raft §5.3 end). `None` if that entry has been
-    /// compacted away.
+    /// Returns the last entry whose index and term are both at most those of `bound`, or `None` if it has been
+    /// compacted.
+    ///
+    /// If another log contains `bound`, none of this log's later entries can match that log at or before `bound`. Both
+    /// sides use this to skip ahead when their logs diverge (Raft §5.3 end).
     pub fn last_possible_match(&self, bound: EntryId) -> Option<EntryId> {
         let offset = bound.index.0.checked_sub(self.base.index.0)?;
         let candidates = usize::try_from(offset).unwrap_or(usize::MAX).min(self.entries.len());

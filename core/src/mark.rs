@@ -6,7 +6,7 @@
 
 use crate::injected_bug::{Bug, Bugs, InjectedBugs};
 
-/// The bugs `B`, for a node that also notes its marks.
+/// Wraps the bugs `B`, and makes the node record its marks as well.
 #[derive(Clone, Copy, Debug)]
 pub struct WithMarks<B>(pub B);
 

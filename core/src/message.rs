@@ -47,8 +47,8 @@ pub enum Body {
         /// Whether the vote was granted.
         granted: bool,
     },
-    /// Replicates entries (Raft §5.3). Without entries it is a heartbeat, which is answered at once, whatever the
-    /// follower's disk does.
+    /// Replicates entries (Raft §5.3). Without entries it is a heartbeat, which the follower answers immediately,
+    /// without waiting for its disk.
     AppendEntries {
         /// The entry just before `entries`.
         prev: EntryId,
@@ -78,7 +78,7 @@ pub enum Body {
         snapshot: SnapshotId,
         /// How many bytes the follower holds, from the first on: the offset at which to continue.
         received: u64,
-        /// Why the follower takes no bytes of this snapshot; `None` if it does.
+        /// Why the follower refuses this snapshot, or `None` if it accepts it.
         refusal: Option<SnapshotRefusal>,
     },
     /// "Campaign now": the leader hands over to a voter that holds all of its log (thesis §3.10).
@@ -120,9 +120,11 @@ pub struct SnapshotChunk {
     pub offset: u64,
     /// The bytes of the chunk. The sender's driver reads them when it sends the message.
     pub bytes: StatePart,
-    /// The incarnation of the blank node, if the leader knows that it is new; `None` for a follower that only lags. A
-    /// blank node accepts a snapshot only for its own incarnation: after it has lost its disk it must not continue with
-    /// a snapshot that was meant for its previous incarnation, or for a node that remembers its votes.
+    /// The blank node's incarnation, if the leader knows that the node is new, or `None` for a follower that is merely
+    /// behind.
+    ///
+    /// A blank node accepts only a snapshot that is addressed to its own incarnation. After losing its disk, it must
+    /// not continue from one that was meant for its previous incarnation, or for a node that remembers its votes.
     pub newcomer: Option<u64>,
     /// The leader's contact round, echoed in the answer.
     pub round: Round,
@@ -132,7 +134,8 @@ pub struct SnapshotChunk {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub enum SnapshotRefusal {
-    /// It is larger than the follower accepts ([`Config::max_snapshot_bytes`](crate::config::Config::max_snapshot_bytes)).
+    /// The snapshot is larger than the follower's
+    /// [`Config::max_snapshot_bytes`](crate::config::Config::max_snapshot_bytes).
     TooLarge,
     /// The follower cannot decode it: the leader runs another version.
     Unreadable,
@@ -156,8 +159,8 @@ pub struct SnapshotId {
 pub enum AppendOutcome {
     /// The follower's log agrees with the leader's up to `matched`, durably.
     Accepted {
-        /// `prev.index` plus the number of entries in the message answered, never more. It is less in the answer to a
-        /// heartbeat while the rest is being written, and 0 while the term is.
+        /// At most `prev.index` plus the number of entries in the message being answered. A reply to a heartbeat
+        /// reports less while entries are still being written, and 0 while the term is still being written.
         matched: LogIndex,
     },
     /// The follower's log does not hold `prev`.
@@ -201,8 +204,8 @@ pub enum Payload {
 }
 
 impl Payload {
-    /// The size in bytes that an entry with this payload counts against limits: the payload's own, and a constant for
-    /// the entry.
+    /// Returns how many bytes an entry with this payload counts for in limits: the payload's size plus a fixed
+    /// overhead.
     pub fn size(&self) -> usize {
         const ENTRY: usize = 24;
         ENTRY

@@ -126,8 +126,9 @@ impl JointMajority {
         }
     }
 
-    /// Whether every quorum of this pair shares a node with every quorum of `other`, so that the two cannot decide
-    /// independently (thesis §4.1, §4.3). Exact. Without voters the empty set is a quorum, and it overlaps with none.
+    /// Returns whether every quorum of this configuration shares a node with every quorum of `other`, so that the two
+    /// can't make independent decisions (thesis §4.1, §4.3). The result is exact. If there are no voters, the empty set
+    /// is a quorum, and it overlaps with nothing.
     pub fn overlaps(&self, other: &JointMajority) -> bool {
         // The contribution of a node to a quorum depends only on its kind, so that it is enough to count the kinds.
         let mut nodes = [[0; KINDS + 1]; KINDS + 1];

@@ -33,20 +33,20 @@ impl Snapshot {
     }
 }
 
-/// A snapshot whose bytes have all arrived from a leader. They are not checked yet, because that takes long if the state
-/// is large.
+/// A snapshot that has been fully received from a leader. Its bytes haven't been verified yet, because that is slow for
+/// a large state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReceivedSnapshot {
     /// The snapshot that the leader announced.
     pub id: SnapshotId,
     /// The configuration at its last entry.
     pub membership: Membership,
-    /// Its bytes, in order.
+    /// The snapshot's bytes, in order.
     pub chunks: Vec<StatePart>,
 }
 
 impl ReceivedSnapshot {
-    /// Joins the chunks. `None` if they are not the bytes that the leader announced.
+    /// Joins the chunks, or returns `None` if they don't match what the leader announced.
     pub fn join(self) -> Option<Snapshot> {
         let data = EncodedState::of_parts(self.chunks, self.id.size, self.id.checksum)?;
         Some(Snapshot { last: self.id.last, membership: self.membership, data })

@@ -2,8 +2,8 @@
 
 use crate::{Key, Model, Operation, Outcome};
 
-/// Whether a history is linearizable. The time it takes grows exponentially with the number of operations: up to ten are
-/// fast.
+/// Decides whether a history is linearizable by brute force. This takes exponential time, and is only fast for up to
+/// about ten operations.
 pub fn is_linearizable<M: Model>(model: &M, history: &[Operation<M::Command, M::Answer>]) -> bool {
     has_order_from(model, history, &model.initial(), u64::MAX).expect("there is no limit")
 }

@@ -1,12 +1,13 @@
 //! A cycle of transactions as data, for a picture of it.
 
-/// A transaction of a cycle, and why it must come before the next one. After the last one comes the first.
+/// One transaction in a cycle, and the reason why it must precede the next one. The last step leads back to the first.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct CycleStep {
-    /// The number in the name by which the text of the violation calls it: 1 for `T1`.
+    /// The transaction's number in the violation's text, such as 1 for `T1`.
     pub label: usize,
-    /// The number of its operation. The function or the field that has the step says in which list.
+    /// The index of the transaction's operation. The function or field that provides the step documents which list this
+    /// refers to.
     pub operation: usize,
     /// A clause, such as `T1 ended before T2 began`.
     pub reason: String,

@@ -4,10 +4,10 @@ use crate::{Name, Value};
 use std::fmt::Debug;
 use std::hash::Hash;
 
-/// A system as one client would see it if there were no other clients.
+/// A sequential specification: how the system would behave if it had only one client.
 ///
-/// Two methods are required. The others have defaults that are always correct. Most of them make the checker faster:
-/// try [`key`](Model::key) first.
+/// You only need to implement two methods. The rest have defaults that are always correct, and most of them exist to
+/// speed up the checker. If checking is slow, start with [`key`](Model::key).
 ///
 /// ```
 /// use seaworthy_history::Model;
@@ -46,46 +46,47 @@ pub trait Model {
     /// The state before the first operation.
     fn initial(&self) -> Self::State;
 
-    /// The answer to a command in a state, and the state after it; `None` if the command does not change the state.
-    /// Every command must have an answer in every state: an error is an answer too.
+    /// Returns the answer to a command and the resulting state, or `None` for the state if it is unchanged. Every
+    /// command must have an answer in every state, so treat errors as answers too.
     fn step(&self, state: &Self::State, command: &Self::Command) -> (Self::Answer, Option<Self::State>);
 
-    /// Whether the history can contain the answer `seen` if the answer was `given`. They are equal unless the history
-    /// contains only a part of each answer.
+    /// Returns whether the recorded answer `seen` is consistent with the model's answer `given`. The default compares
+    /// them for equality. Override it if the history records only part of each answer.
     fn fits(&self, seen: &Self::Answer, given: &Self::Answer) -> bool {
         seen == given
     }
 
-    /// The part of the system that a command uses. Parts are checked one by one, which is much faster. So no command
-    /// may read or change two of them, and each part starts in the initial state.
+    /// Returns the part of the system that a command uses. Parts are checked independently, which is much faster. No
+    /// command may read or change more than one part, and each part starts in the initial state.
     fn key<'a>(&self, command: &'a Self::Command) -> Key<'a> {
         let _ = command;
         Key::Whole
     }
 
-    /// How a command with this answer uses the state. `None` stands for an answer that is not known. The checker trusts
-    /// the result: a wrong one can make its verdict wrong.
+    /// Describes how a command with this answer uses the state. `answer` is `None` if it is unknown. The checker trusts
+    /// this result, so a mistake here can produce a wrong verdict.
     fn effect(&self, command: &Self::Command, answer: Option<&Self::Answer>) -> Effect<Self::State> {
         let _ = (command, answer);
         Effect::Any
     }
 
-    /// Whether any number of commands whose effect is [`Effect::Update`] or [`Effect::Any`] could lead from one state to
-    /// another one. It may return true if that is not known.
+    /// Returns whether some sequence of [`Effect::Update`] and [`Effect::Any`] commands could lead from one state to
+    /// the other. It is always safe to return true.
     fn may_lead(&self, from: &Self::State, to: &Self::State) -> bool {
         let _ = (from, to);
         true
     }
 
-    /// Whether two commands give the same answers and the same state in both orders, from every state. It may return false
-    /// if that is not known.
+    /// Returns whether two commands produce the same answers and state in either order, from every state. It is always
+    /// safe to return false.
     fn commute(&self, left: &Self::Command, right: &Self::Command) -> bool {
         let _ = (left, right);
         false
     }
 
-    /// For a state that consists of many fields: what a command with this answer reads and writes. If all operations have
-    /// such a description, the checker uses it instead of [`step`](Model::step), and never copies a state.
+    /// Describes which fields a command with this answer reads and writes, for a state that consists of many fields. If
+    /// every operation has such a description, the checker uses it instead of [`step`](Model::step), and never copies
+    /// the state.
     fn field_effect<'a>(
         &self,
         command: &'a Self::Command,
@@ -95,8 +96,8 @@ pub trait Model {
         None
     }
 
-    /// Decides the operations on one part with an algorithm of this model. They are sorted by call, and the state before
-    /// them is `start`. `None` leaves them to the general search.
+    /// Checks one part's operations with an algorithm that is specific to this model. The operations are sorted by call
+    /// time, and begin in the state `start`. Return `None` to fall back on the general search.
     fn decide<'a>(
         &self,
         start: &'a Self::State,
@@ -118,7 +119,7 @@ pub trait Model {
         answer
     }
 
-    /// A command and its answer for the reader of an explanation. `None` stands for an answer that is not known.
+    /// Formats a command and its answer for an explanation. `answer` is `None` if it is unknown.
     fn describe(&self, command: &Self::Command, answer: Option<&Self::Answer>) -> String {
         match answer {
             Some(answer) => format!("{command:?} -> {answer:?}"),
@@ -141,22 +142,22 @@ pub enum Key<'a> {
 /// How an operation uses the state.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Effect<S> {
-    /// It changes nothing, and this answer is possible in this state only.
+    /// The operation changes nothing, and its answer is only possible in this state.
     Read(S),
-    /// It changes nothing, and this answer is possible in every state except this one.
+    /// The operation changes nothing, and its answer is possible in every state except this one.
     ReadOther(S),
-    /// It changes nothing.
+    /// The operation changes nothing, and nothing more is known about it.
     ReadAny,
-    /// This answer is possible in every state, and the state after it is always this one.
+    /// The answer is possible in every state, and the operation always results in this state.
     Write(S),
-    /// This answer is possible in some states, and the state after it is always this one.
+    /// The answer is possible in some states, and the operation always results in this state.
     ConditionalWrite(S),
-    /// This answer is possible in the first state only, and the state after it is the second one. If the answer is not
-    /// known: in all states except the first one, the command changes nothing.
+    /// The answer is only possible in the first state, and the operation results in the second. If the answer is
+    /// unknown, the command must change nothing in any other state.
     Replace(S, S),
-    /// This answer is possible in every state, and the state after it depends on the one before it.
+    /// The answer is possible in every state, and the resulting state depends on the previous one.
     Update,
-    /// Something else, or not known.
+    /// The operation has some other effect, or its effect is unknown.
     Any,
 }
 
@@ -193,7 +194,7 @@ impl<S: Eq> Effect<S> {
 /// The fields that an operation reads and writes, each with a value. `None` stands for the initial value of a field.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FieldEffect<'a> {
-    /// The answer is possible exactly if the fields have these values before the operation.
+    /// The answer is possible if and only if the fields have these values before the operation.
     pub reads: Vec<(&'a Value, Option<&'a Value>)>,
     /// Whether the answer also requires that all other fields have their initial value.
     pub reads_all: bool,
@@ -206,21 +207,21 @@ pub struct FieldEffect<'a> {
 pub struct OperationView<'a, C, A> {
     /// What the client asked for.
     pub command: &'a C,
-    /// The answer that it must give if it takes effect; `None` if that is not known.
+    /// The answer that the operation must give if it takes effect, or `None` if it is unknown.
     pub answer: Option<&'a A>,
-    /// The earliest time at which it can take effect.
+    /// The earliest time at which the operation can take effect.
     pub call: u64,
-    /// The latest time at which it can take effect; [`u64::MAX`] if there is none.
+    /// The latest time at which the operation can take effect, or [`u64::MAX`] if there is no limit.
     pub end: u64,
-    /// Whether an order must contain it.
+    /// Whether every valid order must include this operation.
     pub is_required: bool,
 }
 
 /// The result of [`Model::decide`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Decision {
-    /// This order gives all answers. The operations are numbered from 0.
+    /// This order explains every answer. The operations are numbered from 0.
     Order(Vec<u32>),
-    /// No order gives all answers.
+    /// No order explains every answer.
     NoOrder,
 }

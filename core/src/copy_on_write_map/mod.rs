@@ -119,7 +119,7 @@ impl<K: Ord + Clone, V: Clone> CopyOnWriteMap<K, V> {
         self.get(key).is_some()
     }
 
-    /// The value of `key`, to be changed in place.
+    /// Returns a mutable reference to the value of `key`.
     pub fn get_mut(&mut self, key: &K) -> Option<&mut V> {
         let mut node = Arc::make_mut(self.root.as_mut()?);
         loop {

@@ -19,10 +19,10 @@ pub(crate) use primitives::{Reader, put_bytes, put_list, put_option, put_pair, p
 
 use alloc::vec::Vec;
 
-/// A command or an answer as bytes.
+/// Converts a command or an answer to and from bytes.
 pub trait Encoding: Sized {
-    /// [`ByHand`] in every implementation outside of this crate. The simulator derives a workload and a text form for
-    /// commands that are encoded [`BySerde`].
+    /// Set this to [`ByHand`] in your own implementations. For commands that are encoded [`BySerde`], the simulator
+    /// derives a workload and a text form automatically.
     type Method;
 
     /// Appends the value to `out`. Equal values must have equal bytes.
@@ -42,10 +42,11 @@ pub trait Encoding: Sized {
     }
 }
 
-/// The state of an application as bytes. Both methods run beside the steps of a node, which they never delay.
+/// Converts an application's state to and from bytes. Both methods run in the background, so they never delay a node's
+/// steps.
 pub trait StateEncoding: Sized {
-    /// The state in pieces of at most some hundred kilobytes, each encoded when it is needed. Equal states must have
-    /// equal bytes.
+    /// Encodes the state lazily, in pieces of at most a few hundred kilobytes. Equal states must produce the same
+    /// bytes.
     fn encode_in_pieces(&self) -> impl Iterator<Item = Vec<u8>>;
 
     /// Restores the state that was encoded. Must accept any input.

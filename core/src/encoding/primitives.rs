@@ -190,7 +190,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Why bytes are refused.
+/// Why bytes could not be decoded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DecodeError {
     /// The offset of the invalid part.
@@ -199,7 +199,7 @@ pub struct DecodeError {
     pub problem: Problem,
 }
 
-/// The problems that bytes can have.
+/// The kinds of problems that decoding can find.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Problem {
     /// The bytes end too early.
@@ -211,11 +211,11 @@ pub enum Problem {
         /// The supported version.
         known: u8,
     },
-    /// A number is above 64 bits, or not in its shortest form.
+    /// A number doesn't fit in 64 bits, or isn't in its shortest form.
     Number,
     /// A byte that identifies a kind or an option has an unknown value.
     Tag,
-    /// An element is not above the one before it.
+    /// An element isn't greater than the one before it.
     OutOfOrder,
     /// A session limit is zero, or the maximum number of sessions is above 32 bits.
     Limit,
@@ -227,7 +227,7 @@ pub enum Problem {
     EmptyCollection,
     /// There are bytes after the end.
     Trailing,
-    /// The bytes are no value of the type that the application expects.
+    /// The bytes aren't a valid value of the type that the application expects.
     Value,
     /// The configuration is invalid.
     Membership(MembershipError),

@@ -15,7 +15,8 @@ pub enum File {
     Segment(u64),
     /// The segment of this number while it is incomplete.
     Temporary(u64),
-    /// An empty file. It says that the segment of this number was created, so that its loss is noticed.
+    /// An empty marker file that records that this segment was created, so that recovery notices if the segment is
+    /// lost.
     Latest(u64),
     /// The encoded state after an entry. It counts only if a segment names it.
     Snapshot {
@@ -76,13 +77,16 @@ impl fmt::Display for File {
 
 /// One operation on the disk.
 ///
-/// The driver carries out operations strictly in order, each after the previous one has succeeded. After a failure it
-/// stops, and the disk is recovered as after a crash: the state on the disk is unknown, and a second attempt may
-/// succeed without any effect (an fsync that failed once has lost its pages).
+/// The driver must perform operations strictly in order, each only after the previous one has succeeded. If one fails,
+/// the driver must stop and recover the disk as it would after a crash. Retrying isn't safe, because the disk's state
+/// is unknown and a second attempt may report success without doing anything. For example, a failed fsync has already
+/// discarded its pages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum DiskOperation {
-    /// Creates an empty file, in place of an existing file with this name. A driver may reuse an old file instead: for a
-    /// segment one that has only durable zeros, for a snapshot one that it shortens durably once that is written.
+    /// Creates an empty file, replacing any existing file with this name.
+    ///
+    /// A driver may recycle an old file instead. For a segment, the file must contain only durable zeros. For a
+    /// snapshot, the driver must durably truncate the file once it has been written.
     Create(File),
     /// Writes bytes at an offset, which is at most the length of the file.
     Write {
@@ -95,7 +99,7 @@ pub enum DiskOperation {
     },
     /// Makes the contents and the length of the file durable, but not its name.
     Sync(File),
-    /// Renames a file, in place of an existing file with the new name.
+    /// Renames a file, replacing any existing file with the new name.
     Rename {
         /// The old name.
         from: File,
@@ -106,13 +110,12 @@ pub enum DiskOperation {
     SyncDirectory,
     /// Deletes a file.
     Delete(File),
-    /// Deletes all snapshot files before this one in the order of [`File`]: those of earlier entries, and of the same
-    /// entry with a lower number. No segment needs them any more, and no segment ever will: the snapshots of a node never
-    /// go back.
+    /// Deletes all snapshot files that sort before this one: those for earlier entries, and those for the same entry
+    /// with a lower number. No segment will ever need them again, because a node's snapshots never move backwards.
     DeleteSnapshotsBefore(File),
 }
 
-/// Bytes followed by zeros. Most of a small batch is padding up to the end of a sector, which needs no memory this way.
+/// Bytes followed by zeros. Most of a small batch is padding to the end of a sector, and this avoids allocating it.
 #[derive(Clone, Debug, PartialEq, Eq, Default)]
 pub struct PaddedBytes {
     /// The bytes before the zeros.

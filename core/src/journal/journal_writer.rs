@@ -17,14 +17,14 @@ use alloc::collections::VecDeque;
 use alloc::vec::Vec;
 use core::mem;
 
-/// The journal of one node: its write queue on its disk.
+/// Stores one node's write queue on its disk.
 ///
-/// A driver appends records, ends the batch with [`sync`](Self::sync), and carries out the operations one by one until
-/// there are none. [`durable`](Self::durable) says which writes may be reported as persisted.
+/// A driver appends records, ends the batch with [`sync`](Self::sync), and then performs the resulting operations one
+/// by one until none are left. [`durable`](Self::durable) tells it which writes it may report as persisted.
 ///
 /// - `reached <= underway <= issued`, in both of their fields.
-/// - Every entry of a segment follows `continues` of this segment: replaced entries are in one segment, or the new ones
-///   begin another segment.
+/// - Every entry in a segment comes after that segment's `continues`. So either the replaced entries are all in one
+///   segment, or their replacements start a new one.
 #[derive(Debug)]
 pub struct Journal<F = NoBugs> {
     identity: Identity,
@@ -80,14 +80,14 @@ struct DurabilityProgress {
 }
 
 impl<F: Bugs> Journal<F> {
-    /// A journal in an empty directory, for a node that starts from `state`.
+    /// Creates a journal in an empty directory, for a node that starts from `state`.
     ///
-    /// Only for a new node: a node that lost its disk may have acknowledged entries and granted votes, and an empty
-    /// journal would break them. A crash before all operations have been carried out may leave a disk without a
-    /// journal; format it again.
+    /// Only use this for a new node. A node that lost its disk may have acknowledged entries and granted votes, and an
+    /// empty journal would break those promises. If the host crashes before all the operations complete, the disk may
+    /// be left without a journal, and you should format it again.
     ///
     /// # Panics
-    /// If the sector size is 0.
+    /// Panics if the sector size is 0.
     pub fn format(identity: Identity, journal_config: JournalConfig, bugs: F, state: &DurableState) -> Self {
         let start = JournalStart {
             segment: 0,
@@ -201,8 +201,8 @@ impl<F: Bugs> Journal<F> {
         }
     }
 
-    /// Seals all durable records, so that recovery never takes them for a torn tail, at the cost of one more sync. Each
-    /// batch seals the batches before it, so that only a driver with nothing to write needs this method.
+    /// Seals all durable records at the cost of one more sync, so that recovery never mistakes them for a torn tail.
+    /// Every batch seals the ones before it, so a driver only needs this when it has nothing else to write.
     pub fn seal(&mut self) {
         self.sync();
         if self.issued.sealed < self.issued.durable {
@@ -210,7 +210,7 @@ impl<F: Bugs> Journal<F> {
         }
     }
 
-    /// The next operation for the disk. The call also reports that all operations before it have succeeded.
+    /// Returns the next disk operation. Calling this also confirms that all earlier operations have succeeded.
     pub fn next_operation(&mut self) -> Option<DiskOperation> {
         self.reached = self.underway;
         let (operation, progress) = self.queue.pop_front()?;
@@ -223,8 +223,8 @@ impl<F: Bugs> Journal<F> {
         self.reached.durable
     }
 
-    /// The last sealed write. If the bytes of a write up to it are corrupted, recovery refuses the disk instead of
-    /// taking them for a torn tail.
+    /// Returns the last sealed write. If any write up to this one is corrupted, recovery refuses the disk instead of
+    /// treating the damage as a torn tail.
     pub fn sealed(&self) -> WriteSeq {
         self.reached.sealed
     }

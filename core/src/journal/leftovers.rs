@@ -28,8 +28,9 @@ impl NeededFiles {
     }
 }
 
-/// The files that a recovery would report as [leftovers](super::RecoveryReport::leftovers), in the order of `files`. It
-/// reads only the first record of the newest segment. `None` if that is damaged, or has a format before version 3.
+/// Returns the files that a recovery would report as [leftovers](super::RecoveryReport::leftovers), in the order of
+/// `files`. This reads only the first record of the newest segment, and returns `None` if that record is damaged or
+/// predates format version 3.
 pub fn leftovers<'a>(
     identity: Identity,
     files: impl Iterator<Item = (&'a str, &'a [u8])>,

@@ -210,7 +210,7 @@ pub struct JournalConfig {
     pub sector_size: u64,
     /// The length in bytes at which a new segment begins.
     pub segment_size: u64,
-    /// Bytes of zeros that are written ahead of the log. A sync is faster if it does not change the length of a file.
+    /// How many bytes of zeros to write ahead of the log. Syncs are faster when they don't change the file's length.
     pub preallocated: u64,
 }
 

@@ -10,9 +10,9 @@ pub trait ReadableFile {
     /// The length in bytes.
     fn size(&self) -> u64;
 
-    /// The first `length` bytes, at most [`size`](Self::size). They may be read into `buffer`, which is reused for all
-    /// files. `None` if they cannot be read. Zeros that are more than 64 bytes past the end of each write of data that
-    /// was ever begun may be left out.
+    /// Returns the first `length` bytes, where `length` is at most [`size`](Self::size), or `None` if they can't be
+    /// read. You may read them into `buffer`, which is reused for every file. You may omit zeros that lie more than 64
+    /// bytes past the end of every data write that was ever started.
     fn read_start<'a>(&'a self, length: usize, buffer: &'a mut Vec<u8>) -> Option<&'a [u8]>;
 
     /// Opens the file of a snapshot, which is also read after the recovery. `None` if that fails.

@@ -20,8 +20,8 @@ use alloc::vec::Vec;
 /// The result of a successful recovery.
 #[derive(Debug)]
 pub struct Recovery<F = NoBugs> {
-    /// The durable state. A node may start from it once all operations of `journal` have been carried out; until then
-    /// parts of it may be in a cache alone.
+    /// The durable state. Don't start a node from it until all of `journal`'s operations have completed, because until
+    /// then parts of it may exist only in a cache.
     pub durable: DurableState,
     /// The journal that continues after this state.
     pub journal: Journal<F>,
@@ -51,20 +51,20 @@ pub struct TornTail {
     pub file: File,
     /// The offset of the first torn record.
     pub offset: u64,
-    /// The number of bytes from there to the last that is not zero.
+    /// The number of bytes from that offset to the last non-zero byte.
     pub bytes: u64,
 }
 
 impl<F: Bugs> Journal<F> {
-    /// Recovers the journal from the files of a directory, each with its name and contents.
+    /// Recovers the journal from a directory's files, given as names and contents.
     ///
-    /// Accepts any files, at a cost in proportion to their size.
+    /// This accepts arbitrary files, and takes time proportional to their size.
     ///
     /// # Panics
-    /// If the sector size is 0.
+    /// Panics if the sector size is 0.
     ///
     /// # Errors
-    /// If a journal of `identity` cannot have left these files after any sequence of crashes.
+    /// Returns an error if no sequence of crashes could have left a journal for `identity` in this state.
     pub fn recover<'a>(
         identity: Identity,
         journal_config: JournalConfig,

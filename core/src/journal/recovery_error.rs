@@ -7,10 +7,10 @@ use core::fmt;
 /// Why the files of a directory are not a valid journal. Recovery changes none of them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RecoveryError {
-    /// There is no file of a journal. A new node starts with [`Journal::format`](super::Journal::format); a node that has
-    /// run before has lost its disk.
+    /// The directory contains no journal. A new node should call [`Journal::format`](super::Journal::format). For a
+    /// node that has run before, this means that it has lost its disk.
     Unformatted,
-    /// A segment is missing that was created, as another file says.
+    /// A segment is missing, although another file shows that it was created.
     MissingSegment {
         /// The number of the missing segment.
         segment: u64,
@@ -20,7 +20,7 @@ pub enum RecoveryError {
         /// The missing file.
         file: File,
     },
-    /// The file of the latest snapshot has other bytes than it should have.
+    /// The latest snapshot's file doesn't have the expected contents.
     WrongSnapshot {
         /// The file.
         file: File,
@@ -60,18 +60,18 @@ pub enum RecoveryError {
         /// The node that it should belong to.
         expected: NodeId,
     },
-    /// The segment has the file name of another.
+    /// The segment's file name doesn't match the number in its header.
     Misnamed {
         /// The file.
         file: File,
         /// The segment number in the header.
         segment: u64,
     },
-    /// The file is shorter than it was.
+    /// The file has been truncated.
     Shortened {
         /// The segment or snapshot.
         file: File,
-        /// Its length in bytes.
+        /// The file's length in bytes.
         length: u64,
     },
     /// The segment does not continue the one before it, although both are undamaged.
@@ -90,7 +90,7 @@ pub enum RecoveryError {
         /// All records before this position were durable.
         durable_before: u64,
     },
-    /// The checksums are right, but no journal writes such a record or header.
+    /// The checksums match, but the record or header isn't one that a journal would write.
     Malformed {
         /// The segment.
         file: File,

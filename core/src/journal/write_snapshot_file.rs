@@ -9,11 +9,11 @@ use core::{iter, mem};
 /// The file is synced whenever it has grown by this number of bytes. A sync of the log waits for hardly more than these.
 const PIECE: usize = 1 << 20;
 
-/// The operations that make `state` durable as `file`, in order. Only after the last one may a record of the log name the
-/// file. Neither the log nor other files depend on them, so that they may be carried out on another thread.
+/// Returns the operations that store `state` durably as `file`. A log record may refer to the file only after the last
+/// one has completed. Nothing else depends on them, so they can run on another thread.
 ///
 /// # Panics
-/// If the state cannot be read: a state without a file is in memory.
+/// Panics if the state can't be read, which shouldn't happen because a state without a file is in memory.
 pub fn write_snapshot_file(
     file: File,
     state: &EncodedState,

@@ -15,7 +15,7 @@ pub const VALUE_MAX: usize = 1 << 20;
 /// The maximum number of keys in one answer to KEYS.
 pub const KEYS_MAX: usize = 1_000;
 
-/// One command. Keys, fields, members and values may be any bytes, also none.
+/// A command for the key-value store. Keys, fields, members and values can be any bytes, and can be empty.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Command {
     /// `SET key value`: sets a key of any type to a STRING. Answers [`Answer::Ok`].
@@ -116,16 +116,15 @@ pub enum Command {
         /// The key.
         key: Bytes,
     },
-    /// `KEYS [prefix [after]]`: lists the keys of any type that begin with a prefix, in order, as
-    /// [`Answer::Members`]: at most [`KEYS_MAX`]. If there are so many, the last one is `after` in the command for the
-    /// next ones; if there are fewer, no more follow.
+    /// `KEYS [prefix [after]]`: lists up to [`KEYS_MAX`] keys of any type that start with a prefix, in order, as
+    /// [`Answer::Members`]. If the answer is full, pass its last key as `after` to get the next page.
     ///
-    /// Each answer shows one moment. Several answers show several moments: together they have each key that existed all
-    /// the time, no key that never did, and no key twice.
+    /// Each page reflects a single moment, but different pages reflect different moments. Together they include every
+    /// key that existed throughout, no key that never existed, and no key twice.
     Keys {
         /// The prefix; empty for all keys.
         prefix: Bytes,
-        /// The keys in the answer are above this one; `None` to begin with the first.
+        /// Only keys greater than this one are listed. Use `None` to start from the beginning.
         after: Option<Bytes>,
     },
 }
@@ -176,7 +175,7 @@ impl Command {
         }
     }
 
-    /// Whether the command changes nothing in any state, so that it need not go through the log.
+    /// Returns whether the command never changes the state, so that it doesn't have to go through the log.
     #[inline]
     pub fn is_read(&self) -> bool {
         match self {

@@ -15,7 +15,7 @@ pub enum QuoteError {
     Unclosed {
         /// The opening quote, `'` or `"`.
         quote: char,
-        /// Its position in characters, from 1.
+        /// The quote's position in characters, starting at 1.
         column: usize,
     },
     /// A backslash in double quotes does not begin a known escape.

@@ -9,8 +9,8 @@ use crate::types::Bytes;
 use alloc::vec::Vec;
 use core::hint::black_box;
 
-/// The maximum bytes of an answer with all elements of a HASH or SET. Each element counts for 64 bytes more than
-/// it has.
+/// The size limit for an answer that lists all the elements of a HASH or SET. Each element counts as its length plus 64
+/// bytes.
 pub const ANSWER_MAX: usize = 4 << 20;
 
 /// The approximate memory that a field, value or member of an answer needs besides its bytes.
@@ -140,7 +140,7 @@ impl Store {
         self.digest.get()
     }
 
-    /// Runs any command. Total: every command has an answer in every state.
+    /// Executes a command. This never fails, because every command has an answer in every state.
     pub fn execute(&mut self, command: &Command) -> Answer {
         match command {
             Command::Set { key, value } => self.set(key, value),

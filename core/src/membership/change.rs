@@ -7,8 +7,8 @@ use crate::types::NodeId;
 use alloc::collections::BTreeSet;
 use core::fmt;
 
-/// A change of one node. Of several changes of the same node the last one counts. A change to the node's present state
-/// has no effect.
+/// A change to one node's membership. If several changes name the same node, the last one wins. A change that matches
+/// the node's current state has no effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Change {
     /// The node gets a vote. A learner is promoted.
@@ -29,11 +29,11 @@ impl Change {
 }
 
 impl Membership {
-    /// The next configuration for an operator's request: the final one if at most one voter is added or removed,
-    /// otherwise a joint configuration that the leader leaves by itself.
+    /// Returns the next configuration for an operator's request. If at most one voter is added or removed, this is the
+    /// final configuration. Otherwise it is a joint configuration that the leader leaves automatically.
     ///
     /// # Errors
-    /// Those of [`enter_joint`](Self::enter_joint).
+    /// Fails in the same cases as [`enter_joint`](Self::enter_joint).
     pub fn change(&self, changes: &[Change]) -> Result<Self, ChangeError> {
         match self.simple_change(changes) {
             Err(ChangeError::SimpleWhileJoint | ChangeError::ManyVoters) => self.enter_joint(changes, true),

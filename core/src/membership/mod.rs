@@ -100,7 +100,7 @@ pub enum MembershipError {
     NextLearnerStays(NodeId),
     /// `auto_leave` is set outside a joint configuration.
     NothingToLeave,
-    /// There are more than [`MAX_NODES`] nodes.
+    /// The configuration has more than [`MAX_NODES`] nodes.
     TooManyNodes,
 }
 

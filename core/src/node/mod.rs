@@ -119,10 +119,10 @@ pub struct Node<B: Bugs = NoBugs> {
 }
 
 impl Node<NoBugs> {
-    /// A node built from its durable state alone: at the first start and after every crash alike.
+    /// Creates a node from its durable state. Use this both for the first start and after every crash.
     ///
     /// # Errors
-    /// If the settings contradict each other, or the durable state is one that no node writes.
+    /// Fails if the configuration is inconsistent, or if the durable state is invalid.
     pub fn new(config: Config, durable: &DurableState, now: Instant) -> Result<Self, StartError> {
         Self::start(config, durable, now, NoBugs)
     }
@@ -162,13 +162,14 @@ impl<B: Bugs> Node<B> {
         })
     }
 
-    /// Takes one step. Total: any input is accepted in any state, and no peer or client can cause a panic. `now` is the
-    /// node's own monotonic clock; if it goes back, timeouts come later and nothing else changes.
+    /// Handles one input, and appends the resulting effects to `effects` for the caller to drain. [`crate::effect`]
+    /// describes how to carry them out.
     ///
-    /// The effects are appended to `effects`, which the caller drains; [`crate::effect`] has their contract.
+    /// Any input is accepted in any state, so no peer or client can cause a panic. `now` is the node's own monotonic
+    /// clock. If it goes backwards, timeouts are delayed but nothing else is affected.
     ///
     /// # Panics
-    /// If [`Input::Persisted`] names a write that was never issued: only a wrong driver does that.
+    /// Panics if [`Input::Persisted`] names a write that was never issued, which indicates a bug in the driver.
     #[inline]
     pub fn step(&mut self, now: Instant, input: Input, effects: &mut Effects) {
         if B::INJECTED {
@@ -213,7 +214,7 @@ impl<B: Bugs> Node<B> {
         self.election_timer.measure_writes(now, &self.queue);
     }
 
-    /// When [`Input::Timeout`] is due. May change with every step.
+    /// Returns when the next [`Input::Timeout`] is due. Any step may change this.
     #[inline]
     pub fn deadline(&self) -> Instant {
         let State::Leader(leadership) = &self.state else { return self.election_timer.expires_at() };

@@ -310,7 +310,8 @@ impl Progress {
         matches!(self.state, ProgressState::Snapshot(_))
     }
 
-    /// Whether the follower has lost entries that it had acknowledged, and gets nothing any more.
+    /// Returns whether the follower has lost entries that it had acknowledged, in which case the leader sends it
+    /// nothing more.
     #[inline]
     pub fn has_lost_state(&self) -> bool {
         matches!(self.state, ProgressState::LostState)

@@ -118,14 +118,15 @@ impl<B: Bugs> Node<B> {
             .for_each(|follower| follower.begin_snapshot(snapshot));
     }
 
-    /// Whether a snapshot of the own state is being written to the disk.
+    /// Returns whether a snapshot of the node's own state is being written to disk.
     pub fn is_taking_snapshot(&self) -> bool {
         self.pending_snapshot.is_some()
     }
 
-    /// Whether this node has neither a log nor a snapshot. It may be new, or it may have lost its disk with every vote
-    /// and acknowledgement on it. So it votes for no candidate, and takes a snapshot only from a leader that knows it
-    /// as a new member.
+    /// Returns whether this node has neither a log nor a snapshot.
+    ///
+    /// A blank node may be new, or it may have lost its disk along with its votes and acknowledgements. It therefore
+    /// never votes, and accepts a snapshot only from a leader that knows it to be a new member.
     pub fn is_blank(&self) -> bool {
         self.snapshot.is_none()
     }

@@ -16,29 +16,29 @@ use alloc::sync::Arc;
 pub struct View<'a> {
     /// The node's id.
     pub id: NodeId,
-    /// Its role.
+    /// The node's role.
     pub role: Role,
-    /// Its current term.
+    /// The node's current term.
     pub term: Term,
-    /// Its vote in the current term; `None` if it has not voted.
+    /// The candidate that the node voted for in the current term, if any.
     pub vote: Option<NodeId>,
     /// The leader of the current term, if the node knows it.
     pub leader: Option<NodeId>,
-    /// Its commit index.
+    /// The node's commit index.
     pub commit: LogIndex,
-    /// The last entry of its log, durable or not.
+    /// The last entry in the node's log, whether or not it is durable.
     pub last: EntryId,
-    /// The last entry of its snapshot; `None` while the node is blank.
+    /// The last entry covered by the node's snapshot, or `None` while the node is blank.
     pub snapshot: Option<EntryId>,
     /// The configuration in force, committed or not.
     pub membership: &'a Membership,
     /// The entry of that configuration, or the snapshot's last entry if the configuration came with it.
     pub membership_index: LogIndex,
-    /// Until when, by the node's own clock, it may answer reads on its lease; a past instant if it has no lease.
+    /// When the node's read lease expires, by its own clock. This is in the past if it has no lease.
     pub lease_until: Instant,
     /// The progress of each follower; empty unless the node leads.
     pub followers: &'a [Progress],
-    /// How much it holds of what its settings limit.
+    /// The node's usage of the resources that its configuration limits.
     pub usage: Usage,
 }
 
@@ -95,13 +95,13 @@ impl<B: Bugs> Node<B> {
         self.configurations.latest()
     }
 
-    /// The same, shared: a caller that keeps it can tell by the pointer that nothing has changed.
+    /// Like [`membership`](Self::membership), but shared, so that a caller can detect changes by comparing pointers.
     pub fn shared_membership(&self) -> &Arc<Membership> {
         self.configurations.latest()
     }
 
-    /// Until when, by this node's own clock, no other node can have been elected; the earliest instant if that is
-    /// unknown.
+    /// Returns the time, by this node's clock, before which no other node can have been elected. If that is unknown,
+    /// returns the earliest possible instant.
     pub fn lease_until(&self) -> Instant {
         match &self.state {
             State::Leader(leadership) => leadership.lease.end(),

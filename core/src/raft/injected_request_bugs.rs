@@ -16,10 +16,10 @@ use core::any::Any;
 use core::mem::take;
 
 impl<A: Application, B: Bugs> Raft<A, B> {
-    /// As [`Raft::new`], with injected bugs.
+    /// Like [`Raft::new`], but with injected bugs.
     ///
     /// # Errors
-    /// As for [`Raft::new`].
+    /// Fails in the same cases as [`Raft::new`].
     pub fn with_bugs(
         config: Config,
         durable: &DurableState,

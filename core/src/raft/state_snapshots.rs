@@ -17,11 +17,11 @@ use alloc::boxed::Box;
 use core::mem;
 
 impl<A: Application> Raft<A> {
-    /// As [`new`](Self::new), for a driver that has decoded the snapshot of `durable` already, such as while it read the
-    /// log. `machine` must be the state in that snapshot.
+    /// Like [`new`](Self::new), for a driver that has already decoded the snapshot in `durable`, for example while it
+    /// was reading the log. `machine` must be the state in that snapshot.
     ///
     /// # Errors
-    /// As for [`new`](Self::new).
+    /// Fails in the same cases as [`new`](Self::new).
     pub fn with_decoded_snapshot(
         config: Config,
         durable: &DurableState,

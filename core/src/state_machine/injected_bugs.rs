@@ -6,7 +6,7 @@ use crate::injected_bug::{Bug, Bugs};
 use crate::types::LogIndex;
 
 impl<A: Application> StateMachine<A> {
-    /// As [`StateMachine::apply`], with injected bugs.
+    /// Like [`StateMachine::apply`], but with injected bugs.
     pub fn apply_with_bugs(
         &mut self,
         bugs: impl Bugs,

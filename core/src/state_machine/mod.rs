@@ -16,12 +16,13 @@ use session::{Admission, Sessions};
 /// A client's request, as log entries hold it. `C` is the type of commands.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request<C> {
-    /// The client's session; [`SessionId::ZERO`] while it has none. In a request that opens one: its origin, see
-    /// [`Operation::Register`].
+    /// The client's session, or [`SessionId::ZERO`] if it doesn't have one yet. In a request that opens a session, this
+    /// holds the origin instead. See [`Operation::Register`].
     pub session: SessionId,
-    /// The request's number within the session, from 1, ascending; the same number again is a retry. A client that
-    /// opens a session has no numbers yet. It takes one that no other client takes, such as a random number, so that
-    /// its retries are recognized while the first request is pending; or 0 if it needs no such protection.
+    /// The request's number within its session, counting up from 1. Repeating a number marks a retry.
+    ///
+    /// When opening a session, use a number that no other client will pick, such as a random one, so that retries are
+    /// recognized while the first request is pending. Use 0 if you don't need that protection.
     pub sequence: u64,
     /// The operation.
     pub operation: Operation<C>,
@@ -54,8 +55,8 @@ impl<C: Encoding> Request<C> {
         out.into()
     }
 
-    /// Decodes a request from all of `bytes`; `None` if they are no request. Accepts any input, at a cost in proportion
-    /// to its length.
+    /// Decodes a request, or returns `None` unless `bytes` is exactly one valid request. This accepts arbitrary input,
+    /// and takes time proportional to its length.
     pub fn decode(bytes: &[u8]) -> Option<Self> {
         let request = Reader::versioned(bytes, REQUEST_VERSION, |reader| {
             let session = SessionId(reader.varint()?);
@@ -75,10 +76,10 @@ impl<C: Encoding> Request<C> {
 /// The operation of a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Operation<C> {
-    /// Opens a session. Its id is the index of the entry.
+    /// Opens a session, whose id is the index of the entry.
     ///
-    /// A server may set [`Request::session`] of this request to a number that stands for the sender, such as a hash
-    /// of its address: the origin of the new session, see [`Limits::max_sessions_per_origin`].
+    /// A server may set this request's [`Request::session`] to a number that identifies the sender, such as a hash of
+    /// its address. That number becomes the session's *origin*. See [`Limits::max_sessions_per_origin`].
     Register,
     /// Runs a command.
     Command(C),
@@ -97,7 +98,7 @@ pub enum Outcome<R> {
     /// A later request of the session has run already. This request did not run now, and its earlier answer is no
     /// longer known.
     Superseded,
-    /// The entry's bytes are no request. It changed nothing.
+    /// The entry isn't a valid request, and changed nothing.
     Malformed,
     /// An operator's instruction was carried out.
     Done,
@@ -139,12 +140,12 @@ impl<A: Application> StateMachine<A> {
         Self { sessions, application_hash: application.state_hash(), application }
     }
 
-    /// Applies the entry at `index` whose payload is `data`. No-op entries are not applied, so that indexes may have
-    /// gaps; they ascend, and sessions expire by them. Deterministic and total: accepts any bytes in any state.
+    /// Applies the entry at `index` with the payload `data`. This is deterministic, and accepts any bytes in any state.
+    /// Indexes must increase, because they determine when sessions expire, but they may have gaps, because no-op
+    /// entries aren't applied.
     ///
-    /// A command runs only in an open session, and each of a session's requests at most once. That also holds for a
-    /// command that only reads: a client should read by [`query`](Self::query), but may send the command through the
-    /// log.
+    /// A command runs only in an open session, and each request runs at most once. The same goes for read-only
+    /// commands, which clients may send through the log although [`query`](Self::query) is the better choice.
     pub fn apply(&mut self, index: LogIndex, data: &[u8]) -> ApplyResult<A::Answer> {
         self.sessions.expire_unused(index);
         let Some(request) = Request::decode(data) else {
@@ -198,27 +199,27 @@ impl<A: Application> StateMachine<A> {
         self.encode_in_pieces().collect::<Vec<_>>().concat().into()
     }
 
-    /// The bytes of [`encode`](Self::encode) in pieces of some hundred kilobytes, each encoded when it is needed. A larger
-    /// value is not split.
+    /// Like [`encode`](Self::encode), but produces the bytes lazily, in pieces of a few hundred kilobytes. A single
+    /// larger value isn't split.
     pub fn encode_in_pieces(&self) -> impl Iterator<Item = Vec<u8>> {
         let mut start = Vec::with_capacity(256);
         self.sessions.encode(&mut start);
         iter::once(start).chain(self.application.encode_in_pieces())
     }
 
-    /// Decodes a state from all of `bytes`. It behaves exactly like the state that was encoded. Accepts any input, at a
-    /// cost in proportion to its length, whatever lengths it claims.
+    /// Decodes a state that behaves exactly like the one that was encoded. This accepts arbitrary input, and takes time
+    /// proportional to its actual length, whatever lengths it claims to contain.
     ///
     /// # Errors
-    /// The first problem and its position.
+    /// Returns the first problem and its position.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         Self::decode_in_pieces(&mut bytes.chunks(1 << 16).map(<[u8]>::to_vec))
     }
 
-    /// As [`decode`](Self::decode), from pieces of any size.
+    /// Like [`decode`](Self::decode), but reads from pieces of any size.
     ///
     /// # Errors
-    /// As for [`decode`](Self::decode).
+    /// Fails in the same cases as [`decode`](Self::decode).
     pub fn decode_in_pieces(pieces: &mut dyn Iterator<Item = Vec<u8>>) -> Result<Self, DecodeError> {
         let mut pieces = pieces.fuse();
         let mut pieces = PieceReader::new(&mut pieces);

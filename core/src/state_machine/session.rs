@@ -34,16 +34,16 @@ use core::num::{NonZeroU32, NonZeroU64};
 pub struct Limits {
     /// The maximum number of open sessions. When one more is opened, the least recently used one expires.
     pub max_sessions: NonZeroU32,
-    /// The number of log entries of any kind for which a session stays open after its last use. It expires with the
-    /// next entry.
+    /// How many log entries of any kind a session stays open for after its last use. The next entry expires it.
     pub session_lifetime: NonZeroU64,
-    /// The maximum number of open sessions of one origin. When it opens one more, its own least recently used one expires
-    /// and no other. `None`: origins are ignored. See [`Operation::Register`](super::Operation::Register).
+    /// The maximum number of open sessions per origin. When an origin opens one too many, its own least recently used
+    /// session expires, so other origins aren't affected. `None` ignores origins. See
+    /// [`Operation::Register`](super::Operation::Register).
     pub max_sessions_per_origin: Option<NonZeroU32>,
 }
 
 impl Limits {
-    /// The default limits, but one origin leaves a quarter of the sessions to others.
+    /// Returns the default limits, except that a single origin must leave a quarter of the sessions for others.
     pub fn for_servers() -> Self {
         let limits = Self::default();
         Self { max_sessions_per_origin: NonZeroU32::new(limits.max_sessions.get() / 4 * 3), ..limits }

@@ -5,7 +5,8 @@ use crate::model::{Key, Model};
 use crate::operation::{Operation, Outcome};
 use rustc_hash::FxHashSet;
 
-/// An order of the operations that gives all answers, for each [part](Model::key) of the system.
+/// A proof of linearizability: for each [part](Model::key) of the system, an order of the operations that explains
+/// every answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Linearization(Parts);
 
@@ -15,16 +16,16 @@ pub enum InvalidOrder {
     /// An operation that took effect is missing.
     #[error("operation {0} is missing")]
     Missing(usize),
-    /// An operation takes effect twice, or although it failed.
+    /// An operation appears twice, or appears even though it failed.
     #[error("operation {0} cannot take effect here")]
     Repeated(usize),
-    /// An operation takes effect together with those on another part of the system.
+    /// An operation is listed under the wrong part of the system.
     #[error("operation {0} uses another part of the system")]
     OtherPart(usize),
-    /// An operation ended before the call of one that comes before it, or its position is smaller.
+    /// An operation is ordered after one that was called after it ended, or after one with a larger position.
     #[error("operation {0} took effect earlier")]
     Late(usize),
-    /// The model gives another answer.
+    /// The model gives a different answer.
     #[error("operation {0} has another answer")]
     OtherAnswer(usize),
 }
@@ -34,17 +35,16 @@ impl Linearization {
         Self(parts)
     }
 
-    /// For each part of the system the indices of the operations in the order in which they took effect. Operations that
-    /// failed are left out, and some whose outcome is unknown.
+    /// Returns each part's operation indices, in the order in which the operations took effect. Failed operations are
+    /// omitted, as are some whose outcome is unknown.
     pub fn orders(&self) -> impl Iterator<Item = &[u32]> {
         self.0.iter()
     }
 
-    /// Checks this proof. It runs the operations one after another, and shares no code with the search that found their
-    /// order.
+    /// Verifies the proof by running the operations in order. This shares no code with the search that found the order.
     ///
     /// # Errors
-    /// If the order does not fit the history or the model.
+    /// Fails if the order contradicts the history or the model.
     pub fn verify<M: Model>(
         &self,
         model: &M,

@@ -15,11 +15,11 @@ use sequential_order::sequential_order;
 use split_by_key::{InvalidHistory, Parts};
 use std::collections::VecDeque;
 
-/// How much work a check may do. It is counted, not timed, so that the verdict is the same on every machine.
+/// Limits how much work a check may do. Work is counted rather than timed, so the verdict is the same on every machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Budget {
-    /// The number of steps for each [part](Model::key) of the system. A step looks at one operation, or stores one
-    /// byte. So it bounds both time and memory.
+    /// The number of steps allowed for each [part](Model::key) of the system. A step examines one operation or stores
+    /// one byte, so this bounds both time and memory.
     pub steps: u64,
 }
 
@@ -42,15 +42,15 @@ impl Budget {
 /// Whether a history is linearizable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Verdict {
-    /// There is an order of the operations that gives all answers.
+    /// Some order of the operations explains every answer.
     Linearizable(Linearization),
-    /// There is none.
+    /// No order of the operations explains every answer.
     NotLinearizable(Violation),
-    /// The budget did not suffice for some parts. No violation was found in the others.
+    /// The budget ran out for some parts, and no violation was found in the others.
     Undecided(Undecided),
 }
 
-/// The finding that no order gives all answers. [`Violation::explain`] says why.
+/// Shows that no order explains every answer. Call [`Violation::explain`] to find out why.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
     /// The number of a part without an order.
@@ -58,10 +58,10 @@ pub struct Violation {
     pub(crate) budget: Budget,
 }
 
-/// The parts for which the budget did not suffice.
+/// The parts for which the budget ran out.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Undecided {
-    /// For each of these parts the index of its first operation.
+    /// The index of the first operation in each undecided part.
     pub parts: Vec<usize>,
 }
 

@@ -13,7 +13,7 @@ pub enum InvalidHistory {
     /// An operation ends before its call.
     #[error("operation {0} ends before its call")]
     EndsBeforeCall(usize),
-    /// There are more operations than 31 bits can count.
+    /// The number of operations doesn't fit in 31 bits.
     #[error("{0} operations are too many: at most {max} can be checked", max = OPERATIONS_MAX)]
     TooLong(usize),
 }

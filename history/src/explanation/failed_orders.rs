@@ -15,21 +15,22 @@ const PLACED_MAX: usize = 3;
 /// The steps of the model that the search may take.
 const STEPS_MAX: usize = 500;
 
-/// An order that respects real time, up to the first answer that it does not give. `Id` names an operation.
+/// An order that respects real time, shown up to the first answer that it fails to explain. `Id` identifies an
+/// operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FailedOrder<Id = usize> {
     /// Whether other operations come before `placed`.
     pub has_earlier: bool,
-    /// The last operations that get their answers, in this order.
+    /// The last few operations whose answers the order does explain.
     pub placed: Vec<Id>,
-    /// The operation that comes next, and does not get its answer.
+    /// The next operation, whose answer the order doesn't explain.
     pub failing: Id,
-    /// That operation with the answer that it would get, in the words of [`Model::describe`].
+    /// The failing operation with the answer that it would have received, formatted by [`Model::describe`].
     pub instead: String,
 }
 
 impl<Id: Copy> FailedOrder<Id> {
-    /// The same order with other names for its operations; `None` if one of them has no name.
+    /// Maps the operations to new identifiers. Returns `None` if `name` does so for any of them.
     pub fn renamed<New>(&self, name: impl Fn(Id) -> Option<New>) -> Option<FailedOrder<New>> {
         Some(FailedOrder {
             has_earlier: self.has_earlier,

@@ -19,24 +19,26 @@ use crate::sentence::{Sentence, sentence};
 use counting::Shortage;
 use shortest_prefix::UnderWay;
 
-/// A few operations that show why a history is not linearizable. They are named by their indices in the history.
+/// A small set of operations that shows why a history isn't linearizable. Operations are identified by their index in
+/// the history.
 ///
-/// The searches for it have a small budget. Where that does not suffice, it is still true, but longer than necessary.
+/// The searches that build an explanation have a small budget. If it runs out, the explanation is still correct, but
+/// longer than necessary.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Explanation {
-    /// The time at which the shortest prefix of the history ends that is not linearizable.
+    /// The time at which the history first stops being linearizable.
     pub prefix_end: u64,
     /// The first operation whose answer is impossible. It ends before `prefix_end` if that became clear only with the
     /// outcome of another operation that was under way.
     pub last: usize,
-    /// Operations that have no order, sorted by call. `last` is one of them. Each other operation of the history could be
-    /// added, or left out, and there would still be no order, as long as those in `counted` stay.
+    /// A set of operations that can't be ordered, including `last`, sorted by call time. Adding or removing any other
+    /// operation of the history wouldn't help, as long as the ones in `counted` remain.
     pub operations: Vec<usize>,
-    /// Empty unless the violation is a matter of counting, as for a lock that was taken a hundred times and freed less
-    /// often. Then these are the operations that contradict `last` together, and `operations` has only the latest.
+    /// For a violation that comes down to counting, such as a lock that was acquired a hundred times but released less
+    /// often, the operations that together contradict `last`. `operations` then includes only the most recent of them.
+    /// Empty for other violations.
     pub counted: Vec<usize>,
-    /// Some of the orders that come closest, each up to the answer that it does not give. Empty if the budget did not
-    /// suffice to find one.
+    /// Some of the orders that come closest to working. Empty if the budget ran out before one was found.
     pub orders: Vec<FailedOrder>,
     /// The operations that contradict `last`.
     contradicting: Vec<usize>,
@@ -53,7 +55,7 @@ impl Violation {
     /// Explains the earliest violation in `history`.
     ///
     /// # Panics
-    /// May panic if the model or the history are not those that were checked.
+    /// May panic if you pass a different model or history from the one that was checked.
     pub fn explain<M: Model>(&self, model: &M, history: &[Operation<M::Command, M::Answer>]) -> Explanation {
         let parts = Parts::new(model, history).expect("the history was checked");
         let start = &model.initial();
@@ -114,8 +116,7 @@ impl Explanation {
         Self { prefix_end, last, operations, counted, orders, contradicting, origin, shortage }
     }
 
-    /// One sentence that says what contradicts what. `name` returns the words for an operation, such as those of
-    /// [`Model::describe`].
+    /// Describes the contradiction in one sentence. `name` formats an operation, for example with [`Model::describe`].
     pub fn reason<C, A>(
         &self,
         history: &[Operation<C, A>],

@@ -3,11 +3,11 @@
 use memchr::memchr_iter;
 use std::io::{self, Read};
 
-/// The text of a whole file in UTF-8, UTF-16 or Latin-1 (Windows-1252), without a byte order mark. If its lines end with
-/// a carriage return alone, they get a line feed instead.
+/// Decodes a whole file from UTF-8, UTF-16 or Latin-1 (Windows-1252), and strips any byte order mark. Lines that end
+/// with only a carriage return get a line feed instead.
 ///
 /// # Errors
-/// If the file starts as UTF-16 and does not go on so.
+/// Fails if the file starts as UTF-16 but isn't valid UTF-16 throughout.
 pub fn decode_text(bytes: &[u8]) -> io::Result<String> {
     let mut decoded = Vec::new();
     Decoder::new(bytes)?.read_to_end(&mut decoded)?;

@@ -20,11 +20,11 @@ pub struct Event<'a> {
     pub value: Option<Data<'a>>,
     /// Whether a read of nil stands for an answer that is not known, as in the files of Knossos.
     pub is_nil_unknown: bool,
-    /// When it happened. If it is not recorded, the order of the events counts.
+    /// When the event happened. If there are no times, the order of the events is used instead.
     pub time: Option<u64>,
     /// See [`Operation::position`](crate::Operation::position).
     pub position: Option<u64>,
-    /// Where these parts are.
+    /// Where each of these fields appears in the event's text.
     pub places: Places,
 }
 
@@ -88,11 +88,11 @@ impl<'a> Process<'a> {
 pub enum EventKind {
     /// `invoke`: the operation starts.
     Invoke,
-    /// `ok`: it took effect.
+    /// `ok`: the operation took effect.
     Ok,
-    /// `fail`: it did not take effect and never will.
+    /// `fail`: the operation didn't take effect, and never will.
     Fail,
-    /// `info`: it may take effect later, or never.
+    /// `info`: the operation may take effect later, or never.
     Info,
 }
 

@@ -10,7 +10,7 @@ pub struct Mistake {
     pub at: u32,
     /// What is wrong, without a full stop.
     pub message: String,
-    /// What would be right.
+    /// A suggestion for fixing the mistake.
     pub help: String,
     /// Whether a correct line of a table or log can have this mistake after its end was cut off.
     pub(super) can_be_cut: bool,
@@ -40,7 +40,7 @@ pub struct FormatError {
     pub column: u64,
     /// What is wrong, without a full stop.
     pub message: String,
-    /// What would be right.
+    /// A suggestion for fixing the mistake.
     pub help: String,
     /// The line, or the part of a long line around the mistake.
     pub excerpt: String,
@@ -54,7 +54,7 @@ pub enum ReadError {
     /// The file cannot be read.
     #[error(transparent)]
     Io(#[from] io::Error),
-    /// The first lines fit none of the formats.
+    /// The first lines don't match any known format.
     #[error("this is not a history in a known format")]
     UnknownFormat,
     /// The operations cannot be checked.

@@ -78,12 +78,12 @@ use std::io::Read;
 /// How the events of a history are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
-    /// Maps in EDN, as Jepsen, Knossos and the tests of Porcupine write them. A read of a register that returned nil is
-    /// one whose answer is not known.
+    /// EDN maps, as written by Jepsen, Knossos and Porcupine's tests. A register read that returned nil is treated as
+    /// having an unknown answer.
     Edn,
-    /// Maps in JSON, usually one per line. `seaworthy` writes its histories so.
+    /// JSON objects, usually one per line. This is the format that `seaworthy` writes.
     Json,
-    /// Lines of a log of Jepsen. A read of nil is as in EDN.
+    /// Lines from a Jepsen log. Reads of nil are treated as in EDN.
     JepsenLog,
     /// A table with commas, semicolons, tabs or bars.
     Csv,
@@ -165,18 +165,18 @@ impl<R: Read> EventSource for Events<R> {
 }
 
 impl<R: Read> Events<R> {
-    /// Starts to read a file. The format is recognised if it is not given.
+    /// Starts reading a file, and detects its format unless you specify one.
     ///
     /// # Errors
-    /// If the file cannot be read, or its format is not recognised.
+    /// Fails if the file can't be read, or its format isn't recognised.
     pub fn new(reader: R, format: Option<Format>) -> Result<Self, ReadError> {
         Self::with_options(reader, &ReadOptions { format, ..ReadOptions::default() })
     }
 
-    /// Like [`new`](Self::new), with other conventions than the usual ones.
+    /// Like [`new`](Self::new), but lets you override the default conventions.
     ///
     /// # Errors
-    /// If the file cannot be read, or its format is not recognised.
+    /// Fails if the file can't be read, or its format isn't recognised.
     pub fn with_options(reader: R, options: &ReadOptions) -> Result<Self, ReadError> {
         let mut source = Source::new(reader, options)?;
         let (reader, sample) = source.reader.clone().prepared(&[source.start()], Sample::default());
@@ -248,13 +248,14 @@ impl<R: Read> Events<R> {
         self.conventions.uses_times
     }
 
-    /// The last event, if the file ends within it. It was left out. This happens if the program that wrote the file was
-    /// killed.
+    /// Describes the final event if the file ends in the middle of it, as happens when the writer is killed. That event
+    /// is skipped.
     pub fn cut_off(&self) -> Option<&FormatError> {
         self.cut_off.as_deref()
     }
 
-    /// The first result of `find` for an event in the first megabyte of the file. The events remain to be read.
+    /// Returns the first result that `find` produces for the events in the file's first megabyte, without consuming
+    /// them.
     pub fn find<T>(&self, mut find: impl FnMut(&Event<'_>) -> Option<T>) -> Option<T> {
         let mut conventions = self.conventions.clone();
         conventions.origins = None;
@@ -269,10 +270,10 @@ impl<R: Read> Events<R> {
         })
     }
 
-    /// Passes all events to `visit`, in the order of the file.
+    /// Passes every event to `visit`, in file order.
     ///
     /// # Errors
-    /// If the file cannot be read, or an event is wrong. `visit` can return a mistake, too.
+    /// Fails if the file can't be read, an event is invalid, or `visit` returns a mistake.
     pub fn read(
         &mut self,
         visit: &mut dyn FnMut(&mut Event<'_>) -> Result<(), Mistake>,

@@ -14,8 +14,8 @@ use crate::{Model, Value};
 
 /// A model whose operations can be read from files.
 pub trait Recorded: Model {
-    /// Whether a list can be the answer of a read. Otherwise a list of two is a key with its value: tests that use
-    /// `jepsen.independent` write them so.
+    /// Whether a read can return a list. If not, a two-element list is interpreted as a key and a value, which is how
+    /// tests that use `jepsen.independent` record them.
     const READS_LISTS: bool = false;
 
     /// The command of an operation that starts.

@@ -18,9 +18,10 @@ use std::marker::PhantomData;
 pub struct History<C, A> {
     /// The operations, in the order of their starts in the file.
     pub operations: Vec<Operation<C, A>>,
-    /// The number of operations that have no end although their process started another one. Their outcome counts as unknown.
+    /// The number of operations that never ended, even though their process started another one. Their outcome counts
+    /// as unknown.
     pub abandoned: usize,
-    /// The last event, if the file ends within it. It was left out.
+    /// The final event, if it was skipped because the file ends in the middle of it.
     pub cut_off: Option<Box<FormatError>>,
     /// The processes that have names instead of numbers.
     names: IndexSet<String, FxBuildHasher>,
@@ -61,7 +62,7 @@ impl<C, A> History<C, A> {
 }
 
 impl<C, A> History<KeyedCommand<C>, A> {
-    /// The same history without the keys of its commands, if they have none. Otherwise returns it unchanged.
+    /// Removes the keys from the commands if they are all nil. Otherwise, returns the history unchanged as the error.
     pub fn without_keys(self) -> Result<History<C, A>, Self> {
         if self.operations.iter().any(|operation| operation.command.key != Value::Nil) {
             return Err(self);
@@ -76,10 +77,10 @@ impl<C, A> History<KeyedCommand<C>, A> {
     }
 }
 
-/// Reads the operations of a file.
+/// Reads all the operations in a file.
 ///
 /// # Errors
-/// If the file cannot be read, or an event is wrong or does not fit those before it.
+/// Fails if the file can't be read, or if an event is invalid or inconsistent with earlier ones.
 pub fn read_history<M: Recorded, R: Read>(
     events: &mut Events<R>,
 ) -> Result<History<M::Command, M::Answer>, ReadError> {

@@ -2,41 +2,43 @@
 
 use super::{EventKind, Format, Function, Role, Unit, ValueMeaning};
 
-/// The conventions by which a file is read. `None` stands for the usual one of its format.
+/// Controls how a file is interpreted. `None` selects the default for the file's format.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ReadOptions {
-    /// The format. Usually it is recognised.
+    /// The file's format, which is detected by default.
     pub format: Option<Format>,
-    /// The names of the columns or fields with these roles. An empty name says that there is none. The other roles are
+    /// Assigns roles to columns or fields by name. An empty name means that no field has that role. Unlisted roles are
     /// found by their usual names.
     pub columns: Vec<(Role, String)>,
-    /// Whether a read of nil stands for an answer that is not known. Usually only for registers and counters in EDN
-    /// and in logs of Jepsen. It never does if the record says that the read found nothing.
+    /// Whether a read of nil means that the answer is unknown. By default, this applies only to registers and counters
+    /// in EDN files and Jepsen logs. It never applies if the record says that the read found nothing.
     pub is_nil_unknown: Option<bool>,
-    /// Whether the times order the events, and not their lines. Usually they do, but in EDN only if they go back
-    /// somewhere, and never in a file of Jepsen, which writes its events in their exact order.
+    /// Whether to order events by their times rather than by their lines. Times are used by default, with two
+    /// exceptions: EDN files use them only if they decrease somewhere, and Jepsen's files never do, because Jepsen
+    /// writes events in their exact order.
     pub uses_times: Option<bool>,
     /// Whether the text `"4"` differs from the number `4`. In a table it never does.
     pub are_digits_text: bool,
-    /// Whether spaces around a key or a value in a table belong to it.
+    /// Whether to keep the spaces around keys and values in a table.
     pub keeps_spaces: bool,
-    /// Whether a compare-and-set that failed without an error in a log of Jepsen, or that a field such as `success`
-    /// denies, has found another value.
+    /// Whether a failed compare-and-set counts as having found a different value. This applies to one that fails
+    /// without an error in a Jepsen log, or that a field such as `success` marks as unsuccessful.
     pub has_failed_cas_compared: bool,
-    /// Whether the outcome is unknown if a record states a failure, and also a timeout or a lost connection. Usually it
-    /// is, unless the `type` of the event is `fail`.
+    /// Whether a record that reports both a failure and a timeout or lost connection has an unknown outcome. By default
+    /// it does, unless the event's `type` is `fail`.
     pub is_failed_timeout_unknown: Option<bool>,
-    /// Words that stand for these types. In tables and maps, `*` is every word whose meaning is unknown or in doubt.
+    /// Extra words for event types. In tables and maps, `*` matches any word whose meaning is unknown or ambiguous.
     pub outcomes: Vec<(EventKind, String)>,
-    /// Words that stand for these operations.
+    /// Extra words for operations.
     pub operations: Vec<(Function, String)>,
-    /// Whether the lines order the end of an operation and the next start of its client if they have the same time. All
-    /// operations then stay in memory.
+    /// Whether line order decides between an operation's end and the same client's next start when they have the same
+    /// time. This keeps all operations in memory.
     pub orders_same_time: bool,
-    /// The units of the fields with these names. `*` is every field whose unit is not stated. All times are then nanoseconds.
+    /// The time units of fields, by name. `*` matches any field whose unit isn't stated. If you set this, all times are
+    /// converted to nanoseconds.
     pub units: Vec<(String, Unit)>,
-    /// What these words mean in the place of a value.
+    /// The meanings of special words that appear as values.
     pub values: Vec<(ValueMeaning, String)>,
     /// Whether words such as `(nil)` are nil until they are written. The caller must handle wrong guesses.
     pub(crate) guesses_nil: bool,

@@ -25,9 +25,10 @@ pub struct Place {
 pub struct Quotation {
     /// The line of the event.
     pub place: Place,
-    /// Its record, on one line. A long one is shortened.
+    /// The event's record on a single line, shortened if it is long.
     pub text: String,
-    /// Its time; `None` if no times order the events. An end that is given by a duration reads `START + DURATION`.
+    /// The event's time, or `None` if events aren't ordered by time. An end that is recorded as a duration is shown as
+    /// `START + DURATION`.
     pub time: Option<String>,
 }
 

@@ -23,7 +23,7 @@ pub enum Role {
     Position,
     /// The time of the call, if a record has a whole operation.
     Start,
-    /// The time of the answer in such a record.
+    /// The time of the answer, if a record describes a whole operation.
     End,
     /// The argument, if it is recorded apart from the answer.
     Input,
@@ -31,7 +31,7 @@ pub enum Role {
     Output,
     /// A command of Seaworthy's own store.
     Command,
-    /// How that store answers a read.
+    /// The read mode of a command for Seaworthy's own store.
     ReadMode,
     /// How the operation ended: a word, or whether it succeeded.
     Outcome,
@@ -39,21 +39,21 @@ pub enum Role {
     Error,
     /// Whether the operation had no effect.
     Failed,
-    /// Whether its outcome is unknown.
+    /// Whether the operation's outcome is unknown.
     Unknown,
     /// Whether a read has found a value.
     Found,
     /// The value that a compare-and-set expects.
     Expected,
-    /// The value that it writes.
+    /// The value that a compare-and-set writes.
     New,
-    /// Whether it has replaced the value.
+    /// Whether a compare-and-set replaced the value.
     Swapped,
     /// The list of operations, in a map that has several lists.
     Operations,
     /// The time from the call to the answer, if no record has an end.
     Duration,
-    /// Nothing that matters. No other reading gives such a field a role.
+    /// A field to ignore. No alternative interpretation of the file assigns it a role either.
     Ignored,
 }
 
@@ -126,7 +126,7 @@ impl Role {
         NAMES.iter().map(|(role, ..)| *role)
     }
 
-    /// Its name, as in `--column`.
+    /// Returns the role's name, as used by `--column`.
     pub fn name(self) -> &'static str {
         let (_, name, usual) = NAMES[self as usize];
         if name.is_empty() { usual } else { name }

@@ -4,19 +4,20 @@ use super::event::{EventKind, Function};
 use super::parsed_value::Data;
 use crate::safe_text::shell_quoted;
 
-/// What a word in the place of a value stands for.
+/// What a word means when it appears as a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ValueMeaning {
     /// There is no value.
     Nil,
-    /// It is a value like any other.
+    /// The word is an ordinary value.
     Text,
-    /// It is an error, so the outcome of the operation is unknown.
+    /// The word indicates an error, so the operation's outcome is unknown.
     Unknown,
-    /// It means yes in a field such as `swapped`, or as the answer of a compare-and-set, a lock or a set.
+    /// The word means yes, either in a field such as `swapped` or as the answer to a compare-and-set, lock or set
+    /// operation.
     True,
-    /// It means no there.
+    /// The word means no, in the same places as `True`.
     False,
 }
 

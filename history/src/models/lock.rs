@@ -6,8 +6,8 @@ use crate::{Effect, Model, Value};
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Lock;
 
-/// What clients ask of a [`Lock`]. The value names the owner. It is the same in all commands if the system does not check
-/// who releases the lock.
+/// The commands of a [`Lock`]. The value identifies the owner. If the system doesn't check who releases the lock, use
+/// the same owner in every command.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum LockCommand {
     /// Take the lock if it is free.

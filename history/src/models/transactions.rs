@@ -4,7 +4,7 @@ use super::apply_to_copy;
 use crate::{Effect, FieldEffect, Key, Model, Name, Operation, Value};
 use std::collections::BTreeMap;
 
-/// Many registers with names. A transaction reads and writes some of them at one moment.
+/// A collection of named registers, which transactions read and write atomically.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Transactions {
     pub(crate) initial: Value,
@@ -15,7 +15,7 @@ pub struct Transactions {
 /// The accesses of one transaction, which happen in this order.
 pub type Transaction = Vec<Access>;
 
-/// What a transaction returns: one item per access that reads, and `None` for those that the history does not contain.
+/// The result of a transaction. It has one item for each read, which is `None` if the history didn't record it.
 pub type TransactionAnswer = Vec<Option<Value>>;
 
 /// A part of a transaction.
@@ -23,7 +23,7 @@ pub type TransactionAnswer = Vec<Option<Value>>;
 pub enum Access {
     /// Return the value of this register.
     Read(Value),
-    /// Replace the value of the first register by the second value.
+    /// Set the register that the first value names to the second value.
     Write(Value, Value),
 }
 
@@ -33,8 +33,9 @@ impl Transactions {
         Self { initial, groups: BTreeMap::new() }
     }
 
-    /// The model for this history, in which each register has this value at the start. Registers that no transaction ties
-    /// together are checked apart, which is much faster. [Positions](Operation::position) tie all of them together.
+    /// Creates the model for this history, with every register set to `initial`. Registers that no transaction ties
+    /// together are checked separately, which is much faster. [Positions](Operation::position) tie all the registers
+    /// together.
     pub fn of(initial: Value, history: &[Operation<Transaction, TransactionAnswer>]) -> Self {
         if history.iter().any(|operation| operation.position.is_some()) {
             return Self::new(initial);

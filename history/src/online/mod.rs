@@ -14,13 +14,13 @@ use owned_key::OwnedKey;
 use rustc_hash::FxBuildHasher;
 use window::{Status, Window};
 
-/// Checks a history while it happens, with the same search as [`check`](crate::check).
+/// Checks a history as it happens, using the same search as [`check`](crate::check).
 ///
-/// Report each [`call`](Self::call) and [`end`](Self::end) in the order of time. [`check`](Self::check) after each of them
-/// finds the first impossible answer at once. Checking less often is faster.
+/// Report each [`call`](Self::call) and [`end`](Self::end) in chronological order. Call [`check`](Self::check) after
+/// every event to catch the first impossible answer immediately, or less often for better performance.
 ///
-/// For each [part](Model::key) it keeps one order that gives all answers so far. Most answers fit at its end. Otherwise the
-/// search orders the last few operations again, then more, and at last all of them.
+/// For each [part](Model::key), the checker keeps one order that explains every answer so far. Most new answers fit at
+/// the end of it. When one doesn't, the search reorders the last few operations, then more, and finally all of them.
 ///
 /// ```
 /// use seaworthy_history::models::{Register, RegisterAnswer, RegisterCommand};
@@ -37,9 +37,10 @@ use window::{Status, Window};
 /// ```
 ///
 /// # Memory
-/// Old operations are forgotten up to a *checkpoint*: an operation whose [effect](Model::effect) determines the state, such
-/// as a write. Writes with an unknown outcome are kept, and so is everything since the call of an open operation. A verdict
-/// that depends on forgotten operations is never guessed: the part becomes [undecided](Self::undecided).
+/// The checker forgets old operations up to a *checkpoint*, which is an operation whose [effect](Model::effect)
+/// determines the state, such as a write. It keeps writes with an unknown outcome, and everything since the oldest open
+/// call. If a verdict would depend on forgotten operations, the part becomes [undecided](Self::undecided) rather than
+/// being guessed.
 #[derive(Debug)]
 pub struct OnlineChecker<M: Model> {
     model: M,
@@ -72,12 +73,12 @@ pub struct OpenOperation {
     number: u64,
 }
 
-/// The finding of an [`OnlineChecker`] that no order gives all answers.
+/// The violation that an [`OnlineChecker`] reports when no order explains every answer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OnlineViolation<C, A> {
-    /// The operations of the part that are not forgotten, sorted by call.
+    /// The part's operations that are still in memory, sorted by call time.
     pub history: Vec<Operation<C, A>>,
-    /// The ones among them that contradict each other.
+    /// Identifies the operations in `history` that contradict each other.
     pub explanation: Box<Explanation>,
 }
 
@@ -85,7 +86,7 @@ pub struct OnlineViolation<C, A> {
 const KEPT_PER_PART_MIN: usize = 8;
 
 impl<M: Model> OnlineChecker<M> {
-    /// A checker without operations. The budget applies to each search.
+    /// Creates a checker with an empty history. The budget applies to each search separately.
     pub fn new(model: M, budget: Budget) -> Self {
         Self {
             model,
@@ -104,17 +105,17 @@ impl<M: Model> OnlineChecker<M> {
         }
     }
 
-    /// Keeps about this many recent operations of all parts together, instead of 10,000. Older ones are forgotten whenever
-    /// their number has doubled.
+    /// Sets roughly how many recent operations to keep across all parts. The default is 10,000. Older operations are
+    /// forgotten each time the total doubles.
     #[must_use]
     pub fn keeping(self, operations: usize) -> Self {
         Self { keep: operations, ..self }
     }
 
-    /// A process calls an operation.
+    /// Records that a process called an operation.
     ///
     /// # Panics
-    /// If the time is before that of the last event. At the same time, calls must come before ends.
+    /// Panics if `time` is earlier than the previous event. For events with the same time, report calls before ends.
     pub fn call(&mut self, process: u64, command: M::Command, time: u64) -> OpenOperation {
         self.advance((time, false));
         let open = OpenOperation { slot: self.slot(self.model.key(&command)), number: self.calls };
@@ -133,10 +134,10 @@ impl<M: Model> OnlineChecker<M> {
         open
     }
 
-    /// An operation ends.
+    /// Records that an operation ended.
     ///
     /// # Panics
-    /// If the time is before that of the last event.
+    /// Panics if `time` is earlier than the previous event.
     pub fn end(&mut self, operation: OpenOperation, outcome: Outcome<M::Answer>, time: u64) {
         self.end_with_position(operation, outcome, time, None);
     }
@@ -186,14 +187,15 @@ impl<M: Model> OnlineChecker<M> {
         Err(OnlineViolation { history, explanation: Box::new(explanation) })
     }
 
-    /// The number of parts that are no longer checked, because the budget did not suffice or a forgotten operation was needed.
-    /// The history is only proven linearizable if this is 0.
+    /// Returns the number of parts that are no longer checked, because the budget ran out or a forgotten operation was
+    /// needed. The history is only proven linearizable if this is 0.
     pub fn undecided(&self) -> usize {
         self.undecided
     }
 
-    /// Whether a read could have given this answer at some moment up to now, as a stale read may. Also true if that is not
-    /// known, because the budget does not suffice or operations are forgotten.
+    /// Returns whether a read could have given this answer at any moment so far, which is all that a stale read
+    /// promises. This also returns true if the checker can't tell, because the budget ran out or operations were
+    /// forgotten.
     pub fn could_have_answered(&mut self, read: &M::Command, answer: &M::Answer) -> bool {
         match self.slots.get(&self.model.key(read)) {
             Some(slot) => self.windows[*slot].could_have_answered(
@@ -206,10 +208,11 @@ impl<M: Model> OnlineChecker<M> {
         }
     }
 
-    /// Forgets a part that no later operation uses: for such an operation, it would be in the initial state again.
+    /// Forgets a part that won't be used again. If a later operation does use it, the part starts over from the initial
+    /// state.
     ///
     /// # Panics
-    /// If an operation on it is open, or has ended and was not checked.
+    /// Panics if the part has an operation that is still open, or that has ended but hasn't been checked.
     pub fn retire(&mut self, key: Key) {
         let Some(slot) = self.slots.swap_remove(&key) else { return };
         assert!(!self.windows[slot].has_open_operations(), "a retired key has no open operations");

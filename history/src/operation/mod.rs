@@ -13,7 +13,7 @@ use open_operations::OpenOperations;
 // `prefetch` needs `process` at the start.
 #[repr(C)]
 pub struct Operation<C, A> {
-    /// The client that issued the operation. The checker does not use it, explanations show it.
+    /// The client that issued the operation. This is only used in explanations.
     pub process: u64,
     /// What the client asked for.
     pub command: C,
@@ -24,22 +24,22 @@ pub struct Operation<C, A> {
     /// When the client got the answer, or gave up. Ignored if the outcome is unknown: the operation may take effect
     /// later. [`u64::MAX`] if it never ended.
     pub end: u64,
-    /// The position of the operation in the order in which the system says that operations took effect, such as the
-    /// revision that etcd returns. Of operations with the same [key](crate::Model::key), those with a smaller position must
-    /// take effect earlier. It makes checking faster, and finds more errors.
+    /// The operation's position in the order that the system itself reports, such as an etcd revision. Among operations
+    /// with the same [key](crate::Model::key), smaller positions must take effect first. Providing positions makes
+    /// checking faster, and finds more errors.
     pub position: Option<u64>,
 }
 
 /// How an operation ended, as far as its client knows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outcome<A> {
-    /// It took effect once, between its call and its end, with this answer.
+    /// The operation took effect exactly once, between its call and its end, and returned this answer.
     Ok(A),
-    /// It took effect once, between its call and its end. The history does not contain its answer.
+    /// The operation took effect exactly once, between its call and its end, but its answer wasn't recorded.
     Done,
-    /// It did not take effect and never will.
+    /// The operation didn't take effect, and never will.
     Failed,
-    /// Unknown, for example after a timeout: it may take effect at any time after its call, or never.
+    /// The operation may take effect at any time after its call, or never. Use this after a timeout, for example.
     Unknown,
 }
 
@@ -78,9 +78,9 @@ impl<A> Outcome<A> {
     }
 }
 
-/// Builds a history from the events of a log: calls, and the end of each.
+/// Builds a history from a sequence of calls and ends.
 ///
-/// The times are the positions of the events, so it needs no clock. It keeps the operations in the order of their calls.
+/// The recorder needs no clock, because it uses each event's position as its time. Operations are stored in call order.
 ///
 /// ```
 /// use seaworthy_history::{Outcome, Recorder};
@@ -100,7 +100,7 @@ pub struct Recorder<C, A> {
     events: u64,
 }
 
-/// An event that does not fit those before it. It is not recorded.
+/// An event that is inconsistent with the earlier ones, and so wasn't recorded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EventError {
     /// A process calls an operation before its last one has ended.
@@ -123,10 +123,10 @@ impl<C, A> Recorder<C, A> {
         Self::default()
     }
 
-    /// A process calls an operation. Returns the index of the operation in the history.
+    /// Records that a process called an operation, and returns the operation's index in the history.
     ///
     /// # Errors
-    /// If the last operation of the process has not ended.
+    /// Fails if the process's previous operation hasn't ended.
     pub fn call(&mut self, process: u64, command: C) -> Result<usize, EventError> {
         self.call_at(process, command, None)
     }
@@ -148,10 +148,11 @@ impl<C, A> Recorder<C, A> {
         Ok(index)
     }
 
-    /// The open operation of a process ends. Returns it, so that the caller can add what became known only now.
+    /// Ends a process's open operation. The operation is returned so that you can fill in details that only became
+    /// known now.
     ///
     /// # Errors
-    /// If the process has no open operation.
+    /// Fails if the process has no open operation.
     pub fn end(&mut self, process: u64, outcome: Outcome<A>) -> Result<&mut Operation<C, A>, EventError> {
         self.end_at(process, outcome, None)
     }
@@ -180,7 +181,7 @@ impl<C, A> Recorder<C, A> {
         self.open.get(process).map(|index| &self.operations[index])
     }
 
-    /// The operations in the order of their calls. The outcome of those that have not ended is unknown.
+    /// Returns the operations in call order. Any that haven't ended have an unknown outcome.
     pub fn finish(self) -> Vec<Operation<C, A>> {
         self.operations
     }

@@ -43,14 +43,14 @@ pub struct Report {
 /// Whether a history is linearizable, in a form that can be shown.
 #[derive(Clone, Debug)]
 pub enum ReportedVerdict {
-    /// An order of the operations gives all answers.
+    /// Some order of the operations explains every answer.
     Linearizable,
-    /// No order does.
+    /// No order of the operations explains every answer.
     NotLinearizable(Counterexample),
-    /// The budget did not suffice for this number of keys. No violation was found on the others.
+    /// The budget ran out for this many keys, and no violation was found for the others.
     Undecided(usize),
-    /// [`check_while_reading`] could not decide: the file is not in the order of time, or its recent operations did not
-    /// suffice. [`check_with`] may be able to.
+    /// [`check_while_reading`] couldn't decide, because the file isn't in chronological order or its recent operations
+    /// weren't enough. [`check_with`] may succeed.
     NeedsWholeHistory,
 }
 
@@ -59,10 +59,10 @@ pub enum ReportedVerdict {
 pub struct Counterexample {
     /// Why they cannot be ordered, as a sentence. A cycle of transactions has further lines, one for each step.
     pub reason: String,
-    /// The number of operations that had started when the history was no longer linearizable.
+    /// The number of operations that had started by the time the history stopped being linearizable.
     pub started: usize,
-    /// The operations up to this moment that use the same key, and at most [`SHOWN_MAX`] others than
-    /// those that cannot be ordered.
+    /// The operations on the same key up to that moment. Apart from the ones that can't be ordered, there are at most
+    /// [`SHOWN_MAX`].
     pub operations: Vec<ShownOperation>,
     /// The position in `operations` of the first one whose answer is impossible.
     pub wrong: Option<usize>,
@@ -70,7 +70,7 @@ pub struct Counterexample {
     pub orders: Vec<FailedOrder>,
 }
 
-/// The most operations of a [`Counterexample`].
+/// The maximum number of operations in a [`Counterexample`].
 pub const SHOWN_MAX: usize = 2_000;
 
 /// The most characters of an operation in [`Counterexample::reason`].
@@ -83,11 +83,12 @@ pub struct ShownOperation {
     pub process: String,
     /// The command with its answer, and with its revision if the violation depends on revisions.
     pub text: String,
-    /// When it started, in the unit of the file. If the file has no times: the number of events before it.
+    /// When the operation started, in the file's unit of time. If the file has no times, this is the number of earlier
+    /// events.
     pub start: u64,
-    /// When it ended; `None` if its outcome is unknown.
+    /// When the operation ended, or `None` if its outcome is unknown.
     pub end: Option<u64>,
-    /// Whether it is one of those that cannot be ordered.
+    /// Whether this is one of the operations that can't be ordered.
     pub is_involved: bool,
 }
 

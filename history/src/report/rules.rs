@@ -22,7 +22,7 @@ const OPTIONS: [(Workload, &str, Promise); 8] = [
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Rules {
-    /// The operations of other workloads are left out, with a warning.
+    /// The workloads to check. Operations of any other workload are skipped with a warning.
     pub workloads: Vec<Workload>,
     /// What the system promises.
     pub promises: Promises,
@@ -39,10 +39,11 @@ impl Rules {
         Self { workloads, ..Self::default() }
     }
 
-    /// Sets an option such as `stale_reads` for each workload that has it, or one such as `counter.stale_reads` for one.
+    /// Enables an option. For example, `stale_reads` applies to every workload that supports it, and
+    /// `counter.stale_reads` only to counters.
     ///
     /// # Errors
-    /// If none of the workloads has it. The text names those that they have.
+    /// Fails if none of the workloads supports the option. The message lists the valid ones.
     pub fn allow(&mut self, option: &str) -> Result<(), String> {
         let own = OPTIONS.iter().filter(|(workload, ..)| self.workloads.contains(workload));
         let full_name = |workload: &Workload, name: &str| format!("{}.{name}", workload.name());

@@ -12,7 +12,7 @@ use crate::{Budget, CycleStep, Value};
 use std::collections::BTreeSet;
 use std::io::Read;
 
-/// A model of this crate, for histories in files. [`Workload`] has all of them.
+/// One of this crate's models for checking history files. See [`Workload`] for the complete list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StandardModel {
     /// [`Register`], also one per key.
@@ -54,7 +54,7 @@ impl StandardModel {
         }
     }
 
-    /// The model with the operations that a file starts with. Reads alone do not tell: then it is a register.
+    /// Detects the model from the first operations in a file. If they are all reads, it assumes a register.
     pub fn recognise<R: Read>(events: &Events<R>) -> Self {
         let model = |event: &Event<'_>| match event.function {
             Function::Read | Function::Command => None,
@@ -83,7 +83,7 @@ impl Workload {
         }
     }
 
-    /// The workload with the operations and answers that a file starts with.
+    /// Detects the workload from the first operations and answers in a file.
     pub fn recognise<R: Read>(events: &Events<R>) -> Self {
         let model = StandardModel::recognise(events);
         let is_append = |event: &Event<'_>| {
@@ -157,8 +157,8 @@ fn first_change(event: &Event<'_>) -> Option<Function> {
 /// How [`check_events`] checks a file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CheckOptions {
-    /// The value with which registers start. `None` stands for nil, or for the empty text if that is read in EDN with the
-    /// field `:key`, as in the tests of Porcupine.
+    /// The registers' initial value. `None` means nil, or the empty string if that is read in an EDN file with a `:key`
+    /// field, as in Porcupine's tests.
     pub initial: Option<Value>,
     /// The work that a search may do.
     pub budget: Budget,

@@ -11,10 +11,11 @@ const COMMAND_MAX: usize = 36;
 /// The columns between two moments: more look empty.
 const GAP_MAX: usize = 8;
 
-/// Operations in the order of their starts, one line each: process, command, and a bar from its start to its end.
+/// Draws the operations as a timeline, in order of their starts. Each line shows the process, the command, and a bar
+/// from start to end.
 ///
-/// Only the order of the moments is true to the history, not the time between them. So `a` happened before `b` exactly if
-/// the bar of `a` ends before that of `b` starts. A bar without an end is an operation whose outcome is unknown.
+/// The bars preserve the order of events but not the time between them, so `a` happened before `b` if and only if its
+/// bar ends before `b`'s starts. An open-ended bar means that the outcome is unknown.
 pub fn timeline(operations: &[ShownOperation], width: usize) -> Vec<String> {
     // An operation that starts when another one ends is concurrent with it: starts come first.
     let moments: BTreeSet<(u64, bool)> = operations

@@ -10,19 +10,20 @@ use std::borrow::Cow;
 /// After these, `[` begins a command of GitHub Actions, Azure Pipelines or TeamCity, anywhere in a line.
 const COMMAND_STARTS: [&str; 3] = ["##", "##vso", "##teamcity"];
 
-/// Whether a terminal would not simply print this character: it controls the terminal, or hides or reorders text. Emoji and
-/// some scripts need the joiners, U+200C and U+200D.
+/// Returns whether a character would control a terminal, or hide or reorder text, instead of simply being printed. The
+/// joiners U+200C and U+200D are allowed, because emoji and some scripts need them.
 pub fn is_unprintable(character: char) -> bool {
     character.is_control()
         || matches!(character, '\u{61c}' | '\u{200b}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2060}'..='\u{206f}' | '\u{feff}')
 }
 
-/// Whole lines, with an escape of JSON for each character that a terminal or a CI service would obey. JSON keeps its value.
+/// Replaces every character that a terminal or CI service would act on with a JSON escape, so JSON text keeps its
+/// value. Pass complete lines.
 pub fn safe_text(lines: &str) -> Cow<'_, str> {
     with_escapes(lines, |character| format!("\\u{:04x}", u32::from(character)))
 }
 
-/// The same with other escapes.
+/// Like [`safe_text`], but with a custom way to escape characters.
 pub fn with_escapes(lines: &str, escape: fn(char) -> String) -> Cow<'_, str> {
     let (mut safe, mut copied, mut begins_line) = (String::new(), 0, true);
     for (at, character) in lines.char_indices() {
@@ -41,7 +42,7 @@ pub fn with_escapes(lines: &str, escape: fn(char) -> String) -> Cow<'_, str> {
     if copied == 0 { lines.into() } else { (safe + &lines[copied..]).into() }
 }
 
-/// The text, without its middle if it is longer than this.
+/// Cuts out the middle of `text` if it is longer than `length` characters.
 pub fn shortened(text: &str, length: usize) -> String {
     let count = text.chars().count();
     if count <= length {

@@ -12,9 +12,10 @@ use rustc_hash::FxBuildHasher;
 pub struct Anomaly {
     /// The rule.
     pub rule: Rule,
-    /// The numbers of the operations that show it. The first one has the wrong answer.
+    /// The numbers of the operations that demonstrate the anomaly. The first one has the wrong answer.
     pub operations: Vec<usize>,
-    /// The value that the wrong answer lacks, or has too often, if the anomaly is about a single one. Nil for a missed delete.
+    /// The value that is missing from the wrong answer or duplicated in it, if the anomaly concerns a single value.
+    /// This is nil for a missed delete.
     pub value: Option<Value>,
     /// For an anomaly that a search has found: see [`Explanation::has_no_origin`](crate::Explanation::has_no_origin).
     pub has_no_origin: bool,
@@ -37,14 +38,14 @@ impl Anomaly {
         Self { operations: operations.into_iter().collect(), ..self }
     }
 
-    /// The facts that contradict each other, on one line. It may have several sentences, and has no full stop at its end.
-    /// `name` returns the words for the operation with a number, such as "operation 12 of client 3".
+    /// Describes the contradiction on a single line, which may contain several sentences but has no final full stop.
+    /// `name` formats an operation given its number, for example as "operation 12 of client 3".
     pub fn sentence(&self, name: &dyn Fn(usize) -> String) -> String {
         self.text.text(name)
     }
 
-    /// The steps of its cycle of transactions, by the numbers of their operations; empty if it is no cycle. Of a long cycle, the
-    /// last step stands for all further ones. `name` is as for [`sentence`](Self::sentence).
+    /// Returns the steps of the anomaly's cycle of transactions, or nothing if it isn't a cycle. In a long cycle, the
+    /// last step stands for all the remaining ones. `name` works as in [`sentence`](Self::sentence).
     pub fn cycle(&self, name: &dyn Fn(usize) -> String) -> Vec<CycleStep> {
         let steps = (1..).zip(self.operations.iter().zip(&self.reasons));
         steps

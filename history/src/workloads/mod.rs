@@ -52,10 +52,10 @@ use register::Register;
 use std::time::Duration;
 use transactions::Transactions;
 
-/// Judges a history while it happens.
+/// Checks a history against the rules of its workloads as it happens.
 ///
-/// Report each [`call`](Self::call) and [`end`](Self::end) in the order of time. Use [`check`](Self::check) as often as you
-/// like, and [`finish`](Self::finish) at the end. Once there is an anomaly, both keep returning it.
+/// Report each [`call`](Self::call) and [`end`](Self::end) in chronological order. Call [`check`](Self::check) as often
+/// as you like, and [`finish`](Self::finish) at the end. Once an anomaly is found, both keep returning it.
 #[derive(Debug)]
 pub struct Checker {
     record: Record,
@@ -71,7 +71,7 @@ pub struct Checker {
 }
 
 impl Checker {
-    /// A checker without operations. It never reports the rules in `off`.
+    /// Creates a checker with an empty history, which ignores the rules in `off`.
     pub fn new(promises: Promises, off: &[Rule]) -> Self {
         Self {
             record: Record::new(promises, off),
@@ -86,24 +86,25 @@ impl Checker {
         }
     }
 
-    /// Gives each search this budget, instead of one for about a fifth of a second.
+    /// Sets the budget for each search. The default corresponds to about a fifth of a second.
     #[must_use]
     pub fn with_budget(mut self, budget: Budget) -> Self {
         self.record.budget = budget;
         self
     }
 
-    /// From here on, it finds no anomaly of this rule, also not among the earlier operations.
+    /// Stops reporting anomalies for this rule, including ones among earlier operations.
     pub fn switch_off(&mut self, rule: Rule) {
         self.record.switch_off(rule);
     }
 
-    /// The following calls and ends happen at this time, counted from any fixed moment. Without it, the length of a lease is not judged.
+    /// Sets the time of the following calls and ends, measured from any fixed moment. Lease durations are only checked
+    /// if you call this.
     pub fn set_time(&mut self, time: Duration) {
         self.locks.clock.now = Some(time);
     }
 
-    /// From now on, a lease may end so much too early or too late, because clocks are wrong.
+    /// From now on, allows a lease to end up to `error` too early or too late, to account for inaccurate clocks.
     pub fn allow_clock_error(&mut self, error: Duration) {
         self.locks.clock.error = error;
     }
@@ -113,7 +114,7 @@ impl Checker {
         &self.locks.clock.excused
     }
 
-    /// A process calls an operation. Returns its number, which counts from 0.
+    /// Records that a process called an operation, and returns the operation's number, counting from 0.
     pub fn call(&mut self, process: u64, command: Command) -> usize {
         let operation = self.record.add_call(process, command);
         self.behind.push(false);
@@ -130,8 +131,8 @@ impl Checker {
         operation
     }
 
-    /// An operation ends. An answer that does not fit its command counts as [`Outcome::Done`]. Nothing happens if the
-    /// operation is not open.
+    /// Records that an operation ended, or does nothing if it isn't open. An answer that doesn't match its command
+    /// counts as [`Outcome::Done`].
     pub fn end(&mut self, operation: usize, outcome: Outcome<Answer>) {
         if !self.record.add_end(operation, outcome) {
             return;
@@ -153,16 +154,17 @@ impl Checker {
         self.record.forget_long_answer(operation);
     }
 
-    /// A take that has ended without an answer can no longer get a message. So it explains the loss of none that is put from now on.
-    /// Nothing happens for another operation.
+    /// Declares that an unanswered take can no longer receive a message, so it can't explain the loss of any message
+    /// that is put from now on. This does nothing for other operations.
     pub fn expire(&mut self, take: usize) {
         self.queue.expire(&self.record, take);
     }
 
-    /// Judges the history so far. A search is put off until its operations have grown by a quarter.
+    /// Checks the history so far. An expensive search is deferred until its number of operations has grown by a
+    /// quarter.
     ///
     /// # Errors
-    /// The first anomaly whose rule is known.
+    /// Returns the first anomaly whose rule is known.
     pub fn check(&mut self) -> Result<(), Anomaly> {
         self.registers.check(&self.record);
         self.counters.check(&self.record);
@@ -170,7 +172,7 @@ impl Checker {
         self.record.verdict()
     }
 
-    /// Whether an answer is wrong, and further reads would show which rule it breaks.
+    /// Returns whether an answer is wrong, but more reads are needed to tell which rule it breaks.
     pub fn has_doubt(&self) -> bool {
         self.registers.has_doubt()
             || self.counters.has_doubt()
@@ -178,10 +180,11 @@ impl Checker {
             || self.log.has_doubt()
     }
 
-    /// Judges the whole history, with its doubts. Open operations have an unknown outcome.
+    /// Checks the complete history, including any answers that are still in doubt. Open operations count as having an
+    /// unknown outcome.
     ///
     /// # Errors
-    /// An anomaly, if there is one.
+    /// Returns an anomaly, if there is one.
     pub fn finish(&mut self) -> Result<(), Anomaly> {
         let record = &self.record;
         self.registers.search_all(record);
@@ -197,20 +200,22 @@ impl Checker {
         record.verdict()
     }
 
-    /// Whether the answer of this operation lacks something that was acknowledged, or read, before its call. For a take:
-    /// whether an acknowledged message was still due after it, unless it found none and [that is
-    /// explained](Self::may_have_swallowed). For an acquire: whether it was denied.
-    /// This may be allowed, and needs no [`check`](Self::check).
+    /// Returns whether this operation's answer is missing something that was acknowledged or read before it was called.
+    /// That may be allowed, and you don't need to call [`check`](Self::check) first.
+    ///
+    /// A take is behind if an acknowledged message was still due after it, unless it found nothing and [that can be
+    /// explained](Self::may_have_swallowed). An acquire is behind if it was denied.
     pub fn is_behind(&self, operation: usize) -> bool {
         self.behind.get(operation) == Some(&true)
     }
 
-    /// Whether acknowledged messages of the queue were not delivered, and takes without an answer can explain that.
+    /// Returns whether some acknowledged messages were never delivered, but unanswered takes could account for them.
     pub fn may_have_swallowed(&self) -> bool {
         self.queue.may_have_swallowed(&self.record)
     }
 
-    /// Whether an answer could have been wrong: something was read after an update, or was delivered.
+    /// Returns whether any answer could have been wrong, meaning that something was delivered, or was read after an
+    /// update.
     pub fn was_tested(&self, workload: Workload) -> bool {
         self.tested.contains(&workload)
     }

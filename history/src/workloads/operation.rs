@@ -47,7 +47,7 @@ pub enum Command {
     Add {
         /// The counter.
         key: Value,
-        /// It may be negative.
+        /// The amount to add, which may be negative.
         amount: i64,
     },
     /// Return the [`Answer::Sum`] of a counter.
@@ -77,11 +77,11 @@ pub enum Command {
     Take,
     /// Remove a message that was taken.
     Confirm {
-        /// `None` for the one that the process has taken last.
+        /// The message, or `None` for the one that the process took last.
         value: Option<Value>,
     },
-    /// No request, but a statement: the system has had its time. Each later read must show all that was acknowledged
-    /// before it, whatever the promise.
+    /// Not a request, but a declaration that the system has had time to settle. Every later read must reflect
+    /// everything acknowledged before this point, regardless of the promises.
     Settle,
     /// Take a lock if it is free. The answer is [`Answer::Token`], [`Answer::Accepted`] or [`Answer::Lease`].
     Acquire {
@@ -90,12 +90,12 @@ pub enum Command {
         /// The time after which it is free again, unless it is renewed.
         lease: Duration,
     },
-    /// Begin the lease anew, if the process has held the lock since its last grant. The answer is [`Answer::Accepted`] or
+    /// Restart the lease, if the process has held the lock since its last grant. The answer is [`Answer::Accepted`] or
     /// [`Answer::Lease`].
     Renew {
         /// The lock.
         key: Value,
-        /// `None` for the length that it had.
+        /// The new lease duration, or `None` to keep the previous one.
         lease: Option<Duration>,
     },
     /// Free a lock, if the process has held it since its last grant.
@@ -118,15 +118,15 @@ pub enum Answer {
     Done,
     /// The value of a register, or a message; nil if there is none.
     Value(Value),
-    /// Whether a compare-and-set has found its value, and replaced it.
+    /// Whether a compare-and-set found the expected value, and replaced it.
     Swapped(bool),
     /// The sum of a counter.
     Sum(i64),
     /// One list for each read of a transaction.
     Lists(Vec<Vec<Value>>),
-    /// The position of a new entry; `None` if a tombstone has made none.
+    /// The position of the new entry, or `None` if a tombstone didn't add one.
     Position(Option<u64>),
-    /// What a subscription has got since its last answer.
+    /// What a subscription has received since its last answer.
     Entries {
         /// In the answer to [`Command::Subscribe`]: the first position that it asks for.
         from: Option<u64>,
@@ -134,24 +134,24 @@ pub enum Answer {
         entries: Vec<(u64, Value)>,
         /// The lowest position that is left, if the subscription has ended because the log was trimmed.
         trimmed: Option<u64>,
-        /// Whether it has ended for another reason.
+        /// Whether the subscription ended for any other reason.
         has_ended: bool,
     },
     /// A lock was granted with this fencing token.
     Token(u64),
     /// Whether a lock was granted without a token, a lease was renewed, or a resource was used.
     Accepted(bool),
-    /// A lock was granted or renewed, and its client says how long it relies on that.
+    /// A lock was granted or renewed, and the client reports how long it will rely on the lease.
     Lease {
         /// The fencing token of a grant.
         token: Option<u64>,
-        /// Counted from this answer. It is 0 or less if no time is left.
+        /// The remaining lease time, counted from this answer. Zero or negative if the lease has already expired.
         valid_ms: i64,
     },
 }
 
 impl Command {
-    /// `None` for [`Command::Settle`], which applies to all workloads.
+    /// Returns the command's workload, or `None` for [`Command::Settle`], which applies to all of them.
     pub fn workload(&self) -> Option<Workload> {
         Some(match self {
             Self::Read { .. } | Self::Write { .. } | Self::Delete { .. } | Self::Cas { .. } => {

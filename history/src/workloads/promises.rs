@@ -1,6 +1,6 @@
 //! The workloads, and what a system promises for each.
 
-/// A kind of operations, with its rules.
+/// A family of operations, together with the rules that they must follow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub enum Workload {
@@ -23,7 +23,7 @@ impl Workload {
     pub const ALL: &[Self] =
         &[Self::Register, Self::Counter, Self::Transactions, Self::Log, Self::Queue, Self::Lock];
 
-    /// Its name in files and on the command line.
+    /// Returns the workload's name in files and on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Register => "register",
@@ -36,16 +36,17 @@ impl Workload {
     }
 }
 
-/// How far transactions are kept apart.
+/// The isolation level of transactions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Isolation {
-    /// They take effect one after another, each between its call and its end.
+    /// Transactions take effect one after another, each between its call and its end.
     #[default]
     StrictSerializable,
-    /// They take effect one after another, in any order.
+    /// Transactions take effect one after another, in any order.
     Serializable,
-    /// Each reads one snapshot, which may be old. Of two that append to a list, one has the other in its snapshot.
+    /// Each transaction reads from one snapshot, which may be old. If two transactions append to the same list, one
+    /// must have the other in its snapshot.
     SnapshotIsolation,
 }
 
@@ -53,7 +54,7 @@ impl Isolation {
     /// All levels, the strongest first.
     pub const ALL: &[Self] = &[Self::StrictSerializable, Self::Serializable, Self::SnapshotIsolation];
 
-    /// Its name in files and on the command line.
+    /// Returns the level's name in files and on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::StrictSerializable => "strict_serializable",
@@ -63,7 +64,7 @@ impl Isolation {
     }
 }
 
-/// What a system promises. The default is the most that each workload can ask.
+/// What a system promises. The default is the strongest promise for every workload.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Promises {
@@ -75,14 +76,14 @@ pub struct Promises {
     pub isolation: Isolation,
     /// The log may drop old entries, if it tells the subscribers that lack them.
     pub log_trims: bool,
-    /// A subscription may get an entry again.
+    /// A subscription may receive an entry more than once.
     pub repeated_log_deliveries: bool,
     /// One append may be stored at several positions.
     pub repeated_appends: bool,
     /// A take removes its message, so there are no confirms.
     pub takes_remove: bool,
-    /// A message that is taken and not confirmed comes again by itself.
+    /// A message that is taken but not confirmed is redelivered automatically.
     pub redelivers: bool,
-    /// A message may come again although it was removed.
+    /// A message may be delivered again even after it was removed.
     pub repeated_queue_deliveries: bool,
 }

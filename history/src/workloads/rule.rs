@@ -15,14 +15,14 @@ macro_rules! rules {
             /// All rules.
             pub const ALL: &[Self] = &[$(Self::$rule),*];
 
-            /// Such as `register.lost`.
+            /// Returns the rule's name, such as `register.lost`.
             pub const fn name(self) -> &'static str {
                 match self {
                     $(Self::$rule => $name,)*
                 }
             }
 
-            /// The workload whose operations it judges.
+            /// Returns the workload that the rule applies to.
             pub const fn workload(self) -> Workload {
                 match self {
                     $(Self::$rule => Workload::$workload,)*
@@ -86,7 +86,7 @@ rules! {
 }
 
 impl Rule {
-    /// Whether these promises allow what it forbids, so that no history breaks it.
+    /// Returns whether these promises allow everything that the rule forbids, so that no history can break it.
     pub fn is_waived_by(self, promises: &Promises) -> bool {
         match self {
             Self::RegisterStale => promises.stale_register_reads,

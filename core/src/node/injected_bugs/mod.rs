@@ -41,10 +41,10 @@ struct Before {
 }
 
 impl<B: Bugs> Node<B> {
-    /// As [`Node::new`], with injected bugs.
+    /// Like [`Node::new`], but with injected bugs.
     ///
     /// # Errors
-    /// As for [`Node::new`].
+    /// Fails in the same cases as [`Node::new`].
     pub fn with_bugs(
         config: Config,
         durable: &DurableState,

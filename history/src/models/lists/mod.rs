@@ -9,8 +9,8 @@ use super::apply_to_copy;
 use crate::{Decision, Effect, Model, OperationView, Value};
 use std::collections::BTreeMap;
 
-/// Many lists with names, which are empty at the start. A transaction appends to some and reads some at one moment, so a
-/// history is linearizable exactly if it is strictly serializable.
+/// A collection of named lists, all initially empty. A transaction atomically appends to some lists and reads others,
+/// so a history is linearizable if and only if it is strictly serializable.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Lists;
 
@@ -24,8 +24,8 @@ pub enum ListAccess {
     Append(Value, Value),
 }
 
-/// What a transaction on [`Lists`] returns: one item per access that reads, and `None` for those that the history does not
-/// contain.
+/// The result of a transaction on [`Lists`]. It has one item for each read, which is `None` if the history didn't
+/// record it.
 pub type ListsAnswer = Vec<Option<Vec<Value>>>;
 
 impl ListAccess {

@@ -6,7 +6,7 @@ use super::apply_to_copy;
 use crate::{Decision, Effect, Model, OperationView, Value};
 use std::collections::VecDeque;
 
-/// A queue: what was added first is taken first. It is empty at the start.
+/// A first-in, first-out queue, which starts empty.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Queue;
 

@@ -24,9 +24,9 @@ pub enum RegisterCommand {
     Read,
     /// Replace the value.
     Write(Value),
-    /// Replace the first value by the second one. Change nothing if the register has another value.
+    /// Replace the first value with the second, or change nothing if the register holds a different value.
     CompareAndSet(Value, Value),
-    /// Add a text to the end of the value. Nil counts as the empty text, and a number as its digits.
+    /// Append text to the value. Nil is treated as an empty string, and a number as its digits.
     Append(Text),
 }
 

@@ -46,7 +46,7 @@ impl SetCommand {
 }
 
 impl Set {
-    /// The model for this history. Each value is checked on its own, which is much faster, unless a
+    /// Creates the model for this history. It checks each value separately, which is much faster, unless a
     /// [`SetCommand::Read`] or a [position](Operation::position) ties the values together.
     pub fn of(history: &[Operation<SetCommand, SetAnswer>]) -> Self {
         if history.iter().any(|operation| operation.position.is_some()) {

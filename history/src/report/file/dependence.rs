@@ -16,18 +16,20 @@ const OPERATIONS_MAX: usize = 2_000_000;
 /// The least and the most readings after which no further combination is begun.
 const COMBINATIONS: (usize, usize) = (32, 512);
 
-/// Conventions by which a file was read, and without which its verdict is another one.
+/// An assumption about how to read a file, on which its verdict depends.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Dependence {
     /// What was assumed, as a clause.
     pub convention: String,
-    /// The options of `seaworthy check` that assume something else.
+    /// The `seaworthy check` options that make a different assumption.
     pub flag: String,
-    /// The options that say that the assumption is right. They keep the verdict, also together with those of the other
-    /// dependences. Empty if the only such options would also change how something else is read, and so the verdict.
+    /// The options that confirm the assumption. They preserve the verdict, even when combined with the confirmations of
+    /// other dependences. Empty if every such option would also change how something else is read, and with it the
+    /// verdict.
     pub confirmation: String,
-    /// Whether the file was checked with that option and had the other verdict. Otherwise it may have it.
+    /// Whether the file was actually rechecked with `flag` and got the opposite verdict. If false, that is only a
+    /// possibility.
     pub is_certain: bool,
     /// Whether the other verdict is "linearizable".
     pub would_pass: bool,

@@ -34,7 +34,8 @@ const PIPE_MAX: u64 = 16 << 20;
 /// A longer history is checked again with other guesses only if [`FileOptions::is_strict`]: that multiplies the time.
 const RECHECKED_MAX: usize = 200_000;
 
-/// Checks the commands of a store whose model this crate does not have. The number is [`in_memory_max`](super::CheckOptions::in_memory_max).
+/// A function that checks the commands of a store whose model isn't in this crate. Its last argument is
+/// [`in_memory_max`](super::CheckOptions::in_memory_max).
 pub type CheckCommands = fn(&mut Events<Box<dyn Read>>, Budget, usize) -> Result<Report, ReadError>;
 
 /// How [`check_file`] reads and checks a file.
@@ -43,26 +44,27 @@ pub type CheckCommands = fn(&mut Events<Box<dyn Read>>, Budget, usize) -> Result
 pub struct FileOptions {
     /// The conventions of the file.
     pub reading: ReadOptions,
-    /// The model. Usually it is recognised.
+    /// The model to check against, which is detected by default.
     pub workload: Option<Workload>,
     /// See [`CheckOptions::initial`](super::CheckOptions::initial). It is also the number with which counters start.
     pub initial: Option<Value>,
-    /// Whether each register had some value before the recording. It replaces `initial`, and keeps all operations in memory.
+    /// Whether the registers already held unknown values when the recording began. This overrides `initial`, and keeps
+    /// all operations in memory.
     pub is_initial_unknown: bool,
-    /// The conventions that the user has confirmed. No verdict rests on them as a guess.
+    /// The conventions that the user has confirmed, which therefore don't count as guesses.
     pub confirmed: Vec<Convention>,
-    /// Whether a column that matches no field is an error, and guesses are also tried for a long history.
+    /// Whether to reject a column name that matches no field, and to try alternative guesses even for a long history.
     pub is_strict: bool,
     /// The work that a search may do.
     pub budget: Budget,
     /// Whether all operations are kept in memory, however many they are.
     pub in_memory: bool,
-    /// What checks a history of [`Function::Command`]s.
+    /// The checker for a history of [`Function::Command`]s.
     pub commands: Option<CheckCommands>,
     /// Judges the file by these rules, with all operations in memory. They replace `workload`, the initial values and
     /// `commands`.
     pub rules: Option<Rules>,
-    /// Whether a file with a violation is read again for [`FileReport::quotations`].
+    /// Whether to reread a file that has a violation, in order to fill in [`FileReport::quotations`].
     pub quotes_operations: bool,
 }
 
@@ -84,19 +86,19 @@ pub enum Convention {
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct FileReport {
-    /// Its format.
+    /// The file's format.
     pub format: Format,
-    /// `None` if it has commands: for [`FileOptions::commands`], or for `rules`.
+    /// The model that was used. `None` if the file was checked by [`FileOptions::commands`] or by `rules`.
     pub workload: Option<Workload>,
     /// See [`FileOptions::rules`]. With them, "linearizable" in the verdict means that no rule is broken.
     pub rules: Option<Rules>,
-    /// The one among them that the counterexample breaks.
+    /// The rule that the counterexample breaks.
     pub rule: Option<Rule>,
     /// The verdict. It says nothing about the system if no operation was answered.
     pub report: Report,
     /// The number of operations that ended with `ok`.
     pub answered: usize,
-    /// Whether some answer could have been wrong. Otherwise every system passes, as when all reads time out.
+    /// Whether any answer could have been wrong. If not, every system would pass, as happens when all reads time out.
     pub is_constraining: bool,
     /// Whether bytes that are not UTF-8 were read as Latin-1.
     pub has_latin_1: bool,
@@ -104,20 +106,22 @@ pub struct FileReport {
     pub fields: Vec<(Role, String)>,
     /// The names of the other columns and fields.
     pub ignored_fields: Vec<String>,
-    /// Whether the verdict depends on a guess about the file, or may do so. `dependences` or `warnings` name it.
+    /// Whether the verdict depends, or may depend, on a guess about the file. The guess is described in `dependences`
+    /// or `warnings`.
     pub rests_on_guess: bool,
     /// The conventions on which the verdict depends, or may depend.
     pub dependences: Vec<Dependence>,
-    /// Signs that the file is meant in a way for which there is no option, each as a clause.
+    /// Signs that the file follows a convention that no option covers, each phrased as a clause.
     pub warnings: Vec<String>,
-    /// For joined files and for `rules`: the place of each of the operations of the counterexample.
+    /// Where each of the counterexample's operations was recorded. Only set for joined files and for `rules`.
     pub places: Vec<Place>,
-    /// For each of the operations of the counterexample: its start and its end in the file, if they were found. Empty without
-    /// [`FileOptions::quotes_operations`], for more than [`KEPT_MAX`] operations, and if the file cannot be read again.
+    /// The start and end records of each of the counterexample's operations, where they could be found. This is empty
+    /// unless [`FileOptions::quotes_operations`] is set, the file has at most [`KEPT_MAX`] operations, and it can be
+    /// read again.
     pub quotations: Vec<Vec<Quotation>>,
-    /// The steps of the cycle of transactions that the counterexample tells, by positions in its operations. Empty if it tells none.
+    /// The counterexample's cycle of transactions, as positions in its operations. Empty if it isn't a cycle.
     pub cycle: Vec<CycleStep>,
-    /// For joined files: the last events that are cut off, in place of [`Report::cut_off`].
+    /// The truncated final events of joined files. This takes the place of [`Report::cut_off`].
     pub cut_offs: Vec<Place>,
     extent: Extent,
 }
@@ -126,16 +130,16 @@ pub struct FileReport {
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum FileError {
-    /// It cannot be read, or an event is wrong.
+    /// The file can't be read, or contains an invalid event.
     #[error(transparent)]
     Read(#[from] ReadError),
-    /// It has this many operations, and more than [`KEPT_MAX`] would have to be in memory.
+    /// The file has this many operations, and checking it would need more than [`KEPT_MAX`] of them in memory.
     #[error(
         "its {0} operations would all have to be in memory, and the limit is 4 million; check a shorter history, or \
          lift the limit with --in-memory"
     )]
     TooLong(usize),
-    /// It has a violation, unless the column with this name has the keys.
+    /// The file contains a violation, unless the named column holds the keys.
     #[error(
         "the history is linearizable only if {0:?} is the key; say so with --column key={name}, or that there is no \
          key with --column key=",
@@ -145,13 +149,13 @@ pub enum FileError {
     /// No field has the name that the user gave for this role, and [`FileOptions::is_strict`] is set.
     #[error("{}", unmatched_column(*.0, .1))]
     UnmatchedColumn(Role, String),
-    /// [`FileOptions::is_initial_unknown`] is set, and the file is no history of registers.
+    /// [`FileOptions::is_initial_unknown`] is set, but the file isn't a history of registers.
     #[error("--unknown-initial applies only to the model `register`")]
     InitialMustBeKnown,
-    /// Of several files that are joined, the one with this name cannot be read, or has a wrong event.
+    /// The named file, one of several being joined, can't be read or contains an invalid event.
     #[error("{0}: {1}")]
     InFile(String, ReadError),
-    /// The files cannot be one history, for this reason.
+    /// The files can't be joined into one history, for the given reason.
     #[error("the files cannot be joined: {0}")]
     CannotJoin(String),
 }
@@ -168,11 +172,11 @@ type OpenFile<'a> = dyn FnMut() -> io::Result<Box<dyn Read>> + 'a;
 /// Starts to read a history from its start.
 type Open<'a> = dyn FnMut(&ReadOptions) -> Result<Events<Box<dyn Read>>, FileError> + 'a;
 
-/// Checks a file. If that takes guesses, it is checked with the other ones, too. `open` is called for each reading, and
-/// only once unless the file `can_be_opened_again`.
+/// Checks a history file. If interpreting the file requires guesses, it is also checked with the alternatives. `open`
+/// is called for each pass, or only once unless `can_be_opened_again` is true.
 ///
 /// # Errors
-/// If the file cannot be read, is wrong, too long or ambiguous.
+/// Fails if the file is unreadable, invalid, too long or ambiguous.
 pub fn check_file(
     open: &mut dyn FnMut() -> io::Result<Box<dyn Read>>,
     can_be_opened_again: bool,

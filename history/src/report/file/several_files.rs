@@ -13,9 +13,9 @@ const CLOSED_MAX: u64 = 1 << 20;
 /// A file for [`check_joined`].
 #[non_exhaustive]
 pub struct NamedFile<'a> {
-    /// What reports call it.
+    /// The name to show in reports.
     pub name: String,
-    /// Opens it at its start.
+    /// Opens the file for reading from the start.
     pub open: Box<dyn FnMut() -> io::Result<Box<dyn Read>> + 'a>,
     /// If this is false, `open` is called only once.
     pub can_be_opened_again: bool,
@@ -34,12 +34,13 @@ impl fmt::Debug for NamedFile<'_> {
     }
 }
 
-/// Like [`check_file`](super::check_file), for one history whose clients have written several files. The times order the
-/// events, so they must come from one clock. Clients of different files stay apart, even if they have the same name. All
-/// operations are kept in memory.
+/// Like [`check_file`](super::check_file), for a single history that is spread over several clients' files.
+///
+/// Events are ordered by time, so all the times must come from the same clock. Clients in different files are treated
+/// as distinct, even if they share a name. All operations are kept in memory.
 ///
 /// # Errors
-/// If a file cannot be read or is wrong, or if the files do not fit together.
+/// Fails if a file is unreadable or invalid, or if the files are incompatible.
 pub fn check_joined(files: &mut [NamedFile<'_>], options: &FileOptions) -> Result<FileReport, FileError> {
     if files.is_empty() {
         return Err(FileError::CannotJoin("there is no history".to_owned()));
@@ -71,8 +72,8 @@ fn closed_if_short(mut reader: Box<dyn Read>) -> io::Result<Box<dyn Read>> {
     Ok(if is_whole { Box::new(Cursor::new(start)) } else { Box::new(Cursor::new(start).chain(reader)) })
 }
 
-/// Takes the names and results of files that were checked one by one. If a file seems to be from the same run as another
-/// one, its verdict then rests on the guess that it is a history of its own.
+/// Looks for separately checked files that appear to come from the same run. Their reports are updated to say that the
+/// verdict rests on the guess that each file is a complete history.
 pub fn notice_shared_runs(files: &mut [(&str, &mut FileReport)]) {
     for index in 0..files.len() {
         let report = &*files[index].1;
