@@ -1,4 +1,4 @@
-//! The trait of the state that a cluster replicates.
+//! The [`Application`] trait, for the state machine that a cluster replicates.
 
 use crate::encoding::{Encoding, StateEncoding};
 use core::fmt::Debug;

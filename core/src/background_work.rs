@@ -1,11 +1,12 @@
-//! Work on the whole state, which takes the longer the larger the state is: encoding it for a snapshot, decoding a
-//! received snapshot, and dropping what is no longer needed.
+//! Tasks whose duration grows with the size of the state: encoding a snapshot, decoding a received one, and dropping
+//! obsolete data.
 //!
-//! No step does such work, or a large state would delay heartbeats and depose leaders. A step only hands it out, as one
-//! of its effects. The driver does it beside the steps, on another thread for example, and returns the result as an
-//! input. It may take any time, and a crash may lose it.
+//! A step never does this work itself, because a large state would then delay heartbeats and cost a leader its
+//! leadership. Instead, the step returns the task as an effect. The driver runs it in the background, for example on
+//! another thread, and passes the result back as an input. A task may take any amount of time, and may be lost in a
+//! crash.
 //!
-//! A driver with a disk also writes an encoded state there: see [`BackgroundWork::run_with_disk`].
+//! A driver with a disk also writes the encoded state to it. See [`BackgroundWork::run_with_disk`].
 
 use crate::application::Application;
 use crate::injected_bug::NoBugs;

@@ -1,4 +1,4 @@
-//! The byte string of entry payloads, keys and values.
+//! An immutable byte string for entry payloads, keys and values.
 
 use alloc::sync::Arc;
 use core::borrow::Borrow;

@@ -1,4 +1,4 @@
-//! The configuration of a node, validated once at its start.
+//! A node's configuration, which is validated once when the node starts.
 
 use crate::durable_state::DurableStateError;
 use crate::encoding::DecodeError;

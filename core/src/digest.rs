@@ -1,4 +1,4 @@
-//! A hash of a collection that is updated incrementally, in proportion to each change.
+//! An incremental hash of a collection. The cost of updating it is proportional to the size of the change.
 
 use crate::types::Bytes;
 use xxhash_rust::xxh3::xxh3_64_with_seed;

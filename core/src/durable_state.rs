@@ -1,4 +1,5 @@
-//! The durable state of a node: the result of applying all its writes in order. A node is built from this alone.
+//! A node's durable state, which is the result of applying all its writes in order. A node needs nothing else to
+//! restart.
 
 use crate::effect::{HardState, Record};
 use crate::log::Log;

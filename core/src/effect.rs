@@ -1,7 +1,7 @@
 //! The effects of a step, which the driver carries out.
 //!
-//! *Writes form one ordered queue; a send leaves only when the write that it names is durable; all else may
-//! happen in any order, late, or, after a crash, not at all.*
+//! The driver must follow two rules: **writes become durable in order, and a message is sent only once the write that
+//! it depends on is durable.** All other effects may be delayed, reordered, or lost in a crash.
 
 use crate::membership::ChangeError;
 use crate::message::{Entry, Message, SnapshotRefusal};

@@ -1,4 +1,4 @@
-//! The bytes of a state machine, which may be many, and may be in a file. So they are read only where they are needed.
+//! The encoded bytes of a state machine. They can be large and may live in a file, so they are read only on demand.
 
 use crate::types::Bytes;
 use alloc::sync::Arc;

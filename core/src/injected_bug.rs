@@ -1,10 +1,12 @@
-//! Injected bugs: named, deliberate deviations, by which the checkers of the simulator are tested.
+//! Deliberate bugs that can be injected into a node, in order to test the simulator's checkers.
 //!
-//! A checker that has never caught anything proves nothing. So a node can be built *wrong*, one named bug at a time,
-//! and the simulator must find it. Which bugs a node has is a type parameter, not a cargo feature: features are unified
-//! over a workspace, types are not. With [`NoBugs`], the default everywhere, [`Bugs::INJECTED`] is `false`, and the
-//! compiler removes the few places where the right code asks. What a bug does stands apart from the protocol, in the
-//! modules called `injected_bugs`. Only the bugs of the journal, a few lines each, are branches in its own code.
+//! A checker that has never caught anything proves nothing, so a node can be built with one named bug at a time, and
+//! the simulator must find it.
+//!
+//! Bugs are selected by a type parameter rather than a Cargo feature, because features are unified across a workspace.
+//! With the default, [`NoBugs`], [`Bugs::INJECTED`] is `false` and the compiler removes the few places that test for a
+//! bug. The faulty code is kept apart from the protocol, in modules named `injected_bugs`. The exception is the
+//! journal, whose bugs are only a few lines each, and are branches in its own code.
 
 /// The bugs that are injected in a node.
 pub trait Bugs: Copy {

@@ -1,4 +1,4 @@
-//! The inputs of a node.
+//! The inputs that drive a node: timeouts, messages, requests and notifications from the disk.
 
 use crate::membership::Change;
 use crate::message::{Message, SnapshotId};

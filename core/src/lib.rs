@@ -1,12 +1,12 @@
-//! Raft for any [`Application`], and a key-value store, as state machines without clock, randomness, I/O or threads.
+//! An implementation of Raft for any [`Application`], plus a key-value store. Both are pure state machines, with no
+//! clock, randomness, I/O or threads.
 //!
-//! The crate does nothing on its own. A driver, in the simulator or in a real server, calls
-//! [`Raft::step`] with the time and one input, and carries out the effects that the step returns:
-//! writes for the disk, messages for the network, replies for the clients, work to be done beside the steps. The crate is
-//! `no_std` and needs an allocator.
+//! The crate does nothing on its own. A driver, such as the simulator or a real server, calls [`Raft::step`] with the
+//! time and one input, and then carries out the resulting effects: disk writes, network messages, client replies and
+//! background work. The crate is `no_std`, but needs an allocator.
 //!
 //! # Example
-//! Three nodes and a minimal driver, with disks and a network that never lose anything.
+//! This example runs three nodes with a minimal driver, whose disks and network never lose anything.
 //!
 //! ```
 //! use seaworthy_core::config::Config;
@@ -108,25 +108,24 @@
 //! or when it is the least recently used of too many. Requests of an expired session are refused and never run again.
 //!
 //! # The contract of effects
-//! > Writes form one ordered queue; a send leaves only when the write that it names is durable; all else may happen
-//! > in any order, late, or, after a crash, not at all.
+//! > Writes become durable in order, and a message is sent only once the write that it depends on is durable.
 //!
-//! - Each [`Write`](effect::Write) has a number, consecutive since the node's start. The driver may batch and delay
-//!   writes; it never reorders them. [`Input::Persisted`](raft::Input::Persisted) with a number says that all writes up
-//!   to it are durable.
-//! - Each [`Send`](effect::Send) names the write that it waits for; 0 waits for none. Granted votes, RequestVote and
-//!   accepting answers to AppendEntries and to snapshots wait. AppendEntries, refusals, reads and all PreVote messages
-//!   do not.
-//! - What takes long if the state is large is [work](background_work) to be done beside the steps, in any order. Its
-//!   result is an [input](raft::Input::WorkFinished).
-//! - A crash leaves a prefix of the queue that holds at least the writes that were reported durable. A node is built
-//!   from that prefix alone, a [`DurableState`](durable_state::DurableState).
-//! - [`deadline`](raft::Raft::deadline) says when a timeout is due. It may move with every step; a timeout that
-//!   arrives early does nothing.
-//! - A step is total: no peer and no client can make it panic. Only a driver that breaks this contract can.
+//! - Each [`Write`](effect::Write) has a sequence number, which counts up from the node's start. The driver may batch
+//!   and delay writes, but must never reorder them. [`Input::Persisted`](raft::Input::Persisted) tells the node that
+//!   all writes up to a number are durable.
+//! - Each [`Send`](effect::Send) names the write that it waits for, or 0 for none. Granted votes, RequestVote, and
+//!   replies that accept entries or snapshots all wait. AppendEntries, refusals, reads and PreVote messages don't.
+//! - Anything that is slow for a large state is returned as [background work](background_work), which the driver may
+//!   run in any order. The result comes back as an [input](raft::Input::WorkFinished).
+//! - All effects other than writes and sends may be delayed, reordered, or lost in a crash.
+//! - A crash leaves a prefix of the writes, which includes at least the ones that were reported durable. The node
+//!   restarts from that prefix alone, as a [`DurableState`](durable_state::DurableState).
+//! - [`deadline`](raft::Raft::deadline) tells the driver when the next timeout is due. Any step may change it, and a
+//!   timeout that arrives early has no effect.
+//! - No peer or client can make a step panic. Only a driver that breaks this contract can.
 //!
-//! # The map
-//! In the order in which to read, which is that of the `mod` lines:
+//! # Modules
+//! The modules are listed in reading order, which is also the order of the `mod` lines:
 //!
 //! | module | contents |
 //! |---|---|
@@ -147,7 +146,7 @@
 //! The modules without a link are internal.
 //!
 //! # Glossary
-//! These words have one meaning each, in all crates of the project:
+//! Each of these terms has a single meaning throughout the project:
 //!
 //! | word | meaning |
 //! |---|---|
@@ -167,7 +166,7 @@
 //! | injected bug | a deliberate deviation from the protocol, used to test the checkers (`injected_bug`) |
 //!
 //! # Invariants
-//! A node asserts them after every step, also in release builds, at the cost of a few comparisons:
+//! A node asserts these after every step, even in release builds, at the cost of a few comparisons:
 //!
 //! - only entries that are in the log are committed, and only those are durable in it;
 //! - the log holds no term that has not begun, and its terms never descend;
@@ -176,11 +175,11 @@
 //! - a leader knows itself, and `matched < next` for each of its followers;
 //! - a contact round is answered only after it began.
 //!
-//! Properties that concern several nodes (Raft Figure 3) are beyond a single node; the simulator's checkers verify
-//! them.
+//! A single node can't check the properties that span several nodes (Raft Figure 3), so the simulator's checkers verify
+//! those.
 //!
 //! # Caveats
-//! Where the crate differs from the paper:
+//! The crate differs from the paper in these ways:
 //!
 //! - **No-op entry.** Logs hold entries that no client asked for: one for each time that a node became leader.
 //! - **PreVote** ([`Config::pre_vote`](config::Config::pre_vote)). A pre-vote refused by a later term carries that
@@ -215,12 +214,12 @@
 //! - **A leader that removed itself** hands over to the most advanced voter when that change is committed.
 //! - **Terms above 2⁶³ − 1** are ignored: no correct cluster reaches them.
 //!
-//! # What it does not do
-//! - It opens no file and no socket. [`journal`] says which bytes go where; the driver writes them.
-//! - It keeps the state and the whole log after the last snapshot in memory.
-//! - It has no witnesses, no priorities, and no configuration of more than two halves.
-//! - It tolerates no Byzantine faults. Nodes may crash, and messages may be late or lost, but a node trusts the
-//!   messages of its peers, and a disk whose checksums are right.
+//! # Limitations
+//! - The crate never opens a file or a socket. [`journal`] decides which bytes go where, and the driver writes them.
+//! - The state, and the whole log since the last snapshot, are kept in memory.
+//! - Witnesses, election priorities and configurations with more than two halves aren't supported.
+//! - Byzantine faults aren't tolerated. Nodes may crash, and messages may be delayed or lost, but a node trusts its
+//!   peers' messages, and any data on disk whose checksums match.
 
 #![no_std]
 #![forbid(unsafe_code)]

@@ -1,4 +1,4 @@
-//! The log in memory, independent of node, disk and commit index.
+//! The in-memory log. It knows nothing about the node, the disk or the commit index.
 
 use crate::message::Entry;
 use crate::types::{EntryId, LogIndex, Term};

@@ -1,8 +1,8 @@
-//! Marks: the rare paths of the protocol, by name. The simulator counts them, and a test demands that its random
-//! scenarios reach each.
+//! Marks give names to the protocol's rare paths. The simulator counts them, and a test requires its random scenarios
+//! to reach every one.
 //!
-//! As with injected bugs, a type parameter decides: only a node whose parameter is [`WithMarks`] notes them. In any other
-//! the compiler removes the code.
+//! As with injected bugs, a type parameter enables them. Only a node that uses [`WithMarks`] records marks, and the
+//! compiler removes the code from all others.
 
 use crate::injected_bug::{Bug, Bugs, InjectedBugs};
 

@@ -1,9 +1,11 @@
-//! The names that the release 6d33db6 had, so that programs which were written against it keep compiling.
+//! Aliases for the names in release 6d33db6, so that programs written against it still compile.
 //!
-//! Five more stand at the ends of the modules whose paths they need: `message::Chunk`, `quorum::Joint`, `kv::Kind`,
-//! `kv::{DecodeError, Problem}` and `state_machine::Applied`. From here, they would import modules in a circle.
+//! Five more aliases are defined at the end of the modules whose paths they need, because defining them here would
+//! create an import cycle: `message::Chunk`, `quorum::Joint`, `kv::Kind`, `kv::{DecodeError, Problem}` and
+//! `state_machine::Applied`.
 //!
-//! Enums, traits and unit structs are re-exported, without a warning: an alias could not do all that they can.
+//! Enums, traits and unit structs are re-exported without a deprecation warning, because a type alias can't fully
+//! replace them.
 
 #![allow(missing_docs, non_upper_case_globals)]
 

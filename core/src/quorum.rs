@@ -1,4 +1,4 @@
-//! Majorities and pairs of majorities. Pure arithmetic, independent of [`Node`](crate::Node).
+//! Quorum arithmetic for simple and joint majorities. It doesn't depend on [`Node`](crate::Node).
 
 use crate::types::NodeId;
 use alloc::vec::Vec;

@@ -1,4 +1,4 @@
-//! The roles of a node.
+//! The roles that a node moves through: follower, pre-candidate, candidate and leader.
 
 /// The role of a node (Raft Figure 4, thesis §9.6).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

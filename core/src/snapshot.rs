@@ -1,4 +1,4 @@
-//! A snapshot: the state after an entry of the log, which replaces the log up to that entry (Raft §7, thesis §5).
+//! Snapshots, which capture the state as of a log entry and replace the log up to it (Raft §7, thesis §5).
 
 pub use crate::encoded_state::{EncodedState, StatePart, StateSource};
 use crate::membership::Membership;

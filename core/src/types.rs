@@ -1,4 +1,4 @@
-//! The basic types of the protocol: ids, log positions, points in time. All are plain integers.
+//! The protocol's basic types, such as ids, log positions and instants. They are all plain integers.
 
 pub use crate::byte_string::Bytes;
 use core::fmt;

@@ -1,4 +1,4 @@
-//! The error of all receivers.
+//! The error that every kind of receiver returns when its channel is closed.
 
 use std::fmt;
 

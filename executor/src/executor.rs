@@ -1,4 +1,4 @@
-//! The executor, as its owner sees it.
+//! The executor's public interface, which its owner uses to run the tasks.
 
 use crate::scheduler::{MAX_POLLS, Scheduler};
 use crate::task::{JoinHandle, spawn};

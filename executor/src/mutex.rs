@@ -1,4 +1,4 @@
-//! A lock that a task may hold while it waits.
+//! An async lock, which a task can hold across an `await`.
 
 use crate::waiters::Waiters;
 use std::cell::{RefCell, RefMut};

@@ -1,4 +1,4 @@
-//! The state of an executor, which its tasks reach through a thread-local variable.
+//! The executor's internal state, which tasks reach through a thread-local variable.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};

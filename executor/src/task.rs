@@ -1,4 +1,4 @@
-//! Starting tasks and waiting for them.
+//! Spawns tasks, and waits for their results.
 
 use crate::oneshot;
 use crate::scheduler::Scheduler;

@@ -1,4 +1,4 @@
-//! The tasks that wait for one condition.
+//! A list of the tasks that are waiting for the same condition.
 
 use std::cell::RefCell;
 use std::task::{Context, Poll, Waker};

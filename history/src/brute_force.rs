@@ -1,4 +1,4 @@
-//! A simple checker that tries every order of the operations. It tests the fast one.
+//! A simple checker that tries every order of the operations. We use it to test the fast one.
 
 use crate::{Key, Model, Operation, Outcome};
 

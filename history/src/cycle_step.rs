@@ -1,4 +1,4 @@
-//! A cycle of transactions as data, for a picture of it.
+//! Represents a cycle of transactions as data, so that it can be drawn.
 
 /// One transaction in a cycle, and the reason why it must precede the next one. The last step leads back to the first.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,10 +1,10 @@
-//! Checks whether the recorded history of a system is linearizable (Herlihy & Wing 1990): whether the answers that
-//! concurrent clients got could come from a system that carries out one command after another.
+//! Checks whether a recorded history is linearizable (Herlihy & Wing 1990), meaning that the answers its concurrent
+//! clients received could have come from a system that executes one command at a time.
 //!
-//! A history is a list of [operations](Operation), from any system. A [`Model`] says what the right answers are; there are
-//! [models] for common systems, and writing one takes a dozen lines. [`check`] returns the [`Verdict`] about a
-//! recorded history, and an [`OnlineChecker`] checks one while it happens. [`formats`] reads histories from files.
-//! [`workloads`] judges logs, queues and weaker promises, and names the rule that a history breaks.
+//! A history is a list of [operations](Operation), and can come from any system. A [`Model`] defines the correct
+//! answers. The crate includes [models] for common systems, and you can write your own in about a dozen lines.
+//!
+//! For example, this history isn't linearizable, because a read returns the initial value after a write has completed:
 //!
 //! ```
 //! use seaworthy_history::models::{Register, RegisterAnswer, RegisterCommand};
@@ -20,10 +20,15 @@
 //! assert!(matches!(verdict, Verdict::NotLinearizable(_)));
 //! ```
 //!
+//! Use [`check`] to get the [`Verdict`] for a finished history, or an [`OnlineChecker`] to check one as it happens.
+//! [`formats`] reads histories from files. [`workloads`] checks logs, queues and weaker guarantees, and tells you which
+//! rule a history breaks.
+//!
 //! # Limits
-//! Deciding linearizability is NP-complete (Gibbons & Korach 1997). The checker gives up after a [`Budget`] of steps, and
-//! says so. This takes many operations on one key that are concurrent or have an unknown outcome. Registers and
-//! queues in which each value is written once need no search: let your test write unique values.
+//! Deciding linearizability is NP-complete (Gibbons & Korach 1997), so the checker gives up once it has used its
+//! [`Budget`] of steps, and reports the history as undecided. This only happens when many operations on one key are
+//! concurrent or have unknown outcomes. You can avoid the search entirely for registers and queues by having your test
+//! write unique values.
 #![forbid(unsafe_code)]
 
 // Most sorts by time use `sort_by_cached_key`, although the key is cheap. Its algorithm is compiled once for each type of key,

@@ -1,4 +1,4 @@
-//! The specification of a system: the right answers if operations ran one after another.
+//! The [`Model`] trait, which specifies the answers that a system would give if its operations ran one at a time.
 
 use crate::{Name, Value};
 use std::fmt::Debug;

@@ -1,4 +1,5 @@
-//! A text that names operations. Its reader chooses the words for these: a run has other names than a file.
+//! A message with placeholders for operations. The caller supplies their names, because a simulated run and a history
+//! file refer to operations differently.
 
 use std::fmt::Display;
 

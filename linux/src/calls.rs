@@ -1,4 +1,4 @@
-//! The table of system calls. A call that is not in it ends the run undecided.
+//! Maps each system call to its implementation. A call that isn't in the table ends the run as undecided.
 
 use crate::io::calls::{
     control, extended_attributes, locking, metadata, names, older, opening, polling, space, transfers,

@@ -1,4 +1,4 @@
-//! How the kernel reaches the floor above it, which decides what runs on the host.
+//! The callbacks through which the kernel reaches the layer above it, which decides what runs on the host.
 
 use crate::kernel::Kernel;
 use crate::simulator::protocol::Request;

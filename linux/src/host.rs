@@ -1,4 +1,4 @@
-//! The start of a host: it answers `hello`, and at `start` it joins a kernel and a driver.
+//! Starts a host. It answers `hello`, and connects a kernel to a driver when it receives `start`.
 
 use crate::blocks::describe_code;
 use crate::driver::{Driver, Launch};

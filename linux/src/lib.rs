@@ -1,7 +1,7 @@
-//! A host that runs unchanged x86-64 Linux programs deterministically, and speaks Seaworthy's protocol of servers.
+//! A host that runs unmodified x86-64 Linux programs deterministically, and speaks Seaworthy's server protocol.
 //!
-//! The host needs a process of its own, and its own allocator. So a program makes `heap` its global allocator, and calls `main`
-//! before it starts any thread. `README.md` has the design.
+//! The host needs its own process and its own allocator. To embed it, make `heap` your global allocator, and call
+//! `main` before starting any threads. `README.md` describes the design.
 
 #![deny(unsafe_code)]
 

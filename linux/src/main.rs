@@ -1,4 +1,4 @@
-//! The host as a program.
+//! A standalone executable that runs the host.
 
 use std::alloc::System;
 

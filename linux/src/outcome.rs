@@ -1,7 +1,8 @@
-//! How an attempt at a system call ends.
+//! The possible results of attempting a system call.
 //!
-//! The kernel has no stack for a waiting thread. A call that must wait returns a [`Wait`], and runs again from its start
-//! when the wait is over. So a waiting thread holds nothing, and can be killed or copied at any time.
+//! The kernel doesn't keep a stack for a blocked thread. A call that has to block returns a [`Wait`], and restarts from
+//! the beginning when the wait is over. A blocked thread therefore holds nothing, and can be killed or copied at any
+//! time.
 
 use crate::process::scheduler::Channel;
 pub(crate) use rustix::io::Errno;

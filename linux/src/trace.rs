@@ -1,7 +1,7 @@
-//! A readable list of the system calls and signals of a host.
+//! Writes a readable trace of a host's system calls and signals.
 //!
-//! With `SEAWORTHY_TRACE_CALLS=1`, it goes into the log of a recorded run. With a folder as the value, each start of a
-//! host writes a file there.
+//! Set `SEAWORTHY_TRACE_CALLS=1` to add the trace to a recorded run's log. If you set it to a folder instead, each
+//! start of a host writes a file there.
 
 use crate::calls::{self, SystemCall};
 use crate::kernel::Kernel;

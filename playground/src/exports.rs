@@ -1,4 +1,4 @@
-//! The interface of the WebAssembly module. `site/worker.js` is its other side.
+//! The functions that the WebAssembly module exports to `site/worker.js`.
 #![allow(unsafe_code, reason = "declares exports and imports; there is no unsafe block")]
 
 use std::cell::RefCell;

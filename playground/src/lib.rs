@@ -1,7 +1,7 @@
-//! The simulator for the page in `site/`: a request in JSON goes in, an answer in JSON comes out.
+//! Runs the simulator for the web page in `site/`, which sends it JSON requests and receives JSON responses.
 //!
-//! No state is kept between requests. So the page can end its worker at any time, to cancel or after a panic.
-//! Seeds are text, since a number in JavaScript cannot represent all of them.
+//! No state is kept between requests, so the page can terminate its worker at any time, either to cancel a run or after
+//! a panic. Seeds are passed as strings, because JavaScript numbers can't represent all of them.
 
 // Not `forbid`: Rust counts the declarations of exports and imports as unsafe code.
 #![deny(unsafe_code)]

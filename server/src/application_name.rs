@@ -1,4 +1,4 @@
-//! The name that keeps the clients, servers and files of different applications apart.
+//! An application's name, which prevents the clients, servers and files of different applications from being mixed up.
 
 use seaworthy_core::journal::Identity;
 use seaworthy_core::types::NodeId;

@@ -1,4 +1,4 @@
-//! Injected network faults between servers that run in one process.
+//! Injects network faults between servers that run in the same process.
 
 use crate::driver::Network;
 use crate::unpoisoned_lock::lock_unpoisoned;

@@ -1,4 +1,4 @@
-//! Slows down work in the background.
+//! Throttles background work.
 
 use std::thread;
 use std::time::Instant;

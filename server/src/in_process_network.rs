@@ -1,4 +1,4 @@
-//! A network between the servers of one process, by function calls.
+//! Connects the servers in one process through direct function calls.
 
 use crate::driver::{Network, ServerHandle};
 use crate::unpoisoned_lock::lock_unpoisoned;

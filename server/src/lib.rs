@@ -1,8 +1,9 @@
-//! The Raft of Seaworthy on real networks, disks and clocks: a replicated key-value store, or your own application.
+//! Runs Seaworthy's Raft on real networks, disks and clocks, with either the built-in key-value store or your own
+//! application.
 //!
-//! [`seaworthy_core`] contains the state machine of a node, without clock, network or files. The simulator runs it
-//! under injected faults; this crate runs the same [`Raft`](seaworthy_core::raft::Raft) as a real server. The binary
-//! `seaworthy-server` is a command line for it:
+//! [`seaworthy_core`] implements a node as a state machine with no clock, network or files. The simulator runs it under
+//! injected faults, and this crate runs the same [`Raft`](seaworthy_core::raft::Raft) as a real server. The
+//! `seaworthy-server` executable provides a command line:
 //!
 //! ```text
 //! seaworthy-server                                     three simulated servers, and a prompt
@@ -16,7 +17,7 @@
 //! ```
 //!
 //! # Example
-//! Three servers over gRPC, each with its own data directory, and a client that finds the leader:
+//! This example starts three gRPC servers, each with its own data directory, and a client that finds the leader:
 //!
 //! ```
 //! use seaworthy_core::config::Config;
@@ -65,8 +66,8 @@
 //! ```
 //!
 //! # Your own application
-//! Any [`Application`](seaworthy_core::Application) gets the same server. [`main`] is its command line, and
-//! [`LocalCluster`] runs it in a test:
+//! The same server works with any [`Application`](seaworthy_core::Application). Call [`main`] to get its command line,
+//! or use [`LocalCluster`] to run it in a test:
 //!
 //! ```
 //! use seaworthy_core::Application;
@@ -118,26 +119,27 @@
 //! The modules without a link are internal: they serve the command line and tests.
 //!
 //! # Features
-//! `simulator` (default) provides the commands `start memory` and `torture`. Without it, the crate does not depend on
-//! `seaworthy-sim`.
+//! The `simulator` feature, which is enabled by default, provides the `start memory` and `torture` commands. Without
+//! it, the crate doesn't depend on `seaworthy-sim`.
 //!
 //! # Guarantees
-//! - **A message is sent only after the data on which it depends is durable.** All writes that arrive during one
-//!   `fdatasync` share the next one. After a failure of its disk a server stops, and does not try again.
-//! - **A server recovers from its disk alone.** It removes an incomplete write at the end of the log. It refuses data
-//!   that is damaged, cut or missing, a directory of another server, and one that is in use, and says which.
-//! - **A server never returns without its data.** A directory in which a server has lived is not used for a new one. A
-//!   server with an empty directory founds a cluster only after all others have confirmed that none exists.
+//! - **A message is sent only after the data that it depends on is durable.** All writes that arrive during one
+//!   `fdatasync` share the next one. If its disk fails, a server stops instead of retrying.
+//! - **A server recovers from its disk alone.** It removes an incomplete write at the end of the log. It refuses to
+//!   start, and tells you why, if data is damaged, truncated or missing, or if the directory belongs to another server
+//!   or is in use.
+//! - **A server never rejoins without its data.** A directory that has been used by one server is never reused for a
+//!   new one. A server with an empty directory founds a cluster only after all the others confirm that none exists.
 //! - **A restored cluster is a new one.** It starts from a backup that was checked, and no server of the old cluster can
 //!   join it. A request that a client began before the restore never runs again after it.
-//! - **Different replicas raise an alarm.** Servers compare hashes of their states after the same log entries.
+//! - **Diverging replicas raise an alarm.** Servers compare the hashes of their states at the same log entries.
 //! - **A write runs at most once**, however often it is sent. The client reports whether it succeeded, failed, or has
 //!   an unknown outcome. Reads are linearizable.
 //! - **Unauthorized callers are refused.** With TLS, the certificate of a server, client or operator determines what it
 //!   may do. Without TLS, only programs on the same machine can connect, unless `--insecure` is set. Invalid messages
 //!   never reach the core.
-//! - **No caller takes the place of all others.** The numbers and sizes of messages, requests, answers, connections,
-//!   sessions and queues are limited. Peers and operators have connections of their own, and idle ones are closed.
+//! - **No caller can starve the others.** Messages, requests, answers, connections, sessions and queues are limited in
+//!   number and size. Peers and operators have their own connections, and idle connections are closed.
 //!
 //! # Limitations
 //! - The whole state and the log since the last snapshot are kept in memory, and a single task applies all commands.

@@ -1,4 +1,4 @@
-//! A real cluster in the process of a test.
+//! Runs a real cluster inside a test's own process.
 
 use crate::application_name::ApplicationName;
 use crate::client::{Client, Settings};

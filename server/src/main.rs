@@ -1,4 +1,4 @@
-//! The binary `seaworthy-server`. See the module `cli` of the library.
+//! The `seaworthy-server` executable. The library's `cli` module implements it.
 
 #![forbid(unsafe_code)]
 

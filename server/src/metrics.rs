@@ -1,6 +1,6 @@
-//! Serves the metrics of a server over HTTP, in the text format of Prometheus.
+//! Serves a server's metrics over HTTP, in Prometheus's text format.
 //!
-//! Anyone who can connect can read them, without TLS. They contain no keys or values.
+//! The endpoint doesn't use TLS, so anyone who can connect can read the metrics. They never contain keys or values.
 
 use crate::driver::counters::{Counters, DURATION_BOUNDS};
 use crate::driver::{ServerHandle, Status};

@@ -1,10 +1,10 @@
-//! The names that the crate had in the release 6d33db6, as `seaworthy-node`, so that programs which were written against
-//! it keep compiling.
+//! Aliases for the names that this crate had in release 6d33db6, when it was called `seaworthy-node`, so that programs
+//! written against it still compile.
 //!
-//! Those of the modules `storage`, `grpc`, `torture` and `bench` stand at their ends. From here, they would import modules
-//! in a circle.
+//! The aliases for `storage`, `grpc`, `torture` and `bench` are defined at the end of those modules, because defining
+//! them here would create an import cycle.
 //!
-//! Enums and traits are re-exported, without a warning: an alias could not do all that they can.
+//! Enums and traits are re-exported without a deprecation warning, because a type alias can't fully replace them.
 
 #![allow(missing_docs, non_upper_case_globals)]
 

@@ -1,4 +1,4 @@
-//! Locking a mutex that may be poisoned.
+//! Locks a mutex even if it is poisoned.
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 

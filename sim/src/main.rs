@@ -1,4 +1,5 @@
-//! `seaworthy`: the command line for the built-in system, and the host of Linux programs.
+//! The `seaworthy` executable, which provides the command line for the built-in system, and also acts as the Linux
+//! host.
 
 #![forbid(unsafe_code)]
 

@@ -1,4 +1,4 @@
-//! The runtime of one start of a host, which runs only during a step.
+//! The tokio runtime for one start of a host. It only runs during a step.
 
 use crate::environment::{self, Ending, Environment, Machine, seed};
 use crate::kernel::SharedKernel;

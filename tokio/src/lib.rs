@@ -1,22 +1,26 @@
-//! Runs a server that is written with tokio in Seaworthy. `docs/tokio.md` in the repository is the guide.
+//! Runs a tokio server inside Seaworthy. See the repository's `docs/tokio.md` for a guide.
 //!
-//! This crate is tokio with simulated [`net`] and [`fs`]. All else is that of tokio itself, with the features that your
-//! crate turns on. One line in the root of a crate swaps it in:
+//! This crate is tokio with simulated [`net`] and [`fs`] modules. Everything else is re-exported from tokio itself,
+//! with the features that your crate enables. To swap it in, add this to your crate root:
 //!
 //! ```text
 //! #[cfg(feature = "simulation")]
 //! extern crate seaworthy_tokio as tokio;
 //! ```
 //!
-//! A [`Server`](server::Server) says how to start a node, and how to perform an operation with the real client.
+//! Then implement [`Server`](server::Server) to describe how to start a node, and how to perform an operation with your
+//! real client.
 //!
 //! # How it works
-//! Each start of a host gets a runtime with one thread. A step of the simulator runs its tasks until all of them wait.
+//! Each time a host starts, it gets a new single-threaded runtime. A simulator step runs the runtime's tasks until they
+//! are all blocked.
 //!
-//! The crate replaces a few functions of the C library. While a host runs, they give it its clock and its random numbers,
-//! tell the simulator for how long tokio wants to sleep, and refuse threads. At any other time, they call the original.
-//! A seccomp filter on the thread of a run keeps hosts from real sockets and files, and a watchdog ends a step that does
-//! not return. This needs Linux with glibc, on x86-64 or arm64.
+//! The crate replaces a few C library functions. While a host is running, they provide its clock and random numbers,
+//! tell the simulator how long tokio wants to sleep, and refuse to create threads. At any other time, they call the
+//! originals.
+//!
+//! A seccomp filter on the run's thread keeps hosts away from real sockets and files, and a watchdog ends any step that
+//! doesn't return. This requires Linux with glibc, on x86-64 or arm64.
 
 #![deny(unsafe_code)]
 

@@ -1,5 +1,5 @@
-//! noraft 0.7: the short example of a Raft that shows its state. Each step gives the library its input, carries out its
-//! actions, and applies what it has committed.
+//! Adapts noraft 0.7, and serves as a short example of a Raft that exposes its state. Each step passes the input to the
+//! library, performs the actions that it returns, and applies the committed entries.
 
 mod library;
 mod message;

@@ -1,7 +1,7 @@
-//! omnipaxos 0.2 as a [`Replica`], without reconfiguration. Checkers see only the entries that it applies.
+//! Adapts omnipaxos 0.2 as a [`Replica`], without reconfiguration. The checkers see only the entries that it applies.
 //!
-//! The library expects writes to be durable at once. Here all messages wait for all writes instead. That is as safe,
-//! because no entry is decided without an answer to such a message.
+//! The library expects writes to be durable immediately. This adapter instead holds every message until all earlier
+//! writes are durable. That is equally safe, because no entry is decided without a reply to such a message.
 
 mod storage;
 

@@ -1,5 +1,7 @@
-//! openraft as a [`Replica`]. The library is async: each node runs its tasks on an [`Executor`] until all of them wait.
-//! Meanwhile the library calls its storage and its network, which turn these calls into the effects of the step.
+//! Adapts openraft as a [`Replica`].
+//!
+//! The library is async, so each step runs the node's tasks on an [`Executor`] until they are all blocked. The
+//! library's calls to its storage and network become the effects of that step.
 
 mod config;
 pub mod bugs;

@@ -1,7 +1,7 @@
-//! An ordered map whose clones share their nodes: a clone takes constant time, whatever the size of the map.
+//! An ordered map that can be cloned in constant time, because clones share their nodes.
 //!
-//! It is a B+ tree. A change copies those nodes on its way to a leaf that a clone shares, and changes all others in
-//! place. So after a clone the first changes are slower than later ones, and no change is ever slow.
+//! The map is a B+ tree. An update copies any shared nodes on its path to the leaf, and modifies the others in place.
+//! The first updates after a clone are therefore a little slower, but no single update is ever slow.
 
 #[cfg(test)]
 mod tests;

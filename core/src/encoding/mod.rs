@@ -1,12 +1,13 @@
-//! Commands, answers and states as bytes, for logs and snapshots.
+//! Encodes commands, answers and states as bytes, for logs and snapshots.
 //!
-//! Types with serde's `Serialize` and `Deserialize` have both traits of this module already, in the format of
-//! [postcard](https://docs.rs/postcard). It stores no names, which has two consequences:
+//! Any type that implements serde's `Serialize` and `Deserialize` already implements both of this module's traits,
+//! using the [postcard](https://docs.rs/postcard) format. Postcard doesn't store names, which has two consequences:
 //!
-//! - Stored data is only readable while fields and variants keep their order. Add new variants at the end.
-//! - The attributes `flatten`, `tag`, `untagged` and `skip_serializing_if` do not work. The simulator reports that.
+//! - Stored data remains readable only if fields and variants keep their order, so add new variants at the end.
+//! - The `flatten`, `tag`, `untagged` and `skip_serializing_if` attributes don't work. The simulator reports this
+//!   mistake.
 //!
-//! Other types implement the traits by hand, as those of the key-value store do.
+//! Other types, such as the key-value store's, implement the traits by hand.
 
 mod primitives;
 mod piece_reader;

@@ -1,12 +1,12 @@
-//! Storage as pure code: bytes in, bytes out. This module defines the files on a node's disk, how a [`Journal`] writes
-//! them, and how recovery reads them after a crash. Simulated disks and real ones hold the same bytes.
+//! The on-disk format, implemented without any I/O. This module defines the files on a node's disk, how a [`Journal`]
+//! writes them, and how recovery reads them after a crash. Simulated and real disks hold exactly the same bytes.
 //!
-//! In the order in which to read: `disk_operation`, the files and the operations on them; `entry_encoding`,
-//! `record_body` and `segment_first_record`, the contents of records; `segment`, the bytes around them; `journal_writer`, the
-//! writer; `write_snapshot_file`, which writes snapshots; `readable_file` and `recovery`, the reader.
+//! Start with `disk_operation`, which defines the files and the operations on them. `entry_encoding`, `record_body` and
+//! `segment_first_record` encode the contents of records, and `segment` frames them. `journal_writer` and
+//! `write_snapshot_file` do the writing, and `readable_file` and `recovery` the reading.
 //!
 //! # Example
-//! A driver on a disk that is a map and never fails:
+//! This driver uses a map as a disk that never fails:
 //!
 //! ```
 //! # use std::collections::BTreeMap;
@@ -61,34 +61,34 @@
 //! and renamed, and the directory is synced, before anything is appended to it. So each file with a segment's name was
 //! once complete and durable up to a position that its header states, and only the end of the last segment can be torn.
 //!
-//! Each segment **starts** with all durable state but the entries: term and vote, the latest snapshot, where the log
-//! begins, and the number of the oldest segment that is needed. So recovery needs that segment and all after it, and
-//! nothing that is still needed is ever written again.
+//! Each segment **starts** with all the durable state except the entries: the term and vote, the latest snapshot, where
+//! the log begins, and the number of the oldest segment that is still needed. Recovery reads that segment and every
+//! later one, and data that is still needed is never overwritten.
 //!
-//! The data of a **snapshot** may be large. It has a file of its own, which is written beside the log: a sync of the log
-//! never waits for more than a megabyte of it. Only when that file is durable does the write queue get a record that
-//! names it. The record begins a new segment, whose start has the file's name, size and hash. Once that segment is
-//! durable, the segments and snapshots that it replaces are deleted. So there is never a log without its snapshot, and a
-//! snapshot file that no segment names, because a crash came first, means nothing. The snapshot of a new node is small,
-//! and is in the start itself.
+//! A **snapshot** can be large, so it is written to its own file alongside the log, and a sync of the log never waits
+//! for more than a megabyte of it. A record that refers to the file is only queued once the file is durable. That
+//! record begins a new segment, whose start contains the file's name, size and hash. When that segment is durable, the
+//! segments and snapshots that it replaces are deleted. As a result, a log never exists without its snapshot, and a
+//! snapshot file that no segment refers to, because of a crash, is simply ignored. A new node's snapshot is small, so
+//! it is stored in the segment's start.
 //!
-//! An append can replace entries that are in older segments. It then begins a new segment, too, whose start says after
-//! which entry the log continues. The new entries are in the file when it gets its name, so that there is no moment
-//! without either.
+//! An append can replace entries in older segments. It then begins a new segment too, whose start records the entry
+//! after which the log continues. The new entries are already in the file when it is renamed, so the disk always holds
+//! either the old entries or the new ones.
 //!
-//! A file that a crash may have torn is never written to again: each start of a node begins a new segment. If a sync had
-//! failed, the last batch may be in a cache alone. So the new segment repeats its contents, and takes its place. If the
-//! process was killed, the name of the last segment may be in a cache alone. So each start first syncs the directory.
+//! A file that a crash may have torn is never written to again, so a node begins a new segment every time it starts. If
+//! a sync failed, the last batch may exist only in a cache, so the new segment repeats that batch and replaces it. If
+//! the process was killed, the last segment's name may exist only in a cache, so every start first syncs the directory.
 //!
 //! The records of a **batch** become durable with one sync. A batch ends with a filler up to the end of a sector, so
 //! that no write touches a sector that holds durable records.
 //!
-//! A missing end is not an end. Two things make a loss visible that would otherwise look like a shorter log:
+//! Losing the end of the log must not look like having a shorter log. Two mechanisms make such a loss visible:
 //! - Zeros are written **ahead of the log**, and are durable before a batch takes their place. So a file always extends
 //!   beyond its last record by at least the header of another one, and never ends within a record.
-//! - An empty file `NUMBER.latest` says that the **segment of this number was created**. It is durable before any record
-//!   depends on that segment, and it is replaced with the next one. If the last segments are missing, or all of them,
-//!   recovery says so, and does not take the directory for an older or a new one.
+//! - An empty `NUMBER.latest` file records that **this segment was created**. It is durable before any record depends
+//!   on the segment, and is replaced when the next segment is created. If the last segments are missing, or all of them
+//!   are, recovery reports that instead of mistaking the directory for an older or a new one.
 //!
 //! # The bytes
 //! All integers are little-endian; the checksums are CRC-32C.
@@ -134,37 +134,40 @@
 //! files says nothing.
 //!
 //! # Torn writes and corruption
-//! A crash loses any subset of the sectors that were not synced: in one batch a later record may be whole and an
-//! earlier one not. Corruption damages records that were durable. Torn records must be cut off, or the node could not
-//! start at all. Corrupt records must not be cut off, or the node forgets entries that it has acknowledged, and a
-//! majority of such nodes loses them (PAR, FAST'18). The damaged record itself does not show the difference. But
-//! operations are carried out in order, and each record states where its batch begins: when the first byte of a batch
-//! was written, all records before it were durable. So a damaged record is **corrupt** if any readable header says that
-//! it was durable, because no crash causes that, and recovery refuses the disk. Otherwise it is **torn**: it belongs to
-//! the last batch of which anything reached the disk, so that only this batch is cut off.
+//! A crash can lose any subset of the unsynced sectors, so a later record in a batch may survive while an earlier one
+//! doesn't. Corruption, on the other hand, damages records that were already durable. Torn records must be truncated,
+//! or the node could never start. Corrupt records must not be, or the node would forget entries that it has
+//! acknowledged, and a majority of such nodes would lose them (PAR, FAST'18).
+//!
+//! The damaged record itself doesn't reveal which case applies. However, operations are performed in order, and each
+//! record states where its batch begins, so all earlier records were durable before the batch's first byte was written.
+//! A damaged record is therefore **corrupt** if any readable header says that it was durable. No crash can cause that,
+//! and recovery refuses the disk. Otherwise the record is **torn**: it belongs to the last batch that reached the disk
+//! at all, and only that batch is truncated.
 //!
 //! The bytes after a damaged record are searched for headers at every offset, because its length may be damaged too.
 //!
-//! Corruption in a batch is thus detected once a later batch is durable. Before that it cannot be: a disk that finished
-//! a sync and then lost a sector is the same as one that did not finish the sync. A driver that has nothing to write
-//! calls [`Journal::seal`], which writes an empty batch; [`Journal::sealed`] says up to which record corruption is
-//! detected. A driver that must never mistake an acknowledged record for a torn one acknowledges records up to
-//! [`sealed`](Journal::sealed), not up to [`durable`](Journal::durable), and pays with a second sync. Batches do not
-//! share sectors, so that the loss of one sector never damages both a batch and the one that confirms it.
+//! Corruption in a batch can thus be detected once a later batch is durable. Before that it can't, because a disk that
+//! finished a sync and then lost a sector looks the same as one that never finished the sync. A driver with nothing to
+//! write can call [`Journal::seal`], which writes an empty batch, and [`Journal::sealed`] reports the last record whose
+//! corruption would be detected. If a driver must never mistake an acknowledged record for a torn one, it can
+//! acknowledge only up to [`sealed`](Journal::sealed) rather than [`durable`](Journal::durable), at the cost of a
+//! second sync. Batches don't share sectors, so losing one sector never damages both a batch and the one that confirms
+//! it.
 //!
 //! # Invariants
-//! - After any crash recovery succeeds. The recovered state is that after some prefix of the records, which contains
-//!   all records that were reported durable.
+//! - Recovery succeeds after any crash. The recovered state results from some prefix of the records, which includes
+//!   every record that was reported durable.
 //! - Corruption of sealed records is refused with an error that names it, or affects only data that is no longer
 //!   needed. It never leads to another state.
 //! - The same holds for files that are missing or shorter than they were, and there also for records that are durable
 //!   but not sealed.
 //!
-//! # What it does not do
-//! - It repairs nothing. A server whose disk is refused returns under a new id, with an empty disk.
-//! - It does not detect that all files come from an older copy of the directory, or that the last segment does: they
-//!   are consistent. A directory from which every file was deleted is a new one. Both need the knowledge of other
-//!   nodes.
+//! # Limitations
+//! - The journal never repairs damage. A server whose disk is refused must rejoin under a new id, with an empty disk.
+//! - It can't detect that all the files, or just the last segment, come from an older copy of the directory, because
+//!   they are still consistent. Likewise, a directory from which every file was deleted looks new. Detecting either
+//!   requires knowledge from other nodes.
 //! - Its checksums detect accidents, not forgeries.
 
 mod disk_operation;

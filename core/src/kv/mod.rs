@@ -1,7 +1,8 @@
-//! The key-value store: STRING, HASH and SET values under keys, and the commands on them.
+//! A key-value store with STRING, HASH and SET values.
 //!
-//! In the order in which to read: `command` and `answer`; `quoted_words` and `command_syntax`, their text form;
-//! `command_encoding`, their binary form; `store`, the effect of the commands; `state_encoding`, the state as bytes.
+//! Start with `command` and `answer`. `quoted_words` and `command_syntax` define their text form, and
+//! `command_encoding` their binary form. `store` executes the commands, and `state_encoding` serializes the resulting
+//! state.
 
 mod command;
 mod answer;

@@ -1,4 +1,4 @@
-//! The members of the cluster, which of them vote, and how a configuration changes.
+//! Tracks the cluster's members and which of them vote, and computes configuration changes.
 
 mod change;
 

@@ -1,7 +1,7 @@
-//! The consensus of one node: the Raft paper as a state machine.
+//! The consensus protocol for one node: the Raft paper, written as a state machine.
 //!
-//! This file holds the state and the way in: [`Node::step`] looks at what happened and calls the function that reacts.
-//! The reactions are grouped by activity, one file each:
+//! This file contains the node's state and its entry point, [`Node::step`], which dispatches each input to a handler.
+//! The handlers are grouped by activity, with one file for each:
 //!
 //! | file | activity |
 //! |---|---|
@@ -13,7 +13,7 @@
 //! | `reconfiguration` | changes of the membership (thesis §4) |
 //! | `leadership_transfer` | handing the leadership over (thesis §3.10) |
 //!
-//! The other files hold the data that these activities work on.
+//! The remaining files define the data that these activities work on.
 
 mod role_state;
 mod election;

@@ -1,4 +1,5 @@
-//! The replicated state machine: sessions above an application (thesis §6.3).
+//! The replicated state machine, which wraps an application in client sessions so that each request runs at most once
+//! (thesis §6.3).
 
 mod session;
 mod session_encoding;

@@ -1,4 +1,4 @@
-//! The verdict about a history.
+//! Decides whether a complete history is linearizable.
 
 pub(crate) mod split_by_key;
 mod sequential_order;

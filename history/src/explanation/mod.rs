@@ -1,4 +1,4 @@
-//! Why a history is not linearizable.
+//! Explains why a history isn't linearizable, by finding a few operations that contradict each other.
 
 mod shortest_prefix;
 mod reduction;

@@ -1,9 +1,9 @@
-//! Reads histories that tests have recorded.
+//! Reads histories that other tests have recorded.
 //!
-//! Each [`Format`] has events: an operation starts, and later it ends. [`Events`] reads them from a file of any size.
-//! [`Recorded`] says what they mean for a model, and [`read_history`] collects the operations.
+//! Every [`Format`] records events, each of which is the start or the end of an operation. [`Events`] streams them from
+//! a file of any size, [`Recorded`] interprets them for a model, and [`read_history`] pairs them up into operations.
 //!
-//! | format | an event |
+//! | format | example event |
 //! |---|---|
 //! | [EDN](Format::Edn) | `{:process 3, :type :ok, :f :read, :value 7}` |
 //! | [JSON](Format::Json) | `{"process": 3, "type": "ok", "f": "read", "value": 7}` |

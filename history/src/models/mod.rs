@@ -1,4 +1,4 @@
-//! Models of common systems.
+//! Ready-made models for registers, counters, sets, queues, locks and other common systems.
 
 mod register;
 mod lock;

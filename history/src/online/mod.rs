@@ -1,4 +1,4 @@
-//! Checks a history while it happens.
+//! Checks a history incrementally, as its events happen.
 
 mod window;
 mod owned_key;

@@ -1,4 +1,4 @@
-//! What clients saw: operations, when they began and ended, and their answers.
+//! The operations that make up a history, and a recorder that builds them from events.
 
 mod open_operations;
 

@@ -1,4 +1,4 @@
-//! One part of the system, with its operations in the form that the checker works on.
+//! The operations on one independent part of the system, such as a key, in the form that the search uses.
 
 pub(crate) mod selected_operations;
 pub(crate) mod compact_operation;

@@ -1,4 +1,4 @@
-//! Checks a recorded history, and shows the result to people.
+//! Checks a recorded history, and presents the result in a readable form.
 
 mod file;
 mod standard_model;

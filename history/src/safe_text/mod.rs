@@ -1,6 +1,6 @@
-//! Text that stays text: in a terminal, in the log of a CI service, and as a word of a shell command.
+//! Escapes untrusted text, so that it is safe to print to a terminal or a CI log, or to use in a shell command.
 //!
-//! The simulator and the server use it, too. It is no part of the stable interface.
+//! The simulator and the server use this module too, but it isn't part of the stable API.
 
 mod shell;
 

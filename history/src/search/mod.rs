@@ -1,17 +1,18 @@
-//! The search for an order of the operations of one part.
+//! Searches for a valid order of the operations on one part.
 //!
-//! It lets one operation after another take effect (Wing & Gong 1993), remembers the combinations of state and
-//! operations that led nowhere (Lowe 2017, "Testing for linearizability"), and goes back when no operation is left to
-//! try. These rules reduce the number of combinations:
+//! The search applies one operation at a time (Wing & Gong 1993), and backtracks when it runs out of operations to try.
+//! It remembers the combinations of state and operations that led nowhere (Lowe 2017, "Testing for linearizability").
+//! These rules reduce the number of combinations:
 //!
-//! - **A read takes effect as soon as its answer fits.** Moving it to an earlier time changes nothing for the others.
-//! - **Of equal operations only the one that ends first is tried.** If another one were used first, the two could change
-//!   places.
-//! - **Of equal writes with an unknown outcome only the first unused one is looked at**: [`spare_writes`].
-//! - **A state is not left while answers still need it** and nothing can lead back to it: [`LookAhead`].
-//! - **A write whose value is never read comes before other writes**, which overwrite it without a trace.
-//! - **The value of a field is forgotten after its last read**, and so are the optional operations that write it.
-//! - **Operations wait unless they can influence the one that ends first**: [`Model::commute`].
+//! - **A read takes effect as soon as its answer fits**, because moving it earlier can't affect other operations.
+//! - **Among identical operations, only the one that ends first is tried**, because it could swap places with any of
+//!   the others.
+//! - **Among identical writes with an unknown outcome, only the first unused one is tried.** See [`spare_writes`].
+//! - **The search doesn't leave a state that answers still need**, unless something can lead back to it. See
+//!   [`LookAhead`].
+//! - **A write whose value is never read goes before other writes**, which then overwrite it unnoticed.
+//! - **A field's value is forgotten after its last read**, along with the optional operations that write it.
+//! - **An operation waits unless it can influence the one that ends first.** See [`Model::commute`].
 
 mod candidates;
 mod spare_writes;

@@ -1,4 +1,4 @@
-//! The values of the models in this crate.
+//! The values that this crate's models store: nil, integers and strings.
 
 pub(crate) mod small_string;
 pub(crate) mod parse_integer;

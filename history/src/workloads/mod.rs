@@ -1,7 +1,7 @@
-//! Judges the operations of six workloads: registers, counters, transactions on lists, a log, a queue and locks.
+//! Checks the operations of six workloads: registers, counters, list transactions, logs, queues and locks.
 //!
-//! [`check`](crate::check) says whether a history is linearizable. A [`Checker`] also knows weaker [`Promises`], and names
-//! the [`Rule`] that a history breaks.
+//! While [`check`](crate::check) only decides whether a history is linearizable, a [`Checker`] also supports weaker
+//! [`Promises`], and tells you which [`Rule`] a history breaks.
 //!
 //! ```
 //! use seaworthy_history::workloads::{Answer, Checker, Command, Promises, Rule};
@@ -19,9 +19,9 @@
 //! ```
 //!
 //! # Doubts
-//! A read that misses an acknowledged update is wrong, but it does not show why. It is *stale* if a later read shows the
-//! update. The update is *lost* if the last read misses it too, or one after [`Command::Settle`]. Until then the checker
-//! [has a doubt](Checker::has_doubt).
+//! A read that misses an acknowledged update is wrong, but it doesn't tell you why. If a later read sees the update,
+//! the first read was *stale*. If the final read misses it too, or any read after [`Command::Settle`] does, the update
+//! was *lost*. Until it knows which, the checker [has a doubt](Checker::has_doubt).
 
 mod operation;
 mod promises;

@@ -1,6 +1,7 @@
-//! Reports the blocks that the programs of a node reach, as [`seaworthy_protocol::blocks`] describes it.
+//! Reports the code blocks that a node's programs reach. [`seaworthy_protocol::blocks`] describes the scheme.
 //!
-//! A trap at a block takes no virtual time, draws no random number, and is over before the kernel sees it. So the run stays the same.
+//! Hitting a block's breakpoint takes no virtual time, draws no random number and is invisible to the kernel, so
+//! measuring coverage doesn't change the run.
 
 mod programs;
 mod copies;

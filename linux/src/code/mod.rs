@@ -1,4 +1,4 @@
-//! What an ELF file says about its code: where its functions are, their names, and how to find their callers.
+//! Reads ELF files to find where their functions are, what they are called, and how to unwind to their callers.
 
 mod functions;
 mod go;

@@ -1,6 +1,6 @@
-//! Runs the commands of a system file on a host: those of a node, of a client, or of the operator.
+//! Runs a system file's commands on the host of a node, a client or the operator.
 //!
-//! It is the floor above the kernel, which knows it only as [`Hooks`].
+//! This is the layer above the kernel, which calls it only through [`Hooks`].
 
 mod launch;
 mod shell;

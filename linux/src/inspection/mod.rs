@@ -1,6 +1,7 @@
-//! Looks into the processes of a host for `replay`: reports them, halts one for gdb, and writes cores.
+//! Lets `replay` inspect a host's processes, by listing them, halting one for gdb or writing core files.
 //!
-//! None of this takes virtual time, draws a random number or enters the fingerprint, so the run stays the same.
+//! None of this takes virtual time, draws a random number or affects the fingerprint, so inspection doesn't change the
+//! run.
 
 mod traps;
 mod loaded_files;

@@ -1,9 +1,11 @@
-//! Descriptors, and all that is behind them: files, pipes, sockets, timers and epoll.
+//! File descriptors and everything behind them: files, pipes, sockets, timers and epoll.
 //!
-//! A *descriptor* is a number in the table of a process. It refers to a *description*, which has the flags and the offset, and which `dup`
-//! and `fork` share. A description refers to an *inode*, and also to an *endpoint* unless it is of a regular file or a directory.
+//! A *descriptor* is a number in a process's table. It refers to a *description*, which holds the flags and the offset,
+//! and is shared by `dup` and `fork`. A description refers to an *inode*, and also to an *endpoint* unless it belongs
+//! to a regular file or a directory.
 //!
-//! Nothing here reaches a real socket or writes a real file. The only real descriptors are memfds, and inputs that are open for reading.
+//! Nothing here touches a real socket or writes to a real file. The only real descriptors are memfds, and input files
+//! that are open for reading.
 
 mod errors;
 mod buffers;

@@ -1,4 +1,4 @@
-//! The machine that a program sees: its name, its processors and its root.
+//! The virtual machine that a program sees, including its hostname, processors and root directory.
 
 pub(crate) mod boot;
 pub(crate) mod host_names;

@@ -1,4 +1,4 @@
-//! The memory of programs: reading and writing it for a system call, and the address spaces that hold it.
+//! Manages programs' address spaces, and reads and writes their memory on behalf of system calls.
 
 mod map;
 mod spaces;

@@ -1,4 +1,4 @@
-//! Processes and their threads.
+//! Implements processes and their threads.
 
 pub(crate) mod creation;
 pub(crate) mod execution;

@@ -1,4 +1,4 @@
-//! The processor that programs see: its model, and the instructions that the host carries out itself.
+//! The virtual processor that programs see: its model, and the instructions that the host emulates.
 
 pub(crate) mod instructions;
 pub(crate) mod replaced_instructions;

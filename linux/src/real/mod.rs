@@ -1,8 +1,8 @@
-//! The real machine: its processor, its memory and its processes. All `unsafe` code of the crate is here.
+//! Access to the real machine's processor, memory and processes. All of the crate's `unsafe` code lives here.
 //!
-//! The program and the kernel share an address space. The program has the addresses below [`PROGRAM_END`] and [`HIGH_DATA`], and
-//! no Rust object lives there. So the kernel's changes of that memory cannot break it. Nothing keeps the program to its part, though:
-//! a wild store can reach the kernel's heap, stack or statics. The host is no sandbox.
+//! The program and the kernel share an address space. The program owns the addresses below [`PROGRAM_END`] and in
+//! [`HIGH_DATA`], where no Rust object lives, so the kernel can safely modify that memory. Nothing confines the program
+//! to its part, however, and a wild store can corrupt the kernel's heap, stack or statics. The host is not a sandbox.
 
 pub(crate) mod cpu;
 pub(crate) mod floats;

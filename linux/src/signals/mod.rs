@@ -1,4 +1,4 @@
-//! Signals: sending them, choosing a thread for each, and acting on them.
+//! Sends signals, chooses the thread that receives each one, and delivers them.
 
 pub(crate) mod frame;
 pub(crate) mod signal_calls;

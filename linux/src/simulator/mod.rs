@@ -1,4 +1,4 @@
-//! What the host and the simulator say to each other, and what happens between two steps.
+//! The host's connection to the simulator, and the work that happens between two steps.
 
 pub(crate) mod connection;
 pub(crate) mod protocol;

@@ -1,15 +1,15 @@
-//! Finds a thread that waits for another one in a loop without a system call.
+//! Detects a thread that busy-waits for another one without making system calls.
 //!
-//! Real time only suggests where to look: a thread that has not trapped for a whole tick is stepped. It is taken off
-//! the processor only if one round of its loop leaves its registers *and all memory* as they were. Such a thread would go
-//! round forever, and the number of its rounds leaves no trace. It stops in the state of the round that has the lowest
-//! hash, wherever the tick has found it. So the run does not depend on real time.
+//! Real time is only used as a hint: a thread that hasn't trapped for a whole tick is single-stepped. It is preempted
+//! only if one iteration of its loop leaves its registers *and all memory* unchanged. Such a thread would spin forever,
+//! and the number of iterations leaves no trace. It is always stopped at the state in the loop that has the lowest
+//! hash, wherever the tick caught it, so the run doesn't depend on real time.
 //!
-//! The one exception is a [counter](counters) on which the loop does not depend. The loop is then taken forward to a round
-//! whose number does not depend on real time either.
+//! The one exception is a [counter](counters) that the loop doesn't depend on. In that case, the loop is advanced to an
+//! iteration whose number doesn't depend on real time either.
 //!
-//! A loop that changes anything else is never interrupted. If it does not end by itself, the simulator's time limit ends the
-//! run undecided.
+//! A loop that changes anything else is never interrupted. If it doesn't finish on its own, the simulator's time limit
+//! ends the run as undecided.
 
 mod counters;
 

@@ -1,7 +1,8 @@
-//! The fault points `stall` and `short_stall`: one thread stands still between two instructions, while the others go on.
+//! Implements the `stall` and `short_stall` fault points, which pause one thread between two instructions while the
+//! others keep running.
 //!
-//! A node asks once per step. A [`Firing`] then waits with breakpoints until a thread gets to one of its sites. Their traps take
-//! no virtual time and draw no random number, so a run changes only with the stall itself.
+//! A node evaluates these points once per step. A [`Firing`] then sets breakpoints, and waits for a thread to reach one
+//! of them. The breakpoints take no virtual time and draw no random numbers, so only the stall itself changes the run.
 
 mod firing;
 mod sites;

@@ -1,4 +1,4 @@
-//! Virtual time: the clocks, and the timers that send a signal.
+//! Virtual clocks, and the timers that send signals.
 
 pub(crate) mod clock;
 pub(crate) mod timers;

@@ -1,4 +1,5 @@
-//! Users, groups and capabilities, as credentials(7) and capabilities(7) describe them. None of them reaches the real machine.
+//! Simulates users, groups and capabilities, as described in credentials(7) and capabilities(7). None of them affects
+//! the real machine.
 
 pub(crate) mod accounts;
 pub(crate) mod id_calls;

@@ -1,11 +1,11 @@
-//! Backups: the state of a cluster after one entry of its log, in one file.
+//! Backups, which store a cluster's state as of one log entry in a single file.
 //!
-//! A backup is taken from a running server ([`Endpoints::save_backup`](crate::grpc::Endpoints::save_backup)), or, if a
-//! majority is lost, from the data directory of a survivor ([`Survivor`]). A new cluster with a single server starts from
-//! it ([`Backup::restored_state`]), and grows as any other.
+//! You can take a backup from a running server ([`Endpoints::save_backup`](crate::grpc::Endpoints::save_backup)) or, if
+//! a majority is lost, from a surviving server's data directory ([`Survivor`]). Restoring it starts a new single-server
+//! cluster ([`Backup::restored_state`]), which you can then grow as usual.
 //!
-//! # The bytes
-//! All integers are little-endian with 8 bytes; the checksums are XXH3.
+//! # File format
+//! All integers are 8 bytes and little-endian, and the checksums are XXH3.
 //!
 //! | field | |
 //! |---|---|

@@ -1,9 +1,9 @@
-//! A benchmark: throughput and latency of three server processes, over gRPC on loopback. Each client sends its next
-//! operation when the previous one is answered.
+//! Benchmarks the throughput and latency of three server processes, over gRPC on loopback. Each client sends its next
+//! operation as soon as the previous one is answered.
 //!
-//! The speed of a machine varies with its other work. So every round measures everything once, and each result is the
-//! median of all rounds. Each round also measures the costs that no server can avoid: the `fdatasync` of the disk, and
-//! an empty gRPC call. `load_generator` has the clients, `hardware_baseline` these two measurements.
+//! Because a machine's speed varies with its load, every round measures everything once, and each result is the median
+//! of all rounds. Each round also measures two costs that no server can avoid: the disk's `fdatasync`, and an empty
+//! gRPC call. `hardware_baseline` takes those two measurements, and `load_generator` runs the clients.
 
 mod hardware_baseline;
 mod latencies;

@@ -1,13 +1,14 @@
-//! The command line.
+//! The `seaworthy-server` command line.
 //!
-//! - `arguments` defines all commands and options, `extended_help` the longer help texts; `config_file` reads the
-//!   options of `serve` from a file.
-//! - `prompt` reads commands, `prompt_commands` parses those that control the cluster, and `prompt_backend` runs them on one
-//!   of three kinds of cluster: `simulated_cluster`, `in_process_cluster` (real servers in this process) or
-//!   `remote_cluster`. All of them report a `cluster_status`.
-//! - `serve`, `backup`, `torture` and `bench` are the commands of these names. `storage_kind` and `interrupt` support them.
-//! - `torture`, `torture_arguments` and `simulated_cluster` exist only with the feature `simulator`.
-//! - `application` is the command line of all applications but the key-value store.
+//! - `arguments` defines the commands and options, and `extended_help` contains the longer help texts. `config_file`
+//!   reads the options for `serve` from a file.
+//! - `prompt` reads interactive commands, and `prompt_commands` parses the ones that control the cluster.
+//!   `prompt_backend` runs them on a `simulated_cluster`, an `in_process_cluster` of real servers, or a
+//!   `remote_cluster`, each of which reports a `cluster_status`.
+//! - `serve`, `backup`, `torture` and `bench` implement the commands with those names, with help from `storage_kind`
+//!   and `interrupt`.
+//! - `torture`, `torture_arguments` and `simulated_cluster` require the `simulator` feature.
+//! - `application` is the command line for applications other than the key-value store.
 
 #[cfg(feature = "simulator")]
 mod torture_arguments;

@@ -1,4 +1,4 @@
-//! A client of a cluster: opens a session, finds the leader, and repeats requests without running a command twice.
+//! A client that opens a session, finds the leader, and retries requests without ever running a command twice.
 //!
 //! ```
 //! use seaworthy_core::config::Config;

@@ -1,8 +1,8 @@
 //! Runs a [`Raft`] state machine with a real clock, disk and network.
 //!
-//! One task steps the state machine, and never waits for the disk. While the disk writes a batch, further writes are
-//! collected for the next one (group commit), and messages are held until the write that they name is durable. The
-//! simulator's host keeps the same contract, see [`seaworthy_core::effect`].
+//! A single task steps the state machine, and never waits for the disk. While the disk writes one batch, new writes are
+//! collected for the next (group commit), and each message is held until the write that it depends on is durable. The
+//! simulator's hosts follow the same contract, which is described in [`seaworthy_core::effect`].
 
 pub(crate) mod counters;
 pub(crate) mod state_hashes;

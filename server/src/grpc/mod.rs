@@ -1,15 +1,18 @@
-//! The network protocol of servers and clients: gRPC, defined in `proto/seaworthy.proto`.
+//! The gRPC protocol that servers and clients speak, as defined in `proto/seaworthy.proto`.
 //!
-//! `service` handles incoming calls. `peer_connections` sends the messages of a server to the others, `client_endpoints`
-//! the requests of clients and operators.
-//! `peer_codec` and `client_codec` convert and validate the messages, `tls` authenticates,
-//! `access` authorizes, and `listen` accepts connections. `connections`, `request_limits` (an `http_middleware`) and
-//! `session_rate` limit what one caller can take from all others. `founding` begins a new cluster, and
-//! `take_backup` takes backups. `answer_pieces` divides large answers, and `whole_answer` joins them.
-//! `client_stream_pool` and `reply_stream` are the two sides of a client's streams. `reflection` describes the services.
+//! - `listen` accepts connections, `tls` authenticates them, `access` authorizes calls, and `service` handles them.
+//!   `reflection` describes the services.
+//! - `peer_connections` sends a server's messages to its peers, and `client_endpoints` sends client and operator
+//!   requests.
+//! - `peer_codec` and `client_codec` convert and validate messages.
+//! - `connections`, `request_limits` (an `http_middleware`) and `session_rate` stop one caller from starving the
+//!   others.
+//! - `founding` starts a new cluster, and `take_backup` takes backups.
+//! - `answer_pieces` splits large answers, and `whole_answer` reassembles them.
+//! - `client_stream_pool` and `reply_stream` are the two ends of a client's streams.
 //!
-//! `application_codec` and `application_service` know the types of the application. The gRPC stack around them does not,
-//! so that it is compiled only once.
+//! Only `application_codec` and `application_service` know the application's types, so the rest of the gRPC stack is
+//! compiled just once.
 
 mod peer_codec;
 mod client_codec;

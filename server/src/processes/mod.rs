@@ -1,6 +1,6 @@
-//! Three server processes on this machine, for tests and benchmarks. They can be killed, frozen and disconnected.
+//! Runs three server processes on this machine for tests and benchmarks, and lets you kill, freeze and disconnect them.
 //!
-//! If this process ends, even by being killed, the servers end as well, and their networks and disks are removed.
+//! When the parent process ends, even if it is killed, the servers exit too, and their networks and disks are removed.
 
 mod namespace;
 mod kernel_network;

@@ -1,10 +1,10 @@
-//! The durable state of a server: the trait [`Storage`], and its implementations.
+//! The [`Storage`] trait, which persists a server's durable state, and its implementations.
 //!
-//! | type | for | format |
+//! | type | use it for | format |
 //! |---|---|---|
-//! | [`FileStorage`] | real use | the log of [`seaworthy_core::journal`], which the simulator tests byte for byte |
+//! | [`FileStorage`] | production | the [`seaworthy_core::journal`] log, which the simulator tests byte for byte |
 //! | [`JsonStorage`] | learning and debugging | one readable file, rewritten for each batch |
-//! | [`MemoryStorage`] | tests and examples | nothing survives the process |
+//! | [`MemoryStorage`] | tests and examples | none, so nothing survives the process |
 
 mod directory;
 mod application_record;

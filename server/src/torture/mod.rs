@@ -1,7 +1,7 @@
-//! A test of real server processes: it injects faults of processes, network, power and disks under load, and checks the
-//! answers of the clients for linearizability, with the same checker as the simulator.
+//! Tests real server processes by injecting process, network, power and disk faults under load. The clients' answers
+//! are checked for linearizability, with the same checker that the simulator uses.
 //!
-//! In reading order: `load_generator` has the clients, `fault` the faults, `overload` the fault of too many clients,
+//! `load_generator` runs the clients, `fault` defines the faults, `overload` floods the servers with too many clients,
 //! and `runner` runs the rounds.
 
 mod runner;

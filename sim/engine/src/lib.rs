@@ -1,7 +1,9 @@
-//! The part of `seaworthy-sim` that works during a run: the world, its checkers, and the replicas of our Raft and of processes.
-//! It is a crate of its own, so that a build can optimize it and leave the rest unoptimized.
+//! The part of `seaworthy-sim` that executes during a run: the simulated world, the checkers, and the replicas for our
+//! Raft and for external processes. It is a separate crate so that it can be optimized while the rest is built without
+//! optimizations.
 //!
-//! **Depend on `seaworthy-sim`, and not on this crate.** Only what that one exports is kept from one version to the next.
+//! **Depend on `seaworthy-sim` instead of this crate.** Only the items that `seaworthy-sim` exports are stable between
+//! versions.
 
 #![forbid(unsafe_code)]
 #![allow(

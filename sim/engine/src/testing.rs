@@ -1,4 +1,4 @@
-//! What the unit tests of this crate share with those of `seaworthy-sim`.
+//! Test support that this crate's unit tests share with `seaworthy-sim`'s.
 
 use crate::base::fault::frozen::FaultKind;
 use crate::base::property::Property;

@@ -1,8 +1,10 @@
-//! How a sweep learns which **blocks** of a program have run: the pieces of its machine code between two jumps.
+//! Defines how a sweep learns which of a program's **blocks** have run. A block is a stretch of machine code between
+//! two jumps.
 //!
-//! A host maps a *marked copy* of each program, which has a breakpoint at the start of each block. A process removes one when it gets
-//! there. The sweep removes one from the copy when it knows enough about that block, and then no later process traps there. So the
-//! blocks that a host reports depend on real time, but they include all that the sweep needs.
+//! A host maps a *marked copy* of each program, with a breakpoint at the start of every block. A process removes a
+//! breakpoint when it hits it. Once the sweep knows enough about a block, it also removes the breakpoint from the copy,
+//! so that later processes don't trap there. Which blocks a host reports therefore depends on real time, but they
+//! always include the ones that the sweep needs.
 
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};

@@ -1,6 +1,7 @@
-//! The keys of a system file that the host of Linux programs carries out, and the way in which it gets them.
+//! The system file keys that the Linux host acts on, and how they are passed to it.
 //!
-//! The comment of a key is its description in the schema of system files, and its example is the remedy for a mistake.
+//! Each key's doc comment becomes its description in the system file schema, and its example is suggested when the key
+//! is used incorrectly.
 
 mod command_line;
 pub mod containers;

@@ -1,5 +1,5 @@
-//! The host of a *server*: a program with sockets and files instead of messages and records.
-//! The documentation for users is at `seaworthy_sim::host`.
+//! The calls and events between a *server* and its host. A server uses sockets and files instead of messages and
+//! records. The user documentation is in `seaworthy_sim::host`.
 
 pub mod machine;
 #[doc(hidden)]

@@ -1,4 +1,4 @@
-//! The numbers of hosts.
+//! Identifies the hosts of nodes, clients and the operator.
 
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};

@@ -1,7 +1,8 @@
-//! An image as the simulator unpacks it for hosts: one flat folder, with a file for the bytes of each regular file, and one for the
-//! [`Listing`] of each directory.
+//! The format in which the simulator unpacks a container image for its hosts. It is a single flat folder, with one file
+//! for the contents of each regular file, and one for each directory's [`Listing`].
 //!
-//! No path, link, owner or mode of an image becomes a real one. So unpacking needs no privileges, and cannot leave the folder.
+//! The image's paths, links, owners and modes are never applied to the real file system, so unpacking needs no
+//! privileges and can't escape the folder.
 
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -1,6 +1,6 @@
-//! All that a host of Linux programs learns from the files of the real machine.
+//! Describes everything that the Linux host reads from the real machine's files.
 //!
-//! A relative path begins at the folder of the system file, so it stays the same when that folder moves.
+//! Relative paths start at the system file's folder, so they stay valid when that folder is moved.
 
 use crate::images::Image;
 use serde::{Deserialize, Serialize};

@@ -1,7 +1,8 @@
-//! How `replay` looks into a host of Linux programs.
+//! The messages with which `replay` inspects a Linux host.
 //!
-//! The input `inspect` has one [`Order`]. It is no step, and may come before `start`. The field `observed` of later outputs has the
-//! [`Observed`] items. Only the orders of a command change a run.
+//! An `inspect` input carries one [`Order`]. It doesn't count as a step, and may arrive before `start`. The results
+//! come back as [`Observed`] items in the `observed` field of later outputs. Only the orders for a command can change a
+//! run.
 
 use crate::host::base64_text;
 use serde::{Deserialize, Serialize};

@@ -1,9 +1,10 @@
-//! What the simulator and the host of Linux programs say to each other.
+//! The protocol between the simulator and the Linux host.
 //!
-//! Users reach a part of it through `seaworthy-sim`. All else may change with each version.
+//! `seaworthy-sim` re-exports part of this crate. Everything else may change in any version.
 //!
-//! The released enums are not exhaustive, so a `match` in another crate needs a wildcard. One that must handle each variant denies
-//! `clippy::wildcard_enum_match_arm`, which fails if the wildcard stands for any variant.
+//! The released enums are non-exhaustive, so a `match` in another crate needs a wildcard arm. If such a `match` must
+//! handle every variant, deny `clippy::wildcard_enum_match_arm` on it, which fails as soon as the wildcard covers a
+//! variant.
 
 #![forbid(unsafe_code)]
 

@@ -1,4 +1,4 @@
-//! The lines of a node's log that its host reports in every run, so that a sweep can tell which are rare.
+//! The log lines that a host reports in every run, so that a sweep can tell which ones are rare.
 
 use crate::mistakes::contains_phrase;
 use serde::{Deserialize, Serialize};

@@ -1,4 +1,4 @@
-//! How a process of a server has ended, as far as its kernel knows.
+//! Describes how a server's process ended, as far as its kernel can tell.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! The places at which the host of Linux programs stalls threads.
+//! The places in a program at which the Linux host can stall a thread.
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,7 @@
-//! The user's own tests: programs that run inside a node, and whose exit codes are the verdict. `docs/test-commands.md` is the guide.
+//! Test commands are the user's own programs, which run inside a node and report their verdict through their exit code.
+//! See `docs/test-commands.md` for a guide.
 //!
-//! A command is named `TEMPLATE/FILE`, or `FILE` if it lies directly in the folder of tests.
+//! A command's name is `TEMPLATE/FILE`, or just `FILE` if it is at the top of the tests folder.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! The ways to start the simulator: `cargo test`, fuzz targets and the command line.
+//! The entry points to the simulator: `cargo test`, fuzz targets and the command line.
 
 pub mod system;
 pub(crate) mod built_in_shortcuts;

@@ -1,8 +1,8 @@
-//! A link of the playground. It contains a whole run, so that reading it needs no network.
+//! Playground links. A link contains the whole run, so reading it requires no network access.
 //!
-//! The run is in the fragment of the address, which browsers do not send to the server: `#run=SEED.SCENARIO.FINGERPRINT`.
-//! `SCENARIO` is the text of the scenario, compressed with zlib (RFC 1950) and encoded as base64url without padding.
-//! The fingerprint may be missing. Other fields, such as `&t=3.52`, belong to the viewer.
+//! The run is stored in the URL's fragment, which browsers don't send to the server: `#run=SEED.SCENARIO.FINGERPRINT`.
+//! `SCENARIO` is the scenario's text, compressed with zlib (RFC 1950) and encoded as base64url without padding. The
+//! fingerprint is optional. Other fields, such as `&t=3.52`, belong to the viewer.
 
 use crate::engine::report::Fingerprint;
 use base64::Engine;

@@ -1,4 +1,4 @@
-//! What is made of a finished run: its explanation, its page, its saved files and its link.
+//! Turns a finished run into an explanation, an HTML page, saved files or a playground link.
 
 pub mod explanation;
 pub(crate) mod outline;

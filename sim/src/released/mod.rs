@@ -1,9 +1,10 @@
-//! What releases have published, where the simulator itself uses something else. Programs that use it keep working.
+//! Keeps previously released APIs working where the simulator itself has moved on to something else.
 //!
-//! Nothing here has behaviour of its own. A former name leads to the current one. A function with a released `Scenario` converts it
-//! into the private form, which has the whole language, and calls the function of the layer. Only `lib.rs` names this folder.
+//! Nothing here has behaviour of its own. Former names point to the current ones, and a function that takes a released
+//! `Scenario` converts it to the private form, which covers the whole language, before calling the real implementation.
+//! Only `lib.rs` refers to this folder.
 //!
-//! Functions that run the built-in system are `#[inline]`, so that its world is compiled only if a program calls them.
+//! Functions that run the built-in system are `#[inline]`, so that its world is only compiled if a program calls them.
 
 pub(crate) mod documented_modules;
 pub(crate) mod engine_modules;

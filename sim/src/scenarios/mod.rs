@@ -1,17 +1,18 @@
-//! Scenario files: a cluster, its faults and operations, and what must hold, in JSON.
+//! Parses and validates scenario files, which describe a cluster, its faults and operations, and what must hold.
 //!
-//! [`SystemDescription::parse_scenario`] has four stages:
+//! [`SystemDescription::parse_scenario`] works in four stages:
 //!
-//! 1. `syntax`: the text is JSON, perhaps with comments and trailing commas, and within the limits of size and depth.
-//! 2. `structure`: the JSON tree matches the schema. Before, `normalize` replaces short forms and old names.
-//! 3. serde reads the text into a [`Scenario`].
-//! 4. `validation`: the values fit together.
+//! 1. `syntax` checks that the text is JSON, within the size and depth limits. Comments and trailing commas are
+//!    allowed.
+//! 2. `normalize` expands short forms and old names, and then `structure` checks the result against the schema.
+//! 3. Serde deserializes the text into a [`Scenario`].
+//! 4. `validation` checks that the values are consistent.
 //!
-//! Only an error of syntax stops it: after errors of structure, `repair` has the rest validated.
-//! Every error names the file, the line and the column,
-//! shows the line with a caret, and says what would be right. A scenario never refers to another file.
+//! Only a syntax error stops the process early. After a structural error, `repair` lets the rest of the file be
+//! validated anyway. Every error points to a line and column, and suggests a fix. A scenario never refers to another
+//! file.
 //!
-//! `seaworthy explain` lists the error codes. A new code needs a section in `cli/commands/error_codes.txt`.
+//! `seaworthy explain` lists the error codes. If you add one, give it a section in `cli/commands/error_codes.txt`.
 
 pub(crate) mod bundle;
 pub(crate) mod diagnostic;

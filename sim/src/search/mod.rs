@@ -1,4 +1,5 @@
-//! Many runs: random scenarios, sweeps, shrinking, the search for injected bugs, and that of a fuzzer.
+//! Everything that involves many runs: generating random scenarios, sweeping, shrinking, searching for injected bugs,
+//! and fuzzing.
 
 pub(crate) mod generators;
 pub(crate) mod sweep;

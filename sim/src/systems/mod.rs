@@ -1,4 +1,4 @@
-//! Systems under test that come with the simulator: our Raft, and any program in another process.
+//! Descriptions of the systems that come with the simulator: our Raft, and any program that runs in another process.
 
 pub(crate) mod builtin;
 #[cfg(feature = "process")]

@@ -1,4 +1,4 @@
-//! What the code of a host gets from the C library, from Linux and from the panic hook.
+//! Controls what a host's code receives from the C library, from Linux and from the panic hook.
 #![allow(unsafe_code, reason = "the C library has no safe interface")]
 #![cfg_attr(not(all(target_os = "linux", target_env = "gnu")), allow(dead_code))]
 

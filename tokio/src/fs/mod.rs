@@ -1,6 +1,7 @@
-//! Files on the simulated disk, with the names and methods of `tokio::fs`, which documents them.
+//! Files on the simulated disk. The API mirrors `tokio::fs`, so see tokio's documentation for details.
 //!
-//! A blank disk has `/data` and `/tmp`. Only a sync takes time. There are no symbolic links, permissions or times of files.
+//! A blank disk contains `/data` and `/tmp`. Only syncs take time. Symbolic links, permissions and file times aren't
+//! supported.
 #![allow(missing_docs)]
 
 mod file;

@@ -1,6 +1,7 @@
-//! The sockets and files of one start of a host. It answers reads and loopback itself, and passes the rest to the simulator.
+//! The sockets and files for one start of a host. The kernel handles reads and loopback traffic itself, and passes
+//! everything else to the simulator.
 //!
-//! As with non-blocking system calls, an operation that must wait fails with `EAGAIN`.
+//! As with non-blocking system calls, an operation that would block fails with `EAGAIN`.
 
 pub(crate) mod addresses;
 pub(crate) mod streams;

@@ -1,6 +1,7 @@
-//! TCP and UDP on the simulated network, with the names and methods of `tokio::net`.
+//! TCP and UDP on the simulated network. The API mirrors `tokio::net`.
 //!
-//! Node 2 is `n2` at 10.0.0.2. There is no IPv6 and no multicast. The Unix sockets are those of tokio, which a host refuses.
+//! Node 2, for example, is `n2` at 10.0.0.2. IPv6 and multicast aren't supported. The Unix socket types are tokio's
+//! own, and fail inside a host.
 
 mod stream;
 pub mod tcp;

@@ -1,4 +1,4 @@
-//! The glue between a server and the simulator.
+//! Connects your server to the simulator. Implement [`Server`], and then run it in a sweep:
 //!
 //! ```
 //! use seaworthy_sim::{Property, Sweep};

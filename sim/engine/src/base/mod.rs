@@ -1,4 +1,4 @@
-//! Time, randomness, and the words that all layers share: faults, properties, facts and histories.
+//! The basic types that every layer shares, including time, randomness, faults, properties, facts and histories.
 
 pub mod randomness;
 pub mod time;

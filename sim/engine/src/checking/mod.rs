@@ -1,22 +1,23 @@
-//! The checkers, one file per property. They run after every step, and their cost depends on what the step changed.
+//! The checkers, with one file for each property. They run after every step, at a cost that depends on what the step
+//! changed.
 //!
-//! [`Checkers::observe`] takes the facts of a run in order and stops at the first one that contradicts a
-//! property. The checkers share one record of the cluster, `ObservedCluster`: each node's log in memory and on disk
-//! as a chain of hashes, so that two prefixes are compared by one comparison; the committed log; the leader of each
-//! term; the votes of each node.
+//! [`Checkers::observe`] receives a run's facts in order, and stops at the first one that contradicts a property. The
+//! checkers share one record of the cluster, `ObservedCluster`, which holds the committed log, each term's leader, and
+//! each node's votes and log. Logs, both in memory and on disk, are stored as hash chains, so comparing two prefixes
+//! takes a single comparison.
 //!
-//! **Order.** The facts of one step arrive one by one: its writes, the entries that it applied, then
-//! [`Fact::Stepped`]. Writes and applied entries are recorded at once, but judged only at [`Fact::Stepped`], when the
-//! node's new role and term are known. They are compared with the state *before* the step; then the step is added to
-//! that state. Disks are judged when a write becomes durable. `on_step` runs the checkers in the order of cause and
-//! effect: two leaders of one term come before the conflicting entries that they create.
+//! **Order.** A step's facts arrive one at a time: first its writes, then the entries that it applied, and then
+//! [`Fact::Stepped`]. Writes and applied entries are recorded immediately, but only checked at [`Fact::Stepped`], when
+//! the node's new role and term are known. They are compared with the state *before* the step, which is updated
+//! afterwards. Disks are checked when a write becomes durable. `on_step` runs the checkers in causal order, so that two
+//! leaders in one term are reported before the conflicting entries that they create.
 //!
-//! **Memory.** Entries that no disk needs any more, because each has a later snapshot, are forgotten by all checkers.
-//! A fact that still refers to them, such as a late message, is accepted without a check.
+//! **Memory.** Once every disk has a snapshot that covers an entry, all the checkers forget it. A fact that still
+//! refers to such an entry, such as a late message, is accepted without being checked.
 //!
-//! The checkers see facts only, never the inside of a node. So they work for every
-//! [`Replica`](crate::interface::replica::Replica), and for a recorded trace. Facts that only a bug of the simulator could produce
-//! (an unknown node, a step of a node that is down) are asserted, not reported as violations.
+//! The checkers see only facts, never the inside of a node, so they work for every
+//! [`Replica`](crate::interface::replica::Replica) and for recorded traces. A fact that only a bug in the simulator
+//! could produce, such as a step by a node that is down, fails an assertion instead of being reported as a violation.
 
 mod observation;
 mod observed;

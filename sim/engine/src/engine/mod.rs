@@ -1,4 +1,5 @@
-//! One run: the event loop with its hosts, disks, network and clients, and the trace and report that result.
+//! Executes a single run. This includes the event loop, the hosts, disks, network and clients, and the resulting trace
+//! and report.
 
 pub mod event_queue;
 pub mod event;

@@ -1,5 +1,5 @@
-//! The released methods of this crate's types, where the engine itself uses something else. All other released items are in the
-//! folder of this name in `seaworthy-sim`.
+//! Released methods on this crate's types that the engine itself no longer uses. All other released items are in the
+//! `released` folder of `seaworthy-sim`.
 
 mod scenario;
 mod world;

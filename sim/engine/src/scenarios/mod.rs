@@ -1,4 +1,5 @@
-//! The part of the scenario language that a run needs: its types, and what they mean. `seaworthy-sim` reads and validates files.
+//! The types of the scenario language, and what they mean during a run. Parsing and validating scenario files is left
+//! to `seaworthy-sim`.
 
 pub mod model;
 pub mod scalar;

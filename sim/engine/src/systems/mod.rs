@@ -1,6 +1,7 @@
-//! The replicas that come with the simulator: our Raft, and any program in another process.
+//! The replicas that come with the simulator: our Raft, and a proxy for any program that runs in another process.
 //!
-//! Generic code is compiled in the crate that chooses its types. So each has a function without type parameters that runs its worlds.
+//! Generic code is compiled in the crate that instantiates it, so each replica provides a non-generic function that
+//! runs its worlds from this crate.
 
 pub mod builtin;
 #[cfg(feature = "process")]

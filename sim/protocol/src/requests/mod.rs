@@ -1,4 +1,5 @@
-//! The requests of a system file, which a host sends itself. The simulator parses them to find mistakes, and a host to send them.
+//! The requests that a system file defines for a host to send directly. The simulator parses them to report mistakes,
+//! and the host parses them to send them.
 
 mod keys;
 mod template;

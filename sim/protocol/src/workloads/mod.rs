@@ -1,6 +1,7 @@
-//! The operations of workloads. `docs/workloads.md` is the guide.
+//! The table of workload operations. See `docs/workloads.md` for a guide.
 //!
-//! The released enum `Command` has a variant for each row. It is in the engine, because a trait implementation there relies on that.
+//! The released `Command` enum has a variant for each row. It is defined in the engine, because a trait implementation
+//! there requires that.
 
 pub mod values;
 mod access;

@@ -1,17 +1,19 @@
-//! The explanation of a failure: the facts that contradict each other, and the steps that led to them.
+//! Explains a failure by showing the facts that contradict each other, and the steps that led to them.
 //!
-//! 1. `steps` groups the events of a recorded run: each step is one input with all its effects.
-//! 2. `subjects` reads from the text of the violation which nodes, entries and operations it is about.
-//! 3. `evidence` knows, for each property, which steps are the facts about these subjects, and which steps bear on them.
-//!    `own_evidence` does so for a system that is no Raft. `failed_writes` adds the writes that should have had no effect.
-//!    `disagreement` finds two stated facts that differ.
-//! 4. `selection` adds their causes from the `causal_past`, and ranks all of them. `small_runs` adds all that shrinking has left.
-//! 5. `step_text`, `action_text` and `summary` put the best ones into words.
+//! 1. `steps` groups a recorded run's events into steps, each of which is one input with all its effects.
+//! 2. `subjects` determines which nodes, entries and operations the violation is about.
+//! 3. `evidence` picks, for each property, the steps that establish the facts about those subjects, and the steps that
+//!    are relevant to them. `own_evidence` does the same for systems other than Raft. `failed_writes` adds writes that
+//!    should have had no effect, and `disagreement` finds two stated facts that conflict.
+//! 4. `selection` adds their causes from the `causal_past`, and ranks the result. `small_runs` adds everything that
+//!    survived shrinking.
+//! 5. `step_text`, `action_text` and `summary` describe the best steps in words.
 //!
-//! The run of a server has other lines, from which `servers` chooses.
+//! A server's run produces different trace lines, so `servers` selects from those instead.
 //!
-//! All of this uses only what checkers see, so it works for every system. The less a system shows, the more of its
-//! explanation is simply the recent causal past. The report and the [page](crate::viewer) show the same [`Explanation`].
+//! All of this uses only what the checkers see, so it works for every system. The less a system exposes, the more its
+//! explanation relies on the recent causal past. The report and the [page](crate::viewer) show the same
+//! [`Explanation`].
 
 mod steps;
 mod group_events;

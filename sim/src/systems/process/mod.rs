@@ -1,5 +1,5 @@
-//! A system in any language: a child process that answers each line of JSON with one line, in virtual time.
-//! `docs/process-protocol.md` specifies the lines.
+//! Test a system written in any language. The system runs as a child process in virtual time, and answers each line of
+//! JSON with one line. `docs/process-protocol.md` specifies the protocol.
 //!
 //! ```no_run
 //! use seaworthy_sim::process::{ProcessSystem, TIMEOUT};
@@ -10,9 +10,9 @@
 //! # Ok::<(), seaworthy_sim::process::StartError>(())
 //! ```
 //!
-//! Nothing that the process prints is trusted. Whatever it does wrong ends the run as a violation, and the next run gets a
-//! new process. A process hangs if it uses too much CPU time for one output, or does nothing for too much real time. For a
-//! server, that ends the run undecided.
+//! Seaworthy doesn't trust anything that the process prints. Any misbehaviour ends the run with a violation, and the
+//! next run gets a new process. A process counts as hung if it uses too much CPU time for one output, or stays idle for
+//! too long in real time. For a server, a hang ends the run as undecided.
 
 mod pair;
 mod determinism;
