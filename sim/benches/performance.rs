@@ -109,7 +109,7 @@ fn loaded(nodes: u64, seconds: u64) -> Scenario {
     scenario
 }
 
-/// The same with a simulated disk that stores records instead of log files, to measure the cost of the log format.
+/// Switches to a simulated disk that stores records instead of log files, to measure the cost of the log format.
 fn without_log_files(mut scenario: Scenario) -> Scenario {
     scenario.disk.files = false;
     scenario

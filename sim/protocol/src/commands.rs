@@ -280,7 +280,7 @@ impl Commands {
         self.variables.keys().chain(self.settings.keys())
     }
 
-    /// Those of [`STALL_POINTS`] that are not ruled out, by the file or by this role. `stall` rules out both.
+    /// The [`STALL_POINTS`] that neither the file nor this role rules out. Ruling out `stall` disables both.
     pub fn stall_points(&self, role: Option<&Role>) -> &'static [&'static str] {
         let of_role = role.map_or(&[][..], |role| &role.service.unsupported_faults);
         let is_allowed =
@@ -300,7 +300,7 @@ impl Commands {
 }
 
 impl Property {
-    /// Whether it counts as false until its check succeeds.
+    /// Whether the property counts as false until its check succeeds.
     pub fn is_eventual(&self) -> bool {
         self.holds.starts_with("eventually")
     }

@@ -37,7 +37,7 @@ pub const fn host_with_number(number: u64) -> HostId {
 #[doc(hidden)]
 #[easy_ext::ext(HostIdExt)]
 pub impl HostId {
-    /// That in the protocol of servers.
+    /// The host's number in the server protocol.
     #[inline]
     fn number(self) -> u64 {
         self.0

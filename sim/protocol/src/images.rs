@@ -13,7 +13,7 @@ use std::path::PathBuf;
 pub struct Image {
     /// The absolute path of the flat folder.
     pub folder: PathBuf,
-    /// Its root directory.
+    /// The image's root directory.
     pub top: ImageFile,
     /// The field `config` of its configuration.
     pub config: Config,
@@ -38,7 +38,7 @@ pub struct Config {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(rename_all = "PascalCase")]
 pub struct Healthcheck {
-    /// It begins with `CMD`, `CMD-SHELL` or `NONE`.
+    /// The check's command, which starts with `CMD`, `CMD-SHELL` or `NONE`.
     pub test: Option<Vec<String>>,
     /// In nanoseconds. 0 stands for the default.
     pub timeout: Option<i64>,
@@ -50,9 +50,9 @@ pub type Listing = BTreeMap<String, ImageFile>;
 /// A file of any kind.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImageFile {
-    /// Its kind and its permissions, as in `st_mode`.
+    /// The file's type and permissions, as in `st_mode`.
     pub mode: u32,
-    /// Its user and its group.
+    /// The file's user and group.
     pub owner: [u32; 2],
     /// When it was modified, in seconds since 1970.
     pub time: u32,

@@ -22,11 +22,11 @@ pub enum Lookup {
     SystemFile(String),
     /// The host has asked for the [`Entry`] at this path.
     Entry(String),
-    /// It has listed this folder.
+    /// The host listed this folder.
     Listing(String),
-    /// It has tried to open this file.
+    /// The host tried to open this file.
     Content(String),
-    /// It has hidden this entry of the real `/tmp` or `/var/tmp` from a program.
+    /// The host hid this entry of the real `/tmp` or `/var/tmp` from a program.
     Hidden(String),
 }
 
@@ -42,7 +42,7 @@ pub enum Entry {
     Link(PathBuf),
     /// A regular file.
     File {
-        /// Its permissions, without the right of others to write.
+        /// The file's permissions, with write access for others removed.
         mode: u32,
         /// In bytes.
         size: u64,

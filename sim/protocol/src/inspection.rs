@@ -39,7 +39,7 @@ pub enum Order {
 /// A request to halt a process, which need not exist yet.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Halt {
-    /// Its id on the host.
+    /// The process id on the simulated host.
     pub pid: i32,
     /// The path of the program that it must have loaded.
     pub program: String,
@@ -105,7 +105,7 @@ pub enum Observed {
 /// What a process has done with one program in one step.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Activity {
-    /// Its id on the host.
+    /// The process id on the simulated host.
     pub pid: i32,
     /// The path of the program on the host.
     pub program: String,
@@ -113,7 +113,7 @@ pub struct Activity {
     pub thread: i32,
     /// The number of its system calls.
     pub calls: u64,
-    /// Whether it has bound a socket, as a server does.
+    /// Whether the process has bound a socket, as a server does.
     pub has_bound: bool,
 }
 
@@ -121,10 +121,10 @@ pub struct Activity {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum InputNeed {
-    /// It does not wait for any.
+    /// The command isn't waiting for input.
     #[default]
     None,
-    /// It waits for input, but a timer or the network may wake it too.
+    /// The command is waiting for input, but a timer or the network may also wake it.
     Possible,
     /// Nothing else can wake it.
     Certain,

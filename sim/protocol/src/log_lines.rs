@@ -67,7 +67,7 @@ impl Shape {
         words.map(|word| with_bytes(0, if word.iter().any(u8::is_ascii_digit) { b"#" } else { word }))
     }
 
-    /// That of a line without its line break.
+    /// Computes the shape of a line, which must not include its line break.
     pub fn of(line: &[u8]) -> Self {
         let (mut shape, mut previous) = (Self { punctuation: 0, words: 0 }, &line[..0]);
         // A language without spaces puts numbers right between its words.

@@ -116,7 +116,7 @@ pub struct Excerpt {
     pub source: (u64, u64),
     /// Whether output was left out between the source's previous excerpt and this one.
     pub follows_gap: bool,
-    /// It can begin and end in the middle of a line.
+    /// The output, which can start and end in the middle of a line.
     pub text: String,
 }
 

@@ -14,7 +14,7 @@ pub enum ProcessReport {
     ChildEnd(ProcessEnd),
     /// Nothing can wake a program that tests itself.
     Deadlock {
-        /// That of each thread.
+        /// The stack of each thread.
         stacks: Vec<String>,
     },
 }
@@ -30,7 +30,7 @@ pub struct ProcessEnd {
     pub place: String,
     /// The file and the line at which it has ended, if they are known.
     pub source_line: Option<String>,
-    /// Its exit code, if the kernel says.
+    /// The exit code, if the kernel reports one.
     pub code: Option<i64>,
     /// What tells it from other ends.
     pub signature: Box<Signature>,
@@ -51,7 +51,7 @@ pub struct Signature {
     pub functions: Vec<String>,
     /// The name of the source file, if the program has printed it.
     pub file: Option<String>,
-    /// That of a panic of Rust, which names no function.
+    /// The column of a Rust panic, which is used because such a panic names no function.
     pub column: Option<u32>,
 }
 
@@ -69,7 +69,7 @@ pub struct Frame {
 pub enum EndKind {
     /// The program has chosen to end.
     Exit,
-    /// It has given up: by a panic, an abort, a failed assertion, or an exception that it has not caught.
+    /// The program gave up, with a panic, an abort, a failed assertion or an uncaught exception.
     Panic,
     /// A mistake that no program makes on purpose: a memory fault, a nil pointer, an index out of range.
     Crash,

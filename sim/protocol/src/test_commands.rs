@@ -61,17 +61,17 @@ impl TestKind {
         )
     }
 
-    /// Whether it is one of the three kinds of drivers, or the suite.
+    /// Whether this is one of the three kinds of drivers, or the suite.
     pub fn is_driver(self) -> bool {
         matches!(self, Self::ParallelDriver | Self::SerialDriver | Self::SingletonDriver | Self::Suite)
     }
 
-    /// Whether it runs while faults happen.
+    /// Whether commands of this kind run while faults are injected.
     pub fn meets_faults(self) -> bool {
         self.is_driver() || self == Self::Anytime
     }
 
-    /// Whether it ends its run.
+    /// Whether a command of this kind ends its run.
     pub fn is_last(self) -> bool {
         matches!(self, Self::Eventually | Self::Finally)
     }
@@ -126,7 +126,7 @@ pub enum TestReport {
 pub struct FailedCheck {
     /// `None` if it was killed at its time limit.
     pub code: Option<i32>,
-    /// That limit.
+    /// The command's time limit.
     pub microseconds: u64,
     /// The end of what it has printed.
     pub output: String,

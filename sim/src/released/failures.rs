@@ -15,11 +15,11 @@ pub(super) mod artifact {
     /// A saved run.
     #[derive(Clone, Debug)]
     pub struct Artifact {
-        /// Its folder.
+        /// The folder that the run was saved in.
         pub dir: PathBuf,
-        /// Its scenario.
+        /// The run's scenario.
         pub scenario: Scenario,
-        /// Its seed, verdict and counts.
+        /// The run's seed, verdict and counts.
         pub result: ResultRecord,
     }
 
@@ -129,7 +129,7 @@ pub(super) mod shrink {
         pub scenario: Scenario,
         /// A seed at which it fails.
         pub seed: u64,
-        /// Whether it fails at all seeds that were tried.
+        /// Whether the scenario failed with every seed that was tried.
         pub any_seed: bool,
         /// How it fails.
         pub failure: Failure,

@@ -95,7 +95,7 @@ pub(super) fn frozen(
     })
 }
 
-/// The same error for something that has no file.
+/// Reports that the released `Scenario` can't represent `part`, when there is no file to point to.
 pub(super) fn inexpressible(name: &str, part: &str) -> Diagnostics {
     Diagnostics::unread(name, CODE, message(part), HELP)
 }

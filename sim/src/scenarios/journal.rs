@@ -50,7 +50,8 @@ pub(crate) fn begin<'a>(run: impl FnOnce() -> NotedRun<'a>) -> Option<InProgress
     Some(noted)
 }
 
-/// The same by the argument that selects its scenario, unless that is a pipe, which cannot be read again.
+/// Like `begin`, but identifies the run by its scenario's argument. This does nothing for a pipe, which can't be read
+/// again.
 pub(crate) fn begin_named(argument: &str, seed: u64) -> Option<InProgress> {
     let is_pipe = ["-", "/dev/", "/proc/"].iter().any(|start| argument.starts_with(start));
     if is_pipe || argument.contains("#run=") {

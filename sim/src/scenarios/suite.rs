@@ -32,7 +32,7 @@ pub(crate) struct Suite {
 pub(crate) struct TestCommand {
     pub(crate) name: String,
     pub(crate) kind: TestKind,
-    /// Those that have it.
+    /// The nodes that have this command.
     pub(crate) nodes: Vec<u64>,
 }
 
@@ -65,7 +65,7 @@ impl SystemDescription {
         })
     }
 
-    /// It ends with the setup, or when that has taken too long.
+    /// A scenario that ends when the setup finishes, or has taken too long.
     pub(crate) fn scenario_until_setup(&self, ready_line: bool) -> Scenario {
         let mut scenario = self.scenario_for_tests(Setup { ready_line, ends_run: true });
         scenario.duration = TIME_MAX.max(Span(TIMEOUTS_MAX * scenario.cluster.election_timeout_max.0));
@@ -73,7 +73,7 @@ impl SystemDescription {
         scenario
     }
 
-    /// It has no faults and no clients.
+    /// A scenario that only runs test commands, without faults or clients.
     pub(crate) fn scenario_for_tests(&self, setup: Setup) -> Scenario {
         Scenario {
             setup: Some(setup),

@@ -17,7 +17,7 @@ pub(crate) struct Surveyor {
 pub(crate) struct SurveyRun {
     /// In the order of their times.
     pub(crate) events: Vec<SurveyEvent>,
-    /// Whether it has reached its end. A crash of the server or a limit ends it early.
+    /// Whether the run reached its end, rather than being cut short by a server crash or a limit.
     pub(crate) is_whole: bool,
 }
 

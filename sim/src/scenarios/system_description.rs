@@ -70,7 +70,7 @@ impl fmt::Debug for SystemDescription {
 }
 
 impl SystemDescription {
-    /// Whether it is the system of a system file.
+    /// Whether the system comes from a system file.
     pub(crate) fn is_file(&self) -> bool {
         self.surveyor.is_some()
     }

@@ -111,7 +111,7 @@ pub fn template_for_any_system(name: &str) -> String {
     Template { expects_new_leader: false, ..FOR_RAFT }.text(name)
 }
 
-/// The same with only what a system supports.
+/// Like [`template`], but uses only what `system` supports.
 #[cfg(feature = "system-cli")]
 pub(crate) fn template_for(system: &crate::base::declaration::Declaration, name: &str) -> String {
     use crate::base::{fault::FaultKind, quorums::Quorum, time::Span};

@@ -1,4 +1,4 @@
-//! The same events at other times.
+//! Moves a scenario's events to different times.
 
 use crate::base::time::Span;
 use crate::scenarios::Scenario;

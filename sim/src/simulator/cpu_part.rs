@@ -15,7 +15,7 @@ pub(crate) enum CpuPart {
     Restarts,
     /// With the operator.
     Clients,
-    /// The same, if operations start processes.
+    /// Takes the place of `Clients` if the operations start processes.
     Commands,
     /// `leads`, `value` and `properties`.
     Probes,

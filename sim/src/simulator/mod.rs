@@ -52,7 +52,8 @@ pub struct Simulator {
 pub(crate) trait CodeObserver: Send + Sync {
     /// The runs of a sweep from now on use the marked copies in this folder, or none.
     fn use_copies_in(&self, folder: Option<&Path>);
-    /// Whether they do. The system stops using the copies by itself if their breakpoints make a run fail.
+    /// Whether runs are using the marked copies. The system stops using them on its own if their breakpoints make a run
+    /// fail.
     fn uses_copies(&self) -> bool;
     /// The error says why a program cannot be described.
     fn describe(&self, request: &DescribeCode) -> Result<ProgramCode, String>;
@@ -89,33 +90,34 @@ impl Simulator {
         Self { determinism_check: Some(Arc::new(check)), ..self }
     }
 
-    /// The same with checkers that see only this part of each run.
+    /// Returns a simulator whose checkers see only this part of each run.
     pub(crate) fn with_visibility(&self, visibility: Visibility) -> Self {
         Self { visibility, ..self.clone() }
     }
 
-    /// The same without a property that can be switched off.
+    /// Disables a property, which must be one that can be switched off.
     #[cfg(feature = "system-cli")]
     pub(crate) fn without(mut self, property: Property) -> Self {
         self.system.declaration.unchecked.by_user.push(property);
         self
     }
 
-    /// The same without one rule.
+    /// Disables one rule.
     #[cfg(any(test, feature = "system-cli"))]
     pub(crate) fn without_rule(mut self, rule: &'static crate::base::property::PropertyRule) -> Self {
         self.system.declaration.unchecked.rules.push(rule);
         self
     }
 
-    /// The same without all rules whose violation is no harm.
+    /// Disables every rule whose violation isn't a harm.
     #[cfg(feature = "system-cli")]
     pub(crate) fn harms_only(mut self) -> Self {
         self.system.declaration.unchecked.harms_only = true;
         self
     }
 
-    /// The same for one run, with the notes of the rules that it breaks.
+    /// Returns a harms-only simulator for a single run, along with the list in which it notes the rules that the run
+    /// breaks.
     #[cfg(feature = "system-cli")]
     pub(crate) fn noting_broken_rules(&self) -> (Self, Arc<BrokenRules>) {
         let (mut simulator, notes) = (self.clone().harms_only(), Arc::<BrokenRules>::default());
@@ -137,19 +139,19 @@ impl Simulator {
         self.with_evidence_from_logs(scenario, self.simulate_for_verdict(scenario, seed))
     }
 
-    /// The same for a caller that needs no id. A failed run is not repeated to collect its logs.
+    /// Like `simulate`, for a caller that needs no cause id, so a failed run isn't repeated to collect its logs.
     pub(crate) fn simulate_for_verdict(&self, scenario: &Scenario, seed: u64) -> RunReport {
         self.simulate_with(scenario, Randomness::seeded(seed), seed, Options::default()).0
     }
 
-    /// The same with [`Settings::hides_refusals`].
+    /// Like `simulate_for_verdict`, with [`Settings::hides_refusals`] enabled.
     pub(crate) fn simulate_hiding_refusals(&self, scenario: &Scenario, seed: u64) -> RunReport {
         let settings = Settings { hides_refusals: true, ..self.settings(Options::default()) };
         self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings).0
     }
 
-    /// The same run, which can be recorded with [`ProcessUse::KeptOutputs`] if it fails. Its recording has only its features, and its
-    /// records if they are wanted.
+    /// Executes a run so that it can be recorded with [`ProcessUse::KeptOutputs`] if it fails. The returned recording
+    /// contains only the run's coverage, and its records if `keeps_records` is set.
     #[cfg(feature = "system-cli")]
     pub(crate) fn run_for_sweep(
         &self,
@@ -168,7 +170,8 @@ impl Simulator {
         (self.with_evidence_from_logs(scenario, report), recording)
     }
 
-    /// The same run, to verify determinism. A system in another process gets one process per node this time.
+    /// Repeats a run in order to verify determinism. For a system in another process, the repeat uses a separate
+    /// process for each node.
     pub(crate) fn simulate_again(&self, scenario: &Scenario, seed: u64) -> RunReport {
         let Some(check) = self.determinism_check.clone() else { return self.simulate(scenario, seed) };
         // Only the processes differ. This run must skip the same starts as the first, and make the same assumptions.
@@ -185,7 +188,8 @@ impl Simulator {
         self.determinism_check.as_ref()?.first_difference(scenario, seed, self.settings(Options::default()))
     }
 
-    /// The same run with its trace, history and actions. They are complete, so their memory grows with the run.
+    /// Like `simulate`, but also returns the complete trace, history and actions, whose memory use grows with the
+    /// length of the run.
     pub(crate) fn simulate_recorded(&self, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
         self.simulate_with(
             scenario,

@@ -21,7 +21,7 @@ const STEPS_FACTOR: u64 = 20;
 const MORE_STEPS: u64 = 100_000;
 
 impl Simulator {
-    /// The same for a caller that only asks whether variants of a failed run fail too.
+    /// Disables the control runs, for a caller that only wants to know whether variants of a failed run fail too.
     pub(crate) fn without_suite_controls(&self) -> Self {
         Self { makes_suite_controls: false, ..self.clone() }
     }

@@ -160,7 +160,8 @@ impl Capabilities {
 #[doc(hidden)]
 #[easy_ext::ext(CapabilitiesExt)]
 pub impl Capabilities {
-    /// The same for every kind, unless the system is a server. `Declaration::supports` answers for all systems.
+    /// Whether scenarios may include this kind of fault, for a system that isn't a server. Use `Declaration::supports`
+    /// to cover every system.
     fn allows(&self, fault: FaultKind) -> bool {
         let is_possible = match fault {
             FaultKind::ChangeMembership => self.has(Feature::MembershipChanges),

@@ -11,7 +11,7 @@ pub enum CountedAs {
     Fault,
     /// An injected fault has caused it.
     Effect,
-    /// It ends a fault.
+    /// The end of a fault, rather than a new one.
     Repair,
     /// A behaviour that hosts have for a whole run. A run may meet one at thousands of calls.
     Setting,

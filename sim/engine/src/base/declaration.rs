@@ -43,9 +43,9 @@ pub enum Requests {
 #[derive(Clone, Debug)]
 pub struct Declaration {
     pub capabilities: Capabilities,
-    /// Whether it promises convergence instead of linearizability.
+    /// Whether the system promises convergence instead of linearizability.
     pub converges: bool,
-    /// Whether it promises neither, so that no answer is judged.
+    /// Whether the system promises neither convergence nor linearizability, so its answers aren't checked.
     pub lacks_guarantee: bool,
     pub read_your_writes: bool,
     pub monotonic_reads: bool,
@@ -58,7 +58,7 @@ pub struct Declaration {
     pub unchecked: Unchecked,
     /// The properties that are among the unchecked ones although no user has asked for that, each with the reason.
     pub unavailable: &'static [(Property, Excuse)],
-    /// Whether its code runs in the process of the simulator.
+    /// Whether the system's code runs inside the simulator's process.
     pub is_linked: bool,
     /// What a server cannot declare, and runs without faults have shown.
     pub calm_services: CalmServices,
@@ -217,7 +217,7 @@ impl Declaration {
             && !server.unsupported_faults.iter().any(|name| name == fault.name())
     }
 
-    /// Those that each of its scenarios should have.
+    /// The host faults that every scenario for this system should enable, because they prevent false alarms.
     pub fn usual_host_faults(&self) -> impl Iterator<Item = HostFault> {
         let all = HostFault::ALL.iter().copied();
         all.filter(|fault| fault.prevents_false_alarms() && self.supports(fault.kind()))
@@ -228,19 +228,19 @@ impl Declaration {
         [FaultKind::Stop, FaultKind::Kill, FaultKind::Crash].into_iter().find(|kind| self.supports(*kind))
     }
 
-    /// Whether it is a server whose program has a wall clock beside its monotonic one.
+    /// Whether the system is a server that has a wall clock as well as a monotonic one.
     pub fn has_wall_clock(&self) -> bool {
         self.server
             .as_ref()
             .is_some_and(|server| FaultKind::WallClockBack.first_revision() <= Some(server.revision))
     }
 
-    /// Whether it is a server whose hosts have a machine, as those of a system file do.
+    /// Whether the system is a server whose hosts simulate a whole machine, as a system file's do.
     pub fn has_machine(&self) -> bool {
         self.server.as_ref().is_some_and(|server| MACHINE_REVISION <= server.revision)
     }
 
-    /// Whether it is a system file with roles.
+    /// Whether the system is a system file that declares services.
     pub fn has_services(&self) -> bool {
         self.has_machine() && !self.roles.0.is_empty()
     }
@@ -255,7 +255,7 @@ impl Declaration {
         name_of_node(node, &self.names_of_services(nodes as u64))
     }
 
-    /// Whether it is a server that claims to notice damage to its files.
+    /// Whether the system is a server that claims to detect damage to its files.
     pub fn detects_damage(&self) -> bool {
         self.server.as_ref().is_some_and(|server| server.detects_damage)
     }
@@ -270,12 +270,12 @@ impl Declaration {
         self.server.as_ref().map_or(&[], |server| &server.workloads)
     }
 
-    /// Whether it is a server of whose updates a power loss may leave only a prefix.
+    /// Whether the system is a server that may lose its most recent updates in a power loss.
     pub(crate) fn loses_last_updates(&self) -> bool {
         self.server.as_ref().is_some_and(|server| server.power_loss_keeps_prefix)
     }
 
-    /// Whether it is a server with a workload whose updates store data under keys.
+    /// Whether the system is a server with a workload that stores data under keys.
     pub fn has_keys(&self) -> bool {
         self.workloads().iter().any(|workload| !matches!(workload.kind(), Kind::Queue | Kind::Lock))
     }
@@ -285,17 +285,17 @@ impl Declaration {
         self.server.as_ref().map_or(&[], |server| &server.assertions)
     }
 
-    /// Whether it is a server whose SDK can state assertions, also those that it does not declare.
+    /// Whether the system is a server whose SDK can report assertions, including undeclared ones.
     pub fn may_assert(&self) -> bool {
         self.server.as_ref().is_some_and(|server| 3 <= server.revision)
     }
 
-    /// Whether it is a server whose operator can add and remove nodes.
+    /// Whether the system is a server whose operator can add and remove nodes.
     pub fn changes_members(&self) -> bool {
         self.server.as_ref().is_some_and(|server| server.changes_members)
     }
 
-    /// Whether it is a server whose operator does something for each member once the faults have ended.
+    /// Whether the system is a server whose operator runs a command for each member once the faults have ended.
     pub fn operates_after_faults(&self) -> bool {
         self.server.as_ref().is_some_and(|server| server.operates_after_faults)
     }
@@ -324,7 +324,7 @@ impl Declaration {
         self.replies_to_operators() || !self.operator_commands().is_empty()
     }
 
-    /// Whether it is a server that restarts on a blank disk, instead of being replaced.
+    /// Whether the system is a server whose nodes restart on a blank disk, instead of being replaced.
     pub fn survives_lost_disk(&self) -> bool {
         self.server.as_ref().is_some_and(|server| server.survives_lost_disk)
     }

@@ -26,7 +26,7 @@ pub struct Deployment {
     /// The time limit of that command in microseconds, if the role states one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ready_timeout: Option<u64>,
-    /// Whether its nodes count as started only once the commands of `post_start` have run.
+    /// Whether the role's nodes only count as started once their `post_start` commands have run.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_post_start: bool,
     pub is_job: bool,
@@ -49,7 +49,8 @@ impl Deployment {
         shared_volumes: Vec::new(),
     };
 
-    /// Whether its nodes never get this fault, because it or one of its parts is named.
+    /// Whether the role's nodes are exempt from this fault, because the fault or one of its parts is listed as
+    /// unsupported.
     pub fn rules_out(&self, fault: FaultKind) -> bool {
         let is_named = |name: &String| name == fault.name() || name == NETWORK && fault.is_of_links();
         self.unsupported_faults.iter().any(is_named) || fault.parts().iter().any(|part| self.rules_out(*part))

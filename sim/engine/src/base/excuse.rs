@@ -136,7 +136,7 @@ excuses! {
 }
 
 impl Excuse {
-    /// That of a checker which had nothing to look at, unless it `was_fed`.
+    /// Returns the excuse for a checker that had nothing to check, unless `was_fed` is true.
     pub(crate) fn unless_fed(was_fed: bool) -> Result<(), Self> {
         if was_fed { Ok(()) } else { Err(Self::NoOccasion) }
     }

@@ -22,7 +22,7 @@ pub mod frozen {
     pub struct FaultProperties {
         /// The smallest cluster in which the fault has an effect.
         pub min_nodes: u64,
-        /// Whether it needs disks with files.
+        /// Whether the fault requires disks with files.
         pub needs_files: bool,
         /// How often the swarm draws it, relative to others. Faults that reveal rare bugs have higher weights. Faults of
         /// files are all equally likely.

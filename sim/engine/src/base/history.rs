@@ -84,7 +84,7 @@ pub(crate) fn key_text(command: &Command) -> String {
 }
 
 impl<C, R> HistoryEvent<C, R> {
-    /// The same event with its command or answer converted.
+    /// Converts the event's command or answer to another type.
     pub(crate) fn map<D, S>(
         &self,
         of_command: impl Fn(&C) -> D,
@@ -102,7 +102,7 @@ impl<C, R> HistoryEvent<C, R> {
 }
 
 impl<R> Completion<R> {
-    /// The same completion with its answer converted.
+    /// Converts the answer, if there is one, to another type.
     pub(crate) fn map<S>(&self, convert: impl Fn(&R) -> S) -> Completion<S> {
         match self {
             Self::Ok(answer) => Completion::Ok(convert(answer)),

@@ -14,9 +14,9 @@ pub(crate) type NextTask<'a> = &'a (dyn Fn(Need) -> Option<u64> + Sync);
 /// Why a thread asks for a task.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Need {
-    /// It has none. The call may block, and `None` ends the thread's work.
+    /// The thread has no task. The call may block, and returning `None` ends the thread's work.
     Idle,
-    /// It could interleave one more. The call must not block, because that would stop the others.
+    /// The thread could interleave one more task. The call must not block, because that would stall the others.
     Additional,
 }
 

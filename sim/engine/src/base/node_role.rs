@@ -128,7 +128,7 @@ impl NodeRoles {
         self.0.iter().filter_map(|role| role.deployment.address).collect()
     }
 
-    /// The same roles with changed deployments. They are leaked, so this is not for each run.
+    /// Applies `change` to every role's deployment. The result is leaked, so don't call this for each run.
     #[must_use]
     pub fn with_deployments(self, change: impl Fn(Deployment) -> Deployment) -> Self {
         let changed = |role: &NodeRole| NodeRole {

@@ -58,7 +58,7 @@ impl Property {
 #[doc(hidden)]
 #[easy_ext::ext(PropertyExt)]
 pub impl Property {
-    /// Its row of the table; `None` for a custom property.
+    /// The property's row in the table, or `None` for a custom property.
     fn definition(self) -> Option<&'static Definition> {
         TABLE.iter().find(|row| row.property == self)
     }
@@ -91,11 +91,11 @@ impl fmt::Display for Property {
 /// The properties and rules that are switched off.
 #[derive(Clone, Debug, Default)]
 pub struct Unchecked {
-    /// Those that the system is not meant to have.
+    /// The properties that the system doesn't promise.
     pub(crate) by_system: &'static [Property],
-    /// Those of `System::without` and `--without`, and those that a search looks past.
+    /// The properties disabled by `System::without` or `--without`, and the ones that a search is looking past.
     pub by_user: Vec<Property>,
-    /// Those of `by_user` that the run has violated on its way to the violation that its scenario expects.
+    /// The properties in `by_user` that the run violated on its way to the violation that its scenario expects.
     pub(crate) passed: Vec<Property>,
     /// Single rules, of the system and of the user. None is essential.
     pub rules: Vec<&'static PropertyRule>,

@@ -14,7 +14,7 @@ const OF_NODES: [(FaultKind, &str); 5] = [
     (FaultKind::Partition, "network partitions"),
 ];
 
-/// These are listed only if the whole system rules them out.
+/// Faults that are only listed if the whole system rules them out.
 const OF_SYSTEM: [(FaultKind, &str); 6] = [
     (FaultKind::ResetConnections, "reset connections"),
     (FaultKind::SlowDisk, "slow disks"),

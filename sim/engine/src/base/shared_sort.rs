@@ -5,10 +5,10 @@ use std::cmp::Ordering;
 
 /// Stable sorts, for code that does not run at each step.
 pub trait SharedSort<T> {
-    /// The same order as [`slice::sort_by_key`].
+    /// Sorts into the same order as [`slice::sort_by_key`].
     fn sort_shared_by_key<K: Ord>(&mut self, key: impl Fn(&T) -> K);
 
-    /// The same order as [`slice::sort`].
+    /// Sorts into the same order as [`slice::sort`].
     fn sort_shared(&mut self)
     where
         T: Ord;

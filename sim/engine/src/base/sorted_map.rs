@@ -206,12 +206,12 @@ impl<T: Ord> SortedSet<T> {
         self.0.contains_key(value)
     }
 
-    /// Whether it is new.
+    /// Returns whether the value is new.
     pub fn insert(&mut self, value: T) -> bool {
         self.0.insert(value, ()).is_none()
     }
 
-    /// Whether it was there.
+    /// Returns whether the value was present.
     pub fn remove(&mut self, value: &T) -> bool {
         self.0.remove(value).is_some()
     }

@@ -40,7 +40,8 @@ impl Checkers {
         Ok(())
     }
 
-    /// The same for the violation that a fact has caused. The remaining checkers have not seen that fact yet.
+    /// Like `go_on_after`, for a violation that `fact` caused. The remaining checkers haven't seen that fact yet, so it
+    /// is passed on to them.
     #[cold]
     #[inline(never)]
     pub(super) fn go_on_with(&mut self, fact: &Fact<'_>, violation: Violation) -> Result<(), Violation> {

@@ -382,7 +382,7 @@ impl Checkers {
         self.unmet_liveness_rule().map(|(_, sentence)| sentence.text)
     }
 
-    /// The same text, with its rule.
+    /// Like `missing_for_convergence`, but also returns the rule that is unmet.
     pub(crate) fn unmet_liveness_rule(&self) -> Option<(&'static PropertyRule, Sentence)> {
         let missing = self.liveness.missing(self.visible_cluster(), &self.observed.unchecked);
         let missing = missing.map(|missing| (missing.rule(), missing.sentence()));

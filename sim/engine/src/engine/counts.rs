@@ -17,7 +17,7 @@ pub(crate) struct Counts {
     /// The most that one `file_fault` has counted.
     pub(crate) file_operations: u32,
     pub(crate) faults: SortedMap<FaultKind, u64>,
-    /// Those of them that were aimed at nodes.
+    /// The faults that were aimed at particular nodes, counted per node.
     pub(crate) faults_of_nodes: SortedMap<(NodeId, FaultKind), u64>,
     /// Whether the time of the faults has ended before the first answer, for which they were waiting.
     pub(crate) has_started_late: bool,

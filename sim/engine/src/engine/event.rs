@@ -100,17 +100,17 @@ pub enum Event<R: Replica> {
     },
     /// A nemesis begins or ends a fault.
     NemesisWake {
-        /// Its position in the scenario.
+        /// The nemesis's position in the scenario.
         position: usize,
     },
     /// An action of the timeline is due.
     TimelineEvent {
-        /// Its position in the timeline.
+        /// The action's position in the timeline.
         position: usize,
     },
     /// An expectation is to be checked.
     Expect {
-        /// Its position in the scenario.
+        /// The expectation's position in the scenario.
         position: usize,
     },
     /// The scenario's duration is over. The liveness phase follows, or the end of the run.

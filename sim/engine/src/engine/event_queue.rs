@@ -106,7 +106,7 @@ impl<E> Queue<E> {
         self.len() == 0
     }
 
-    /// It is small, so that the caller can make the event right in its slot.
+    /// Kept small, so that once it is inlined, the caller can construct the event directly in its slot.
     #[inline]
     fn insert(&mut self, at: Time, last: u64, event: E) {
         self.reserve(at, last).get_or_insert(event);

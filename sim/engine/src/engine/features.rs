@@ -10,7 +10,7 @@ use seaworthy_protocol::log_lines::{NewLine, Shape};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Those of one run of a system file.
+/// The log patterns and code blocks that one run of a system file reached.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RunFeatures {
     /// Each with the first line that has it.
@@ -22,7 +22,8 @@ pub struct RunFeatures {
     pub after_fault: BTreeMap<RunFeature, (Time, NodeId)>,
     /// What the servers have run, each with its name.
     pub programs: BTreeSet<(String, ProgramKind)>,
-    /// Those of the lines that were read. Most lines come from each node and each start. The flag is [`Self::notes`].
+    /// The shapes of the lines read so far, since most lines repeat on every node and every start. The flag is
+    /// [`Self::notes`].
     shapes: BTreeSet<(Shape, bool)>,
     fills_after_fault: bool,
 }
@@ -32,7 +33,7 @@ pub struct RunFeatures {
 pub enum CollectedFeatures {
     /// The first appearance of each template and block.
     First,
-    /// These, and [`RunFeatures::after_fault`].
+    /// The first appearances, and also [`RunFeatures::after_fault`].
     AlsoAfterFault,
 }
 

@@ -27,7 +27,8 @@ pub trait Inspector {
 
     fn on_arrival(&self, _arrival: &Arrival<'_>) {}
 
-    /// Whether it has called [`Cluster::leave_run`]. Nothing is judged from then on, and the report means nothing.
+    /// Whether the inspector has called [`Cluster::leave_run`]. After that, nothing is checked and the report is
+    /// meaningless.
     fn has_left_run(&self) -> bool {
         false
     }

@@ -6,7 +6,7 @@ use super::printed::frame::{function_in, is_assertion, place_in};
 use super::printed::stack::place_of_panic;
 use seaworthy_protocol::process_end::{Frame, Signature};
 
-/// So many functions tell the callers of a small helper apart.
+/// How many functions are enough to distinguish the callers of a small helper.
 const FUNCTIONS_MAX: usize = 3;
 
 const WORDS_MAX: usize = 16;

@@ -129,7 +129,8 @@ fn of_store<T: Any>(value: &dyn Any) -> &T {
     value.downcast_ref().expect("the application is the store")
 }
 
-/// It has no type parameter, so this crate compiles it. As an inline function without a caller, it is not compiled at all.
+/// Runs the shared world for the key-value store. Because this has no type parameters, it is compiled in this crate. As
+/// an inline function, it isn't compiled at all if nothing calls it.
 #[cfg_attr(shared_world, inline(never))]
 #[cfg_attr(not(shared_world), inline)]
 fn run_world_of_store(

@@ -36,7 +36,7 @@ use std::sync::Arc;
 ///
 /// If your commands implement [`Encoding`] by hand, implement [`DefaultSpecification`] instead.
 pub trait TestedApplication: Application {
-    /// Whether it is the key-value store, whose worlds the engine has compiled.
+    /// Whether this is the key-value store, whose worlds are precompiled in the engine.
     #[doc(hidden)]
     const IS_BUILT_IN_STORE: bool = false;
 
@@ -74,7 +74,7 @@ type MakeChecker<A> = dyn Fn(&Scenario, Shows) -> Box<dyn ApplicationChecker<A>>
 #[derive(Clone)]
 pub struct Specification<A: Application> {
     pub(crate) text: TextForm<A>,
-    /// Whether its commands are those of the key-value store, in which bundled and random scenarios are written.
+    /// Whether the application uses the key-value store's commands, in which bundled and random scenarios are written.
     pub(crate) has_store_commands: bool,
     /// The key of a command, for histories; empty if the application has no keys.
     pub(crate) key: fn(&A::Command) -> String,
@@ -155,7 +155,8 @@ pub impl<A: Application> Specification<A> {
 }
 
 impl<A: Application> Specification<A> {
-    /// That of a server with workloads. Its declaration says which commands it gets, and what must hold.
+    /// The specification for a server with workloads. The server's declaration determines which commands it gets, and
+    /// what must hold.
     pub(crate) fn of_workloads(
         text: TextForm<A>,
         key: fn(&A::Command) -> String,

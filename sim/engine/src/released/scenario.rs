@@ -13,8 +13,7 @@ impl Scenario {
         model::Scenario::named(name, claim).frozen()
     }
 
-    /// The same scenario with correct code: without its injected bugs, and without the violations that it expects from
-    /// them.
+    /// Returns a copy without the injected bugs, or the expectations of the violations that they cause.
     #[must_use]
     pub fn without_bugs(&self) -> Self {
         self.current().without_bugs().frozen()
@@ -44,9 +43,10 @@ impl fmt::Display for Scenario {
 }
 
 impl Action {
-    /// The same action with each target replaced by those that `aim` returns for it. An action with a single target
-    /// becomes one action per new target. The result is empty if `aim` returns none for a target that the action needs.
-    /// `aim` is called for the targets in the order of the fields.
+    /// Replaces each of the action's targets with the ones that `aim` returns for it, visiting the fields in order.
+    ///
+    /// An action that takes a single target becomes one action for each new target. The result is empty if `aim`
+    /// returns nothing for a required target.
     pub fn map_targets(&self, aim: &mut dyn FnMut(Target) -> Vec<Target>) -> Vec<Self> {
         model::Action::of_frozen(self).map_targets(aim).iter().filter_map(model::Action::frozen).collect()
     }

@@ -64,7 +64,7 @@ pub fn holds(predicate: &Predicate, state: &RunState<'_>) -> Result<(), String> 
     check(predicate, state).map_err(|missed| missed.text)
 }
 
-/// The same with the evidence.
+/// Like [`holds`], but the error also includes the evidence.
 pub(crate) fn check(predicate: &Predicate, state: &RunState<'_>) -> Result<(), Missed> {
     match predicate {
         Predicate::LeaderExists(wanted) => leader_exists(*wanted, state),

@@ -18,7 +18,7 @@ pub const REPETITIONS_MAX: u32 = 8;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Exchange {
-    /// Its position among those of its run.
+    /// The exchange's position within its run.
     pub number: u64,
     pub caller: NodeId,
     pub callee: NodeId,
@@ -29,7 +29,7 @@ pub struct Exchange {
     pub previous: Vec<u8>,
     /// The statements that the request executes or commits if it `is_decoded`, and otherwise its first bytes.
     pub text: Vec<u8>,
-    /// Whether it goes to a database whose protocol is known.
+    /// Whether the exchange is with a database whose protocol Seaworthy understands.
     pub is_decoded: bool,
     pub effect: Effect,
     /// The request that the caller was handling. `None` for background work.
@@ -45,14 +45,14 @@ pub struct Exchange {
 /// What a request does to the callee's data, from the least to the most.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Effect {
-    /// It executes nothing, like the step that prepares a statement.
+    /// The request executes nothing, as when it prepares a statement.
     #[default]
     Preparation,
     Read,
-    /// It writes inside a transaction.
+    /// The request writes inside a transaction.
     Uncommitted,
     Unknown,
-    /// It commits a transaction that has written, or writes outside a transaction.
+    /// The request commits a transaction that has written, or writes outside a transaction.
     Write,
 }
 
@@ -65,7 +65,7 @@ pub struct Cause {
 }
 
 impl Exchange {
-    /// Whether it contains the words that an `interrupt_exchange` asks for.
+    /// Whether the exchange contains the words that an `interrupt_exchange` asks for.
     pub fn has_words(&self, request: &str, previous: &str, text: &str) -> bool {
         let has_all =
             |data: &[u8], wanted: &str| words(wanted.as_bytes()).all(|word| words(data).any(|it| it == word));

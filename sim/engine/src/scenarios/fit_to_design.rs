@@ -25,7 +25,7 @@ pub impl Cluster {
         self.pre_vote && system.has(Feature::PreVote)
     }
 
-    /// The same for CheckQuorum.
+    /// Whether CheckQuorum is enabled, and the system supports it.
     fn uses_check_quorum(&self, system: &Capabilities) -> bool {
         self.check_quorum && system.has(Feature::CheckQuorum)
     }

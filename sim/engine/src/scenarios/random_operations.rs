@@ -16,7 +16,7 @@ const VALUES_OF_CLIENTS: Range<u64> = 2_000_000..10_000_000;
 /// The bytes of all large values of a workload. A server writes each several times, and its files have a limit.
 const BYTES_MAX: u64 = 24 << 20;
 
-/// The same for the operations of the timeline, which come in bursts.
+/// Like `BYTES_MAX`, for the timeline's operations, which come in bursts.
 const BYTES_OF_TIMELINE_MAX: u64 = 2 << 20;
 
 /// A smaller value would be hardly more than its short form.
@@ -47,7 +47,7 @@ impl Dice<'_> {
     }
 }
 
-/// It knows what it has drawn, but no answer.
+/// Generates random operations. It remembers what it has generated, but never sees the answers.
 pub struct RandomOperations {
     workloads: Vec<Workload>,
     settings: Operations,

@@ -10,7 +10,7 @@ use std::mem;
 
 /// A part of a scenario that a system does not support.
 pub struct Unsupported {
-    /// Its place, as in `timeline[2].do`.
+    /// The path to the unsupported part, such as `timeline[2].do`.
     pub path: String,
     pub needs: Need,
 }

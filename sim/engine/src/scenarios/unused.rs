@@ -10,7 +10,8 @@ pub struct Unused {
     pub parts: Vec<UnusedPart>,
     /// The kinds of messages that were sent, if the scenario names one that Raft does not have.
     pub kinds_sent: Vec<MessageKind>,
-    /// Those of the system. A rule or an action for a role is several in the scenario, and one in its file.
+    /// The system's roles. A rule or action for a role appears once in the file, but is expanded to several in the
+    /// scenario.
     pub roles: NodeRoles,
 }
 
@@ -21,7 +22,7 @@ pub enum UnusedPart {
     Rule(usize),
     /// A rule whose kind is only the beginning of the name of a message that it covers.
     ShortKindInRule(usize),
-    /// The same for an expectation.
+    /// Like `ShortKindInRule`, for an expectation.
     ShortKindInExpectation(usize),
     /// A rule by which no fault point fired.
     FaultPoint(usize),

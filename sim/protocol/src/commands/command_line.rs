@@ -23,7 +23,7 @@ impl CommandLine {
         }
     }
 
-    /// Whether it is the empty list.
+    /// Whether the command is an empty list of arguments.
     pub fn is_empty(&self) -> bool {
         matches!(self, Self::Arguments(arguments) if arguments.is_empty())
     }

@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 
-/// Those of Linux on x86-64, from 1 on.
+/// The signal names of Linux on x86-64, starting with signal 1.
 const SIGNALS: &str = "HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP TSTP TTIN TTOU \
                        URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS";
 
@@ -104,7 +104,7 @@ pub struct InlineFile {
 }
 
 impl Commands {
-    /// That of the whole file for a host without a role.
+    /// The role's container settings, or the file's top-level ones for a host without a role.
     pub fn container_of(&self, role: &str) -> &Container {
         self.roles.iter().find(|other| other.name == role).map_or(&self.container, |role| &role.container)
     }

@@ -99,7 +99,7 @@ pub struct Hook {
 pub enum SuiteCommand {
     /// Whether the command of the role is the suite.
     OfRole(bool),
-    /// It runs beside the command of the role.
+    /// A separate command that runs alongside the role's own.
     Beside(CommandLine),
 }
 
@@ -114,12 +114,12 @@ impl JsonSchema for SuiteCommand {
 }
 
 impl Service {
-    /// Whether its nodes run a test suite.
+    /// Whether the service's nodes run a test suite.
     pub fn has_suite(&self) -> bool {
         !matches!(self.suite, None | Some(SuiteCommand::OfRole(false)))
     }
 
-    /// Whether its own command is that suite.
+    /// Whether the service's own command is the test suite.
     pub fn is_suite(&self) -> bool {
         matches!(self.suite, Some(SuiteCommand::OfRole(true)))
     }
@@ -184,7 +184,7 @@ impl Commands {
         volumes(role).filter(|name| role.count != Some(1) || 1 < users(name)).collect()
     }
 
-    /// Whether its roles are services, each with its own number of nodes.
+    /// Whether the file describes an application, meaning that every role is a service with its own number of nodes.
     pub fn is_application(&self) -> bool {
         !self.roles.is_empty() && self.roles.iter().all(|role| role.count.is_some())
     }

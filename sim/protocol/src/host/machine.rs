@@ -23,13 +23,13 @@ pub fn free_address_of(host: u64, chosen: &[Ipv4Addr]) -> Ipv4Addr {
 #[serde(default)]
 #[non_exhaustive]
 pub struct MachineStart {
-    /// The same until the node gets a blank disk.
+    /// A seed that stays the same until the node gets a blank disk.
     pub seed: u64,
-    /// The same until the next power loss.
+    /// A seed that stays the same until the next power loss.
     pub boot_seed: u64,
     /// The `now` of the first start after the last power loss, if there was one.
     pub rebooted_at: Option<u64>,
-    /// That of the last [`MachineChange::ProcessId`] since the machine has booted.
+    /// The id from the last [`MachineChange::ProcessId`] since the machine booted.
     pub last_process_id: Option<i32>,
     /// The files of each file system in memory, as [`MachineChange::InMemory`] has left them.
     pub memory: BTreeMap<String, Vec<StoredFile>>,
@@ -56,7 +56,7 @@ pub struct VolumeStart {
     pub next_file: u64,
     /// See [`MachineStart::origins`].
     pub origins: BTreeMap<String, u64>,
-    /// Those of the other nodes.
+    /// The other nodes' locks on the volume.
     pub locks: Vec<FileLock>,
     /// See [`VolumeUse::Watch`].
     pub is_watched: bool,
@@ -76,14 +76,14 @@ pub enum AwaitedCall {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct FileAttributes {
-    /// Its `st_ino`.
+    /// The file's `st_ino`.
     pub inode: u64,
     /// When it was accessed, modified, changed and created, in nanoseconds since 1970.
     pub times: [i64; 4],
-    /// Its user and its group, on a host that has several.
+    /// The file's user and group, on a host that has several users.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner: Option<[u32; 2]>,
-    /// Whether its bytes are still those of its [`MachineChange::Origin`], and not on the disk.
+    /// Whether the file's contents still come from its [`MachineChange::Origin`], rather than from the disk.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_bytes_of_origin: bool,
 }
@@ -164,7 +164,7 @@ pub fn file_of(call: &Call) -> Option<u64> {
 /// The mark of a run in which a program has logged that a certificate is not valid at the date of its host.
 pub const CERTIFICATE_OUT_OF_DATE: &str = "a certificate is not valid at the `date` of its host";
 
-/// The same if it has logged that a certificate is refused, and has named no date as the reason.
+/// The mark for a run in which a program logged that a certificate was refused, without giving the date as the reason.
 pub const CERTIFICATE_REFUSED: &str = "a certificate could not be verified";
 
 /// The mark of a run in which a call has failed with `EMFILE` at the limit of its host.

@@ -14,8 +14,8 @@ pub const SLOT_SIZE: u64 = 256 << 10;
 pub struct SharedExtent {
     /// The position of the first one in their file.
     pub offset: u64,
-    /// Their number.
+    /// The number of bytes.
     pub length: u64,
-    /// They begin at this multiple of [`SLOT_SIZE`].
+    /// The bytes start at this multiple of [`SLOT_SIZE`].
     pub slot: u64,
 }

@@ -40,15 +40,15 @@ pub enum VolumeUse {
 pub struct FileLock {
     /// The number of the host.
     pub node: u64,
-    /// Its owner on that host.
+    /// The lock's owner on that host.
     pub owner: LockOwner,
     /// The number of the file.
     pub file: u64,
     /// The locked bytes.
     pub bytes: Range<u64>,
-    /// Whether it excludes readers too.
+    /// Whether the lock excludes readers too.
     pub is_exclusive: bool,
-    /// Whether its owner still waits for it.
+    /// Whether the owner is still waiting for the lock.
     pub is_awaited: bool,
 }
 

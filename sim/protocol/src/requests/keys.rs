@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 pub enum Task {
     /// A script for the shell.
     Command(String),
-    /// It needs no process.
+    /// A request that the host sends itself, without starting a process.
     Request(Box<Request>),
 }
 

@@ -69,7 +69,7 @@ impl Message {
         .filter_map(|(protocol, text)| Some((protocol, text.as_deref()?)))
     }
 
-    /// The same for its bodies. A valid message has at most one.
+    /// Each kind of body that the message specifies, with its text. A valid message has at most one.
     pub fn bodies(&self) -> impl Iterator<Item = (Body, &str)> {
         [(Body::Text, &self.body), (Body::Json, &self.json), (Body::Form, &self.form)]
             .into_iter()
@@ -95,7 +95,7 @@ impl Message {
 }
 
 impl Protocol {
-    /// Its key in a request.
+    /// The key that selects this protocol in a request.
     pub fn key(self) -> &'static str {
         match self {
             Self::Http => "http",
@@ -120,7 +120,7 @@ impl Protocol {
 }
 
 impl Body {
-    /// Its key in a request.
+    /// The key that selects this kind of body in a request.
     pub fn key(self) -> &'static str {
         match self {
             Self::Text => "body",

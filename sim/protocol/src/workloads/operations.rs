@@ -54,7 +54,7 @@ pub enum AnswerKind {
     Lists,
     /// The position of a new entry in the log.
     Position,
-    /// The same, or none if no entry was made.
+    /// Like `Position`, but empty if no entry was added.
     OptionalPosition,
     /// The next entries of a subscription.
     Entries,
@@ -111,7 +111,7 @@ operations! {
 }
 
 impl OperationType {
-    /// Its row of the table.
+    /// The operation's row in the table.
     pub fn row(self) -> &'static Operation {
         &OPERATIONS[self as usize]
     }
@@ -127,7 +127,7 @@ impl Kind {
         serde_json::json!(self).as_str().expect("a variant without fields is its name").to_owned()
     }
 
-    /// Its rows of the table.
+    /// The workload's rows in the table.
     pub fn operations(self) -> impl Iterator<Item = &'static Operation> {
         OPERATIONS.iter().filter(move |operation| operation.workload == self)
     }

@@ -35,7 +35,7 @@ pub mod text {
     }
 }
 
-/// The same, or null.
+/// Like `text`, but also accepts null for a missing value.
 pub mod optional_text {
     use super::*;
 

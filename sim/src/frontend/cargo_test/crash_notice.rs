@@ -8,7 +8,7 @@ use std::fs::File;
 use std::io::{Seek, Write};
 use std::process::{Child, Command, Stdio};
 
-/// Its standard output is the file, in which an empty line ends the notice.
+/// The watcher's script. Its standard output is the notice file, in which an empty line ends the notice.
 const SCRIPT: &str =
     r#"read -r _; while read -r line && [ -n "$line" ]; do printf '%s\n' "$line"; done <&1 >&2"#;
 

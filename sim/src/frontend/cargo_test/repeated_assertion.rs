@@ -31,7 +31,8 @@ pub(super) struct Assertion {
 }
 
 impl Assertion {
-    /// That of the caller. A loop over files or over random sweeps is no repetition, since each has its own failures.
+    /// Begins the caller's assertion. A loop over files or over random sweeps doesn't count as a repetition, because
+    /// each has its own failures.
     #[track_caller]
     pub(super) fn begin(batches: &[Batch]) -> Self {
         let (test, place) = (test_name(), Location::caller());

@@ -77,7 +77,7 @@ pub(super) fn seed_of_environment() -> Option<u64> {
     )
 }
 
-/// The same runs with these injected bugs.
+/// Injects the named bugs into every batch.
 pub(super) fn with_bugs(
     simulator: &Simulator,
     batches: Vec<Batch>,

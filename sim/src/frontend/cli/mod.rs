@@ -65,10 +65,10 @@ pub(crate) enum Error {
     #[cfg(feature = "process")]
     #[error(transparent)]
     SystemFile(#[from] FileError),
-    /// That process is not deterministic, so that no failure could be repeated.
+    /// The system's process isn't deterministic, so no failure could be replayed.
     #[error("the system is not deterministic: {0}")]
     NotDeterministic(String),
-    /// That process has ended, hung or broken the protocol outside of a run.
+    /// The system's process exited, hung or broke the protocol outside a run.
     #[cfg(feature = "process")]
     #[error("{0}")]
     ProcessFailed(String),

@@ -10,7 +10,7 @@ const MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
 /// One run. It depends on no generator and no mutator, so that it keeps its meaning when those change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct FuzzInput {
-    /// Its `seeds` are empty.
+    /// The scenario, with its `seeds` left empty.
     pub(crate) scenario: Scenario,
     pub(crate) seed: u64,
 }

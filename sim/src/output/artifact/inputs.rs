@@ -26,7 +26,7 @@ pub(super) struct Inputs {
     /// The next three are missing in the files of 0.1.4.
     system: Option<SystemInputs>,
     old_system: Option<SystemInputs>,
-    /// They tell where in these programs the run has stalled.
+    /// Where in these programs the run stalled a thread.
     #[serde(default)]
     stalls: Vec<PlacedStall>,
 }

@@ -357,7 +357,7 @@ pub fn next_commands(artifact: &Path, report: &RunReport) -> Vec<(&'static str, 
     commands_for(program(), &path_argument(artifact), fails, &report.stated_or_old_evidence())
 }
 
-/// The same for the run that the words of `target` name: a folder, or a scenario with its seed.
+/// Like `next_commands`, for the run that `target` names, which is either a folder or a scenario with its seed.
 pub(crate) fn commands_for(
     program: &str,
     target: &str,

@@ -17,11 +17,11 @@ const RESULT_MAX: u64 = 1 << 20;
 /// A saved run.
 #[derive(Clone, Debug)]
 pub(crate) struct Artifact {
-    /// Its folder.
+    /// The folder that the run was saved in.
     pub(crate) dir: PathBuf,
-    /// Its scenario.
+    /// The run's scenario.
     pub(crate) scenario: Scenario,
-    /// Its seed, verdict and counts.
+    /// The run's seed, verdict and counts.
     pub(crate) result: ResultRecord,
     pub(crate) evidence: Evidence,
 }

@@ -32,7 +32,7 @@ struct Operation<'a> {
     client: ClientId,
     command: &'a CommandText,
     completion: Option<&'a Completion<String>>,
-    /// Whether it has reached a node as a write.
+    /// Whether the operation reached a node as a write.
     is_write: bool,
     /// The first step that ran it.
     executed: Option<usize>,

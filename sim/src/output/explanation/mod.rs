@@ -59,7 +59,8 @@ pub(super) use subjects::subjects_of;
 /// The most lines that the steps of an explanation take, unless the facts alone need more.
 const STEP_LINES_MAX: usize = 32;
 
-/// The same for a system that is no Raft. Its steps are longer, and less is known about which ones matter.
+/// Like `STEP_LINES_MAX`, for systems other than Raft. Their steps are longer, and we know less about which ones
+/// matter.
 const OWN_STEP_LINES_MAX: usize = 64;
 
 /// How the note begins that says what became of the data of a server.
@@ -271,7 +272,7 @@ pub fn explain(report: &RunReport, recording: &Recording) -> Vec<String> {
     Explanation::new(report, recording).text_lines()
 }
 
-/// The same as one text; `None` if the run has violated no property and missed no expectation.
+/// Like [`explain`], but as a single string. Returns `None` if the run violated no property and missed no expectation.
 #[cfg(feature = "system-cli")]
 pub(crate) fn explanation_text(report: &RunReport, recording: &Recording) -> Option<String> {
     (report.violation.is_some() || report.missed.is_some()).then(|| explain(report, recording).join("\n"))

@@ -8,7 +8,7 @@ pub fn statement(property: Property) -> String {
     statement_for(property, true)
 }
 
-/// The same, but without Raft's words and sources unless the system `is_raft`.
+/// Like [`statement`], but leaves out Raft's terminology and citations unless the system `is_raft`.
 pub(crate) fn statement_for(property: Property, is_raft: bool) -> String {
     match property.definition() {
         Some(row) if is_raft => row.statement().to_owned(),

@@ -6,7 +6,8 @@ use crate::engine::network::LossCause;
 /// The most operations that are all shown. More would hide the steps of the nodes.
 const OPERATIONS_MAX: usize = 8;
 
-/// The same if the failure is a wrong answer. With more, shrinking has ended long before its goal.
+/// Replaces `OPERATIONS_MAX` if the failure is a wrong answer. A run with more operations stopped shrinking far short
+/// of its goal.
 const CONTRADICTING_OPERATIONS_MAX: usize = 200;
 
 /// The most steps of any other kind that are all shown.

@@ -49,9 +49,9 @@ pub(super) struct Node<'a> {
     /// The numbers of writes, and of those in words, that are not durable and whose steps the recording leaves out.
     pub(super) omitted_writes: usize,
     pub(super) omitted_texts: usize,
-    /// Its last state in the words of its system; empty if it has not described it.
+    /// The node's last state as its system describes it, or empty if there is no description.
     pub(super) state_text: &'a str,
-    /// The same for the node and its disk at the end of the run, and then the lines of its appendix.
+    /// The system's descriptions of the node and its disk at the end of the run, followed by the lines of its appendix.
     pub(super) end_texts: Vec<&'a str>,
 }
 
@@ -233,7 +233,7 @@ impl Step<'_> {
         self.after.filter(|view| is_new && view.role == role).map(|view| view.term)
     }
 
-    /// Whether it is a fault, a repair or an operator's action.
+    /// Whether the step is a fault, a repair or an operator's action.
     pub(super) fn is_disturbance(&self) -> bool {
         match self.input {
             Input::Crash | Input::Fault | Input::Action(_) => true,

@@ -22,7 +22,7 @@ pub(crate) struct BrokenHistory<'a> {
     pub(crate) counterexample: &'a Counterexample,
     /// See [`FileReport::cycle`](seaworthy_history::report::FileReport::cycle).
     pub(crate) cycle: &'a [CycleStep],
-    /// It has an item for each operation of the counterexample, or is empty.
+    /// The quotations for each of the counterexample's operations, or an empty list if there are none.
     pub(crate) quotations: &'a [Vec<Quotation>],
 }
 

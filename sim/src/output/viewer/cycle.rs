@@ -6,9 +6,9 @@ use serde::Serialize;
 /// A transaction of a cycle, and its edge to the next one.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 pub(super) struct Member {
-    /// Its name in the text, such as `T1`.
+    /// The transaction's name in the text, such as `T1`.
     label: String,
-    /// Its position among the operations of the page, if it has one.
+    /// The transaction's position among the page's operations, if it is one of them.
     operation: Option<usize>,
     /// Why it must come before the next member. After the last one comes the first.
     reason: String,

@@ -61,7 +61,7 @@ pub(super) struct PageData {
     /// Whether the system is no Raft. Left out if it is one.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) has_own_words: bool,
-    /// Whether it has sockets and files. Left out if not.
+    /// Whether the system is a server with sockets and files. Omitted if false.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_of_server: bool,
     /// The name of each node. Left out if they have none.
@@ -160,7 +160,7 @@ pub(super) struct Operation {
     pub(super) key: String,
     pub(super) command: String,
     pub(super) answer: Option<String>,
-    /// Whether it is one of the operations that cannot be ordered.
+    /// Whether this is one of the operations that can't be ordered.
     pub(super) is_involved: bool,
 }
 

@@ -8,7 +8,7 @@ use serde::Serialize;
 pub(super) struct StateChange {
     node: u64,
     line: usize,
-    /// Whether it is the durable state, not that of the running node.
+    /// Whether this describes the durable state, rather than the running node's.
     is_disk: bool,
     /// `None` if it is unknown.
     text: Option<String>,

@@ -141,7 +141,7 @@ impl Diagnostics {
         all
     }
 
-    /// The same for warnings; `None` if there are none.
+    /// Like `of_other_file`, for warnings. Returns `None` if there are none.
     #[cfg(feature = "process")]
     pub(crate) fn warnings_of_other_file(
         name: &str,

@@ -69,7 +69,7 @@ impl SystemDescription {
         Err(diagnostics)
     }
 
-    /// The same from a file.
+    /// Like `parse_scenario`, but reads the text from a file.
     pub(crate) fn load_scenario(&self, path: &Path) -> Result<(Scenario, Diagnostics), Diagnostics> {
         let name = path.display().to_string();
         let unread = |error| unreadable(&name, &error);

@@ -22,7 +22,8 @@ pub(super) fn check(tree: &Value<'_>, form: &SchemaNode, path: &Path<'_>, diagno
 
 struct Checker<'d> {
     diagnostics: &'d mut Diagnostics,
-    /// Whether it only tries a value in another place. It then tries no further places, whose number could double at each level.
+    /// Whether this checker is only trying a value in another place. If so, it tries no further places, because their
+    /// number could double at each level.
     is_trial: bool,
 }
 

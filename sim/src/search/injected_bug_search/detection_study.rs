@@ -52,7 +52,7 @@ pub struct Study {
     pub bases: Vec<u64>,
     /// Whether the user interrupted the command.
     pub interrupted: bool,
-    /// The same seeds without an injected bug.
+    /// The results of running the same seeds without an injected bug.
     pub control: ControlRuns,
     /// Each bug, in the order of the catalogue.
     #[serde(serialize_with = "with_sights")]

@@ -228,7 +228,7 @@ impl<T: Copy + Ord> MedianAndWorst<T> {
 }
 
 impl MedianAndWorst<f64> {
-    /// The same for durations, in seconds.
+    /// Computes the median and the worst of some durations, in seconds.
     pub fn seconds(successful: Vec<Duration>, searches: usize) -> Self {
         let MedianAndWorst { median, worst } = MedianAndWorst::new(successful, searches);
         Self {

@@ -9,10 +9,10 @@ pub const FEW: u64 = 10;
 /// The size of a run after shrinking.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct ShrinkResult {
-    /// Its nodes, faults, operations, events and steps.
+    /// The numbers of nodes, faults, operations, events and steps.
     #[serde(flatten)]
     pub size: Size,
-    /// Whether it fails with any seed.
+    /// Whether the shrunk scenario fails regardless of the seed.
     pub any_seed: bool,
     /// Whether the time limit ended the search for a smaller run.
     pub cut_short: bool,

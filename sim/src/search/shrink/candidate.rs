@@ -16,7 +16,7 @@ const FEW_EVENTS: u64 = 16;
 #[derive(Clone, Debug)]
 pub(super) struct Candidate {
     pub(super) scenario: Scenario,
-    /// Whether it fails at every seed.
+    /// Whether the candidate fails with every seed.
     pub(super) any_seed: bool,
     pub(super) run: RecordedRun,
 }
@@ -80,7 +80,7 @@ impl Candidate {
         (!self.any_seed, self.run.size.actions() + u64::from(events.max(1).ilog2()), events, nodes)
     }
 
-    /// Whether it is to be preferred even if the other has rounder values and more defaults.
+    /// Whether this candidate is better even if `other` has rounder values and more defaults.
     pub(super) fn is_clearly_smaller(&self, other: &Self) -> bool {
         (!self.any_seed, self.run.size.actions()) < (!other.any_seed, other.run.size.actions())
             && self.cost() < other.cost()

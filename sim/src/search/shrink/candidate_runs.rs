@@ -28,7 +28,8 @@ pub(super) struct NewRuns(Vec<(u64, Box<RunReport>)>);
 pub(super) struct CandidateRuns<'a> {
     pub(super) simulator: &'a Simulator,
     pub(super) known: &'a KnownRuns,
-    /// Those of the current round. They count as new for each candidate, because the threads decide which one makes them.
+    /// The current round's runs. They count as new for every candidate, because thread scheduling decides which
+    /// candidate executes them.
     pub(super) recent: &'a Mutex<KnownRuns>,
     pub(super) new: NewRuns,
     /// Whether to record the next run. For a server, that costs less than repeating each run that fails.
@@ -45,7 +46,7 @@ impl KnownRuns {
 }
 
 impl NewRuns {
-    /// Their cost, in steps.
+    /// The cost of the runs, in steps.
     pub(super) fn steps(&self) -> u64 {
         self.0.iter().map(|(_, report)| report.steps + STEPS_PER_START).sum()
     }

@@ -124,7 +124,7 @@ impl Failure {
         }
     }
 
-    /// Whether it ends a run early, so that the length of the run does not matter.
+    /// Whether the failure ends a run early, so that the run's length doesn't matter.
     fn ends_run(&self) -> bool {
         !matches!(self, Self::Misses(expectation) if expectation.at.is_none() && !expectation.is_time_limit())
     }
@@ -165,7 +165,7 @@ pub(crate) struct ShrunkScenario {
     pub(crate) scenario: Scenario,
     /// A seed at which it fails.
     pub(crate) seed: u64,
-    /// Whether it fails at all seeds that were tried.
+    /// Whether the scenario failed with every seed that was tried.
     pub(crate) any_seed: bool,
     /// How it fails.
     pub(crate) failure: Failure,

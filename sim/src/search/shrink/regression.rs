@@ -66,7 +66,7 @@ impl ShrunkScenario {
         test
     }
 
-    /// The same with the times of the shrunk run at every seed.
+    /// Like `regression`, but uses the shrunk run's exact times for every seed.
     fn exact_regression(&self, simulator: &Simulator, stop: &dyn Fn() -> bool) -> Scenario {
         let mut scenario = self.scenario.clone();
         let Some(property) = self.failure.property() else { return scenario };

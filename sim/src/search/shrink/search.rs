@@ -43,7 +43,7 @@ const READABLE_FAULTS: u64 = 4;
 pub(super) struct Search<'a> {
     /// The failing scenario from which candidates are made.
     pub(super) best: Scenario,
-    /// Whether it fails at every seed. Then all further candidates must do so, too.
+    /// Whether `best` fails with every seed, in which case all later candidates must too.
     pub(super) any_seed: bool,
     pub(super) effort: Effort,
     /// Whether each candidate must be fit for a result, because no attempt follows that could shorten it.
@@ -53,9 +53,9 @@ pub(super) struct Search<'a> {
     smallest: Candidate,
     given_fingerprint: u64,
     given_cost: u64,
-    /// That of a result.
+    /// The step limit for a result.
     given: StepLimit,
-    /// That of a candidate while the wait is shortened.
+    /// The step limit for a candidate while the wait is shortened.
     short_wait: Option<StepLimit>,
     /// The most time for a candidate. A longer run might only fail by waiting for a rare random event.
     longest: Span,
@@ -161,7 +161,7 @@ impl<'a> Search<'a> {
         self.options.simulator.system()
     }
 
-    /// That of the best scenario, or that which the system has built in.
+    /// The best scenario's longest election timeout, or the system's built-in one if that is longer.
     pub(super) fn longest_election_timeout(&self) -> Span {
         let own = self.system().declaration.design.timeouts.map_or(Span::ZERO, |own| own.election_max);
         own.max(self.best.cluster.election_timeout_max)

@@ -32,7 +32,7 @@ pub(super) struct Failing {
     pub(super) scenario: Scenario,
     /// The time by which it fails at each seed.
     pub(super) at: Time,
-    /// Its run, if that was recorded.
+    /// The candidate's run, if it was recorded.
     pub(super) run: Option<(RunReport, Recording)>,
 }
 

@@ -13,20 +13,20 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-/// So many runs are planned before the first of them is counted. It is also the most that run at once.
+/// How many runs are planned ahead of the results. This also limits how many run at once.
 pub(crate) const RUNS_AHEAD: u64 = 12;
 
 /// The fresh runs at the beginning, which tell the rare features from the common ones.
 const FIRST_FRESH_RUNS: usize = 20;
 
-/// They come in a row, so that they share the checkpoints of their moment.
+/// A turn's branches run consecutively, so that they share the checkpoints of their moment.
 const BRANCHES_PER_TURN: usize = 4;
 
 const FRESH_RUNS_PER_TURN: usize = 2;
 
 #[derive(Clone)]
 pub(crate) struct PlannedRun<'a> {
-    /// That of its batch. A branch belongs to the batch of its parent.
+    /// The index of this run's batch. A branch belongs to its parent's batch.
     pub(crate) position: usize,
     pub(crate) source: Cow<'a, Source>,
     pub(crate) seed: u64,

@@ -64,7 +64,7 @@ impl Failure {
         ids
     }
 
-    /// Whether its id says no more than which rule was broken, and perhaps after which disk fault.
+    /// Whether the failure's id says only which rule was broken, and perhaps after which disk fault.
     pub(super) fn has_id_of_rule_alone(&self, evidence: &Evidence) -> bool {
         matches!(self.subject(), Some(Subject::Violation(property)) if property != Property::NoPanic)
             && evidence.printed().is_none()

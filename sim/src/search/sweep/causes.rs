@@ -22,10 +22,10 @@ pub(crate) struct CauseGroup {
     pub(crate) name: String,
     /// [That](Failure::cause_id) of the smallest run.
     pub(crate) id: Option<String>,
-    /// Those of the other runs: one place can panic with several messages.
+    /// The ids of the group's other runs, because one location can panic with several messages.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     other_ids: Vec<String>,
-    /// Those of the other causes that the same lost update may have.
+    /// The ids of other causes that the same lost update may have.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     related_ids: Vec<String>,
     /// What the runs of each id have printed, if that is known.
@@ -77,7 +77,7 @@ impl CauseGroup {
         })
     }
 
-    /// Its name for people.
+    /// A readable name for the cause.
     pub(crate) fn title(&self) -> String {
         if let (Some(property), Some(function)) = (self.property, self.functions.first()) {
             let place = self.place.as_ref().map_or_else(String::new, |place| format!(" ({place})"));

@@ -19,7 +19,7 @@ pub(crate) struct Checks {
     pub(super) names: Vec<String>,
     /// By name, the runs that have violated it and have not failed for that, because their scenario expects a violation.
     pub(super) expected_violations: BTreeMap<String, u64>,
-    /// Those that the system does not get.
+    /// The checks that the system doesn't get.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) missing: Vec<MissingChecks>,
     #[serde(default, skip_serializing_if = "RuledOutFaults::is_empty")]
@@ -37,7 +37,7 @@ pub(crate) struct Checks {
 /// A program, a library or a setting of the system.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct TestedFile {
-    /// It begins with `./` if the file is below the current folder, so that the checkouts of shards may differ.
+    /// The path starts with `./` if the file is under the current folder, so that shards can use different checkouts.
     pub(crate) path: String,
     pub(crate) bytes: u64,
     pub(crate) hash: String,
@@ -77,7 +77,7 @@ impl Checks {
         }
     }
 
-    /// Those of all shards together; `None` if a shard has none.
+    /// Combines the checks of all shards. Returns `None` if any shard has none.
     pub(super) fn merged<'a>(mut shards: impl Iterator<Item = Option<&'a Self>>) -> Option<Self> {
         let mut whole = shards.next()??.clone();
         for shard in shards {

@@ -12,8 +12,8 @@ use crate::scenarios::scalar::Target;
 pub(crate) const CRASH_POINT: &str = "#crash=";
 
 impl Source {
-    /// The same scenario, in which each node loses power at its `nth` file operation. If the server rules that out, it is
-    /// killed. The error says why the scenario has no crash points.
+    /// Makes each node lose power at its `nth` file operation, or kills it there if the server rules out power losses.
+    /// The error explains why the scenario has no crash points.
     pub(crate) fn with_crash_point(&self, nth: u32, system: &SystemDescription) -> Result<Self, String> {
         if system.declaration.server.is_none() {
             return Err(format!("only a server has crash points, and {} is none", system.name));

@@ -139,7 +139,8 @@ impl<'a> ExaminedRun<'a> {
         }
     }
 
-    /// Whether it lacks controls that take so long that it should be saved and reported without them first.
+    /// Whether the run still needs control runs that are slow enough that it should be saved and reported without them
+    /// first.
     #[cfg(feature = "system-cli")]
     pub(crate) fn awaits_slow_controls(&self) -> bool {
         let Outcome::Finished(report) = &self.outcome else { return false };

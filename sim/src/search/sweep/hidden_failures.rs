@@ -67,7 +67,7 @@ fn false_assertion(outcome: &Outcome) -> Option<String> {
 }
 
 impl Summary {
-    /// Those whose cause is not known, with its id.
+    /// The hidden failures that aren't known causes, each with its id.
     pub(crate) fn hidden_failures(&self) -> impl Iterator<Item = (&String, &HiddenFailure)> {
         let all = self.reached.internal().sdk.iter().flat_map(|sdk| &sdk.hidden_failures);
         all.filter(|(id, hidden)| {

@@ -11,9 +11,9 @@ pub(super) const FORMS_MAX: usize = 30;
 pub(crate) struct KnownCause {
     pub(crate) reason: String,
     pub(crate) runs: u64,
-    /// These runs by the names of the properties and rules that they violate.
+    /// The number of runs that violated each property or rule, by name.
     pub(super) violated: BTreeMap<String, u64>,
-    /// Those of their panics. An id has no line, so it may cover several.
+    /// The locations of the runs' panics. An id doesn't include a line number, so it may cover several.
     pub(crate) places: BTreeSet<String>,
     pub(crate) shortest: Option<KnownRun>,
     /// Sorted by their ids and texts. Releases up to 0.1.6 stored none for a cause without a message.
@@ -27,7 +27,7 @@ pub(crate) struct KnownCause {
 /// The runs of a listed cause that look alike.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Form {
-    /// It differs from the listed id if that one comes from an earlier release.
+    /// The form's own id, which differs from the listed one if that comes from an earlier release.
     pub(super) id: String,
     /// The templates of what these runs have printed, or else the rule that they broke.
     pub(super) text: String,

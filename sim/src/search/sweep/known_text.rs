@@ -70,7 +70,7 @@ impl KnownCause {
         })
     }
 
-    /// Its line, and below it those of its forms.
+    /// Formats the cause's line, followed by an indented line for each of its forms.
     pub(crate) fn text(&self, id: &str) -> String {
         self.lines_of_forms(id).iter().fold(self.line(id), |text, line| text + "\n  " + line)
     }

@@ -30,7 +30,7 @@ impl Mix {
         Self::new(generators.iter().filter(is_part).map(|part| Source::of_generator(part, system)).collect())
     }
 
-    /// The same with only the sources that have one of these arguments; `None` if none has.
+    /// Keeps only the sources that one of these arguments selects. Returns `None` if there are none.
     #[cfg(feature = "system-cli")]
     pub(crate) fn restricted_to(mut self, arguments: &[String]) -> Option<Self> {
         self.parts.retain(|part| arguments.iter().any(|argument| argument == part.argument()));
@@ -42,7 +42,7 @@ impl Mix {
         Self { parts: vec![source], turns: Turns::single() }
     }
 
-    /// Its sources; at least one.
+    /// The mix's sources, of which there is at least one.
     pub(crate) fn sources(&self) -> impl Iterator<Item = &Source> {
         self.parts.iter()
     }
@@ -100,7 +100,7 @@ mod tests {
         assert_eq!(kinds(7)[..3], ["swarm", "staged", "leader-changes"]);
     }
 
-    /// These are the numbers of version 0.1.1, on which scripts rely.
+    /// The expected numbers date from version 0.1.1, and scripts rely on them.
     #[test]
     fn a_seed_stands_for_as_many_runs_as_ever_for_each_kind_of_system() {
         for mut system in systems() {

@@ -9,7 +9,7 @@ use crate::engine::report::{RunReport, RunReportExt, Verdict};
 use crate::scenarios::Scenario;
 use crate::simulator::Simulator;
 
-/// These are the least likely causes: they mostly shift the later events of a run.
+/// The least likely causes of a failure, because they mostly just shift a run's later events.
 const SHIFTING: [FaultKind; 4] =
     [FaultKind::ClockDrift, FaultKind::SplitRead, FaultKind::ShortWrite, FaultKind::RefusedDatagram];
 

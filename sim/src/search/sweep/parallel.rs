@@ -43,8 +43,8 @@ pub fn run_parallel_ordered<T: Send>(
     );
 }
 
-/// The same until `may_start` refuses a number. All threads but the first begin after `delay`. A number starts only when
-/// the one that is `ahead_max` lower has been consumed.
+/// Like [`run_parallel_ordered`], but stops when `may_start` refuses a number. Every thread except the first starts
+/// after `delay`. A number only starts once the one `ahead_max` below it has been consumed.
 pub(super) fn run_parallel_while<T: Send>(
     total: u64,
     (jobs, delay, ahead_max): (NonZeroUsize, Duration, u64),

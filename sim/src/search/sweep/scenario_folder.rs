@@ -18,7 +18,7 @@ pub(super) struct ScenarioFolder {
 pub(crate) struct SkippedPath {
     pub(super) path: PathBuf,
     pub(super) reason: String,
-    /// Whether its author may expect it to be run.
+    /// Whether the user might expect this path to be run.
     #[cfg_attr(not(feature = "system-cli"), allow(dead_code, reason = "only `--quiet` asks"))]
     pub(crate) may_be_scenario: bool,
 }

@@ -38,7 +38,7 @@ pub fn built_in_names(system: &SystemDescription) -> impl Iterator<Item = &'stat
     names_where(|random| random.suits(system), |entry| holds_for(entry, system))
 }
 
-/// Those of them in the topic that `argument` names; `None` if it names no topic.
+/// The built-in names in the topic that `argument` names, or `None` if it isn't a topic.
 pub(super) fn names_in_topic(argument: &str, system: &SystemDescription) -> Option<Vec<&'static str>> {
     let wanted = Some(argument).filter(|topic| !topic.is_empty())?;
     names_where(|_| true, |_| true).find(|name| topic_of(name) == wanted)?;

@@ -25,7 +25,7 @@ pub(super) const BRANCH: &str = "#branch=";
 /// The scenario for each seed.
 #[derive(Clone, Debug)]
 pub(crate) enum Source {
-    /// The same for every seed, except for `varied_times`.
+    /// A single scenario that every seed runs, unchanged except for `varied_times`.
     Fixed {
         /// The argument that selects it: a path, or the name of a bundled scenario.
         argument: String,
@@ -70,7 +70,7 @@ impl Source {
         }
     }
 
-    /// The same scenario without its injected bugs; `None` if it has none.
+    /// Returns the source without its injected bugs, or `None` if it doesn't inject any.
     pub(crate) fn without_bugs(&self) -> Option<Self> {
         match self {
             Self::Fixed { argument, file, scenario, diagnostics } if !scenario.injected.is_empty() => {
@@ -86,7 +86,7 @@ impl Source {
         }
     }
 
-    /// The same scenarios with one more injected bug. The argument says so, so that it repeats their runs.
+    /// Injects one more bug, and adds it to the argument so that the argument still reproduces the runs.
     #[must_use]
     pub(crate) fn with_bug(mut self, bug: &str) -> Self {
         match &mut self {
@@ -102,12 +102,12 @@ impl Source {
         self
     }
 
-    /// Whether its scenarios are the short runs of a server.
+    /// Whether the source generates a server's short runs, which are the only ones that can branch.
     pub(crate) fn can_branch(&self) -> bool {
         matches!(self, Self::Generated(RandomSelection { origin: Origin::Generator(it), .. }) if it.can_branch())
     }
 
-    /// The same scenarios up to this point, if it [can branch](Self::can_branch).
+    /// Makes the scenarios branch off at `point`, if the source [can branch](Self::can_branch).
     #[must_use]
     pub(crate) fn with_branch(mut self, point: BranchPoint) -> Self {
         if let Self::Generated(random) = &mut self {
@@ -129,7 +129,7 @@ impl Source {
         matches!(self, Self::Fixed { scenario, .. } if !scenario.injected.is_empty()) || self.is_control()
     }
 
-    /// Whether it is a scenario from which its injected bugs were removed.
+    /// Whether this is a scenario whose injected bugs were removed.
     pub(crate) fn is_control(&self) -> bool {
         self.argument().ends_with(WITHOUT_BUGS)
     }
@@ -150,7 +150,7 @@ impl Source {
         }
     }
 
-    /// Its file; `None` for random scenarios, and for a scenario made in code.
+    /// The scenario's file, or `None` if it was generated or built in code.
     pub(crate) fn file(&self) -> Option<&str> {
         match self {
             Self::Fixed { file, .. } => file.as_deref(),

@@ -51,7 +51,7 @@ impl RandomSelection {
         scenario
     }
 
-    /// Its runs per seed of the mix; 1 if it is no part of that.
+    /// How many runs the selection gets for each seed of the mix, or 1 if it isn't part of the mix.
     pub(super) fn share(&self) -> u64 {
         let Some(generator) = self.origin.generator() else { return 1 };
         self.system.as_ref().map_or(generator.shares.raft, |system| generator.share(system)).max(1)
@@ -61,7 +61,7 @@ impl RandomSelection {
         self.origin.generator().is_some_and(Generator::comes_first)
     }
 
-    /// Whether its system is a server at which a survey can look.
+    /// Whether the system is a server that a survey can observe.
     pub(super) fn is_surveyed(&self) -> bool {
         self.system.as_ref().is_some_and(|system| system.surveyor.is_some())
     }

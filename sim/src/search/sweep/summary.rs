@@ -61,7 +61,7 @@ pub struct Summary {
     /// The number of scenarios and generators for which `--runs` left no run.
     #[serde(default)]
     pub(crate) scenarios_beyond_runs: u64,
-    /// Whether it has ended early because its runs were all undecided for one cause.
+    /// Whether the sweep stopped early because all its runs were undecided for the same reason.
     #[serde(default)]
     pub(super) stopped_undecided: bool,
     #[serde(default)]
@@ -72,13 +72,13 @@ pub struct Summary {
     /// The steps of the runs that missed an expectation, by their fingerprints.
     #[serde(skip)]
     pub(super) steps_of_missed_expectations: BTreeMap<u64, u64>,
-    /// That of the failures, by the arguments and seeds of their runs.
+    /// The evidence for each failure, keyed by its run's argument and seed.
     #[serde(skip)]
     pub(super) evidence: BTreeMap<(String, u64), Evidence>,
     /// The explanation of the smallest run of each cause, by its argument and seed.
     #[serde(skip)]
     pub(super) explanations: BTreeMap<(String, u64), String>,
-    /// It depends on the machine. Scripts rely on it that the JSON has no such part but the speed.
+    /// The CPU time depends on the machine. Scripts rely on `speed` being the only such part of the JSON.
     #[serde(skip)]
     #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) cpu_seconds: CpuSeconds,

@@ -41,7 +41,7 @@ pub(super) struct ToyServer {
     /// At a client: the request of each stream.
     requests: BTreeMap<u64, (Token, Vec<u8>)>,
     streams: u64,
-    /// Its next timeout, if it has any.
+    /// The server's next timeout, if it has one.
     tick: Option<Instant>,
 }
 

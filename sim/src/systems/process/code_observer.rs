@@ -17,7 +17,7 @@ impl HostObserver {
         Self { pool: Arc::clone(pool), folder: Mutex::default() }
     }
 
-    /// That of the marked copies.
+    /// The folder of the marked copies, if they are in use.
     pub(super) fn folder(&self) -> Option<PathBuf> {
         self.folder.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }

@@ -67,7 +67,7 @@ pub const TIMEOUT: Duration = Duration::from_secs(5);
 /// The bytes after which a transcript ends early.
 const TRANSCRIPT_BYTES_MAX: usize = 256 << 20;
 
-/// The same for the short runs that check a program.
+/// Like `TRANSCRIPT_BYTES_MAX`, for the short runs that check a program.
 const SAMPLE_BYTES_MAX: usize = 32 << 20;
 
 /// An external program that speaks the process protocol. Clones share its processes, which exit when the last clone is
@@ -109,7 +109,7 @@ impl ProcessSystem {
             .map_err(|Violation { detail, .. }| StartError { command: command.to_owned(), detail })
     }
 
-    /// The same, with what messages show in place of the command.
+    /// Like `start`, but messages show `name` instead of the command.
     fn start_named(name: &str, command: &str, timeout: Duration) -> Result<Self, Violation> {
         let (child, hello) = Child::start(command, timeout, Hello::parse)?;
         let (description, kind) = Self::describe(&hello);

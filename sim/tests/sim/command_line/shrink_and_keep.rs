@@ -106,7 +106,7 @@ fn a_kept_failure_fails_until_the_bug_is_fixed() {
     assert_eq!(taken.code, 2, "{}", taken.stdout);
 }
 
-/// It cannot be shrunk, and is kept with the seed at which it failed.
+/// A missed expectation can't be shrunk, so it is kept with the seed at which it failed.
 #[test]
 fn a_missed_expectation_is_kept_as_it_is() {
     let directory = TestDirectory::new();

@@ -6,7 +6,7 @@ use crate::test_directory::{TestDirectory, json};
 use serde_json::Value;
 use std::fs;
 
-/// Its faults at file operations would find the bug without a branch.
+/// Faults at file operations would find this system's bug without a branch.
 const KEYS: &str = r#"
 cluster_sizes = [1]
 unsupported_faults = ["kill_at", "crash_at", "interrupt_start", "tear_write", "fill_disk"]

@@ -85,7 +85,7 @@ impl Program {
         ids
     }
 
-    /// Its stdout, and for people also its stderr.
+    /// Runs a sweep, and returns its stdout, plus its stderr for the human-readable format.
     #[track_caller]
     fn sweep(&self, known: &[&str], options: &str, code: i32) -> String {
         fs::write(
@@ -100,7 +100,8 @@ impl Program {
         if options.is_empty() { result.text() } else { result.stdout }
     }
 
-    /// Its two bugs have two ids, of which neither covers the other. The `former` id covers both, and the sweep shows their `forms`.
+    /// Asserts that the program's two bugs get two ids, neither of which covers the other. The `former` id covers both,
+    /// and the sweep shows their `forms`.
     #[track_caller]
     fn has_two_causes(&self, former: &str, forms: [&str; 2]) {
         let ids = self.ids();

@@ -4,7 +4,7 @@ use super::system_files::{system, write_scenario};
 use crate::test_directory::{TestDirectory, json};
 use std::fs;
 
-/// Its periodic job comes after the fault, and needs none.
+/// A server whose periodic job happens to run after the fault, but would also run without it.
 const SERVER: &str = r#"
 start = """
 echo "INFO starts as process $$"

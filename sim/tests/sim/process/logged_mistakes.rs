@@ -33,7 +33,7 @@ const RELEASED_IDS: [(&str, &str); 2] = [(GROUP, "no_panic-a07d9c22"), (IGNORED,
 
 const EXITS: &str = r#"printf '%s\n' "$(cat output)"; exit 1"#;
 
-/// It prints one line at a time, with pauses in between.
+/// Prints the output one line at a time, with pauses in between.
 const SURVIVES: &str =
     r#"sleep 1; while IFS= read -r line; do printf '%s\n' "$line"; sleep 0.01; done < output; sleep 0.5"#;
 

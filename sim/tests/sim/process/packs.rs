@@ -8,7 +8,7 @@ use std::io::Read;
 
 const PACK: &str = "--system checkout/test/s.toml pack -o x.pack";
 
-/// Its failure depends on each kind of input.
+/// Creates a failure that depends on every kind of input.
 fn failure() -> TestDirectory {
     let prepare = "mkdir ../bin list; cp /bin/cat ../bin/server; echo 7 >a; ln -s a link; echo SECRET >seen; touch list/x";
     let start =

@@ -4,7 +4,7 @@ use super::services::{services, timeline};
 use super::system_files::{run, system};
 use crate::amount::is_left_to_gate;
 
-/// It gives each run something to check.
+/// A service that gives each run something to check.
 const ASSERTS: (&str, &str) =
     ("probe", "start = 'echo always true it runs >/proc/seaworthy; exec sleep 100000'");
 

@@ -4,7 +4,7 @@ use crate::test_directory::{TestDirectory, json};
 use serde_json::json;
 use std::fs;
 
-/// It forgets each write.
+/// A system that forgets every write.
 const SYSTEM: &str = "name = 'sieve'\ncluster_sizes = [1]\nworkloads = ['register']\nstart = 'exec sleep 999'
 [operations]\nread = 'true'\nwrite = 'true'";
 

@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 
 const NODES: [&str; 3] = ["n1", "n2", "n3"];
 
-/// It has read some sentences of a report, and knows what "it" means in the next one.
+/// Reads a report sentence by sentence, and tracks what "it" refers to in the next one.
 struct Reader<'a> {
     records: &'a Records<'a>,
     operations: &'a [Answered<'a>],

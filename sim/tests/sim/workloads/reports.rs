@@ -11,7 +11,7 @@ const CRASH: &str = r#"{"crash": [1]}, {"restart": [1]}"#;
 const READ: &str = r#"{"type": "read", "key": "b"}"#;
 const WRITE: &str = r#"{"type": "write", "key": "b", "value": 7000001}"#;
 
-/// That of the first seed that fails.
+/// The report of the first seed that fails.
 fn report(behaviour: &str, actions: &str) -> String {
     reports(behaviour, actions).swap_remove(0)
 }

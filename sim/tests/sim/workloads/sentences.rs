@@ -23,7 +23,7 @@ const MISSING: &str = "n1 read b: reply nil";
 const CRASH: &str = "crash 1";
 const RESTART: &str = "restart 1";
 
-/// These give each result of a power loss.
+/// Enough seeds to produce every outcome of a power loss.
 pub(super) const SEEDS: Range<u64> = 0..12;
 
 #[rustfmt::skip]

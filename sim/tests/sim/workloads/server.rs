@@ -23,10 +23,10 @@ thread_local! {
 #[derive(Default)]
 pub(super) struct Server {
     behaviour: &'static str,
-    /// It acts in place of all else.
+    /// If set, the puppet replaces all the server's other behaviour.
     puppet: Option<Puppet>,
     store: Store,
-    /// Whether it passes each request on to node 2, and keeps nothing.
+    /// Whether the server forwards each request to node 2, and stores nothing.
     is_proxy: bool,
     /// What leaves the journal after its sync.
     checkpoint: Option<Vec<u8>>,

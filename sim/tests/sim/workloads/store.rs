@@ -67,7 +67,7 @@ impl Store {
         Self { behaviour, ..Self::default() }
     }
 
-    /// Whether it has this behaviour, and shows it in this request.
+    /// Whether the store has this behaviour, and shows it in the current request.
     fn now_and_then(&self, behaviour: &str) -> bool {
         self.behaviour == behaviour && self.requests.is_multiple_of(7)
     }

@@ -9,12 +9,12 @@ use seaworthy_core::types::NodeId;
 /// The state of a host, the worst first.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum HostGrade {
-    /// Its node is down or paused.
+    /// The host's node is down or paused.
     #[default]
     Stopped,
-    /// Its syncs are usually late.
+    /// The host's syncs are usually late.
     SlowDisk,
-    /// Its processor is slow.
+    /// The host's processor is slow.
     Slow,
     /// A fault point keeps firing.
     Disturbed,
@@ -69,7 +69,7 @@ pub(crate) enum Mishap {
 }
 
 impl Mishap {
-    /// Its host, or the two ends of its link; `None` if it matters only to the stability of a leader.
+    /// The affected host, or both ends of the affected link. `None` if the mishap only threatens a leader's stability.
     pub(crate) fn hosts(self) -> Option<Nodes> {
         match self {
             Self::LostMessage { from, to } | Self::LateMessage { from, to } => Some(only(from) | only(to)),

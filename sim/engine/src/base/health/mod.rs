@@ -53,7 +53,7 @@ struct Part<G> {
 /// The last fault of some hosts and links. A later one is greater.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct LastFault {
-    /// Its end, which may lie in the future.
+    /// When the fault ends, which may be in the future.
     pub(crate) until: Time,
     excuse: Excuse,
 }
@@ -78,12 +78,13 @@ impl LastFault {
         Self::at(at, Excuse::FrequentFaults)
     }
 
-    /// Whether its end is not known yet.
+    /// Whether the fault is still active, with no known end.
     pub(crate) fn lasts(self) -> bool {
         self.until == Self::LASTS
     }
 
-    /// Whether it has been over for so long by `now`. No fault is to blame while the run is shorter than that.
+    /// Checks that the fault ended at least `span` before `now`. If the run itself is shorter than `span`, the excuse
+    /// is the short run rather than a fault.
     pub(crate) fn is_over_for(self, span: Span, now: Time) -> Result<(), Excuse> {
         match now {
             _ if self.until + span <= now => Ok(()),
@@ -112,7 +113,7 @@ impl<G> Part<G> {
 }
 
 impl Health {
-    /// So many nodes, of which none has started.
+    /// Creates the record for a cluster of `nodes` nodes, none of which has started.
     pub(crate) fn new(nodes: usize) -> Self {
         Self {
             hosts: vec![Part::default(); nodes],
@@ -158,7 +159,7 @@ impl Health {
         any
     }
 
-    /// The same for the released description.
+    /// Like `regrade`, but takes the grades from the released [`Environment`] type.
     pub(crate) fn adopt(&mut self, at: Time, environment: &Environment) {
         self.regrade(at, &Grades::of(environment, self.hosts.len()));
         self.disturbance = LastFault::change(environment.undisturbed_since.unwrap_or(at));
@@ -210,7 +211,7 @@ impl Health {
         self.hosts[position(node)].fault
     }
 
-    /// The same for two hosts and the links between them.
+    /// The last fault or mishap of two hosts and the links between them.
     #[inline]
     pub(crate) fn last_fault_of_pair(&self, one: NodeId, other: NodeId) -> LastFault {
         let link = |from, to| self.links[self.place(from, to)].fault;

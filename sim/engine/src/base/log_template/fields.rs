@@ -11,7 +11,7 @@ const ENVELOPE: &str = "ts t time timestamp datetime date asctime created msecs 
     processName hostname thread threadName thread_name threadId thread_id threadPriority taskName line lineno line_number v version \
     levelno level_value endOfBatch loggerFqcn";
 
-/// So many opening braces of a line are tried as the start of its JSON.
+/// How many of a line's opening braces are tried as the start of its JSON.
 const BRACES_MAX: usize = 4;
 
 #[derive(Default)]

@@ -29,12 +29,12 @@ pub struct Evidence {
     pub message: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exit_code: Option<i64>,
-    /// That of a panic, a crash, an exit or a deadlock.
+    /// The signature of a panic, a crash, an exit or a deadlock.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signature: Option<Signature>,
     #[serde(skip_serializing_if = "Templates::are_unknown")]
     pub templates: Templates,
-    /// That of the node whose process has ended, if the system has roles.
+    /// The role of the node whose process ended, if the system has roles.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub role: Option<String>,
     /// For a missed expectation, the name of its scenario and its condition, as JSON.
@@ -209,7 +209,7 @@ impl Evidence {
         self.place.as_deref().or(self.kind_of_panic.as_deref()).unwrap_or_default()
     }
 
-    /// Its role and its templates in one line; `None` if it has no template.
+    /// Formats the role and the log patterns on one line. Returns `None` if there are no patterns.
     pub fn printed(&self) -> Option<String> {
         let templates = self.templates.0.as_ref().filter(|templates| !templates.is_empty())?.join(" | ");
         Some(self.role.as_ref().map_or_else(String::new, |role| format!("{role}: ")) + &templates)

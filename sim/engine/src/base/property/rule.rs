@@ -77,7 +77,7 @@ impl PropertyRule {
         }
     }
 
-    /// Those of this table, those of servers, and those of the workloads.
+    /// Every rule, including the ones for servers and workloads that are defined in other tables.
     pub fn all() -> impl Iterator<Item = &'static Self> {
         let tables = [RULES, OF_PROCESSES, OF_FINAL_NODE_CHECK, OF_APPLICATIONS, OF_SUSPECTS];
         tables.into_iter().flatten().copied().chain(OF_WORKLOADS.iter())
@@ -88,7 +88,7 @@ impl PropertyRule {
         Self::all().filter(move |rule| rule.property == property)
     }
 
-    /// Whether its violation is no harm, and a run can go on after it.
+    /// Whether breaking this rule is not yet a harm, and a run can continue afterwards.
     pub fn can_be_followed(&self) -> bool {
         self.risk.is_some() && !self.is_essential
     }

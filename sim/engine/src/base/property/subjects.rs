@@ -20,7 +20,7 @@ pub struct Subjects {
     pub entries: Vec<EntryId>,
     /// Also those of the entries.
     pub indexes: Vec<LogIndex>,
-    /// Its session and its number.
+    /// The session and sequence number of the request that the violation is about.
     pub request: Option<(u64, u64)>,
     /// The one with the wrong answer comes first.
     pub operations: Vec<OperationId>,

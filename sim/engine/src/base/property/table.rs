@@ -6,21 +6,21 @@ use seaworthy_history::workloads::Workload as Name;
 /// A row of the table.
 #[derive(Clone, Copy)]
 pub struct Definition {
-    /// Its value in the released enum.
+    /// The corresponding value of the released enum.
     pub property: Property,
     /// The name in files and reports.
     pub name: &'static str,
     /// The comment of the row.
     text: &'static str,
-    /// It applies to a system that has all of these.
+    /// What a system must provide for the property to apply.
     pub(crate) needs: &'static [Need],
     /// Whether a run cannot go on after a violation. Then it cannot be switched off.
     pub is_essential: bool,
-    /// Whether it is shrunk like a property of `System::eventually`.
+    /// Whether a violation is shrunk like one of a `System::eventually` property.
     pub is_eventual: bool,
-    /// Whether it judges nothing but what clients are answered.
+    /// Whether the property only looks at the answers that clients receive.
     pub(crate) judges_answers: bool,
-    /// Whether it has nothing to judge without the requests of clients.
+    /// Whether the property has nothing to check without client requests.
     pub(crate) needs_requests: bool,
     /// The statement for a system that is no Raft, if leaving out the source is not enough.
     without_raft: Option<&'static str>,
@@ -64,7 +64,7 @@ impl Definition {
         self.text.trim_start()
     }
 
-    /// The same without Raft's words and sources.
+    /// The property's statement, without Raft's terminology and citations.
     pub fn statement_without_raft(&self) -> String {
         let statement = self.without_raft.unwrap_or(self.statement());
         let source = [" (Raft ", " (thesis "].into_iter().find_map(|source| statement.find(source));

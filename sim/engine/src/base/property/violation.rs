@@ -18,7 +18,7 @@ pub struct Violation {
     pub detail: String,
     /// The declaration with which the same events would be no violation of this rule.
     pub(crate) declaration: Option<&'static str>,
-    /// It is boxed, because each check returns the room for a violation.
+    /// Boxed to keep the `Result` that every check returns small.
     pub(crate) evidence: Box<Evidence>,
 }
 
@@ -31,7 +31,7 @@ impl Violation {
         Self { property, rule: None, node: None, detail, declaration: None, evidence }
     }
 
-    /// It keeps its subjects.
+    /// Replaces the evidence, but keeps the existing subjects.
     pub(crate) fn with_evidence(mut self, evidence: Evidence) -> Self {
         *self.evidence = Evidence { subjects: std::mem::take(&mut self.evidence.subjects), ..evidence };
         self
@@ -84,7 +84,7 @@ impl Violation {
         })
     }
 
-    /// Its rule, or else the rule that stands for its whole property.
+    /// The broken rule or, if none is set, the rule that stands for the whole property.
     pub(crate) fn named_rule(&self) -> Option<&'static PropertyRule> {
         self.rule.or_else(|| PropertyRule::all_of(self.property).find(|rule| rule.is_whole_property()))
     }

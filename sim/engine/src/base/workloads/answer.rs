@@ -146,7 +146,7 @@ impl Answer {
         }
     }
 
-    /// The same with the short form of each large value.
+    /// Replaces each large value with its short form.
     pub(crate) fn shortened(mut self) -> Self {
         match &mut self {
             Self::Value(value) => value.iter_mut().for_each(values::shorten),

@@ -131,7 +131,7 @@ fn usual_wait() -> u32 {
 }
 
 impl Command {
-    /// Its row of the table; `None` for a command that no server gets.
+    /// The command's row in the table of operations, or `None` if it is never sent to a server.
     pub(crate) fn operation(&self) -> Option<&'static Operation> {
         let of_table = match self {
             Self::Read { .. } => OperationType::Read,
@@ -173,7 +173,7 @@ impl Command {
         }
     }
 
-    /// The same with each value at its full size.
+    /// Pads each value to its full size.
     pub(crate) fn padded(mut self) -> Self {
         self.values_mut().into_iter().for_each(values::pad);
         self
@@ -244,7 +244,7 @@ pub impl Command {
         }
     }
 
-    /// Its `type`.
+    /// The command's `type` in JSON.
     fn name(&self) -> &'static str {
         match self {
             Self::Use { .. } => "use",
@@ -252,7 +252,7 @@ pub impl Command {
         }
     }
 
-    /// Its workload.
+    /// The workload that the command belongs to.
     fn kind(&self) -> Option<Kind> {
         match self {
             Self::Use { .. } => Some(Kind::Lock),
@@ -260,7 +260,7 @@ pub impl Command {
         }
     }
 
-    /// Whether it changes no data.
+    /// Whether the command leaves the data unchanged.
     fn is_read(&self) -> bool {
         match self {
             Self::Transaction { accesses } => accesses.iter().all(|it| matches!(it, Access::Read { .. })),

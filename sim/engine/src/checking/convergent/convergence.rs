@@ -38,7 +38,7 @@ enum Missing<'a, A: Application> {
 }
 
 impl<A: Application> ConvergentHistory<A> {
-    /// The same as [`Self::check_convergence`], without the cost of a report.
+    /// A cheaper [`Self::check_convergence`] that doesn't build a report.
     pub(crate) fn has_converged(&self, replicas: &dyn Replicas<A>, unchecked: &Unchecked) -> bool {
         self.missing(replicas, unchecked).next().is_none()
     }

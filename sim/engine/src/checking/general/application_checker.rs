@@ -14,7 +14,7 @@ pub trait ApplicationChecker<A: Application> {
     /// A client began an operation, or learned how it ended.
     fn on_client(&mut self, event: &HistoryEvent<A::Command, A::Answer>) -> Result<(), Violation>;
 
-    /// Whether it has seen something that could have violated this property.
+    /// Whether the checker has seen anything that could have violated this property.
     fn was_fed(&self, property: Property) -> bool;
 
     /// The first node has run the command of a write.

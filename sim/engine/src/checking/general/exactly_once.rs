@@ -24,11 +24,11 @@ pub(crate) struct ExactlyOnce {
 /// Whether and where a request ran.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Execution {
-    /// It ran at this index.
+    /// The request ran at this index.
     AtIndex(LogIndex),
-    /// It may have run at an index that is forgotten.
+    /// The request may have run at an index that has since been forgotten.
     Forgotten,
-    /// It has not run.
+    /// The request hasn't run.
     Never,
 }
 

@@ -37,13 +37,13 @@ struct Session {
 /// What must happen to the request of an entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Decision {
-    /// It opens a session, and runs no command.
+    /// The request opens a session, and runs no command.
     Opens,
-    /// It is new, and runs.
+    /// The request is new, so it runs.
     Runs,
-    /// It does not run, because it or a later one of its session has run.
+    /// The request is skipped, because it or a later one in its session has already run.
     Repeats,
-    /// It does not run, because its session is not open.
+    /// The request is refused, because its session isn't open.
     IsRefused,
 }
 

@@ -62,7 +62,7 @@ impl<T: fmt::Debug> fmt::Debug for Compared<T> {
     }
 }
 
-/// The same for a state.
+/// An application's state, compared and hashed by its encoded bytes.
 #[derive(Clone)]
 pub(crate) struct ComparedState<A>(A);
 

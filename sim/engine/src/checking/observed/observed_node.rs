@@ -16,9 +16,9 @@ use std::sync::Arc;
 #[derive(Clone, Debug)]
 pub(crate) struct ObservedNode {
     pub(crate) id: NodeId,
-    /// Whether it runs.
+    /// Whether the node is running.
     pub(crate) up: bool,
-    /// Its visible state after its latest step.
+    /// The node's visible state after its latest step.
     pub(crate) last_view: ViewSummary,
     /// The configuration in force after its latest step.
     pub(crate) membership: Arc<Membership>,
@@ -26,7 +26,7 @@ pub(crate) struct ObservedNode {
     pub(super) matched: Vec<LogIndex>,
     /// How many followers it had after its latest step.
     pub(super) followers: usize,
-    /// Its log in memory.
+    /// The node's in-memory log.
     pub(crate) log: HashChain,
     /// The configurations in that log.
     pub(crate) configurations: MembershipHistory,
@@ -42,11 +42,11 @@ pub(crate) struct ObservedNode {
     pub(crate) state: ObservedState,
     /// The last entry of its latest snapshot, durable or not.
     pub(crate) snapshot: Option<EntryId>,
-    /// Whether that snapshot has come from its disk or from another node, so that it may be ahead of its state.
+    /// Whether `snapshot` came from the node's disk or from another node, so that it may be ahead of the node's state.
     pub(crate) snapshot_is_copy: bool,
-    /// Its durable term and vote.
+    /// The term and vote on the node's disk.
     pub(crate) disk_hard_state: HardStateFact,
-    /// Its durable log.
+    /// The log on the node's disk.
     pub(crate) disk_log: HashChain,
     /// The index before the first entry of its durable log.
     pub(crate) disk_base: LogIndex,
@@ -58,9 +58,8 @@ pub(crate) struct ObservedNode {
     /// The durable term when the disk was lost. The leader of an earlier term may still receive acknowledgements of
     /// entries that had been overwritten by then.
     pub(super) lost_term: Term,
-    /// Whether it lost its disk as a voter, and has not joined again as a member without a vote since.
+    /// Whether the node lost its disk as a voter, and hasn't rejoined as a non-voter since.
     pub(crate) lost_disk_as_voter: bool,
-    /// Whether it has lost its disk at any time.
     pub(crate) has_ever_lost_disk: bool,
     /// The term that it has won, until it takes a further step as its leader, or sends a message as that.
     pub(crate) unused_leadership: Option<Term>,
@@ -99,18 +98,18 @@ impl ObservedNode {
         }
     }
 
-    /// Whether it has neither a snapshot nor a log: it belongs to no cluster yet, or lost its disk.
+    /// Whether the node has neither a snapshot nor a log, because it hasn't joined a cluster yet or has lost its disk.
     #[inline]
     pub(crate) fn is_blank(&self) -> bool {
         self.snapshot.is_none() && self.log.end() == LogIndex::ZERO
     }
 
-    /// Whether it has stored a snapshot up to `index` or further that it did not take itself.
+    /// Whether the node has stored a snapshot that covers `index`, and that it didn't take itself.
     pub(crate) fn has_copy_up_to(&self, index: LogIndex) -> bool {
         self.snapshot_is_copy && self.snapshot.is_some_and(|last| index <= last.index)
     }
 
-    /// Whether it has stored a snapshot that its state has not reached yet.
+    /// Whether the node has stored a snapshot that its state hasn't reached yet.
     pub(crate) fn is_loading_snapshot(&self) -> bool {
         self.has_copy_up_to(self.state.applied.next())
     }
@@ -120,7 +119,8 @@ impl ObservedNode {
         self.is_blank() || of_leader.is_some_and(|last| self.last_view.commit < last.index)
     }
 
-    /// Whether it lost its disk after it had taken part in the cluster. Leaders may have reset their progress for it.
+    /// Whether the node lost its disk after it had taken part in the cluster. Leaders may have reset their progress for
+    /// it.
     pub(crate) fn has_lost_disk(&self) -> bool {
         Term::ZERO < self.lost_term
     }
@@ -130,7 +130,7 @@ impl ObservedNode {
         self.disk_hard_state.term.max(self.lost_term)
     }
 
-    /// Whether its disk, or the disk that it lost, holds the log up to `index` with this hash.
+    /// Whether the node's disk, or the disk that it lost, holds the log up to `index` with this hash.
     pub(crate) fn has_held(&self, index: LogIndex, hash: u64) -> bool {
         self.disk_log.holds(index, hash) || self.lost_log.holds(index, hash)
     }
@@ -141,13 +141,13 @@ impl ObservedNode {
         chains.map(HashChain::len).iter().sum::<usize>() + self.configurations.len() + self.votes.len()
     }
 
-    /// Whether it is no member of the last configuration in its log, and has applied that one.
+    /// Whether the last configuration in the node's log excludes it, and it has applied that configuration.
     pub(crate) fn knows_of_its_removal(&self) -> bool {
         let (index, latest) = self.configurations.latest();
         LogIndex::ZERO < index && knows_of_removal(self.id, (index, latest), self.last_view.applied)
     }
 
-    /// Whether it runs and is leader.
+    /// Whether the node is running and is a leader.
     #[inline]
     pub(crate) fn leads(&self) -> bool {
         self.up && self.last_view.role == Role::Leader
@@ -164,7 +164,7 @@ impl ObservedNode {
         self.votes.of(term)
     }
 
-    /// Its match index for `follower` after its latest step, in its current term as leader.
+    /// The node's match index for `follower` after its latest step, in its current term as leader.
     #[inline]
     pub(crate) fn matched(&self, follower: NodeId) -> LogIndex {
         self.matched[position(follower)]

@@ -69,7 +69,7 @@ impl ObservedSnapshots {
 }
 
 impl KnownSnapshot {
-    /// Its last entry, given the `index` at which it is kept.
+    /// The snapshot's last entry, given the `index` under which it is stored.
     pub(crate) fn last(&self, index: LogIndex) -> EntryId {
         EntryId { term: self.link.term, index }
     }

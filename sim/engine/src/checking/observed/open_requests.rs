@@ -21,7 +21,7 @@ struct RequestsOfNode {
     writes: Vec<(Token, (SessionId, u64))>,
     /// The request that arrived in the current step.
     new: Option<(Token, RequestKind)>,
-    /// The same request, if it was granted in the current step.
+    /// The request that arrived in the current step, if it was also granted in that step.
     granted_at_once: Option<RequestKind>,
 }
 

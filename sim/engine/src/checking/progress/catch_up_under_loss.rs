@@ -34,7 +34,7 @@ pub(crate) struct CatchUpUnderLoss {
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Member {
-    /// Its last entry and its commit index.
+    /// The member's last entry and commit index.
     position: (EntryId, LogIndex),
     /// When it was last seen to move, or to lack nothing.
     moved_at: Time,

@@ -29,7 +29,8 @@ use seaworthy_core::types::NodeId;
 /// For how many election timeouts a group may be without a leader.
 const TIMEOUTS: u64 = 20;
 
-/// The same once one of its hosts has been slow: a node may stretch its timeouts to suit the disk that it has measured.
+/// Replaces `TIMEOUTS` once one of the group's hosts has been slow, because a node may stretch its timeouts to match
+/// the disk latency that it measured.
 const TIMEOUTS_AFTER_SLOW_HOST: u64 = 30;
 
 /// Since when nodes have been without a leader.

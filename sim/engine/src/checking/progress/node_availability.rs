@@ -58,7 +58,7 @@ struct Reader {
     membership: Arc<Membership>,
     /// Whether a read that any node may answer has arrived in the current step.
     is_asked: bool,
-    /// Whether it has answered one in that step.
+    /// Whether the node answered such a read in the same step.
     has_answered: bool,
     /// The latest stale read. Every node answers it at once, so that its answer shows nothing.
     stale_read: Option<Token>,

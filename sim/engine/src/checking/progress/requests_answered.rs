@@ -44,7 +44,7 @@ pub(crate) struct RequestsAnswered {
     healthy: Nodes,
     /// When the health or a configuration last changed, or the last mishap ends.
     changed_at: Time,
-    /// That change, or the fault that lasts.
+    /// The change at `changed_at`, or the fault that is still active.
     fault: LastFault,
     /// When the first reply since then was given that a node owed.
     replied_at: Option<Time>,
@@ -76,12 +76,12 @@ struct OpenRequest {
 #[derive(Clone, Copy, Debug)]
 enum Awaited {
     Cluster,
-    /// Its node must apply what the `cluster` had applied, and what its `own` log held.
+    /// The node must first apply everything that the `cluster` had applied, and everything in its `own` log.
     Entries {
         cluster: LogIndex,
         own: LogIndex,
     },
-    /// Its node has had all that it needs for the reply `since` then.
+    /// The node has had everything that it needs to reply `since` this time.
     Reply {
         since: Time,
     },

@@ -66,7 +66,7 @@ pub(crate) fn on_step(
     Ok(())
 }
 
-/// The same for a node that uses the last configuration that it has applied.
+/// Checks a step of a node that uses the last configuration that it has applied, rather than the last one it appended.
 #[inline(never)]
 fn check_applied_configuration(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
     let node = observed.node(view.node);

@@ -139,7 +139,7 @@ const STEPS: &[(&str, Steps)] = &[
     }),
 ];
 
-/// The same for a system that shows only the entries that it applies.
+/// Like `STEPS`, for a system that exposes only the entries that it applies.
 const STEPS_WITHOUT_RAFT_STATE: &[(&str, Steps)] = &[("durability.answered", |it| {
     it.commit(1, 2);
     it.observe(&Fact::Acknowledged { session: SessionId(1), sequence: 2 });

@@ -42,16 +42,17 @@ enum InjectedBug {
 /// A legal difference from the paper.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Variant {
-    /// It stores a received snapshot, and loads it later, as it does after a restart. It may apply older entries until then.
+    /// A node stores a received snapshot and loads it later, as it does after a restart. It may apply older entries
+    /// until then.
     LoadsLater,
-    /// It loads a received snapshot although its log has those entries.
+    /// A node loads a received snapshot even though its log has those entries.
     LoadsOverHeldEntries,
-    /// Its commit index does not follow a snapshot that it receives or starts from.
+    /// A node's commit index doesn't follow a snapshot that it receives or starts from.
     CommitLagsBehindSnapshot,
     DurableStateMachine,
-    /// It names its former leader until it hears a new one.
+    /// A node keeps naming its former leader until it hears from a new one.
     KeepsOldHint,
-    /// It names the candidate that has its vote.
+    /// A node names the candidate that it voted for as the leader.
     HintsAtItsVote,
     /// A leader forgets a match index now and then.
     Reconnects,

@@ -161,12 +161,12 @@ impl ScriptedCluster {
         cluster
     }
 
-    /// The same cluster with other checkers.
+    /// Replaces the cluster's checkers with the result of `change`.
     pub(super) fn map_checkers(self, change: impl FnOnce(Checkers) -> Checkers) -> Self {
         Self { checkers: change(self.checkers), ..self }
     }
 
-    /// The same cluster, judged as a Raft with this design.
+    /// Checks the cluster as a Raft with this design.
     pub(super) fn with_design(self, design: Design) -> Self {
         let declaration = Declaration::new(Capabilities::FULL_RAFT).with_design(design).unwrap();
         self.map_checkers(|checkers| checkers.for_system(&declaration))
@@ -480,7 +480,7 @@ impl ScriptedCluster {
         self.boot_with(node, |_| {});
     }
 
-    /// The same, with a change before its first step.
+    /// Like `boot`, but applies `change` to the node before its first step.
     pub(super) fn boot_with(&mut self, node: u64, change: impl FnOnce(&mut ScriptedNode)) {
         let count = self.nodes.len();
         let it = self.node(node);

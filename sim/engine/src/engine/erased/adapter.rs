@@ -45,7 +45,7 @@ impl<A: Application> Erased<A> {
 
 struct NodeOf<R: Replica> {
     node: R,
-    /// Its writes and messages are empty between steps, and the other fields are unused then.
+    /// The node's own buffers. Between steps, the writes and messages are empty and the other fields are unused.
     effects: Effects<R>,
 }
 

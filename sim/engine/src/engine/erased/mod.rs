@@ -46,7 +46,7 @@ trait AnyNode<A: Application> {
     fn lease_until(&self) -> Instant;
 }
 
-/// Those that get a message.
+/// The methods of [`Replica`] that take a message.
 trait AnyMessage: Any {
     fn copy(&self) -> ErasedMessage;
     fn debug_form(&self) -> &dyn Debug;
@@ -55,7 +55,7 @@ trait AnyMessage: Any {
     fn work(&self) -> Work;
 }
 
-/// Those that get a write.
+/// The methods of [`Replica`] that take a write.
 trait AnyWrite: Any {
     fn copy(&self) -> ErasedWrite;
     fn debug_form(&self) -> Option<&dyn Debug>;
@@ -64,7 +64,7 @@ trait AnyWrite: Any {
     fn work(&self) -> Work;
 }
 
-/// Those that get a durable state.
+/// The methods of [`Replica`] that take a durable state.
 trait AnyDisk<A: Application> {
     fn copy(&self) -> ErasedDisk<A>;
     fn debug_form(&self) -> Option<&dyn Debug>;

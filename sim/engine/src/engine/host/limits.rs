@@ -37,7 +37,7 @@ impl ServerLimits {
         OF_ENVIRONMENT.clone()
     }
 
-    /// The same for a run. The command line has checked the variables before.
+    /// The limits for a run. This panics on an invalid variable, but the command line has already checked them.
     pub(crate) fn in_force() -> Self {
         Self::of_environment().unwrap_or_else(|mistake| panic!("{mistake}"))
     }

@@ -36,7 +36,7 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) process: Process,
     pub(crate) supervisor: Supervisor,
     pub(crate) has_power: bool,
-    /// Whether it is one of the limited number of hosts that may lose power.
+    /// Whether this is one of the limited number of hosts that may lose power.
     pub(crate) loses_power: bool,
     /// Whether a sync has failed on the disk of a server, or it has been full or damaged, since it was last blank.
     pub(crate) has_had_disk_fault: bool,
@@ -49,8 +49,8 @@ pub(crate) struct Host<R: Replica> {
     /// Events that arrived during a pause and are not handled yet, in order.
     pub(crate) backlog: VecDeque<Event<R>>,
     pub(crate) disk: Disk<R>,
-    /// Whether it is a founder of a Raft whose first disk had no snapshot. Until it is lost, its disk counts as having one of the
-    /// empty log.
+    /// Whether the node is a Raft founder whose first disk had no snapshot. Until that disk is lost, it counts as
+    /// having a snapshot of the empty log.
     pub(crate) implies_snapshot: bool,
     /// When the current or the latest sync ends.
     pub(crate) sync_due: Time,
@@ -64,7 +64,7 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) timer: Timer,
     /// Messages whose write is not durable yet, oldest first.
     pub(crate) held: Vec<(WriteSeq, NodeId, R::Message)>,
-    /// The same for the facts that the node has stated, with their keys.
+    /// The facts that the node has stated whose write isn't durable yet, with their keys.
     pub(crate) held_facts: VecDeque<(WriteSeq, String, Statement)>,
     /// Replies that wait for a blocking sync.
     pub(crate) held_replies: Vec<(Token, ReplyOf<R>)>,
@@ -84,20 +84,21 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) incarnation: u32,
     /// The version as which the node starts.
     pub(crate) next_version: Version,
-    /// Its disk has lost durable data at some time, so that the node must not count as a member under its id.
+    /// Whether the disk has ever lost durable data, so that the node can't count as a member under its id.
     pub(crate) wiped: bool,
-    /// It never starts again: it was shut down after its removal from the cluster, or its disk was refused.
+    /// Whether the node is down for good, because it was shut down after its removal or its disk was refused.
     pub(crate) shut_down: bool,
     pub(crate) standing: Standing,
     /// The furthest that the node of a server has come in this run.
     pub(crate) milestone: Option<Milestone>,
-    /// Whether its program has ever exited with 0 as one that tests itself. Its host stays up, and a fault may start it again.
+    /// Whether the node is a self-testing program that has exited with 0 at some point. The host stays up, and a fault
+    /// may restart the program.
     pub(crate) has_passed: bool,
-    /// Whether its program has exited with 0 and never starts again, because it is a job or its restart policy says so.
+    /// Whether the program has exited with 0 and won't start again, because it is a job or its restart policy says so.
     pub(crate) has_finished: bool,
     /// How the command `ready` has last failed, unless it has succeeded since.
     pub(crate) failed_check: Option<Box<FailedCheck>>,
-    /// Whether its first start waits for other nodes.
+    /// Whether the node's first start waits for other nodes.
     pub(crate) awaits_others: bool,
 }
 
@@ -105,9 +106,9 @@ pub(crate) struct Host<R: Replica> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Standing {
     Member,
-    /// It joins or is removed, and may exit meanwhile.
+    /// The node is joining or being removed, and may exit in the meantime.
     Changing,
-    /// It has a blank disk, and stays down until the operator adds it.
+    /// The node has a blank disk, and stays down until the operator adds it.
     Outside,
 }
 
@@ -145,7 +146,7 @@ impl<R: Replica> Host<R> {
         self.replica.is_some() || self.has_power && self.disk.files.is_some()
     }
 
-    /// Whether it is down, and is not meant to stay so.
+    /// Whether the node is down, and isn't meant to stay down.
     pub(crate) fn can_start(&self) -> bool {
         self.replica.is_none() && !self.has_finished && !self.shut_down && self.standing != Standing::Outside
     }
@@ -155,7 +156,8 @@ impl<R: Replica> Host<R> {
         self.wiped && self.disk.files.is_none() || self.shut_down
     }
 
-    /// Whether its program runs only once, and has done so with the exit code 0. Such a node serves nothing, and yet is not down.
+    /// Whether the program runs only once, and has exited with 0. Such a node serves nothing, but doesn't count as
+    /// down.
     pub(crate) fn is_done(&self) -> bool {
         self.has_passed || self.has_finished
     }
@@ -187,7 +189,7 @@ impl<R: Replica> Host<R> {
         log.entries
     }
 
-    /// Its process has lacked space. That excuses nothing if the process has filled the disk by itself.
+    /// Records that the process ran out of disk space. That is no excuse if the process filled the disk itself.
     pub(crate) fn meet_full_disk(&mut self) {
         if self.process.disk_fault.is_some() {
             (self.process.has_met_full_disk, self.has_had_disk_fault) = (true, true);

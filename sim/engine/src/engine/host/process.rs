@@ -16,9 +16,9 @@ pub(crate) struct Process {
     pub(crate) has_recovered: bool,
     /// The events that it has not got yet.
     pub(crate) inbox: Vec<HostEvent>,
-    /// Whether they have waited during a pause.
+    /// Whether the events in `inbox` were queued during a pause.
     pub(crate) has_backlog: bool,
-    /// Whether its next step has its overdue timers, and no event of a stream.
+    /// Whether the next step fires the overdue timers, and delivers no stream events.
     pub(crate) begins_with_timers: bool,
     pub(crate) syncs: Vec<PendingSync>,
     /// For how long, after the action `hang_sync`.
@@ -34,15 +34,16 @@ pub(crate) struct Process {
     pub(crate) shared_endpoints: BTreeSet<u64>,
     /// When one of its connections was last refused, reset or timed out, or it has looked up a node that does not run.
     pub(crate) connection_failed_at: Option<Time>,
-    /// Whether it has changed a file or used the network.
+    /// Whether the process has changed a file or used the network.
     pub(crate) has_had_effect: bool,
     /// How many restarts in a row by its supervisor have led to it. Each other start is that of an operator.
     pub(crate) restarts: u32,
     /// When its program has exited with 0 and was not started again, if a fault had happened by then.
     pub(crate) ended_after_fault: Option<Time>,
-    /// Whether it has checked an assertion without listening, after the `first_` of a template without drivers.
+    /// Whether the process has checked an assertion without listening on a port, after the `first_` of a template
+    /// without drivers.
     pub(crate) is_released_test: bool,
-    /// Whether it has got SIGTERM.
+    /// Whether the process has received SIGTERM.
     pub(crate) is_stopping: bool,
     /// Whether a restart waits for its end.
     pub(crate) is_awaited: bool,
@@ -143,7 +144,7 @@ pub(crate) struct SkippedStarts {
 }
 
 impl SkippedStarts {
-    /// So many in a row come before the first that is skipped.
+    /// How many identical exits in a row must happen before any start is skipped.
     const ROW_MIN: u32 = 3;
 
     /// Whether a skipped start might have succeeded.
@@ -175,7 +176,7 @@ impl Supervisor {
     /// An exit within this time of the last one continues the row.
     const ROW: Span = Span::seconds(10);
 
-    /// So many exits in a row are no longer a wait for other nodes.
+    /// After this many consecutive exits, a program counts as crash-looping rather than waiting for other nodes.
     const EXITS_OF_LOOP: u32 = 6;
 
     /// The slowest loop shows within this time.
@@ -208,12 +209,12 @@ impl Supervisor {
         0 < self.exits && now < self.last_exit + Self::ROW
     }
 
-    /// Whether it has exited many times in a row, and has not lived clearly longer since.
+    /// Whether the program has exited many times in a row, and hasn't survived clearly longer since.
     pub(crate) fn is_in_loop(&self, now: Time) -> bool {
         Self::EXITS_OF_LOOP <= self.exits && self.may_exit_again(now)
     }
 
-    /// Whether it has exited again and again, but not yet often enough for a loop.
+    /// Whether the program has exited repeatedly, but not yet often enough to count as a loop.
     pub(crate) fn may_be_in_loop(&self, now: Time) -> bool {
         (2..Self::EXITS_OF_LOOP).contains(&self.exits) && self.is_in_row(now) && self.may_exit_again(now)
     }

@@ -51,7 +51,7 @@ pub(super) struct Exits {
 /// What the faults of a node say about the end of one of its processes.
 enum Explanation {
     Fault(EndExcuse),
-    /// Its disk has had a fault that does not explain the end, for the reason in these words.
+    /// The node's disk had a fault, but it doesn't explain the exit. The text says why not.
     Unrelated(String),
     None,
 }

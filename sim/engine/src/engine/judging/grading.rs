@@ -22,13 +22,13 @@ pub(super) struct Grading {
     interferences: Vec<Option<Interference>>,
     /// When a grade may change without an event. [`Time::ZERO`] if it may have changed in the current one.
     pub(super) due_at: Time,
-    /// The same for the grades of links alone, which cost more.
+    /// Like `due_at`, for the grades of links, which are more expensive to compute.
     links_due_at: Time,
     /// Whether no link gives a leader a lasting reason to lose its leadership.
     are_links_calm: bool,
     /// The time of the latest fault that has touched a host.
     pub(super) touched_at: Time,
-    /// The same without repairs, which touch every host whether or not it had a fault.
+    /// Like `touched_at`, but ignoring repairs, which touch every host whether or not it had a fault.
     disturbed_at: Time,
     /// Since when all hosts and links have been in good order, or `None` if one of them is not.
     healthy_since: Option<Time>,
@@ -166,7 +166,7 @@ impl<R: Replica> Judge<R> {
         self.grading.due_at = Time::ZERO;
     }
 
-    /// The same for links.
+    /// Notes something that may have changed the grade of a link.
     pub(crate) fn note_change_of_links(&mut self) {
         (self.grading.due_at, self.grading.links_due_at) = (Time::ZERO, Time::ZERO);
     }

@@ -116,7 +116,7 @@ pub(crate) struct Judge<R: Replica> {
     /// The time of the last disturbance, once a run goes on although its cluster has recovered.
     calm_since: Option<Time>,
     pub(crate) early_answers: EarlyAnswers,
-    /// Whether it looks after each event: for custom properties, or to give broken rules their time.
+    /// Whether the judge runs after every event, either for custom properties or to give broken rules their time.
     always_looks: bool,
 }
 

@@ -19,7 +19,7 @@ pub(crate) struct Situation<'a, R: Replica> {
     pub(crate) declaration: &'a Declaration,
     pub(crate) hosts: &'a [Host<R>],
     pub(crate) network: &'a Network,
-    /// Those of the latest step, with the marks and fault points of the whole run.
+    /// The effects of the latest step, which also hold the marks and fault points of the whole run.
     pub(crate) effects: &'a Effects<R>,
     pub(crate) counts: &'a Counts,
     /// Whether no operator works on a change of the membership.

@@ -10,7 +10,7 @@ use crate::engine::host::Host;
 use crate::engine::host::process::Supervisor;
 use crate::interface::replica::Replica;
 
-/// So many failures after the time to recover are a loop.
+/// This many failures after the time to recover count as a loop.
 const LATE_FAILURES_MAX: usize = 2;
 
 /// The unexplained failures of one node under its supervisor.
@@ -18,7 +18,7 @@ const LATE_FAILURES_MAX: usize = 2;
 pub(super) struct Failures {
     longest_life: Span,
     last_at: Time,
-    /// Those after the time to recover.
+    /// The failures that happened after the time to recover.
     late: Vec<Violation>,
 }
 

@@ -104,7 +104,8 @@ impl<R: Replica> Judge<R> {
         format!("{what}. It {}{}", end_of_suite(end), failures_of_suite(output))
     }
 
-    /// The same for a suite that has failed after the faults, and whose control run without them fails in this `execution`.
+    /// Explains why a run is undecided when its suite failed after the faults, but the fault-free control run also
+    /// failed, in this `execution`.
     pub(crate) fn failed_control(execution: u32, end: Result<i32, Span>, output: &str) -> String {
         format!(
             "the suite fails after the faults, but it also fails without any fault once it has run {} times, so it cannot judge the \

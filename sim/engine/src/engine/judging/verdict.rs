@@ -34,13 +34,13 @@ pub mod frozen {
     /// Why a run ended.
     #[derive(Clone, Debug, PartialEq, Eq)]
     pub enum Stop {
-        /// It reached its regular end.
+        /// The run reached its normal end.
         Ended,
         /// A property does not hold.
         Violation(reported::Violation),
         /// An expectation of the scenario was not met: which one.
         Missed(String),
-        /// It reached a limit.
+        /// The run hit a limit.
         Cutoff(Cutoff),
     }
 

@@ -21,7 +21,7 @@ pub(super) struct FaultPlan {
 pub(super) enum Undo {
     /// The fault is over at once.
     Nothing,
-    /// These actions.
+    /// The fault ends by applying these actions.
     Act(Vec<Action>),
     /// A restart of this node, after a crash if the one that was planned has not happened yet.
     RestartAfterCrash(NodeId),

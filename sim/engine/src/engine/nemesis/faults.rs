@@ -95,7 +95,7 @@ impl Baseline {
         Some(plan)
     }
 
-    /// The same for the faults that only a server has.
+    /// Like `plan`, for the faults that apply only to servers.
     fn plan_for_server(
         &self,
         fault: Fault,

@@ -56,7 +56,7 @@ impl Nemeses {
         Self { baseline: Baseline::new(scenario), each: scenario.nemesis.iter().map(state).collect() }
     }
 
-    /// The same for a server that declares these commands.
+    /// Lets the nemeses use the operator commands that a server declares.
     pub(crate) fn with_operator_commands(mut self, commands: &[String]) -> Self {
         self.baseline.operator_commands = commands.to_vec();
         self

@@ -21,13 +21,13 @@ pub struct ClusterStatus {
 pub struct NodeStatus {
     /// The node.
     pub node: NodeId,
-    /// Whether it runs. A paused node runs, too.
+    /// Whether the node is running. A paused node counts as running.
     pub up: bool,
-    /// Whether it is paused.
+    /// Whether the node is paused.
     pub paused: bool,
     /// The term that it leads, or believes to lead.
     pub leads: Option<Term>,
-    /// Whether it can no longer be a member under its id, because it lost its disk or was shut down permanently.
+    /// Whether the node can no longer be a member under its id, because it lost its disk or was shut down permanently.
     pub unusable: bool,
 }
 

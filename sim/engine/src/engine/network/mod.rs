@@ -52,7 +52,7 @@ struct Link {
     busy_until: Time,
     /// The number of messages in flight.
     in_flight: u32,
-    /// Whether it carries messages even if one of its nodes is clogged.
+    /// Whether the link carries messages even if one of its nodes is clogged.
     never_clogs: bool,
 }
 
@@ -96,7 +96,7 @@ pub struct Route {
 /// What the settings and faults of the network mean for one direction of a link.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct LinkState {
-    /// Whether it is cut, or holds its messages back.
+    /// Whether the link is cut, or is holding its messages back.
     pub(crate) is_cut: bool,
     pub(crate) usual_latency: Span,
     pub(crate) loss: Ppm,

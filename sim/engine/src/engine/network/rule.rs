@@ -60,7 +60,7 @@ impl Rules {
         self.unspent().filter(applies).map(|rule| &rule.verdict)
     }
 
-    /// The same, with those for one message that was not sent yet.
+    /// Like `verdicts_on_link`, but also includes the rules for a single message that hasn't been sent yet.
     pub(super) fn possible_verdicts(
         &self,
         now: Time,

@@ -32,7 +32,7 @@ pub(super) enum Content {
 
 /// A text in quotes, in JSON, logfmt or a plain line.
 pub(super) struct Quote {
-    /// Its position in the line, without the quotation marks.
+    /// The text's position in the line, excluding the quotation marks.
     pub(super) range: Range<usize>,
     pub(super) content: Content,
 }

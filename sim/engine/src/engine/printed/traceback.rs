@@ -22,7 +22,7 @@ struct Row<'a> {
     /// The column of its box. A line without a box has the column of the outermost one, because the two can be in one chain.
     column: usize,
     is_boxed: bool,
-    /// Whether it is the numbered rule above a member of a group.
+    /// Whether this line is the numbered rule above a member of an exception group.
     begins_member: bool,
 }
 

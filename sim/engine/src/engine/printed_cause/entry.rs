@@ -10,7 +10,8 @@ use crate::engine::printed::{Record, Weight, begins_record, causes_in, grouped, 
 const END_LINES: usize = 8;
 
 pub(super) struct Entry {
-    /// Those of its lines with ` | ` between them. Of a stack it has the innermost function of the program's own code.
+    /// The patterns of the entry's lines, joined with ` | `. For a stack, it includes only the innermost function in
+    /// the program's own code.
     pub(super) template: String,
     pub(super) weight: Weight,
     pub(super) has_stack: bool,
@@ -95,7 +96,7 @@ impl Entry {
         Self { template: entry.template + &code, weight: Weight::Error, has_stack: true, ..entry }
     }
 
-    /// Whether it says so little that different bugs may print it, as `fatal error, shutting down` does.
+    /// Whether the entry is so generic that different bugs could print it, such as `fatal error, shutting down`.
     pub(super) fn is_vague(&self) -> bool {
         self.specific_words
             <= if self.reports_end() { 2 } else { usize::from(self.weight != Weight::Unknown) }
@@ -105,12 +106,12 @@ impl Entry {
         vocabulary::reports_end(&self.template)
     }
 
-    /// Whether it has a value, a stack or a cause of its own, and so was hardly written for all errors.
+    /// Whether the entry includes its own value, stack or cause, so it is unlikely to be a catch-all message.
     pub(super) fn has_details(&self) -> bool {
         self.has_stack || 3 <= self.specific_words && self.template.contains(['#', '=', ':'])
     }
 
-    /// Whether it is an error that faults of the network cause in any program, and that does not end it.
+    /// Whether the entry is a non-fatal error that network faults would cause in any program.
     pub(super) fn is_noise(&self) -> bool {
         self.is_of_network() && !self.has_stack && !self.is_fatal && !vocabulary::reports_exit(&self.template)
     }
@@ -119,7 +120,7 @@ impl Entry {
         vocabulary::is_of_network(&self.template) || vocabulary::is_passing(&self.template)
     }
 
-    /// Whether it only says that the program ends.
+    /// Whether the entry only says that the program is exiting.
     pub(super) fn is_farewell(&self) -> bool {
         match self.weight {
             _ if self.has_stack => false,

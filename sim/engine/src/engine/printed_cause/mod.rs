@@ -18,12 +18,12 @@ use super::printed::Weight;
 use crate::base::log_template::DualTemplates;
 use entry::{Entry, entries};
 
-/// So many entries before the last one are searched.
+/// How many entries before the last one are searched.
 const ENTRIES_MAX: usize = 40;
 
 const TEMPLATES_MAX: usize = 6;
 
-/// So many other entries may lie between an error and an earlier one that explains it.
+/// How many unrelated entries may separate an error from an earlier one that explains it.
 const GAP_MAX: usize = 3;
 
 /// For a program that has exited after it has printed `text`.
@@ -52,7 +52,7 @@ pub(crate) fn templates_of_panic(before: &[&str], message: &str, after: &[&str])
     })
 }
 
-/// The same for a message with its stack below it.
+/// Like `templates_of_panic`, for a single text that contains a message followed by its stack.
 pub(crate) fn templates_of_text(text: &str) -> DualTemplates {
     let lines = Vec::from_iter(text.lines());
     let of_panic = |(message, after): (&&str, &[&str])| templates_of_panic(&[], message, after);
@@ -94,7 +94,8 @@ fn with_causes(last: &Entry, earlier: &[Entry], needs_words: bool) -> Vec<String
     chosen.iter().rev().map(|entry| entry.template.clone()).collect()
 }
 
-/// It is chance what a program gets to print after the error that ends it. An error of the network may well have been handled.
+/// Drops the minor entries around a fatal error, because what a program manages to print as it dies is a matter of
+/// chance. Network errors don't count as fatal, since they may well have been handled.
 fn leave_out_chance(chosen: &mut Vec<&Entry>) {
     let errors = Vec::from_iter(chosen.iter().copied().filter(|entry| entry.weight == Weight::Error));
     let is_grave = |entry: &&Entry| entry.has_stack || entry.is_fatal && !entry.is_vague();

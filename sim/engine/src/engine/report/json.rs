@@ -124,7 +124,7 @@ impl Serialize for WithEvidence<RunRecord> {
 }
 
 impl Serialize for FoundViolation {
-    /// Its fields, the results of `rule` and `is_harm`, and the place of a panic.
+    /// Serializes the fields, along with the results of `rule` and `is_harm`, and the location of a panic.
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         with_old_evidence(self).serialize(serializer)
     }

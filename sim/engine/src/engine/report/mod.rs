@@ -167,7 +167,7 @@ pub impl RunReport {
         Some(failed.cloned().unwrap_or_else(|| ended.clone().undecided_after_overrun()))
     }
 
-    /// Whether it has violated a property or missed an expectation.
+    /// Whether the run violated a property or missed an expectation.
     fn fails(&self) -> bool {
         matches!(self.verdict, Verdict::Violation | Verdict::Expectation)
     }
@@ -196,7 +196,7 @@ pub impl RunReport {
         self.reached.internal.evidence.as_deref().unwrap_or(Evidence::NONE)
     }
 
-    /// The same for a report that a user may have made, which then has only its texts.
+    /// Like `evidence`, but falls back on parsing the text, because a report that a user constructed has nothing else.
     fn stated_or_old_evidence(&self) -> Cow<'_, Evidence> {
         let in_text = || Cow::Owned(evidence_in_old_run(self.violation.as_ref(), self.missed.as_deref()));
         self.reached.internal.evidence.as_deref().map_or_else(in_text, Cow::Borrowed)
@@ -267,7 +267,7 @@ pub impl FoundViolation {
         }
     }
 
-    /// The same, but without a place it rests on what the program has printed, if that is known.
+    /// Like `cause`, but if there is no source location, uses what the program printed instead, when that is known.
     fn printed_cause(&self, evidence: &Evidence) -> String {
         match evidence.printed().filter(|_| evidence.place.is_none()) {
             Some(printed) => format!("{}: {printed}", evidence.rule_name(self.property)),

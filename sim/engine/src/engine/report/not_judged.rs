@@ -39,7 +39,7 @@ fn is_zero(count: &u64) -> bool {
 }
 
 impl NotJudged {
-    /// Those of one run. Of several excuses for a property, the first counts.
+    /// Collects the excuses of one run. If a property has several, the first one counts.
     pub fn of_run(excuses: impl Iterator<Item = (&'static str, Excuse)>, lacks_answer: bool) -> Self {
         let (mut all, mut never) = (BTreeMap::new(), BTreeSet::new());
         for (name, excuse) in excuses {
@@ -99,7 +99,8 @@ impl NotJudged {
         self.never.is_some()
     }
 
-    /// The same without the properties that do not apply, and the rules for which their property stands.
+    /// The excuses worth showing. This omits properties that don't apply, and rules that are already covered by their
+    /// property.
     fn listed(&self) -> impl Iterator<Item = (&str, Excuse)> {
         // A property stands for its rules, unless they are switched off by their own names.
         let is_implied = |name: &str, excuse| {
@@ -112,8 +113,9 @@ impl NotJudged {
             .filter(move |(name, excuse)| *excuse != Excuse::NotApplicable && !is_implied(name, *excuse))
     }
 
-    /// The same as text, such as `catch_up, answer_rate (lost messages); availability (no working quorum)`. `None` if every
-    /// property that applies was judged.
+    /// Formats the listed excuses, for example
+    /// `catch_up, answer_rate (lost messages); availability (no working quorum)`. Returns `None` if every applicable
+    /// property was checked.
     pub fn text(&self) -> Option<String> {
         by_excuse(self.listed())
     }

@@ -70,7 +70,7 @@ pub struct InternalReached {
     /// The nodes of a run whose programs have ended with 0.
     #[serde(skip)]
     pub ended_nodes: Vec<NodeId>,
-    /// Those of them that may be meant to keep running.
+    /// The nodes in `ended_nodes` that may have been meant to keep running.
     #[serde(skip)]
     pub doubted_ends: Vec<NodeId>,
     /// `None` unless the run has started a suite.

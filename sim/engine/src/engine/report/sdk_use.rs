@@ -6,7 +6,7 @@ use crate::base::short_text::{first_items, printable};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// That of one run, or the sum of several.
+/// What programs declared through the SDKs, in one run or summed over several.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SdkUse {
@@ -14,7 +14,7 @@ pub struct SdkUse {
     pub languages: BTreeSet<String>,
     /// For each assertion, the runs that have checked it.
     pub assertions: BTreeMap<String, u64>,
-    /// Those of them that some run should check.
+    /// The assertions that at least one run should check.
     pub(crate) required: BTreeSet<String>,
     /// The declared marks of a run, with what its table of marks has had no room for. Empty for a sweep.
     #[serde(skip)]
@@ -28,10 +28,10 @@ pub struct SdkUse {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct HiddenFailure {
     pub property: String,
-    /// That of one such run, to which the next two fields belong.
+    /// The seed of one run that shows the failure. The next two fields describe the same run.
     pub seed: u64,
     pub headline: String,
-    /// It makes the run without the assertions that fail before.
+    /// A command that repeats the run without the assertions that fail earlier.
     pub command: String,
     pub runs: u64,
     /// The oldest id that an earlier release gave its cause, if that is another one.

@@ -38,7 +38,7 @@ pub struct TestCounts {
     /// Whether a program has checked an assertion after the `first_` of a template without drivers.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) has_main_process_checked: bool,
-    /// Those among the commands that lack either a kind or the permission to execute.
+    /// The files in the test folder that were ignored, because their name has no kind or they aren't executable.
     pub(crate) ignored_files: BTreeSet<String>,
     /// The commands that have ended by themselves, without `first_`.
     pub(crate) ended: u64,
@@ -169,7 +169,7 @@ impl TestCounts {
         self.suite.gaps_of_empty_passes()
     }
 
-    /// Those that no further run can close.
+    /// The gaps that come from the test folders themselves, which more runs can't close.
     pub fn gaps_of_folders(&self) -> impl Iterator<Item = Gap> {
         let ignored = names(self.ignored_files.iter()).map(|names| Gap {
             what: format!("the tests leave out {names}"),

@@ -68,7 +68,7 @@ pub fn run_identity(report: &RunReport) -> String {
     )
 }
 
-/// The same as `property.to_string()`.
+/// Returns the property's name. This is equivalent to `property.to_string()`.
 #[doc(hidden)]
 pub fn property_name(property: Property) -> String {
     property.to_string()

@@ -4,7 +4,7 @@ use super::Gap;
 use crate::base::short_text::grouped;
 use serde::{Deserialize, Serialize};
 
-/// Those of one run. For a sweep, those of one such run.
+/// Two nodes that led the same term. A sweep keeps one run as an example, and counts the rest.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct TwoLeaders {
     pub(crate) term: u64,

@@ -80,7 +80,7 @@ struct Request {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum End {
     Answered(Answer),
-    /// Its connection ended without a reply.
+    /// The request's connection ended without a reply.
     Dropped,
     ServiceEnded,
 }

@@ -133,7 +133,7 @@ impl<'a> Part<'a> {
 }
 
 impl<'a> Group<'a> {
-    /// Whether it is a list, a set or a map, not a struct or a tuple.
+    /// Whether the group is a list, a set or a map, as opposed to a struct or a tuple.
     pub(super) fn is_collection(&self) -> bool {
         let name = self.before.trim_end().rsplit(|c: char| !c.is_alphanumeric() && c != '_').next();
         self.open == '[' || self.open == '{' && !name.is_some_and(|name| name.starts_with(char::is_uppercase))

@@ -15,7 +15,7 @@ pub enum DataFlow {
 /// The bytes of a value at one place of a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FileCopy {
-    /// Its number in the run.
+    /// Identifies the copy within the run.
     pub id: u64,
     /// `None` for the last bytes of a write, which stand for all that has no unique value.
     pub value: Option<u64>,

@@ -134,7 +134,7 @@ mod tests {
         MessageKind::Other(name.to_owned().into())
     }
 
-    /// It is written character by character, and counts them.
+    /// A message that is formatted one character at a time, counting them in `written`.
     fn message<'a>(text: &'a str, written: &'a Cell<usize>) -> impl Debug + 'a {
         fmt::from_fn(move |f| {
             text.chars().try_for_each(|character| {

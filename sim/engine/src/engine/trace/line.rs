@@ -19,8 +19,8 @@ pub struct TraceLine {
     pub node: Option<NodeId>,
     /// The event in the notation of the trace, as in `n1@3 ⇨ leader`.
     pub text: String,
-    /// The same as data. `None` for events of clients, which are in the history, for notes, writes and
-    /// states in the words of the system, and for lines that were read from a file.
+    /// The event as data. `None` for client events, which are in the history, for the system's own notes, writes and
+    /// states, and for lines that were read from a file.
     pub record: Option<Record>,
 }
 

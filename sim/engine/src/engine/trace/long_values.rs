@@ -8,7 +8,7 @@ use crate::base::workloads::{Access, Answer, Command, CommandExt, without_size};
 pub struct CommandValues {
     /// The values that it stores.
     pub stored: Vec<u64>,
-    /// Its keys. Their digits are no value.
+    /// The command's keys, whose digits must not be mistaken for a value.
     pub keys: Vec<String>,
 }
 

@@ -101,7 +101,7 @@ impl Trace {
         self.note_inlined(at, step, record);
     }
 
-    /// The same as a part of the caller, where only the code for its kind of record remains.
+    /// Like `note`, but inlined, so that only the code for the caller's kind of record remains.
     #[inline(always)]
     pub(crate) fn note_inlined(&mut self, at: Time, step: u64, record: Record) {
         self.fingerprint.word(at.0);
@@ -219,7 +219,7 @@ impl Trace {
         }
     }
 
-    /// The same without a remark, in a recorded trace.
+    /// Attaches an event to the last line without adding a remark. The trace must be recorded.
     pub(crate) fn set_event(&mut self, event: TraceEvent) {
         *self.events.last_mut().expect("the record has a line") = Some(Box::new(event));
     }
@@ -269,7 +269,7 @@ impl Trace {
         self.add_to_line(&format_args!(": {remark}"));
     }
 
-    /// The same without a colon.
+    /// Like `add_remark`, but appends the text without a colon.
     pub(crate) fn add_to_line(&mut self, text: &dyn Display) {
         if let Some(line) = self.lines.as_mut().and_then(|lines| lines.last_mut()) {
             line.text += &text.to_string();

@@ -251,7 +251,7 @@ impl Record {
 #[doc(hidden)]
 #[easy_ext::ext(RecordExt)]
 pub impl Record {
-    /// Whether it is the input of a step, which is recorded before the step is counted.
+    /// Whether the record is a step's input, which is recorded before the step is counted.
     fn is_input(&self) -> bool {
         matches!(
             self,

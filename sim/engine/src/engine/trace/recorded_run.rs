@@ -43,9 +43,9 @@ pub struct InternalRecording {
     pub starts: Vec<NodeStart>,
     /// Sentences about the same scenario with one version alone, if that was tried.
     pub with_one_version: Vec<String>,
-    /// The same about the faults of a host without which the run passes.
+    /// Sentences about the host faults without which the run passes.
     pub needed_faults: Vec<String>,
-    /// Those of the scenario, each as `NAME=value`.
+    /// The scenario's settings, each as `NAME=value`.
     pub settings: Vec<String>,
     pub details: Vec<PlacedDetail>,
     /// Whether the system does not show the state of a Raft.
@@ -57,9 +57,9 @@ pub struct InternalRecording {
     pub end_of_setup: Option<Time>,
     /// The last exchanges between the nodes of a system file, in order. A survey keeps them too.
     pub exchanges: Vec<Exchange>,
-    /// Whether its clients open no sessions.
+    /// Whether the run's clients work without sessions.
     pub lacks_sessions: bool,
-    /// Whether it is known to be the run of a shrunk scenario.
+    /// Whether the run is known to come from a shrunk scenario.
     pub is_shrunk: bool,
     /// The declaration with which its violation would be none.
     pub missing_declaration: Option<&'static str>,

@@ -26,7 +26,7 @@ impl ReplyNotation {
         }
     }
 
-    /// The same for the text of any record.
+    /// Like `complete`, for any record. Only records about a message are changed.
     pub(super) fn complete_record(self, record: &Record, text: String) -> String {
         match message(record) {
             Some(message) => self.complete(message, text),

@@ -66,7 +66,7 @@ pub fn shortened(text: &str, others: &[&str], width: Width) -> String {
     )
 }
 
-/// The same for texts that have been read.
+/// Like `shortened`, for texts that have already been parsed into outlines.
 pub(super) fn shortened_outline(outline: &Outline, others: &[Outline], width: Width) -> String {
     let (text, others) = (outline.whole(), Vec::from_iter(others.iter().map(Outline::whole)));
     if is_short(text.text, width) {

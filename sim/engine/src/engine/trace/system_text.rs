@@ -61,7 +61,7 @@ impl Values {
         line
     }
 
-    /// The same for a value that is shown beside `others`.
+    /// Shortens a value that is shown next to `others`, keeping their differences visible.
     pub(crate) fn shorten_beside(&self, text: &str, others: &[&str]) -> String {
         if self.are_whole {
             printable(text, usize::MAX)

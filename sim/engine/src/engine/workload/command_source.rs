@@ -177,7 +177,7 @@ pub enum Sending<A: Application> {
 /// The next step of a client that reads back.
 pub enum NextFinalRead<C> {
     Ask(C, NodeId),
-    /// The same, but no other node is asked if that one refuses.
+    /// Like `Ask`, but doesn't try another node if this one refuses.
     AskOnly(C, NodeId),
     WaitUntil(Time),
     Done,

@@ -62,7 +62,7 @@ pub(super) enum Stage {
 struct Record {
     is_last_answered: bool,
     answers: u64,
-    /// Those after its first answer.
+    /// The number of requests after the node's first answer.
     later_requests: u64,
 }
 
@@ -81,11 +81,11 @@ pub(super) struct Call {
 
 #[derive(Clone, PartialEq, Eq)]
 pub(super) enum Purpose {
-    /// It is not repeated.
+    /// A first request, which isn't retried.
     FirstRequest,
-    /// It is repeated at the same node.
+    /// A request to a node that hasn't answered, which is retried at the same node.
     SilentNode,
-    /// It is repeated at the next node.
+    /// An update to an old key, which is retried at the next node.
     OldKey(OldKey),
 }
 

@@ -186,7 +186,7 @@ impl<A: Application> Clients<A> {
         }
     }
 
-    /// The same clients, which send their requests as a system wants them.
+    /// Adapts how the clients send their requests to what the system declares.
     pub(crate) fn for_system(mut self, declaration: &Declaration, scenario: &Scenario) -> Self {
         // The default timeouts of clients go with those of a default cluster.
         if let Some(own) = declaration.design.timeouts.filter(|_| scenario.workload.is_none()) {

@@ -78,7 +78,7 @@ const MAX_PENDING: usize = 200_000;
 
 /// A simulated cluster of replicas `R` with its hosts, network, clients and faults.
 pub struct World<'a, R: Replica> {
-    /// It is owned if it was converted from the released form, or fitted to the design.
+    /// The scenario, which is owned if it was converted from the released form or fitted to the design.
     scenario: Rc<Cow<'a, Scenario>>,
     replica_type: &'static ReplicaType<R>,
     declaration: Declaration,
@@ -200,7 +200,7 @@ impl<'a, R: Replica> World<'a, R> {
         (host.replica.is_some(), &host.view)
     }
 
-    /// The same as [`World::node`] for all nodes, in order.
+    /// Returns [`World::node`] for every node, in order.
     pub fn nodes(&self) -> impl DoubleEndedIterator<Item = (bool, &View)> + Clone {
         self.hosts.iter().map(|host| (host.replica.is_some(), &host.view))
     }

@@ -48,7 +48,7 @@ pub(crate) struct Point {
 pub struct Firing {
     pub name: String,
     pub node: NodeId,
-    /// Its number among the questions of this node at this point, from 1.
+    /// How many times this node has evaluated the fault point, including this time.
     pub nth: u64,
     pub at: Time,
 }

@@ -143,7 +143,7 @@ pub impl MessageKind {
         }
     }
 
-    /// Whether it covers `sent` only as the beginning of its name, as `vote` covers `vote-reply`.
+    /// Whether this kind covers `sent` only because it is a prefix of its name, as `vote` is of `vote-reply`.
     fn abbreviates(&self, sent: MessageKind) -> bool {
         matches!((self, &sent), (Self::Other(name), Self::Other(whole)) if self.covers(sent) && !name.includes(whole))
     }

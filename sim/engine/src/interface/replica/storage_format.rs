@@ -61,7 +61,7 @@ impl<'a> SparseFile<'a> {
     /// More than any header of the journal, so that its recovery takes the rest for the end of a longer file.
     pub(crate) const ZEROS_KEPT: usize = 64;
 
-    /// These files, with nothing left out.
+    /// Wraps complete files, without omitting any zeros.
     pub(crate) fn whole(files: &[(String, &'a [u8])]) -> Vec<Self> {
         files.iter().map(|(name, start)| Self { name: name.clone(), start, size: start.len() }).collect()
     }

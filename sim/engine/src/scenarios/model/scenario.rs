@@ -260,7 +260,7 @@ impl Scenario {
         self
     }
 
-    /// Whether it has the expectation and the claim that shrinking gives the scenario of a violation.
+    /// Whether the scenario has the expectation and the claim that shrinking adds for a violation.
     pub(crate) fn is_shrunk(&self) -> bool {
         self.expect.iter().any(Expectation::is_violation) && self.claim.contains(" Result: ")
     }

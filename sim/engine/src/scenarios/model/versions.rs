@@ -27,7 +27,8 @@ impl Scenario {
         if is_old { Version::Old } else { Version::New }
     }
 
-    /// The same restarts, with nodes that always run `version`. It can be run, but is not valid as a file.
+    /// Returns a copy with the same restarts, in which every node always runs `version`. The result can be run, but
+    /// isn't valid as a scenario file.
     pub fn with_only(&self, version: Version) -> Self {
         let mut scenario = self.clone();
         let (old_nodes, restart): (_, fn(_) -> _) = match version {

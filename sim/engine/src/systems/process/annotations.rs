@@ -10,7 +10,7 @@ use seaworthy_protocol::stalls::{CodePlace, StallReport};
 use serde::Deserialize;
 use serde_json::Value;
 
-/// These fields of one output.
+/// The annotation fields of one output.
 pub(super) struct Annotations<'a> {
     pub(super) marks: &'a [String],
     pub(super) notes: &'a [String],
@@ -66,9 +66,9 @@ pub(super) struct Annotator {
     has_output: bool,
     /// The fault points that fire in the current input.
     fires: Vec<String>,
-    /// That of the rule by which `stall` fires in it.
+    /// The code location from the rule that fires `stall` in the current input.
     place: Option<CodePlace>,
-    /// Those that it has asked in the current input.
+    /// The fault points that the node has evaluated in the current input.
     asked: Vec<String>,
 }
 

@@ -23,7 +23,7 @@ const LINE_BYTES_MAX: u64 = 16 << 20;
 /// The first outputs may take this many times as long as others, because a runtime starts, or compiles or loads code.
 const START_TIMEOUT_FACTOR: u32 = 4;
 
-/// Their number: those for `hello`, for `reset`, and for the first `start` or the first batch.
+/// How many outputs get the longer timeout: the ones for `hello`, `reset`, and the first `start` or batch.
 const SLOW_OUTPUTS: u8 = 3;
 
 /// The most lines of text before the output for `hello`.
@@ -166,7 +166,7 @@ impl Child {
         self.exchange_lines(&[input.as_bytes(), b"\n"].concat(), 1)
     }
 
-    /// The same for an input that is no step. It may take as long as a start.
+    /// Like `exchange`, for an input that isn't a step. The output may take as long as a start.
     pub fn exchange_outside_steps(&mut self, input: &str) -> Result<String, Violation> {
         let slow_outputs_left = std::mem::replace(&mut self.slow_outputs_left, 1);
         let line = self.exchange(input);
@@ -174,7 +174,7 @@ impl Child {
         line
     }
 
-    /// The same at a breakpoint.
+    /// Like `exchange`, but stops at a breakpoint so that the user can debug the step.
     pub(super) fn debug(&mut self, step: NextStep, input: &str, hello: &Hello) -> Result<String, Violation> {
         if !hello.has_debugger {
             debugger::wait_for_user(step, self.pipes.group());

@@ -32,7 +32,7 @@ pub enum Placement {
     /// One process that has served no other run, and serves none afterwards.
     NewProcess,
     ProcessPerNode,
-    /// That of every server: see [`Connection::start_process`].
+    /// A new process for each start of a node, which is what every server uses. See [`Connection::start_process`].
     ProcessPerStart,
 }
 
@@ -78,7 +78,7 @@ pub struct Connection {
     pub lookups: BTreeSet<(Version, Lookup)>,
     pub stalls: Vec<PlacedStall>,
     pub meter: Option<TimeMeter>,
-    /// Their folder; `None` unless the nodes report their blocks.
+    /// The folder of the programs' marked copies, or `None` unless the nodes report their blocks.
     pub marked_copies: Option<PathBuf>,
     placement: Placement,
     has_failed_in_batch: bool,
@@ -172,8 +172,8 @@ impl Connection {
         Self { transcribed, transcript_bytes_left: bytes_max, ..self }
     }
 
-    /// The same in the process of the other runs that the thread interleaves. [`Self::finish`] fails if anything has gone
-    /// wrong there.
+    /// Shares a process with the other runs that this thread interleaves. [`Self::finish`] fails if anything went wrong
+    /// in that process.
     pub fn in_batches(mut self) -> Self {
         for program in self.old.iter_mut().chain([&mut self.new]) {
             program.batched = BatchedRun::join(&program.pool);
@@ -181,7 +181,8 @@ impl Connection {
         self
     }
 
-    /// The same with the outputs and the checkpoints of earlier runs. It counts only if it has not [diverged](Self::has_diverged).
+    /// Reuses the outputs and checkpoints of earlier runs. The result is only valid if the run hasn't
+    /// [diverged](Self::has_diverged).
     pub fn with_checkpoints(mut self, shared_start: Option<u64>) -> Self {
         self.new.cached = CachedRun::begin(&self.new.pool.checkpoints, shared_start);
         if let Some(old) = &mut self.old {

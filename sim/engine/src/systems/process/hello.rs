@@ -75,7 +75,7 @@ pub struct Hello {
     clients: Option<bool>,
     /// `None` unless it has sockets and files.
     pub server: Option<ServerJson>,
-    /// These two fields and those that go with them.
+    /// The parsed `guarantee` and `clients` fields, along with the fields that go with them.
     #[serde(skip)]
     pub promises: Option<Promises>,
     #[serde(skip)]
@@ -113,7 +113,7 @@ impl Hello {
         Self::read(line).map_err(|invalid| invalid.message)
     }
 
-    /// The same, with the field that is wrong.
+    /// Like `parse`, but the error identifies the invalid field.
     #[inline]
     pub fn read(line: &str) -> Result<Self, InvalidField> {
         let unreadable = InvalidField::named("");

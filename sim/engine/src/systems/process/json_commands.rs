@@ -68,7 +68,7 @@ impl Command {
             .ok_or_else(|| r#"a command is an object with a `type`, as in {"type":"read"}"#.into())
     }
 
-    /// The same for a command that the model of a linearizable system knows.
+    /// Like `parse`, but only accepts the commands that the model for linearizable systems understands.
     pub(super) fn parse_for_registers(text: &str) -> Result<Self, String> {
         let (command, json) = (Self::parse(text)?, read(text));
         let fields: &[&str] = match command.kind.as_str() {

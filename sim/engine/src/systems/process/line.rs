@@ -30,7 +30,7 @@ pub fn parse<T: DeserializeOwned>(line: &str) -> Result<T, String> {
     })
 }
 
-/// The same for the lines of each step. It runs faster, but compiles a second reader of `T`.
+/// Like `parse`, for the lines of every step. This runs faster, at the cost of compiling a second deserializer for `T`.
 pub(super) fn parse_fast<T: DeserializeOwned>(line: &str) -> Result<T, String> {
     serde_json::from_str(line).or_else(|_| parse(line))
 }
@@ -95,7 +95,7 @@ pub fn quote(label: &str, line: &str) -> String {
     format!("\n  {:7} {}", format!("{label}:"), printable(line, QUOTED_MAX))
 }
 
-/// The same for an input or an output.
+/// Like `quote`, for an input or output line.
 pub fn quote_line(label: &str, line: &str) -> String {
     quote(label, &as_in_any_run(&without_payloads(line)))
 }

@@ -114,8 +114,8 @@ impl Output {
         Err(error_or_invalid(&mistake, input, line))
     }
 
-    /// The same, but faster. `last_membership` is the text of the node's last `membership`, or empty. An output that repeats it is
-    /// read as one without that field.
+    /// A faster `parse_all`. `last_membership` is the text of the node's last `membership`, or empty. An output that
+    /// repeats it is treated as if it had omitted that field.
     pub(super) fn read_all(
         input: &str,
         line: &str,

@@ -24,7 +24,7 @@ pub struct PropertyJson {
 pub(super) struct Unmet {
     pub(super) name: String,
     text: Option<String>,
-    /// It counts only if there has been no fault for this many microseconds.
+    /// The property only counts as violated if there has been no fault for this many microseconds.
     if_healthy_for: Option<Number>,
 }
 

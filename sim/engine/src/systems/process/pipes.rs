@@ -253,7 +253,8 @@ impl Pipes {
         }
     }
 
-    /// The same for several processes, which share that moment. No verdict depends on it.
+    /// Like `wait_for_exit`, for several processes that share one grace period. No verdict depends on whether they exit
+    /// in time.
     pub(super) fn wait_for_all(all: &mut [Self]) {
         all.iter_mut().for_each(|pipes| pipes.stdin = None);
         let started = Instant::now();
@@ -334,7 +335,7 @@ mod system {
 
     pub(super) type Ends = [OwnedFd; 3];
 
-    /// It leads a group of its own, which does not get the Ctrl-C of the terminal.
+    /// The watchdog leads its own process group, so it doesn't receive the terminal's Ctrl-C.
     fn spawn_watchdog() -> io::Result<Child> {
         Command::new("sh")
             .args(["-c", "read -r line; kill -s KILL 0"])

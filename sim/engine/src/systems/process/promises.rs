@@ -65,7 +65,7 @@ impl Promises {
         self.guarantee == Some(Guarantee::Convergence)
     }
 
-    /// Whether its commands need not be those of registers.
+    /// Whether the process may define its own commands, instead of using the register commands.
     pub(super) fn has_own_commands(&self) -> bool {
         matches!(self.guarantee, Some(Guarantee::Convergence | Guarantee::None))
     }

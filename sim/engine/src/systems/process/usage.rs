@@ -12,14 +12,15 @@ pub(super) struct Usage {
     pub(super) cpu: Duration,
     /// Whether a thread runs, or waits only for a core or a disk.
     pub(super) is_active: bool,
-    /// Their ids.
+    /// The ids of the group's processes.
     pub(super) processes: Vec<u32>,
 }
 
 impl Usage {
-    /// That of the members of `group`, and of all that they have started. Without `/proc`, they seem to use nothing.
+    /// Measures the members of `group` and all their descendants. Without `/proc`, they appear to use nothing.
     ///
-    /// A `launcher` may have to run before the group can. It serves other groups too, so only its activity counts.
+    /// A `launcher` may have to run before the group can. Because it serves other groups too, only its activity is
+    /// counted.
     pub(super) fn of_group(group: u32, launcher: Option<u32>) -> Self {
         let mut usage = Self::default();
         let related = processes_below(&[group, launcher.unwrap_or(group)]);
@@ -80,7 +81,7 @@ impl Status {
     }
 }
 
-/// That of this process, and of the children for which it has waited.
+/// The CPU time of this process, and of the children that it has waited for.
 pub fn cpu_time_with_children() -> Duration {
     let id = std::process::id();
     Status::parse(id, &read(id, "stat")).map_or(Duration::ZERO, |status| status.cpu)

@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
-/// So much of a file is read to recognize it.
+/// How much of a file is read in order to recognize it.
 const BYTES_MAX: u64 = 1 << 20;
 
 /// A system file has a line that begins with one of these. A scenario in TOML and the settings of other tools have none.

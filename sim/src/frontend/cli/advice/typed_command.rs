@@ -38,7 +38,7 @@ impl TypedCommand<'_> {
         self.words.iter().rposition(|typed| typed == word)
     }
 
-    /// The same command without `--system` and its value.
+    /// Removes `--system` and its value from the command.
     pub(super) fn without_system(&self) -> Self {
         let typed = self.with_separate_value("--system");
         match typed.position("--system").filter(|at| at + 1 < typed.words.len()) {
@@ -63,7 +63,7 @@ impl TypedCommand<'_> {
         })
     }
 
-    /// The same command, in which `--option=value` is two words.
+    /// Splits `--option=value` into two words.
     pub(super) fn with_separate_value(&self, option: &str) -> Self {
         let value = |word: &'_ String| Some(word.strip_prefix(option)?.strip_prefix('=')?.to_owned());
         match self.words.iter().enumerate().find_map(|(at, word)| Some((at, value(word)?))) {

@@ -173,7 +173,7 @@ impl SystemArguments {
             .map_or_else(String::new, |old| format!(" --upgrade-from {}", shell_quoted(old)))
     }
 
-    /// The same for the other options.
+    /// Formats `--system` and its timeout for the commands that reports suggest.
     pub(crate) fn as_options(&self) -> String {
         let Some(command) = &self.system else { return String::new() };
         let timeout = self.system_timeout.map(|timeout| format!(" --system-timeout {timeout}"));

@@ -71,7 +71,7 @@ impl WithoutArguments {
         self.harms_only |= checks.harms_only;
     }
 
-    /// These options as a part of the commands that reports suggest.
+    /// Formats these options for the commands that reports suggest.
     pub(crate) fn as_options(&self) -> String {
         let without = self.properties.iter().map(|name| format!(" --without {}", shell_quoted(name)));
         without.chain(self.harms_only.then(|| " --harms-only".to_owned())).collect()

@@ -29,7 +29,7 @@ pub(super) struct FaultRow {
     pub(super) effect: String,
     /// Which state machines can have it, such as "all".
     pub(super) state_machines: String,
-    /// The same for servers.
+    /// Which servers can have the fault.
     pub(super) servers: String,
     pub(super) in_default_sweep: &'static str,
 }

@@ -109,7 +109,7 @@ fn refusal(why: NoBrokenRule, seed: u64) -> Error {
     })
 }
 
-/// That of the rule, or else that of the property, which is quoted if it is a custom one.
+/// The name of the violated rule, or else of the property. A custom property's name is quoted.
 fn name(found: &WithEvidence<FoundViolation>) -> String {
     found.evidence.rule.map_or_else(|| found.property.to_string(), |rule| rule.name.to_owned())
 }

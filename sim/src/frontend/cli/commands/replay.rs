@@ -33,7 +33,7 @@ use std::path::{Path, PathBuf};
 #[cfg_attr(not(feature = "process"), allow(dead_code))]
 pub(crate) struct Pack {
     pub(crate) argument: String,
-    /// Its saved failure.
+    /// The folder of the pack's saved failure.
     pub(crate) folder: PathBuf,
 }
 

@@ -42,7 +42,7 @@ pub(super) struct SimilarRuns {
 struct OtherCause {
     /// `None` for a panic of the simulator.
     id: Option<String>,
-    /// That of the first run, like all that follows.
+    /// The first run's headline. The remaining fields also describe that run.
     headline: String,
     runs: u64,
     /// `None` until the run is saved, and if that fails.
@@ -53,7 +53,7 @@ struct OtherCause {
     run: (Scenario, u64),
 }
 
-/// They have a folder of their own, so that the last saved failure stays the one that is replayed.
+/// Other failures are saved in their own folder, so that the last saved failure is still the one being replayed.
 const OTHER_FAILURES: &str = "other-failures";
 
 /// The most characters of a headline.
@@ -153,7 +153,8 @@ impl SimilarRuns {
         }
     }
 
-    /// Whether they show that the saved failure is gone. Another failure of its property may be the same bug in other words.
+    /// Whether the similar runs show that the saved failure is gone. Another failure of the same property doesn't count
+    /// as a fix, because it may be the same bug with a different message.
     pub(super) fn confirm_fix_of(&self, artifact: &Artifact) -> bool {
         let saved = artifact.result.run.violation.as_ref().map(|found| found.property);
         0 < self.passed && self.other_causes.iter().all(|cause| saved.is_none() || cause.property != saved)

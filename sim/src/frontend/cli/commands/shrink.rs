@@ -79,7 +79,7 @@ pub(crate) fn shrink_failure(
     shrink_within(simulator, &NamedRun { scenario, seed: failure.seed }, &|_, _| true, limits, interrupted)
 }
 
-/// The same with all injected bugs, among the scenarios that meet a `premise`.
+/// Like `shrink_failure`, but keeps all the injected bugs, and only considers scenarios that satisfy `premise`.
 pub(super) fn shrink_within(
     simulator: &Simulator,
     failure: &NamedRun,

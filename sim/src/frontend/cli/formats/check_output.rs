@@ -306,7 +306,7 @@ pub(crate) struct HistoryRecord<'a> {
     /// The format and the model, with the names of `--input` and `--model`.
     input: &'static str,
     model: &'static str,
-    /// Those of `--workload`.
+    /// The workloads given with `--workload`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     workloads: Vec<&'static str>,
     verdict: HistoryVerdict,

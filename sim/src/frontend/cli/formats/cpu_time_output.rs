@@ -10,7 +10,7 @@ pub(crate) fn print(output: &mut Output, seconds: &CpuSeconds) -> io::Result<()>
     rows(seconds).iter().try_for_each(|(title, parts)| wrapped_row(output, FAINT, title, parts.iter()))
 }
 
-/// The same on stderr, beside a format for programs.
+/// Like `print`, but writes to stderr, for use with a machine-readable format.
 pub(crate) fn print_as_note(seconds: &CpuSeconds) {
     rows(seconds).iter().for_each(|(title, parts)| note(format_args!("{title} {}", parts.join(" "))));
 }

@@ -34,7 +34,7 @@ enum Line<'a> {
     Trace(Versioned<TraceRecord>),
     /// A run that ended with a verdict.
     Run(&'a RunObject<'a>),
-    /// The same after [`name_unsupported`].
+    /// A `Run` after [`name_unsupported`] has rewritten it.
     #[serde(rename = "run")]
     UnsupportedRun(Value),
     /// The result of `seaworthy shrink`.
@@ -168,7 +168,7 @@ impl<'a> ShrinkObject<'a> {
 #[derive(Serialize)]
 pub(crate) struct HarmObject<'a> {
     pub(crate) rule: &'static str,
-    /// Its violation in the run with the harm, or else in the given run.
+    /// The rule's violation in the run that showed the harm, or else in the given run.
     pub(crate) broken: &'a WithEvidence<FoundViolation>,
     /// All rules that the run with the harm breaks, in their order.
     pub(crate) rules: Vec<&'static str>,
@@ -234,7 +234,7 @@ pub(crate) fn run(output: &mut Output, run: &ExaminedRun<'_>) -> io::Result<()> 
     timed_run(output, run, None)
 }
 
-/// The same with its real time, if `wall` is given.
+/// Like `run`, but includes the real time if `wall` is given.
 pub(crate) fn timed_run(
     output: &mut Output,
     run: &ExaminedRun<'_>,

@@ -44,7 +44,7 @@ impl Progress {
         Self { units, bar, last_logged: (!watched).then_some(started), started, done: 0, logged: 0, total }
     }
 
-    /// The same, but without a terminal it logs no progress.
+    /// Disables the progress lines that are logged when there is no terminal.
     pub(crate) fn without_lines(self) -> Self {
         Self { last_logged: None, ..self }
     }

@@ -16,9 +16,9 @@ use std::path::{Path, PathBuf};
 pub(crate) struct InputFile {
     /// `None` for the standard input.
     path: Option<PathBuf>,
-    /// Whether it was found in a folder, which can also contain other files.
+    /// Whether the file was found in a folder, which may also contain unrelated files.
     pub(crate) is_in_folder: bool,
-    /// Whether it belongs to a run of Jepsen whose history is another file.
+    /// Whether the file belongs to a Jepsen run whose history is in another file.
     pub(crate) is_beside_history: bool,
 }
 
@@ -106,12 +106,12 @@ impl InputFile {
         portable_path(path).chars().map(printable_character).collect()
     }
 
-    /// The same for all names of one file; `None` for the standard input.
+    /// A path that is the same for every name of the file, or `None` for standard input.
     pub(crate) fn canonical_path(&self) -> Option<PathBuf> {
         self.path.as_ref().map(|path| fs::canonicalize(path).unwrap_or_else(|_| path.clone()))
     }
 
-    /// Whether it is a regular file, and not the standard input or another pipe.
+    /// Whether this is a regular file, rather than standard input or another pipe.
     pub(crate) fn can_be_read_again(&self) -> bool {
         self.path.as_deref().is_some_and(Path::is_file)
     }

@@ -31,7 +31,7 @@ pub(crate) fn find_failure(
     Ok(find_failure_and_artifact(simulator, command, arguments)?.0)
 }
 
-/// The same, with the saved failure if they name one.
+/// Like `find_failure`, but also returns the saved failure if the arguments name one.
 pub(crate) fn find_failure_and_artifact(
     simulator: &Simulator,
     command: &str,

@@ -13,7 +13,7 @@ use std::collections::BTreeSet;
 
 /// The longest time from a panic to the end of its process, and from that to the end of its node.
 const DYING_TIME: Span = Span::millis(100);
-/// These only pass on how another program has ended.
+/// Shells, whose exit only passes on how another program ended.
 const SHELLS: [&str; 4] = ["sh", "dash", "bash", "busybox"];
 const LISTED_MAX: usize = 12;
 
@@ -25,7 +25,7 @@ pub(super) struct Target {
     pub(super) start: u64,
     /// The host gets its order before this event, or at its start if that is not earlier.
     pub(super) event: u64,
-    /// That in which it ends, or else runs next; 0 if it does neither.
+    /// The step in which the process ends, or else the next one in which it runs. This is 0 if it does neither.
     pub(super) step: u64,
     pub(super) pid: i32,
     program: String,
@@ -152,7 +152,7 @@ fn failed_process<'a>(outline: &'a Outline, report: &RunReport) -> Option<&'a Pr
     })
 }
 
-/// Those that bind a socket, or else the one that works longest. The others only prepare the node.
+/// The node's programs that bind a socket, or else the one that runs longest. The others only prepare the node.
 fn server_programs(outline: &Outline, node: NodeId) -> BTreeSet<&str> {
     let all = outline.processes.iter().filter(|it| it.node == node);
     let longest = all.clone().max_by_key(|it| (it.has_bound, it.has_crashed, !is_shell(it), it.steps.len()));

@@ -29,7 +29,7 @@ const LIMITS: &str = "a pack holds at most 4 GiB in 100,000 files, and an index 
 struct Index {
     format: u64,
     system: PackedSystem,
-    /// That of `--upgrade-from`.
+    /// The system given with `--upgrade-from`.
     old_system: Option<PackedSystem>,
     checks: Checks,
     /// The bytes of each input, by its number.

@@ -17,7 +17,7 @@ const PADDING_MAX: u64 = 64 << 10;
 
 #[derive(Debug)]
 pub(crate) struct Unpacked {
-    /// It is a saved failure, with the inputs beside its files.
+    /// The unpacked failure, with its inputs next to its usual files.
     pub(crate) folder: TempDir,
     pub(crate) system: PackedFile,
     pub(crate) old_system: Option<PackedFile>,

@@ -18,7 +18,7 @@ pub(super) type TracePrinter = fn(&mut Output, &TraceLine) -> io::Result<()>;
 /// How `run` made a run.
 #[derive(Clone, Copy)]
 pub(super) struct SingleRun {
-    /// Whether its trace was printed.
+    /// Whether the run's trace was printed.
     pub(super) is_traced: bool,
     /// The real time that it took.
     pub(super) wall: Duration,

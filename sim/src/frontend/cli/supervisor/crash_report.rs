@@ -19,7 +19,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 pub(super) struct CrashReport {
     out: PathBuf,
-    /// That of the standard output; `None` if that has no place for failures.
+    /// The format of standard output, or `None` if that has no place for failures.
     format: Option<Format>,
     /// The output for people.
     text: Output,

@@ -190,7 +190,7 @@ fn shows_statement(exchange: &Exchange) -> bool {
     beginning.all(|word| words(&exchange.request).any(|it| it.eq_ignore_ascii_case(word)))
 }
 
-/// Whether its request has arrived at this time, and has no reply yet.
+/// Whether the exchange's request had arrived shortly before `at`, and was still waiting for its reply.
 fn is_open(exchange: &Exchange, at: Time) -> bool {
     let ends =
         [exchange.replied.map(|(at, _)| at), exchange.closed_at, exchange.interruption.map(|(at, _)| at)];

@@ -21,18 +21,18 @@ pub(super) struct Lead<'a> {
     pub(super) trails: Vec<Trail<'a>>,
     /// Further lines of the trace that they mention.
     pub(super) lines: Vec<usize>,
-    /// Whether they say how the update was destroyed.
+    /// Whether the sentences explain how the update was destroyed.
     pub(super) tells_loss: bool,
 }
 
 /// What is wrong with an answer.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Mistake {
-    /// It lacks an update. A later answer has it if it `is_stale`.
+    /// The answer is missing an update. If it `is_stale`, a later answer includes that update.
     Lacks {
         is_stale: bool,
     },
-    /// It has a value too often.
+    /// The answer contains a value too many times.
     Repeats,
     Other,
 }

@@ -13,11 +13,12 @@ use std::collections::BTreeSet;
 pub(super) struct Operation {
     pub(super) id: OperationId,
     pub(super) client: ClientId,
-    /// Its command and its answer in words. The answer is `None` unless it has succeeded.
+    /// The command in words. The matching answer is `None` unless the operation succeeded.
     pub(super) command: String,
     pub(super) answer: Option<String>,
     pub(super) is_update: bool,
-    /// Whether its answer is the value of one key, and whether it is a take of a queue.
+    /// Whether the answer is the value of a single key. The next field says whether the operation is a take from a
+    /// queue.
     pub(super) reads_register: bool,
     pub(super) is_take: bool,
     /// The values that it stores, and those in its answer, as far as they can be followed.
@@ -130,7 +131,7 @@ fn last_sender(recording: &Recording, operation: &Operation, end: usize) -> Opti
     senders.last()
 }
 
-/// Its entries may have arrived long before the operation.
+/// Whether the command reads from a subscription, whose entries may have arrived long before the operation.
 fn is_of_subscription(command: &str) -> bool {
     matches!(serde_json::from_str(command), Ok(Command::Subscribe { .. } | Command::Receive { .. }))
 }

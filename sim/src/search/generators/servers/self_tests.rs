@@ -23,7 +23,7 @@ pub(super) fn stalls_without_clients(run: &mut ServerRun<'_>) {
     }
 }
 
-/// The same for a short run. Mostly its stalls are brief, so that many fit into it.
+/// Like `stalls_without_clients`, for a short run. The stalls are usually brief, so that many of them fit.
 pub(super) fn many_stalls_without_clients(run: &mut ServerRun<'_>) {
     if !stalls_a_self_test(run) || run.draw.one_in(5) {
         return stalls_without_clients(run);

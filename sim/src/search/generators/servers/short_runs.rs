@@ -32,7 +32,7 @@ pub(crate) const RUNS_PER_ROUND: u64 = 45;
 /// A server that starts slowly has only every second one.
 const STARTS_PER_ROUND: u64 = START_ORDER.len() as u64;
 
-/// These starts of a round have another size of the cluster, if there is any.
+/// The starts in each round that use a different cluster size, if the server supports one.
 const UNUSUAL_STARTS: [u64; 2] = [1, 4];
 
 /// The walk and the window at this place of a round have a fault during their first start.

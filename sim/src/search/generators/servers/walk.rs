@@ -63,7 +63,7 @@ static MOVES: [(Move, u32); 26] = [
 static CONDITIONS: [(&Outage, u64); 5] =
     [(&SLOW_LINKS, 3), (&DUPLICATES, 2), (&LOST_PACKETS, 5), (&SLOW_DISK, 5), (&NARROW_LINKS, 8)];
 
-/// These leave updates in the cache of a host. Only a power loss shows that.
+/// The outages that leave updates in a host's cache, which only a power loss reveals.
 static UNSYNCED: [&Outage; 2] = [&HUNG_SYNC, &FAILED_SYNC];
 
 /// The ways in which a minority can be out.
@@ -94,7 +94,7 @@ struct Walk {
     /// The nodes that are not in the minority.
     quorum: Vec<Target>,
     minority: Option<PeriodId>,
-    /// It counts the current one.
+    /// The number of rounds remaining, including the current one.
     steps_left: u64,
     /// A long outage costs as much as many other moves, so a run has at most one.
     awaits_long_outage: bool,

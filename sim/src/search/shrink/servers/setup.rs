@@ -39,7 +39,7 @@ pub(super) fn drop_settings(search: &mut Search<'_>) {
     });
 }
 
-/// Those that change this scenario.
+/// The simplifications that would change this scenario.
 fn changes(scenario: &Scenario) -> Vec<Change> {
     let mut changes: Vec<Change> = vec![Box::new(shorten_values)];
     if scenario.workload.is_none() {

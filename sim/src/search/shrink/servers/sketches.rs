@@ -27,7 +27,7 @@ const ROUNDS: u64 = 48;
 /// The most operations on the keys of the contradiction that a sketch has besides it.
 const NEIGHBORS_MAX: usize = 4;
 
-/// The same for the updates of any key that a fault has interrupted.
+/// Like `NEIGHBORS_MAX`, for the updates to any key that a fault interrupted.
 const INTERRUPTED_MAX: usize = 2;
 
 /// The clients of the final reads have lower numbers.

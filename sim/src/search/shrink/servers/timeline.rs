@@ -25,7 +25,7 @@ pub(super) struct Entry {
 
 pub(super) struct Operation {
     pub(super) command: CommandText,
-    /// Its place among the operations that contradict each other. That with the wrong answer has 0.
+    /// The operation's place among the ones that contradict each other. The one with the wrong answer has rank 0.
     pub(super) rank: Option<usize>,
     pub(super) has_failed: bool,
     /// `None` while it is open.
@@ -188,7 +188,7 @@ enum Lasting<'a> {
     Latency,
     Loss,
     Duplication,
-    /// It ends without a further action.
+    /// The change ends on its own, without another action.
     Timed,
     /// Nothing undoes it.
     Permanent,

@@ -16,7 +16,7 @@ use crate::search::shrink::search::Search;
 /// A whole run with its events on the timeline.
 pub(super) struct WrittenRun {
     pub(super) scenario: Scenario,
-    /// The same without retries.
+    /// The run's timeline, without retries.
     pub(super) timeline: Timeline,
     /// A time at which the cluster has started.
     pub(super) ready: Span,

@@ -18,7 +18,7 @@ const CALM_RUNS_MAX: u64 = 3;
 
 pub(crate) struct CalmRuns<'a> {
     pub(crate) simulator: &'a Simulator,
-    /// Those of the whole sweep, so that each shard makes the same runs.
+    /// The whole sweep's batches, so that every shard makes the same calm runs.
     pub(crate) batches: &'a [Batch],
 }
 

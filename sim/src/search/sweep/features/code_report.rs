@@ -15,18 +15,18 @@ pub(crate) struct CodeReport<'a> {
     pub(crate) programs: Vec<ProgramReport<'a>>,
     /// Of these, only the logs are seen.
     pub(crate) interpreters: &'a BTreeSet<String>,
-    /// The same for other programs, each with the reason.
+    /// Other programs for which only the logs are seen, each with the reason.
     pub(crate) unseen: BTreeMap<&'a str, &'a str>,
     /// The system's tools and the shared libraries that servers have used. Their code is not counted.
     pub(crate) tools: &'a BTreeSet<String>,
     pub(crate) libraries: &'a BTreeSet<String>,
 }
 
-/// It counts only the program's own code.
+/// The coverage of one program, counting only its own code.
 #[derive(Serialize)]
 pub(crate) struct ProgramReport<'a> {
     pub(crate) names: &'a BTreeSet<String>,
-    /// Those that have names.
+    /// The coverage of the functions that have names.
     pub(crate) functions: Share,
     pub(crate) lines: Share,
     pub(crate) blocks: Share,

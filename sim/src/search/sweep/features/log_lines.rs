@@ -35,7 +35,7 @@ struct CountedTemplate {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Occurrences {
     pub(crate) runs: u64,
-    /// That of the lowest seed.
+    /// The occurrence with the lowest seed.
     #[serde(flatten)]
     pub(crate) first: Occurrence,
 }

@@ -24,7 +24,7 @@ const ECHOES: [&str; 9] = [
 /// The most lines and marks. Later ones are not counted.
 const TEXTS_MAX: usize = 10_000;
 
-/// That of a feature which one run has shown, and which has had no turn.
+/// The weight of a coverage point that only one run has reached, and that hasn't had a turn yet.
 const FULL_WEIGHT: u64 = 1 << 14;
 
 /// The weight of choosing no moment. So fresh runs take over when each rare feature has had its turns.
@@ -88,7 +88,7 @@ impl<R: Clone> RareFeatures<R> {
         }
     }
 
-    /// Whether it would count a further run with this feature. Once that is false, it stays so.
+    /// Whether another run that reaches this coverage point would still be counted. Once false, this stays false.
     pub(crate) fn counts(&self, feature: &RunFeature) -> bool {
         match (self.features.get(feature), feature) {
             (Some(rarity), _) => rarity.limit_at.is_none(),
@@ -120,8 +120,9 @@ impl<R: Clone> RareFeatures<R> {
 }
 
 impl<R> Rarity<R> {
-    /// It falls with the runs that show the feature, and much faster with its turns. `None` if it has no moment, or if more than a
-    /// third of all runs show it. Beyond the limit, their number is estimated from how soon that was reached.
+    /// The coverage point's weight, which falls with the number of runs that reach it, and much faster with its turns.
+    /// Returns `None` if it has no moment, or if more than a third of all runs reach it. Beyond the counting limit, the
+    /// number of runs is estimated from how soon the limit was hit.
     fn weight(&self, all_runs: u64) -> Option<u64> {
         let runs = u64::from(self.runs) * all_runs / self.limit_at.unwrap_or(all_runs);
         let weight = FULL_WEIGHT / runs / (1 + self.turns).saturating_pow(3);

@@ -7,10 +7,11 @@ use seaworthy_protocol::blocks::{ProgramCode, ProgramId, ProgramKind};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// That of a block which a run has reached without a fault. It tells the blocks that only one run has reached.
+/// The counting limit for a block that a run reached without a fault. This is enough to identify the blocks that only
+/// one run reached.
 const CALM_RUNS_MAX: u8 = 2;
 
-/// That of any other block.
+/// The counting limit for all other blocks.
 pub(super) const RUNS_MAX: u8 = 4;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -33,7 +34,7 @@ pub(crate) struct ReachedCode {
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(super) struct ReachedProgram {
-    /// Those under which servers have run it. Empty if only other commands have.
+    /// The names under which servers ran the program. Empty if only other commands did.
     pub(super) names: BTreeSet<String>,
     #[serde(skip)]
     pub(super) real_path: String,

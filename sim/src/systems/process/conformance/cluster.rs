@@ -44,7 +44,7 @@ fn example(kind: &str) -> Value {
 
 struct PendingInput {
     node: u64,
-    /// Those after `node` and `now`.
+    /// The input's JSON fields after `node` and `now`.
     fields: String,
     /// The sender of a message.
     from: Option<u64>,
@@ -252,7 +252,7 @@ impl<'a> Cluster<'a> {
         Ok(is_done)
     }
 
-    /// The same for as long as any Raft may need.
+    /// Like `run_for`, but allows as much time as any Raft could need.
     pub(super) fn run_until(&mut self, done: impl Fn(&Self, &[Step]) -> bool) -> Result<bool, String> {
         let end = self.now + self.election_timeouts(TIME_LIMIT.0);
         let inputs = self.steps.len() + TIME_LIMIT.1 * self.progress.len();

@@ -64,7 +64,8 @@ pub fn check(system: &ProcessSystem) -> Vec<(&'static str, CheckResult)> {
     results
 }
 
-/// The same, but tells `report` each result. Those of a system file come one by one, because each may take a while.
+/// Like [`check`], but passes each result to `report`. A system file's results are reported one at a time, because each
+/// may take a while.
 pub(crate) fn check_each(system: &ProcessSystem, report: &mut dyn FnMut(&'static str, CheckResult)) {
     match &system.file {
         Some(file) => first_run::check(system, file, report),

@@ -23,7 +23,7 @@ enum Size {
     Any,
     /// If possible: most designs differ from a majority only there.
     Even,
-    /// One of them can be removed.
+    /// Enough voters that one can be removed.
     Reducible,
 }
 

@@ -115,7 +115,8 @@ fn read_entries(
     Ok(())
 }
 
-/// It reads the entries meanwhile, so that it refuses one that is too large before it writes that.
+/// Decompresses an archive into a temporary file. The entries are read along the way, so that an oversized one is
+/// refused before it is written.
 fn without_compression(file: File, cache: &Path) -> Result<File> {
     let (mut plain, left) =
         (tempfile::tempfile_in(cache).map_err(ImageError::Cache)?, Cell::new(METADATA_MAX));

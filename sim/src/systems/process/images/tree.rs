@@ -128,7 +128,7 @@ impl<'a> Tree<'a> {
         self.nodes[node].file.mode & KIND
     }
 
-    /// Its real name ends like `name`, because gdb and the listing of a pack show it.
+    /// Adds a node to the tree. Its real file name ends like `name`, because gdb and a pack's listing show that name.
     fn new_node(&mut self, kind: u32, name: &str) -> usize {
         let plain = name.chars().filter(|next| next.is_ascii_alphanumeric() || "._-+".contains(*next));
         let content = format!("{}-{}", self.nodes.len(), String::from_iter(plain.take(40)));

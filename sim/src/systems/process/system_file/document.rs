@@ -64,12 +64,12 @@ impl<'a> Document<'a> {
         span().unwrap_or(0..0)
     }
 
-    /// The same for the value. In a list, a part of the path is a position.
+    /// The byte range of the value at `path`. Within a list, a part of the path is an index.
     pub(super) fn value(&self, path: &[&str]) -> Range<usize> {
         self.find(path).map_or(0..0, Spanned::span)
     }
 
-    /// The same for an item of a list of the top level.
+    /// The byte range of an item in a top-level list.
     pub(super) fn item(&self, list: &str, position: usize) -> Range<usize> {
         self.value(&[list, &position.to_string()])
     }
@@ -82,7 +82,7 @@ impl<'a> Document<'a> {
     }
 }
 
-/// That of a file with these operations. A misspelled name must not switch the check of registers off.
+/// The default guarantee for a file with these operations. A misspelled name must not disable the register check.
 fn usual_guarantee(names: &[&str]) -> Guarantee {
     // This decides how released files are judged, so it must not follow changes to the spelling hints.
     let resembles_write =

@@ -43,7 +43,8 @@ pub(super) fn needed_variables(script: &str) -> BTreeSet<&str> {
     expanded_variables(script).into_iter().filter(|name| !may_be_set(name)).collect()
 }
 
-/// Those of `$NAME` and `${NAME}`, outside of single quotes and comments. The search ends where other rules of quoting begin.
+/// The variables expanded as `$NAME` or `${NAME}`, outside single quotes and comments. The search stops where other
+/// quoting rules take over.
 fn expanded_variables(script: &str) -> Vec<&str> {
     let (mut names, mut rest) = (Vec::new(), script);
     // For each open parenthesis, whether it stands between double quotes.

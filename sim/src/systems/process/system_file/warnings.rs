@@ -21,7 +21,7 @@ struct Command<'a> {
     script: &'a str,
     /// The variables that it gets besides [`OF_ALL`], with spaces between them.
     given: String,
-    /// Those of them without which it cannot do its job.
+    /// The given variables that the command can't do its job without.
     required: Vec<String>,
 }
 

@@ -5,7 +5,8 @@ use seaworthy_protocol::commands::Commands;
 use seaworthy_protocol::workloads::{Kind, OPERATIONS, Operation};
 use serde_json::{Map, Value, json};
 
-/// Those that `operations` can name. `receive` has no command, because it takes the lines of `subscribe`.
+/// The operations that the `operations` key can name. `receive` has no command, because it reads the lines that
+/// `subscribe` prints.
 pub(super) fn with_commands() -> impl Iterator<Item = &'static Operation> {
     OPERATIONS.iter().filter(|operation| operation.name != "receive")
 }

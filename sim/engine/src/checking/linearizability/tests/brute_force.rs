@@ -89,7 +89,8 @@ fn is_first_impossible(history: &[Event], refused: Option<usize>) -> bool {
     }
 }
 
-/// So many histories for each case of a property test. `PROPTEST_CASES` raises the number, up to 2,500 cases.
+/// Scales a number of histories per case up to a whole property test. `PROPTEST_CASES` raises the result, up to 2,500
+/// cases.
 fn histories(per_case: u32) -> u32 {
     plain_or_gate(per_case / 8, per_case) * proptest::test_runner::Config::default().cases.clamp(256, 2_500)
 }

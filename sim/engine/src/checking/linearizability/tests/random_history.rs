@@ -20,7 +20,7 @@ struct Running {
     operation: u64,
     client: u32,
     command: Command,
-    /// Its answer, once it has taken effect.
+    /// The operation's answer, once it has taken effect.
     answer: Option<Answer>,
 }
 

@@ -11,7 +11,7 @@ pub struct Arrival<'a> {
     pub to: (HostId, u16),
     /// The number of the end of a stream that has sent it. That of its peer differs in the lowest bit. 0 for a datagram.
     pub sender: usize,
-    /// Its position among all that this end has sent. What a host refuses may come again.
+    /// The part's position among everything that this end has sent. A part that a host refuses may arrive again.
     pub position: u64,
     pub content: Content<'a>,
 }

@@ -40,7 +40,7 @@ const PACKET_GAP: Span = Span::micros(10);
 /// All connections of a run.
 #[derive(Debug, Default)]
 pub(crate) struct Streams {
-    /// Those of the scenario.
+    /// The host faults that the scenario enables.
     faults: Vec<HostFault>,
     ends: Vec<End>,
     /// The ends that programs have open, by their numbers there.
@@ -91,7 +91,7 @@ struct End {
     keep_alive: KeepAlive,
     /// 0 for none.
     user_timeout: Span,
-    /// It keeps its port until then, if it was the first to close.
+    /// If this end was the first to close, it keeps its port until this time.
     lingers_until: Time,
 }
 
@@ -487,7 +487,7 @@ impl End {
         self.queue.iter().chain(&self.waiting)
     }
 
-    /// Whether its program knows it.
+    /// Whether the program still holds this end of the connection.
     fn is_open(&self) -> bool {
         matches!(self.state, State::Connecting | State::Open)
     }

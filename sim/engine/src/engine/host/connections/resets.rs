@@ -10,7 +10,7 @@ impl Streams {
         self.reset_in_state(host, State::Open)
     }
 
-    /// The same for those that it is still opening.
+    /// Resets the connections that a host is still opening. Returns their number.
     pub(crate) fn reset_connecting(&mut self, host: HostId) -> usize {
         self.reset_in_state(host, State::Connecting)
     }

@@ -5,13 +5,13 @@ use crate::base::sorted_map::SortedMap;
 use crate::scenarios::model::{CrashPoint, FileFault};
 use std::collections::BTreeSet;
 
-/// So many files of a series count, such as the first segments that a merge deletes.
+/// How many files of a series are counted, such as the first few segments that a merge deletes.
 const FILES_PER_SERIES: usize = 3;
 
 #[derive(Debug)]
 pub(crate) struct Countdown {
     pub(crate) fault: FileFault,
-    /// Whether its power loss tears a write.
+    /// Whether the resulting power loss tears a write.
     pub(crate) tears: bool,
     /// Whether only the sync of a file that has grown counts.
     pub(crate) awaits_growth: bool,
@@ -68,7 +68,7 @@ impl Countdown {
         can_happen && self.count(point, path)
     }
 
-    /// The same for an operation at which the fault can happen.
+    /// Like `reach`, for an operation at which the fault can happen.
     pub(crate) fn count(&mut self, point: CrashPoint, path: &str) -> bool {
         let counts = self.counts_all || {
             let paths = self.counted.get_or_default((point, series(path)));

@@ -225,7 +225,7 @@ fn own_words(line: &str, offset: usize, phrase: &str) -> Option<String> {
     None
 }
 
-/// The same decision for a phrase that is not in quotes.
+/// Decides whether an unquoted phrase is the program's own statement, rather than data that it repeats.
 fn is_stated(text: &str, offset: usize, phrase: &str, level: Option<Level>) -> bool {
     // Data that looks like a crash often includes this word.
     let before = text[..offset].trim_end_matches("panic: ");

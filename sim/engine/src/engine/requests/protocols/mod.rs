@@ -43,7 +43,7 @@ pub(super) enum Outcome {
     Done,
     /// The server has rejected it or rolled it back.
     Refused,
-    /// It found nothing to change.
+    /// The request found nothing to change.
     NoEffect,
 }
 

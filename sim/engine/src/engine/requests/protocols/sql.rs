@@ -7,7 +7,7 @@ pub(super) struct Sql {
     pub(super) kind: SqlKind,
     /// Such as `SELECT orders`.
     pub(super) label: String,
-    /// Its keywords and names, without values and comments.
+    /// The statement's keywords and names, without values or comments.
     pub(super) text: String,
 }
 

@@ -41,7 +41,7 @@ pub enum SyncTarget {
 }
 
 impl FileCall {
-    /// Whether it makes, moves or removes a file.
+    /// Whether the call creates, renames or removes a file.
     pub fn changes_name(&self) -> bool {
         matches!(self, Self::Create(_) | Self::Rename { .. } | Self::Remove(_))
     }

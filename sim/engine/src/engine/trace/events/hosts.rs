@@ -12,12 +12,13 @@ use std::fmt;
 pub enum Ending {
     PowerLoss,
     Killed,
-    /// It was still running so long after SIGTERM.
+    /// The process was killed, because it was still running this long after SIGTERM.
     KilledAfterSigterm(Span),
     KilledForVersion(Version),
     KilledAfterDiskFault,
     KilledAfterRemoval,
-    /// It has ended by itself. `excuse` is a phrase such as `after SIGTERM`, and `reason` is in the words of the program.
+    /// The process ended on its own. `excuse` is a phrase such as `after SIGTERM`, and `reason` is the program's own
+    /// message.
     Exit {
         excuse: String,
         reason: String,
@@ -28,7 +29,7 @@ pub enum Ending {
 pub enum HostFaultEvent {
     Sigterm,
     SigtermForVersion(Version),
-    /// So many connections are reset.
+    /// This many connections were reset.
     Reset(usize),
     /// One connection is reset. The peer has a host and a port.
     ResetOne {

@@ -146,7 +146,7 @@ impl<A: Application> Client<A> {
         None
     }
 
-    /// The same for the final node check.
+    /// The client's next operation in the final node check, or `None` if it is waiting or has finished.
     fn call(&mut self, context: &mut Context<'_, A>) -> Option<Task<A>> {
         let Shared { final_node_check, commands, .. } = &mut *context.shared;
         match final_node_check

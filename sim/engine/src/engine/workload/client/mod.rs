@@ -98,7 +98,7 @@ struct Task<A: Application> {
     node: Option<NodeId>,
     stay: bool,
     probe: Option<Probe>,
-    /// Whether it is a call of the final node check, which has one attempt.
+    /// Whether the operation is part of the final node check, and so gets only one attempt.
     is_call: bool,
 }
 
@@ -139,7 +139,7 @@ impl<A: Application> Client<A> {
         self.open_before_probes() + self.probes.len()
     }
 
-    /// The same without the last operations that are still to be invoked.
+    /// Like `open`, but doesn't count the final probes that are still to be invoked.
     pub(super) fn open_before_probes(&self) -> usize {
         usize::from(self.open.is_some()) + self.scripts.len()
     }

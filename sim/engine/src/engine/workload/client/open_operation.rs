@@ -18,14 +18,14 @@ pub(super) struct OpenOperation<A: Application> {
     pub(super) has_single_attempt: bool,
     pub(super) mode: ReadMode,
     pub(super) probe: Option<Probe>,
-    /// Whether it asks only one node, and ignores hints.
+    /// Whether the client asks only one node, and ignores hints.
     pub(super) stay: bool,
-    /// Whether it stays with a node until that names another leader. False for the last operations, because the node
-    /// may have been removed.
+    /// Whether the client stays with a node until that node names another leader. This is false for the final
+    /// operations, because the node may have been removed.
     pub(super) sticky: bool,
     /// The time at which the client gives up.
     pub(super) deadline: Time,
-    /// Whether it comes after the last fault, and is not of the timeline.
+    /// Whether the operation comes after the last fault, and isn't from the timeline.
     pub(super) tests_recovery: bool,
     /// The time until which it waits for the reply of its host, once the client would otherwise have given up.
     pub(super) overtime_ends: Option<Time>,
@@ -49,9 +49,9 @@ pub(super) struct OpenOperation<A: Application> {
 
 /// The stage of an operation.
 pub(super) enum Stage<A: Application> {
-    /// It opens a session first, without which a write could be executed twice.
+    /// The client is opening a session first, because a write could otherwise be executed twice.
     Registering,
-    /// It sends this request, always the same.
+    /// The client is sending this request, which stays the same across retries.
     Asking(Request<A::Command>),
 }
 
@@ -74,7 +74,7 @@ impl<A: Application> OpenOperation<A> {
         Ok(())
     }
 
-    /// Whether its request may be sent again only after a refusal.
+    /// Whether the request may only be resent after a refusal.
     pub(super) fn is_sent_once(&self, context: &Context<'_, A>) -> bool {
         self.has_single_attempt
             || context.shared.at_most_once

@@ -17,7 +17,7 @@ struct Message {
     value: String,
     /// Where it was taken.
     node: NodeId,
-    /// Whether its client has taken none since.
+    /// Whether this is the last message that its client took.
     is_last: bool,
 }
 
@@ -55,7 +55,7 @@ impl Consumers {
         Some(confirm)
     }
 
-    /// The same in the final reads, which confirm each message where it was taken.
+    /// Like `next`, for the final reads, which confirm each message at the node where it was taken.
     pub(super) fn next_at_end(&self, client: ClientId) -> Option<(Command, NodeId)> {
         let message = self.held.get(&client)?.last()?;
         Some((message.confirm(self.queue.as_ref()?)?, message.node))

@@ -41,7 +41,7 @@ pub(super) struct FinalReads {
     copies: Copies,
     /// The keys that have had an acknowledged update. That of a log or a queue is empty.
     updated: SortedSet<(Kind, String)>,
-    /// Those that no final read has shown completely; `None` before the final reads.
+    /// The updated keys that no final read has shown completely, or `None` before the final reads begin.
     unread: Option<SortedSet<(Kind, String)>>,
     /// Why it was given up.
     pub(super) standstill: Option<Violation>,
@@ -62,22 +62,22 @@ struct Task {
     kind: Kind,
     key: String,
     node: NodeId,
-    /// Whether it repeats a read whose answer has differed from that of another node.
+    /// Whether the task repeats a read whose answer differed from another node's.
     is_compared: bool,
     /// Whether the subscription of its client is the one to follow.
     has_subscribed: bool,
-    /// Whether that subscription is older than the final reads, and so may have begun anywhere.
+    /// Whether the subscription predates the final reads, and so may have started anywhere.
     is_inherited: bool,
     /// Whether a fault may have cut that subscription, so that it need not get the rest.
     may_be_silent: bool,
-    /// Whether its client has appended at this node, so that a dead connection has shown itself.
+    /// Whether the client has appended at this node, which would have revealed a dead connection.
     has_nudged: bool,
-    /// Whether its last answer has missed something, and has brought nothing new.
+    /// Whether the last answer was missing something, and brought nothing new.
     is_stuck: bool,
     stuck_since: Option<Time>,
     last_operation: Option<OperationId>,
     failures: u32,
-    /// Whether its last operation has had no answer, although no other task is left for its key.
+    /// Whether the last operation went unanswered, although no other task is left for this key.
     insists: bool,
     insists_since: Option<Time>,
     /// `None` unless a pause is due.

@@ -54,9 +54,10 @@ pub(crate) struct WorkloadCommands<A: Application> {
 struct State {
     declared: Vec<Workload>,
     operations: RandomOperations,
-    /// Those of the scenario. A shared start has the default ones.
+    /// The scenario's settings for operations. A shared start uses the defaults.
     settings: Operations,
-    /// It tells whether an answer misses an update. The judge has its own, so that a run is the same without one.
+    /// Detects whether an answer misses an update. The judge has its own checker, so that a run is the same without a
+    /// judge.
     checker: Checker,
     /// Whether a power loss may take updates, and whether one has happened. `checker` still misses them, so that the final reads look
     /// for each.
@@ -326,7 +327,8 @@ impl State {
         }
     }
 
-    /// It draws no random number. No drawn key has a number that begins with 0.
+    /// Builds a request for a service without drawing any random numbers. New keys get a number with a leading 0, which
+    /// no randomly drawn key has.
     fn request(&mut self, service: Service, old_key: Option<&OldKey>) -> Command {
         self.requests += 1;
         let (number, value) = (self.requests, (FIRST_REQUEST + self.requests).to_string());

@@ -27,7 +27,7 @@ pub(super) struct OldKeys {
 struct Key {
     /// How its last update has ended, and the number of that operation.
     last_update: (Ending, Reverse<usize>),
-    /// Its last acknowledged update, and the number of power losses before the answer.
+    /// The key's last acknowledged update, and the number of power losses before its answer.
     acknowledged: Option<(Command, u64)>,
     /// `None` unless its final read has missed an update.
     miss: Option<Miss>,

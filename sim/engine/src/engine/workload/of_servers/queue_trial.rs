@@ -57,7 +57,7 @@ impl QueueTrial {
         self.batch.is_some()
     }
 
-    /// Whether its next operation must wait until the server has had its time to settle.
+    /// Whether the trial's next operation must wait until the server has had time to settle.
     pub(super) fn needs_settled_server(&self) -> bool {
         self.has_had_loss && self.batch.is_some()
     }

@@ -216,7 +216,7 @@ impl<R: Replica> World<'_, R> {
 }
 
 impl ExpectedState {
-    /// It says that this state is not reached.
+    /// Describes the failure to reach this state.
     fn sentence(&self) -> Sentence {
         match self {
             Self::Lead { to, .. } => {

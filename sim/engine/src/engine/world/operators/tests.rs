@@ -95,7 +95,7 @@ fn a_spare_stays_blank_and_does_not_disturb_the_cluster() {
     }
 }
 
-/// It may have voted for another node before, and acknowledged entries that it no longer has.
+/// A wiped voter may have voted for another node before, and acknowledged entries that it no longer has.
 #[test]
 fn a_wiped_voter_neither_votes_nor_acknowledges_nor_converges() {
     let scenario = scenario(

@@ -12,7 +12,7 @@ const DIGITS_MIN: usize = 6;
 #[derive(Debug, Default)]
 pub(crate) struct KnownValues {
     values: BTreeSet<u64>,
-    /// Their numbers of digits.
+    /// The numbers of digits that occur among `values`.
     lengths: BTreeSet<usize>,
     /// The keys that have enough digits to be taken for a value, by the first of these digits and then by their place.
     keys: BTreeMap<[u8; DIGITS_MIN], BTreeSet<(usize, String)>>,

@@ -108,13 +108,13 @@ impl<R: Replica> Observers<R> {
         self.trace.note(self.now, self.steps, record);
     }
 
-    /// The same for a kind of record that most steps have.
+    /// Like `note`, but inlined, for a kind of record that most steps produce.
     #[inline(always)]
     pub(super) fn note_frequent(&mut self, record: Record) {
         self.trace.note_inlined(self.now, self.steps, record);
     }
 
-    /// It takes a copy, so that the caller's fact can stay in registers.
+    /// Takes the fact by value, so that the caller's copy can stay in registers.
     #[cold]
     #[inline(never)]
     fn add_detail_of(&mut self, fact: Fact<'_>) {

@@ -19,7 +19,7 @@ use crate::scenarios::survey_event::SurveyEventKind;
 /// The first bytes of a packet, whose text its line shows.
 const SHOWN_BYTES: usize = 256;
 
-/// Those whose text the page of an application shows.
+/// How many bytes of a packet are kept, so that an application's page can show their text.
 const WHOLE_BYTES: usize = 16 << 10;
 
 impl<R: Replica> World<'_, R> {

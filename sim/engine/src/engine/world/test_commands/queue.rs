@@ -33,11 +33,11 @@ pub(super) struct Queue {
     begun: Vec<TestKind>,
     /// Whether a command has not ended by itself.
     pub(super) has_lost_command: bool,
-    /// Whether that has kept a `finally_` from beginning.
+    /// Whether a lost command has prevented a `finally_` from starting.
     pub(super) has_skipped_finally: bool,
     pub(super) template_has_first: bool,
     pub(super) template_has_driver: bool,
-    /// Whether it has a driver or an `anytime_`.
+    /// Whether the template has a driver or an `anytime_` command.
     pub(super) template_has_load: bool,
     /// How often the suite must still pass before the faults.
     pub(super) suite_trials: u32,

@@ -37,7 +37,8 @@ pub(super) struct SuiteRuns {
     pub(super) usual_length: Option<Span>,
     /// How often it has begun, with the trials and the load.
     executions: u32,
-    /// Its node, once it has begun, and whether that has sent anything since the last start.
+    /// The suite's node, once the suite has started. `has_sent` says whether that node has sent anything since the last
+    /// start.
     node: Option<NodeId>,
     has_sent: bool,
     replicas: Replicas,

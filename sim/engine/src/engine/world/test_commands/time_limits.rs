@@ -23,7 +23,7 @@ const ROUND_TIME_MIN: Span = Span::seconds(10);
 pub(super) struct Repetition {
     /// The commands that have ended by themselves. Others may be meant to run for good.
     commands: Vec<Start>,
-    /// Those of them that have not ended again.
+    /// The commands that haven't finished again yet.
     open: Vec<String>,
     began_at: Option<Time>,
     next_round: Time,
@@ -93,7 +93,7 @@ impl<R: Replica> World<'_, R> {
         self.end_drivers(|_| true);
     }
 
-    /// Its node then reports its end, with its output.
+    /// Kills a test command that has exceeded its time limit. Its node then reports the exit, along with its output.
     pub(super) fn kill_overdue_test(&mut self, position: usize) {
         let (limit, now) = (self.time_without_faults(), self.now);
         let tests = self.tests();

@@ -68,7 +68,7 @@ enum Reading {
 /// The codes that stand for SIGILL, SIGTRAP and SIGABRT, with which programs end themselves.
 const ABORT_CODES: [i64; 3] = [132, 133, 134];
 
-/// Those for SIGBUS, SIGFPE, SIGSEGV and SIGSYS.
+/// The exit codes that stand for SIGBUS, SIGFPE, SIGSEGV and SIGSYS.
 const CRASH_CODES: [i64; 4] = [135, 136, 139, 159];
 
 /// How many lines of a process its report has.
@@ -131,7 +131,8 @@ impl Reading {
 }
 
 impl ExitJson {
-    /// Its cause is the first of the gravest `failures`, which a shell or a parent has only passed on.
+    /// Determines how the process ended. The cause is the first of the most severe `failures`, which a shell or parent
+    /// process merely passed on.
     fn end(&self, failures: &[FailureJson], reading: Reading) -> ProcessEnd {
         let cause = failures
             .iter()

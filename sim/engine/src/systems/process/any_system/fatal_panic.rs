@@ -18,7 +18,7 @@ const ABORTED: i64 = 134;
 #[derive(Debug)]
 pub(super) struct FatalPanic {
     pub(super) kind: EndKind,
-    /// Its message and its place, and below them its stack.
+    /// The panic's message and location, followed by its stack.
     pub(super) text: String,
     pub(super) place: String,
     pub(super) source_line: Option<String>,

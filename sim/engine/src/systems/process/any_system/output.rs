@@ -160,7 +160,7 @@ impl NodeOutput {
         Err(error_or_invalid(&mistake, input, line))
     }
 
-    /// The same for a server, whose `error` is the end of its process. That need not be a violation.
+    /// Like `parse`, for a server, where `error` means that its process ended. That isn't necessarily a violation.
     pub(super) fn parse_for_server(input: &str, line: &str) -> Result<Self, Violation> {
         parse_fast(line).or_else(|mistake| {
             let error = serde_json::from_str::<Value>(line).unwrap_or_default()["error"].clone();

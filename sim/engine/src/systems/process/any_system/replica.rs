@@ -55,7 +55,7 @@ pub struct AnyReplica {
     /// For each record that is not durable yet, the write that contains it.
     pending_records: VecDeque<WriteSeq>,
     durable_records: u64,
-    /// Whether its host keeps a log only so that a recorded run can share its start.
+    /// Whether the host keeps a log only so that a recorded run can share its start.
     shares_log: bool,
 }
 

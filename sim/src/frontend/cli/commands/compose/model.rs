@@ -13,7 +13,7 @@ pub(super) struct Project {
     pub(super) services: BTreeMap<String, Service>,
     /// The whole JSON, for its `volumes`, `secrets` and `configs`.
     pub(super) resources: Value,
-    /// Those of the variables that secrets and configs name which are set.
+    /// The values of the environment variables that secrets and configs refer to, for those that are set.
     pub(super) variables: BTreeMap<String, String>,
 }
 
@@ -143,7 +143,7 @@ impl Project {
         self.services.iter().filter(|(_, service)| 0 < service.count())
     }
 
-    /// That of the service, unless no role can have it.
+    /// The service's name, adjusted if it isn't a valid name for a role.
     pub(super) fn role_name(&self, service: &str) -> String {
         if is_name(service) {
             return service.to_owned();
@@ -169,12 +169,12 @@ impl Project {
 }
 
 impl Service {
-    /// The same with one container, which never restarts.
+    /// Returns a copy of the service with a single container that never restarts.
     pub(super) fn running_once(&self) -> Self {
         Self { restart: None, scale: None, deploy: Deploy::default(), ..self.clone() }
     }
 
-    /// Whether it has the official image of PostgreSQL.
+    /// Whether the service uses the official PostgreSQL image.
     pub(super) fn is_postgresql(&self) -> bool {
         self.image.as_ref().and_then(|image| image.rsplit('/').next()?.split([':', '@']).next())
             == Some("postgres")

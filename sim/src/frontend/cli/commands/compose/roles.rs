@@ -18,7 +18,7 @@ const HOST_VARIABLES: [&str; 3] =
 /// While PostgreSQL's image prepares a database, a temporary server answers on the Unix socket. A kill then leaves it half made.
 const POSTGRESQL_CHECK: [&str; 3] = ["pg_isready", "-h", "127.0.0.1"];
 
-/// Its table of TOML. `folder` is that of the system file.
+/// Converts a service into its role's TOML table. `folder` is the system file's folder.
 pub(super) fn role(
     project: &Project,
     name: &str,
@@ -207,7 +207,8 @@ fn ready_timeout(name: &str, service: &Service, remarks: &mut Remarks) -> Option
     (0 < milliseconds).then(|| quoted(&text))
 }
 
-/// Whether it runs the official image, which has no check of its own, as a server at the usual port.
+/// Whether the service runs the official PostgreSQL image, which has no health check of its own, as a server on the
+/// default port.
 fn is_plain_postgresql(service: &Service) -> bool {
     let words = service.command.as_deref().unwrap_or_default();
     service.is_postgresql()

@@ -23,7 +23,7 @@ pub(super) fn key(name: &str) -> String {
     if is_bare { name.to_owned() } else { quoted(name) }
 }
 
-/// Its items are TOML.
+/// Formats a list whose items are already TOML, using several lines if it is too wide for one.
 pub(super) fn list(items: &[String]) -> String {
     match items.join(", ") {
         line if line.len() <= LIST_WIDTH => format!("[{line}]"),

@@ -11,7 +11,7 @@ use std::time::Duration;
 /// A sweep without a failure checks a second process after so many runs, or at its end.
 const RUNS_BEFORE_CHECK: u64 = 256;
 
-/// The same for a server whose hosts can be copied. It has had no check before its first run.
+/// Like `RUNS_BEFORE_CHECK`, for a server whose hosts can be copied, which isn't checked before its first run.
 const RUNS_OF_SERVER_BEFORE_CHECK: u64 = 8;
 
 type Check = Box<dyn FnOnce() -> Result<(), Error>>;

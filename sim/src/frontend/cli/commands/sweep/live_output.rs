@@ -18,7 +18,7 @@ pub(super) struct LiveOutput {
     announced: SortedMap<String, Failure>,
     /// Whether the report at the end says what has happened, so that a failure only needs to be named.
     is_explained_later: bool,
-    /// Whether its lines are shown before the report.
+    /// Whether the live lines are shown before the report.
     is_watched: bool,
     has_announced_wait: bool,
     /// The number of all runs; `None` with a time limit, and once a line has said how long they take.

@@ -60,7 +60,8 @@ pub(super) fn first_within(bytes: usize, items: impl Iterator<Item = String>) ->
     (text, count)
 }
 
-/// Those items between two tags, and then the number of the others. Empty if there are no items.
+/// Wraps the items that fit into `bytes` between two tags, followed by the number that didn't fit. Empty if there are
+/// no items.
 pub(super) fn list_within(
     bytes: usize,
     start: &str,

@@ -27,7 +27,7 @@ use markup::{LINE_MAX, NAME_MAX, Text, document};
 pub(crate) struct SweepPage<'a> {
     /// The name of the system under test.
     pub(crate) system: &'a str,
-    /// That of the simulator which made the runs.
+    /// The version of the simulator that executed the runs.
     pub(crate) version: &'a str,
     /// What the commands begin with.
     pub(crate) program: &'a str,

@@ -14,7 +14,8 @@ const NAME_MAX: usize = 200;
 #[derive(Default)]
 pub(super) struct Logs(BTreeMap<(PathBuf, Option<String>), Log>);
 
-/// It is not kept open, because a server may have more logs than this process has descriptors.
+/// An exported log file. It isn't kept open, because a server may have more logs than this process has file
+/// descriptors.
 struct Log {
     path: PathBuf,
     is_within_line: bool,

@@ -28,12 +28,12 @@ pub(crate) struct Load {
 #[derive(Clone, Copy)]
 pub(crate) enum Request {
     Read,
-    /// It asks for one of the keys that were updated last.
+    /// Reads one of the most recently updated keys.
     ReadRecent,
     Write,
     /// No later write hides the loss of this one.
     WriteNewKey,
-    /// It deletes the oldest of those keys.
+    /// Deletes the oldest of the recently updated keys.
     Delete,
 }
 

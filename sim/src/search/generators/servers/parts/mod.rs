@@ -38,12 +38,12 @@ pub(crate) struct ServerRun<'a> {
     pub(crate) follower: Target,
     /// Whether clients and drivers leave the system alone around its faults.
     pub(crate) is_idle: bool,
-    /// Whether its window has started the drivers that it needs.
+    /// Whether the run's window has already started the drivers that it needs.
     pub(crate) starts_own_drivers: bool,
     /// The name of the window, if the run has one.
     pub(crate) window: Option<&'static str>,
     periods: Vec<periods::Period>,
-    /// Those that have become actions.
+    /// The periods that have already been turned into actions.
     written_periods: Vec<periods::Period>,
     /// The requests so far to the node of each number, and to roles.
     requests: BTreeMap<Option<u64>, u32>,

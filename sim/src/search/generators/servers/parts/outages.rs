@@ -146,7 +146,7 @@ pub(crate) static LOST_PACKETS: Outage = row(
 pub(crate) static LATE_PACKETS: Outage = row((Kind::Rule, Peers, GoesOn), NO_REPAIR, |run, nodes, length| {
     impair(run, nodes, length, Impairment::Hold)
 });
-/// The same packets arrive in time, and again later.
+/// Each packet that the nodes send or receive arrives on time, and then again later.
 pub(crate) static REPEATED_PACKETS: Outage =
     row((Kind::Duplicate, Datagrams, GoesOn), NO_REPAIR, |run, nodes, length| {
         impair(run, nodes, length, Impairment::Repeat)

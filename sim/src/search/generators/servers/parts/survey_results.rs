@@ -75,9 +75,9 @@ pub(crate) enum Urgency {
     Write,
     /// A write that many kinds of requests make, such as the time of the last login.
     CommonWrite,
-    /// Its protocol is unknown, so it may be a write.
+    /// The exchange's protocol is unknown, so it may be a write.
     Unknown,
-    /// It changes nothing by itself, or repeats an exchange that comes earlier in the list.
+    /// The exchange changes nothing by itself, or repeats one that comes earlier in the list.
     Other,
 }
 

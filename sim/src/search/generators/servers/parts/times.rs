@@ -9,10 +9,10 @@ const ELECTION_TIMEOUT_MIN: Span = Span::millis(300);
 
 const UPDATE_MIN: Span = Span::millis(5);
 
-/// It outlasts the retries of a typical client library, whose timeouts are a few seconds.
+/// Long enough to outlast the retries of a typical client library, whose timeouts are a few seconds.
 const LONG_OUTAGE_MIN: Span = Span::seconds(6);
 
-/// It outlasts the 30 s that many leases and timeouts have by default.
+/// Long enough to outlast the 30 s default of many leases and timeouts.
 pub(crate) const BEYOND_LEASES: Span = Span::seconds(35);
 
 impl ServerRun<'_> {

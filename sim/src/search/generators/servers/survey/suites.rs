@@ -16,7 +16,7 @@ use seaworthy_protocol::test_commands::TestKind;
 /// The survey waits so long for a `first_`, and for the trial of an ordinary suite.
 const FIRST_TIME_MAX: Span = Span::seconds(600);
 
-/// It watches a driver for so many election timeouts.
+/// How many election timeouts the survey watches a driver for.
 pub(crate) const WATCHED_TIMEOUTS: u64 = 5;
 
 /// The commands that begin together, so that they compete.
@@ -188,7 +188,7 @@ fn measure_pace(run: &ServerRun<'_>, surveyor: &Surveyor, command: &TestCommand,
     }
 }
 
-/// That of the last run of an ordinary suite among the events of a start.
+/// The pace of the last run of an ordinary suite among a start's events.
 fn pace_of_trial(events: &[SurveyEvent]) -> Pace {
     let began = events.iter().rposition(|it| it.kind == SurveyEventKind::TestBegan);
     began.map_or_else(Pace::default, |began| pace_since(events[began].at.since_start(), &events[began..]))

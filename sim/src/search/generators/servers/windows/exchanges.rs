@@ -12,7 +12,7 @@ use crate::search::generators::servers::parts::times::BEYOND_LEASES;
 use ExchangeFault::*;
 use seaworthy_protocol::test_commands::TestKind;
 
-/// They share the cost of the run and of its last check.
+/// Several interruptions share the cost of one run and its final check.
 const INTERRUPTIONS_PER_RUN: usize = 16;
 
 /// Many suites stop at their first failure, so the interruptions of writes get up to this many starts of the suite in one run.
@@ -26,7 +26,7 @@ pub(crate) type Interruption = (ExchangePoint, ExchangeFault);
 /// The interruptions that one run tries together, from the most promising to the least.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Tier {
-    /// It falls between two writes of one request.
+    /// The interruption falls between two writes of the same request.
     BetweenWrites,
     OfWrite,
     Other,

@@ -19,7 +19,7 @@ pub(crate) struct Window {
     pub(crate) name: &'static str,
     /// For `seaworthy list` and the manual.
     pub(crate) description: &'static str,
-    /// Its share of the runs of `windows`, among the windows that a system has.
+    /// The window's share of the `windows` generator's runs, relative to the other windows that apply to the system.
     pub(crate) weight: u64,
     pub(super) needs: fn(&ServerRun<'_>) -> bool,
     pub(super) write: fn(&mut ServerRun<'_>),

@@ -3,7 +3,7 @@
 use std::fmt;
 use std::ops::Range;
 
-/// Its paths are printable.
+/// One change that a power loss undid. The paths are safe to print.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Loss {
     /// `bytes` spans the lost writes. If it `is_torn`, other unsynced writes were kept.
@@ -26,16 +26,16 @@ pub enum Loss {
     Removal(String),
     /// The name of a new file, or a new link.
     Name(String),
-    /// So many further losses, which the trace leaves out.
+    /// The number of further losses that the trace omits.
     More(usize),
 }
 
 /// Why a file has zeros in place of its lost writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Zeros {
-    /// It has replaced another file before its data was written.
+    /// The file replaced another one before its data was written.
     Renamed,
-    /// It has kept its new size.
+    /// The file kept its new size, but not the data.
     Tail,
 }
 

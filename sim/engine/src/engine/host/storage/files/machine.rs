@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Machine {
-    /// That of its first start.
+    /// The seed from the machine's first start.
     seed: Option<u64>,
     /// `None` while it has no power.
     boot_seed: Option<u64>,

@@ -43,7 +43,7 @@ pub(crate) struct ServerFiles {
     next_file: u64,
     /// What comes before each path in a report.
     mount: String,
-    /// The same for all that is below one of these files.
+    /// Overrides `mount` for everything below one of these files.
     pub(crate) mounted: BTreeMap<u64, String>,
     /// The changes of names, sizes and modes that are not durable, in order.
     journal: VecDeque<Entry>,
@@ -51,10 +51,10 @@ pub(crate) struct ServerFiles {
     changes: u64,
     /// Whether a name needs a sync of its directory. Otherwise the journal becomes durable in order, as that of ext4.
     posix_names: bool,
-    /// Whether it belongs to a Linux program. Only those meet each state of a real file system, because the runs of the other
-    /// kernels must keep their fingerprints.
+    /// Whether the disk belongs to a Linux program. Only those see every state that a real file system can produce,
+    /// because runs on the other kernels must keep their fingerprints.
     is_for_linux: bool,
-    /// Those of the scenario.
+    /// The host faults that the scenario enables.
     faults: Vec<HostFault>,
     /// The faults that have had an effect, until the caller takes them.
     pub(crate) effects: Vec<HostFault>,

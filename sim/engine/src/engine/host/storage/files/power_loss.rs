@@ -18,7 +18,7 @@ const WRITEBACK: Span = Span::seconds(35);
 /// The time within which ext4 commits its journal.
 const COMMIT: Span = Span::seconds(5);
 
-/// The same for XFS and btrfs.
+/// The time within which XFS and btrfs commit their journals.
 const LATE_COMMIT: Span = Span::seconds(30);
 
 /// What a power loss has destroyed.

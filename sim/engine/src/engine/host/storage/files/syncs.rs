@@ -150,7 +150,7 @@ impl Inode {
         }
     }
 
-    /// The same for the pages that have one of these bytes. Returns whether other writes up to `last` are left.
+    /// Like `write_back`, for the pages that overlap `bytes`. Returns whether other writes up to `last` remain.
     fn write_back_range(&mut self, last: u64, bytes: &Range<u64>) -> bool {
         let pages = pages_of(bytes);
         for sector in std::mem::take(&mut self.dirty) {

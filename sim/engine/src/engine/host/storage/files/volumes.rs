@@ -10,7 +10,7 @@ pub(crate) struct SharedVolume {
     pub(crate) files: ServerFiles,
     /// The positions of the nodes that have mounted it.
     pub(crate) nodes: Vec<usize>,
-    /// Those that the programs of all nodes hold or await.
+    /// The locks that programs on any node hold or are waiting for.
     pub(crate) locks: Vec<FileLock>,
     /// Whether a program has ever watched one of its files with inotify.
     pub(crate) is_watched: bool,
