@@ -55,7 +55,7 @@ impl EncodedState {
         Self { source: Some(source), ..*self }
     }
 
-    /// The same state for another disk, which has no file of it.
+    /// Returns a copy for another disk, which doesn't have the state's file.
     pub(crate) fn without_file(&self) -> Self {
         Self { file: None, ..self.clone() }
     }

@@ -27,7 +27,7 @@ impl Snapshot {
         SnapshotId { last: self.last, size: self.data.size(), checksum: self.data.checksum() }
     }
 
-    /// The same snapshot for another disk, which has no file of it.
+    /// Returns a copy for another disk, which doesn't have the snapshot's file.
     pub(crate) fn without_file(&self) -> Self {
         Self { data: self.data.without_file(), ..self.clone() }
     }

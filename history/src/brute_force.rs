@@ -8,7 +8,8 @@ pub fn is_linearizable<M: Model>(model: &M, history: &[Operation<M::Command, M::
     has_order_from(model, history, &model.initial(), u64::MAX).expect("there is no limit")
 }
 
-/// The same for parts that begin in the state `start`. `None` if it takes more than this many steps.
+/// Like [`is_linearizable`], but every part begins in the state `start`. Returns `None` if the search needs more than
+/// `steps` steps.
 pub(crate) fn has_order_from<M: Model>(
     model: &M,
     history: &[Operation<M::Command, M::Answer>],

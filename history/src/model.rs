@@ -171,7 +171,7 @@ impl<S: Eq> Effect<S> {
         }
     }
 
-    /// The same effect on states of another type.
+    /// Converts the effect's states to another type.
     pub(crate) fn map<T>(self, convert: impl Fn(S) -> T) -> Effect<T> {
         match self {
             Self::Read(state) => Effect::Read(convert(state)),

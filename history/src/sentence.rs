@@ -62,7 +62,7 @@ impl Sentence {
         self.0.iter().filter_map(|part| if let Part::Operation(number) = part { Some(*number) } else { None })
     }
 
-    /// The same with another phrase for each operation.
+    /// Replaces each operation with the phrase that `name` returns for it.
     pub(crate) fn with_names(&self, name: impl Fn(usize) -> Self) -> Self {
         let parts = |part: &Part| match part {
             Part::Words(_) => vec![part.clone()],

@@ -70,9 +70,9 @@ pub(crate) struct Kernel {
     pub(crate) blocks: Blocks,
     /// The job of the command `start`. The other commands only prepare the node, or look at it.
     pub(crate) server_job: Pid,
-    /// Its number counts down.
+    /// The system call that the simulator is waiting for. Its number counts down.
     pub(crate) awaited_call: Option<AwaitedCall>,
-    /// Whether that has ended this step.
+    /// Whether the awaited call has ended this step.
     pub(crate) has_made_awaited_call: bool,
     pub(crate) inspection: Inspection,
     pub(crate) io: Io,

@@ -37,7 +37,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub struct LocalCluster<A: Application> {
     name: ApplicationName,
     addresses: BTreeMap<NodeId, String>,
-    /// They stay open while their servers are down, so that no other program can take the ports.
+    /// The sockets stay open while their servers are down, so that no other program can take the ports.
     sockets: BTreeMap<NodeId, net::TcpListener>,
     states: BTreeMap<NodeId, State<A>>,
     root: TemporaryDirectory,

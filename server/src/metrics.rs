@@ -46,7 +46,7 @@ pub async fn serve<A: Application>(handle: ServerHandle<A>, listener: TcpListene
     }
 }
 
-/// The same for a server that waits for the other founders, and has no state yet.
+/// Like [`serve`], for a server that is waiting for the other founders and has no state yet.
 pub(crate) async fn serve_while_founding(listener: Option<&TcpListener>) -> Infallible {
     const PAGE: &str = "# HELP seaworthy_founding Present while the server waits for the other founders.\n\
         # TYPE seaworthy_founding gauge\nseaworthy_founding 1\n";

@@ -54,7 +54,7 @@ fn the_prompt_answers_what_the_book_shows() {
     }
 }
 
-/// These commands need several machines. With `--help` at their end, they are only parsed.
+/// The book's commands need several machines, so we append `--help` to only parse them.
 #[test]
 fn the_commands_in_the_book_have_valid_options() {
     let pages = concat!(

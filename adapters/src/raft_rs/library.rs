@@ -84,7 +84,7 @@ pub trait SharedCalls {
     fn read_index(&mut self, context: Vec<u8>);
     /// Everything that the node has written, durable or not.
     fn disk(&self) -> &Disk;
-    /// The same, to write to it.
+    /// Mutable access to [`disk`](Self::disk).
     fn disk_mut(&mut self) -> &mut Disk;
     /// The current term, vote and commit index.
     fn hard_state(&self) -> HardState;

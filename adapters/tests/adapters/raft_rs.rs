@@ -14,7 +14,7 @@ fn bundled_scenarios_hold() {
     Sweep::<RaftRs07>::all_bundled().seeds(0..2).assert_holds();
 }
 
-/// These expect a timing or a setting that raft-rs shares with our Raft, and other libraries do not.
+/// These scenarios expect a timing or a setting that raft-rs shares with our Raft, but other libraries don't.
 #[test]
 fn further_bundled_scenarios_hold() {
     for name in [

@@ -112,7 +112,7 @@ pub struct Node<B: Bugs = NoBugs> {
     heard_far_term: bool,
     /// Only an injected bug sets and reads it.
     takes_itself_for_voter: bool,
-    /// The same.
+    /// Only used by an injected bug.
     slow_followers: Option<Box<injected_bugs::SlowFollowers>>,
     /// The marks that were not taken yet.
     marks: Marks,

@@ -35,8 +35,8 @@ pub struct Progress {
 /// How the leader sends entries to a follower.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum ProgressState {
-    /// It is unknown where the logs agree: one message at a time. If it is lost, the follower refuses the next
-    /// heartbeat, which continues where the message ended.
+    /// The leader doesn't know where the logs agree, so it sends one message at a time. If that message is lost, the
+    /// follower refuses the next heartbeat, which continues where the message ended.
     Probe {
         /// The last index of the unanswered message, and the bytes of its entries. `None`: the next one can be sent.
         sent: Option<(LogIndex, usize)>,
@@ -51,8 +51,8 @@ pub(super) enum ProgressState {
     },
     /// The entries that it lacks have been compacted away: it gets a snapshot, in chunks.
     Snapshot(SnapshotTransfer),
-    /// It has lost entries that it had acknowledged. It gets nothing any more, because its acknowledgements cannot be
-    /// trusted.
+    /// The follower has lost entries that it had acknowledged. The leader sends it nothing more, because its
+    /// acknowledgements can't be trusted.
     LostState,
 }
 

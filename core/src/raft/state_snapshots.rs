@@ -47,13 +47,13 @@ impl<A: Application, B: Bugs> Raft<A, B> {
         limit <= bytes && (2 * limit <= bytes || self.has_snapshot_turn(entries))
     }
 
-    /// Whether it is this voter's turn to take a large snapshot, which is due after this number of entries. A disk that
-    /// writes one has no time for the log. Voters do so one after the other, so that the rest, a majority, commits new
-    /// entries meanwhile (thesis §5.1.2).
+    /// Whether it is this voter's turn to take a large snapshot, which is due after `entries` entries. A disk that is
+    /// writing a snapshot has no time for the log, so voters take turns, and the remaining majority keeps committing
+    /// (thesis §5.1.2).
     ///
-    /// The turns follow from the index alone, so that the nodes need not agree on them. There is one for each voter
-    /// between two snapshots, and a pause after each. Snapshots are due after nearly the same number of entries on all
-    /// nodes, and the logarithm makes the length of a turn equal.
+    /// The turns are derived from the index alone, so the nodes don't have to agree on them. Between two snapshots,
+    /// each voter gets one turn, followed by a pause. Snapshots are due after nearly the same number of entries on all
+    /// nodes, and taking the logarithm makes their turns equally long.
     fn has_snapshot_turn(&mut self, entries: u64) -> bool {
         let view = self.node.view();
         let voters = view.membership.voters.incoming.voters();

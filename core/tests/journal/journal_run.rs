@@ -29,7 +29,7 @@ pub(crate) enum Step {
     /// Takes a snapshot that ends `behind` entries before the last. `kept` of the entries that it covers stay in the
     /// log.
     Snapshot { behind: u64, kept: u64, size: usize },
-    /// The same, but the data of the snapshot is in a file of its own.
+    /// Like `Snapshot`, but stores the snapshot's data in its own file.
     StoredSnapshot { behind: u64, kept: u64, size: usize },
     /// Installs a snapshot of another history.
     Install { ahead: u64 },

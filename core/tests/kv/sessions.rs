@@ -44,7 +44,6 @@ impl Replica {
         }
     }
 
-    /// The same replica with an injected bug.
     fn with_bug(self, bug: Bug) -> Self {
         Self { bug: Some(bug), ..self }
     }

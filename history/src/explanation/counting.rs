@@ -18,11 +18,12 @@ use rustc_hash::FxHashSet;
 #[derive(Default)]
 pub(super) struct Tally {
     last: usize,
-    /// They certainly took effect. The last operation is not one of them.
+    /// The operations that certainly took effect, and stand in the way of the last one. This never includes the last
+    /// operation itself.
     blocking: Vec<usize>,
-    /// They change nothing, but show that the last operation was not possible, as a refused acquire does.
+    /// The operations that change nothing, but show that the last one wasn't possible, such as a refused acquire.
     refusals: Vec<usize>,
-    /// They may have taken effect.
+    /// The operations that may have taken effect, and could have made the last one possible.
     enabling: Vec<usize>,
 }
 
@@ -98,7 +99,8 @@ impl Tally {
         Some(Shortage { blocking: [&[first], rest].concat(), enabling, ignores_unknown: false })
     }
 
-    /// The same without operations of an unknown outcome. That they do not help has to be shown by a search.
+    /// Like `shortage`, but ignores operations with an unknown outcome. A search has to show separately that those
+    /// don't help.
     pub(super) fn shortage_of_certain<C, A>(mut self, history: &[Operation<C, A>]) -> Option<Shortage> {
         let all = self.enabling.len();
         self.enabling.retain(|index| history[*index].outcome.is_certain());

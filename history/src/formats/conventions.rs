@@ -138,7 +138,7 @@ pub(crate) struct Conventions {
     pub(crate) are_pairs_keys: bool,
     /// See [`ReadOptions::is_nil_unknown`].
     pub(crate) is_nil_unknown: Option<bool>,
-    /// The same, or else the convention of the format.
+    /// The value of `is_nil_unknown` if it is set, or else the format's convention.
     may_nil_be_unknown: bool,
     pub(crate) uses_times: bool,
     /// See [`ReadOptions::orders_same_time`].

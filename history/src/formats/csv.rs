@@ -22,7 +22,7 @@ pub(super) const SEPARATORS: [u8; 4] = *b",;\t|";
 pub(super) struct TableReader {
     /// `None` for a column that is ignored.
     pub(super) columns: Vec<Option<Role>>,
-    /// The same with their names. Empty before the first row.
+    /// The columns, together with their names. Empty before the first row.
     fields: Vec<Field>,
     pub(super) cells: CellReader,
     has_header: bool,

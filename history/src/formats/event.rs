@@ -129,7 +129,7 @@ impl EventKind {
         }
     }
 
-    /// Whether it is an end that has no answer.
+    /// Whether the event ends an operation without an answer.
     pub(super) fn is_without_answer(self) -> bool {
         matches!(self, Self::Fail | Self::Info)
     }
@@ -218,7 +218,7 @@ functions! {
 }
 
 impl Function {
-    /// Whether its answer may be yes or no.
+    /// Whether the function's answer can be yes or no.
     pub(super) fn answers_with_flag(self) -> bool {
         use Function::{Acquire, Add, CompareAndSet, Contains, Release, Remove};
         matches!(self, CompareAndSet | Acquire | Release | Add | Remove | Contains)

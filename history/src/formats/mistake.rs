@@ -23,7 +23,7 @@ impl Mistake {
         Self { at, message: message.into(), help: help.into(), can_be_cut: false }
     }
 
-    /// The same mistake, which is forgiven at the end of a file if `can_be_cut`.
+    /// If `can_be_cut` is true, the mistake is forgiven at the end of a file.
     #[cold]
     pub(super) fn cut_if(self, can_be_cut: bool) -> Self {
         Self { can_be_cut, ..self }

@@ -29,7 +29,7 @@ pub(super) struct Field {
     pub(super) role: Option<Role>,
     /// Of several names with one role, that with the lowest rank has it.
     pub(super) rank: u8,
-    /// Its place among the names that are remembered.
+    /// The field's index among the remembered names.
     pub(super) number: u8,
 }
 
@@ -40,7 +40,7 @@ pub(crate) struct KnownField {
     pub(crate) name: String,
     /// The role of its name. An ignored field has lost it to another one.
     pub(crate) role: Option<Role>,
-    /// Whether its name says that it is neither a key nor a time.
+    /// Whether the field's name shows that it is neither a key nor a time.
     pub(crate) is_remark: bool,
     /// Where its own name starts, behind those of the maps around it.
     own_start: usize,
@@ -50,7 +50,7 @@ pub(crate) struct KnownField {
     uses: u32,
     /// The unit that its name states, if it has times.
     unit: Option<Unit>,
-    /// Its first different values.
+    /// The first few distinct values in the field.
     values: Vec<Data<'static>>,
 }
 
@@ -68,7 +68,7 @@ impl KnownField {
         }
     }
 
-    /// Whether it may tell apart objects that have the same key.
+    /// Whether the field might distinguish objects that have the same key.
     pub(crate) fn may_be_part_of_key(&self) -> bool {
         const SCOPES: &str = "table bucket namespace ns db database keyspace collection tenant shard partition group column \
                               field run trial seed test";

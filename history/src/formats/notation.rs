@@ -18,9 +18,9 @@ const DEPTH_MAX: u32 = 100;
 /// Why a value could not be read.
 #[derive(Debug)]
 pub(super) enum Stop {
-    /// It continues after the end of the text.
+    /// The value continues past the end of the text.
     Incomplete,
-    /// It is wrong.
+    /// The value is malformed.
     Mistake(Box<Mistake>),
 }
 

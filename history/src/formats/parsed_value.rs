@@ -45,7 +45,7 @@ impl Data<'_> {
         }
     }
 
-    /// Whether it is a list of accesses, which may follow a key.
+    /// Whether the value is a list of accesses, optionally preceded by a key.
     pub(super) fn is_transaction(&self) -> bool {
         self.accesses().is_some()
     }
@@ -60,7 +60,7 @@ impl Data<'_> {
         (!items.is_empty() && items.iter().all(|item| item.to_access().is_some())).then_some(items)
     }
 
-    /// Whether it is a list of two.
+    /// Whether the value is a list of exactly two items.
     pub(super) fn is_pair(&self) -> bool {
         matches!(self, Self::List(items) if items.len() == 2)
     }
@@ -93,7 +93,7 @@ impl Data<'_> {
         (is_yes || is_among(["false", "0", "no", "n", "f"])).then_some(is_yes)
     }
 
-    /// Whether it is more than what programs write for a field that they do not use.
+    /// Whether the value is something other than what programs write for an unused field.
     pub(super) fn is_filled(&self) -> bool {
         !matches!(self, Self::Nil | Self::Integer(0)) && !matches!(self, Self::Text(text) if text.is_empty())
     }
@@ -108,7 +108,7 @@ impl Data<'_> {
         }
     }
 
-    /// The same value without a reference to the file.
+    /// Copies any borrowed text, so that the value no longer refers to the file.
     pub(super) fn into_owned(self) -> Data<'static> {
         match self {
             Self::Nil => Data::Nil,

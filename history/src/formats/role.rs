@@ -117,7 +117,7 @@ impl Role {
         matches!(self, Self::Time | Self::Start | Self::End | Self::Duration)
     }
 
-    /// Whether it tells that an operation starts, or how it ends.
+    /// Whether a field with this role says that an operation starts, or how it ends.
     pub(super) fn is_label(self) -> bool {
         matches!(self, Self::Kind | Self::Outcome | Self::Error | Self::Failed | Self::Unknown)
     }

@@ -38,7 +38,7 @@ impl TimeUnit {
         }
     }
 
-    /// The same for a time as it is written.
+    /// Like `read`, for a time in its written form.
     pub(super) fn read_text(&mut self, text: &str, at: u32) -> Result<u64, Mistake> {
         // Some languages have a comma before the fraction.
         if text.matches(',').count() == 1 && !text.contains('.') {

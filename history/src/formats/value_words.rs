@@ -13,7 +13,7 @@ pub(crate) enum ValueUse {
     Read,
     /// A compare-and-set expects it.
     Expected,
-    /// It stands at the end of a write.
+    /// The value is repeated in the event that ends a write.
     Repeated,
 }
 
@@ -29,7 +29,7 @@ pub(crate) struct ValueWords {
     has_appends: bool,
     /// The usual words for no value that were written.
     pub(crate) written: BTreeSet<String>,
-    /// Those that were taken for nil.
+    /// The words that were assumed to mean nil.
     pub(crate) guessed: BTreeSet<String>,
 }
 

@@ -37,14 +37,14 @@ impl ValueMeaning {
 /// What a word says about an operation. If the fields of a record say several things, the greatest one counts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Meaning {
-    /// It has ended.
+    /// The operation has ended.
     Return,
     Ok,
-    /// Its key has no value.
+    /// The operation's key has no value.
     Absent,
-    /// It ended with an error that does not tell whether it took effect.
+    /// The operation ended with an error that doesn't say whether it took effect.
     Error,
-    /// It did not succeed. Some recorders also say that after a timeout.
+    /// The operation didn't succeed. Some recorders also say this after a timeout.
     Refused,
     Fail,
     Info,
@@ -71,7 +71,7 @@ const PARTS: [(Meaning, &str); 5] = [
     (Meaning::Error, "error exception fail notleader noleader wrongleader"),
 ];
 
-/// Those that say that no answer has come, so that the recorder cannot know of a failure.
+/// The parts of an error's text that mean that no answer arrived, so the recorder can't know that the operation failed.
 const NO_ANSWER: &str = "timeout timedout deadline indeterminate ambiguous uncertain connectionreset connectionlost \
                          connectionclosed connectionaborted brokenpipe";
 
@@ -90,7 +90,7 @@ impl Meaning {
         rows.find(|(_, words)| is_listed(words)).map(|(meaning, _)| *meaning)
     }
 
-    /// The same for a text that is no value, so that it may also be a message or a status of HTTP.
+    /// Like `of`, for text that isn't a value, and so may also be a message or an HTTP status.
     pub(super) fn of_status(text: &str) -> Option<Self> {
         Self::of(text).or_else(|| match text.parse::<u16>() {
             Ok(200 | 201 | 204) => Some(Self::Ok),
@@ -141,7 +141,7 @@ impl Words {
         self.chosen_kind(word).map(Meaning::from)
     }
 
-    /// The same as the type of an event.
+    /// The event type that the user has assigned to a word.
     pub(super) fn chosen_kind(&self, word: &str) -> Option<EventKind> {
         self.outcomes.iter().find(|(_, chosen)| chosen.eq_ignore_ascii_case(word)).map(|(kind, _)| *kind)
     }
@@ -253,7 +253,7 @@ impl Data<'_> {
         if let Data::Boolean(flag) = Data::of_word(text) { Some(flag) } else { None }
     }
 
-    /// Whether it is a text other than a usual word for a success.
+    /// Whether the value is a non-empty string other than a usual word for success.
     pub(super) fn is_other_text_than_ok(&self) -> bool {
         matches!(self, Self::Text(text) if !text.is_empty() && Meaning::of(text) != Some(Meaning::Ok))
     }

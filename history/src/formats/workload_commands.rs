@@ -243,7 +243,7 @@ fn present_value(data: &Data<'_>) -> Option<Value> {
     value(data).filter(|value| *value != Value::Nil)
 }
 
-/// It may be written as a text.
+/// Parses a number, which may also be written as a string.
 fn number<T: std::str::FromStr>(data: &Data<'_>) -> Option<T> {
     value(data)?.text().trim().parse().ok()
 }

@@ -43,7 +43,7 @@ impl Transactions {
         Self::new(initial).split(history.iter().map(|operation| &operation.command))
     }
 
-    /// The same for the commands of a history without positions.
+    /// Like `of`, given only the commands of a history without positions.
     pub(crate) fn split<'a>(self, commands: impl Iterator<Item = &'a Transaction> + Clone) -> Self {
         let mut groups = BTreeMap::new();
         for command in commands.clone() {

@@ -49,7 +49,7 @@ struct Moment<S> {
     state: S,
     /// The latest call of the operations before it.
     last_call: u64,
-    /// Their highest [position](Operation::position).
+    /// The highest [position](Operation::position) among the operations before this moment.
     position: Option<u64>,
 }
 

@@ -55,7 +55,7 @@ impl<C, A> Operation<C, A> {
         }
     }
 
-    /// Whether it certainly took effect, and the state after it is the same in every order.
+    /// Whether the operation certainly took effect, and leaves the same state in every order.
     pub(crate) fn is_checkpoint(&self, model: &impl Model<Command = C, Answer = A>) -> bool {
         self.outcome
             .answer()
@@ -191,7 +191,7 @@ impl<C, A> Recorder<C, A> {
         &self.operations
     }
 
-    /// The same, to change how their answers are stored.
+    /// Mutable access to the operations, for changing how their answers are stored.
     pub(crate) fn operations_mut(&mut self) -> &mut [Operation<C, A>] {
         &mut self.operations
     }

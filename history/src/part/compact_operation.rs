@@ -12,7 +12,7 @@ pub(crate) struct Item {
     pub(crate) effect: NumberedEffect,
     /// The index of the operation in the history.
     pub(crate) operation: u32,
-    /// Whether it certainly took effect. Otherwise it is *optional*.
+    /// Whether the operation certainly took effect. Otherwise it is *optional*.
     pub(crate) is_required: bool,
     /// Whether the answer in the history counts.
     pub(crate) is_answered: bool,

@@ -106,7 +106,7 @@ impl Fields {
         self.writes.get(item)
     }
 
-    /// Whether it is evident that neither item writes a field that the other one uses.
+    /// A quick, conservative test that neither item writes a field that the other uses.
     #[inline]
     pub(crate) fn are_disjoint(&self, left: u32, right: u32) -> bool {
         let ([reads, writes], [other_reads, other_writes]) =

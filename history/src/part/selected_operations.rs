@@ -38,7 +38,7 @@ impl<'a, M: Model> Selection<'a, M> {
 pub(crate) enum Role {
     /// For what the history says.
     Recorded,
-    /// The same, but it may also be left out.
+    /// Like `Recorded`, but the operation may also be left out.
     Optional,
     /// For one whose outcome is unknown.
     Open,

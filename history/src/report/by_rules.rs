@@ -34,7 +34,7 @@ pub(super) struct Recording<'a, C, A> {
     pub(super) command: fn(&C) -> Command,
     /// `None` if it is not known.
     pub(super) answer: fn(&A) -> Option<Answer>,
-    /// Whether its format can state a [`Command::Settle`].
+    /// Whether the history's format can express a [`Command::Settle`].
     pub(super) can_settle: bool,
     /// The nanoseconds of the call and the end of each operation; `None` unless all are known.
     pub(super) times: Option<Vec<[u64; 2]>>,

@@ -136,7 +136,8 @@ impl<'a> ReadChecker<'a> {
         writes
     }
 
-    /// Whether it is shown that no order gives these answers. If `required` is given, the other writers may be left out.
+    /// Whether the search proves that no order explains these answers. If `required` is given, the other writers may be
+    /// left out.
     fn has_no_order(&mut self, reads: &[Use<'a>], required: Option<&[u32]>) -> bool {
         if self.steps_end <= self.checker.steps {
             return false;

@@ -205,7 +205,8 @@ pub(super) fn usual_initial<R: Read>(events: &Events<R>) -> Value {
 /// The number of operations whose reads of lists share their memory.
 pub(super) const BATCH: usize = 1 << 13;
 
-/// It is not generic, so that the models are compiled only once, and in this crate.
+/// Checks the events with the workload's model. This isn't generic, so that the models are compiled only once, in this
+/// crate.
 pub(super) fn check_workload(
     events: &mut dyn EventSource,
     workload: Workload,

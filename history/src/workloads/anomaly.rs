@@ -25,7 +25,7 @@ pub struct Anomaly {
 }
 
 impl Anomaly {
-    /// Its operations are those that the text names, in this order.
+    /// Creates an anomaly whose operations are the ones that `text` names, in the same order.
     pub(super) fn new(rule: Rule, text: Sentence) -> Self {
         let named = text.operations().collect();
         Self { rule, operations: Vec::new(), value: None, has_no_origin: false, text, reasons: Vec::new() }

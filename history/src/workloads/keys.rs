@@ -32,7 +32,7 @@ pub(super) trait Object: Default {
     /// Reports the doubt, unless it is a matter of [`Self::ORDER`]. Then it returns it.
     fn decide_doubt(&self, record: &Record) -> Option<Anomaly>;
 
-    /// Its `operations` that can matter to an order. If reads may be stale, their calls are moved back.
+    /// Selects the `operations` that can affect an order. If reads may be stale, their calls are moved back.
     fn history(
         &self,
         record: &Record,
@@ -59,7 +59,7 @@ struct Key<O> {
     ended: usize,
     /// The value of `ended` at the last search that was decided.
     searched: usize,
-    /// Whether it is in [`Keys::due`], or its search has to wait for the end and the whole budget.
+    /// Whether the key is in [`Keys::due`], or its search has to wait for the end and the full budget.
     is_waiting: bool,
     /// Why its operations have no order.
     disorder: Option<Box<Anomaly>>,

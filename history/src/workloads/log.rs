@@ -20,7 +20,7 @@ pub(super) struct Log {
     subscribers: FxHashMap<u64, Subscriber>,
     /// Each position that was the highest known one, with the operation that showed it.
     highest: Vec<(u64, usize)>,
-    /// The same for acknowledged positions.
+    /// Like `highest`, for acknowledged positions.
     highest_acknowledged: Vec<(u64, usize)>,
     /// The highest position below which the log was said to be trimmed, with the operation that said so.
     trimmed: Option<(u64, usize)>,
@@ -49,7 +49,7 @@ struct Gap {
 /// The appends of one value. Those of nil are the tombstones.
 #[derive(Debug, Default)]
 struct Origin {
-    /// Those that made an entry or may have, in the order of their calls.
+    /// The appends that added an entry or may have, in call order.
     appends: Vec<usize>,
     /// The last one that made none.
     refused: Option<usize>,
@@ -58,7 +58,7 @@ struct Origin {
 
 #[derive(Debug)]
 struct Subscriber {
-    /// Its last subscribe or receive.
+    /// The subscriber's last subscribe or receive.
     operation: usize,
     subscription: Option<Subscription>,
 }

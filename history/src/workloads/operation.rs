@@ -26,7 +26,7 @@ pub enum Command {
     Write {
         /// The register.
         key: Value,
-        /// Its new value.
+        /// The new value.
         value: Value,
     },
     /// Remove the value of a register.
@@ -40,7 +40,7 @@ pub enum Command {
         key: Value,
         /// The value that it must have; nil for none.
         from: Value,
-        /// Its new value.
+        /// The new value.
         to: Value,
     },
     /// Add to a counter, which starts at 0.

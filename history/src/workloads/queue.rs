@@ -28,7 +28,8 @@ pub(super) struct Queue {
     open_takes: usize,
     /// The takes that have ended without an answer, and may have got a message.
     unknown_takes: Vec<usize>,
-    /// Those of them that can no longer get one, each with the time from which that holds. These times ascend.
+    /// The unknown takes that can no longer receive a message, each with the time at which it expired. The times are in
+    /// ascending order.
     expired: IndexMap<usize, u64, FxBuildHasher>,
     /// The last message that each process has taken.
     held: FxHashMap<u64, Held>,
@@ -41,7 +42,7 @@ pub(super) struct Queue {
 /// All that happened to one value. Each put of it adds a copy.
 #[derive(Debug, Default)]
 struct Message {
-    /// Those that took effect or may have.
+    /// The puts that took effect or may have.
     puts: Vec<usize>,
     refused: Option<usize>,
     /// In the order of their ends, as are `takes`.

@@ -127,7 +127,7 @@ impl Record {
         sentence!("`{}` ({})", self.command(operation), Sentence::operation(operation))
     }
 
-    /// The same with its answer, if that says more than "ok".
+    /// Like `name`, but includes the answer if it says more than "ok".
     pub(super) fn name_with_answer(&self, operation: usize) -> Sentence {
         match self.answer(operation).filter(|answer| **answer != Answer::Done) {
             Some(answer) => {
@@ -165,7 +165,7 @@ impl Record {
         self.report_anomaly(self.anomaly(rule, text));
     }
 
-    /// The same for an anomaly about one [value](Anomaly::value).
+    /// Builds an anomaly that concerns a single [value](Anomaly::value).
     pub(super) fn anomaly_about(
         &self,
         rule: Rule,

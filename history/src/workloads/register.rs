@@ -39,7 +39,7 @@ pub(super) struct Register {
 /// The updates that write one value, and its reads.
 #[derive(Debug, Default)]
 struct Origin {
-    /// Those that took effect or may have, in the order of their calls.
+    /// The updates that took effect or may have, in call order.
     updates: Vec<usize>,
     /// The number of these that may still take effect.
     pending: usize,

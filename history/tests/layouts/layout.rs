@@ -111,7 +111,7 @@ impl Layout {
         }
     }
 
-    /// Whether it has the same words for a failure and for an unknown outcome.
+    /// Whether the layout uses the same words for a failure and for an unknown outcome.
     pub(crate) fn hides_failures(&self) -> bool {
         OUTCOMES[self.outcomes].1[1] == OUTCOMES[self.outcomes].1[2]
     }

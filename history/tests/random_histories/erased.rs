@@ -222,7 +222,7 @@ impl Model for Erased {
     }
 }
 
-/// The same history with the types of its model.
+/// Converts an erased history back to its model's types.
 pub(crate) fn typed<M: Model + 'static>(history: &History<Erased>) -> History<M> {
     let operation =
         |Operation { process, command, outcome, call, end, position }: &Operation<Opaque, Opaque>| {

@@ -20,7 +20,7 @@ struct State {
 
 #[derive(Default)]
 struct Client {
-    /// Its open operation, and the outcome once the system has decided it.
+    /// The client's open operation, and its outcome once the system has decided it.
     open: Option<(usize, Command, Option<Outcome<Answer>>)>,
     /// The first and the next position of its subscription.
     subscription: Option<(u64, u64)>,

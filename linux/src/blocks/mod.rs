@@ -23,7 +23,7 @@ pub(crate) struct Blocks {
     programs: BTreeMap<u64, (Option<ProgramKind>, Option<Rc<MappedFile>>)>,
     /// The inodes and names that are reported.
     started: BTreeSet<(u64, String)>,
-    /// Those of this step.
+    /// The reports collected in this step.
     reports: Vec<BlockReport>,
     reached: BTreeMap<ProgramId, Vec<Block>>,
 }

@@ -31,7 +31,7 @@ const SYSTEM_FOLDERS: [&str; 4] = ["/bin/", "/sbin/", "/usr/bin/", "/usr/sbin/"]
 /// Nearly every node runs one of these, so a report does not mention them.
 const SHELLS: [&str; 3] = ["sh", "dash", "bash"];
 
-/// The same for the libraries of the C and C++ runtimes. These are the beginnings of their names.
+/// Name prefixes of the C and C++ runtime libraries, which reports don't mention either.
 const RUNTIME_LIBRARIES: &str =
     "ld- libc. libc- libc++ libdl. libgcc_s. libm. libnss_ libpthread. libresolv. librt. libstdc++. libutil.";
 

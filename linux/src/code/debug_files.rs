@@ -7,7 +7,8 @@ use std::ffi::{CStr, OsStr};
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
-/// It is also searched below each folder above the program, which may be the root of an image or of unpacked packages.
+/// Where separate debug files are installed. We also look for this below every folder above the program, which may be
+/// the root of an image or of unpacked packages.
 const DEBUG_FOLDER: &str = "usr/lib/debug";
 
 /// The bytes of a note before the id of a build.

@@ -8,7 +8,7 @@ use std::sync::Arc;
 /// An inlined copy refers to an abstract function, and that to its declaration. Only a damaged file has a much longer chain.
 const REFERENCES_MAX: usize = 8;
 
-/// It is the same for all copies of a function, whether they are inlined or not.
+/// Identifies a function's declaration, which all its copies share, whether or not they are inlined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Declaration {
     /// Only GCC records the column.

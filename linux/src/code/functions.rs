@@ -18,7 +18,8 @@ impl<'a> Code<'a> {
         Unindexed(self.listed_functions(MOST_SYMBOLS, !is_indexed))
     }
 
-    /// Those of a table with at most so many symbols, and those of `.eh_frame`, in order. One may come twice.
+    /// The functions in the symbol table, if it has at most `most_symbols`, and optionally the ones in `.eh_frame`.
+    /// They are in order, and may contain duplicates.
     pub(super) fn listed_functions(&self, most_symbols: usize, reads_frames: bool) -> Vec<Range<Address>> {
         let symbols = self.file.symbol_table().ok().flatten().map(|(symbols, _)| symbols);
         let symbols = symbols.filter(|symbols| symbols.len() <= most_symbols).into_iter().flatten();

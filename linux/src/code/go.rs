@@ -118,7 +118,7 @@ impl<'a> GoFunction<'a> {
         text(self.table.names, self.field(NAME)?)
     }
 
-    /// Whether it belongs to the runtime or the standard library.
+    /// Whether the function belongs to Go's runtime or standard library.
     pub(super) fn is_standard(&self) -> bool {
         self.name().is_none_or(is_standard)
     }

@@ -7,7 +7,7 @@ use std::ops::Range;
 
 /// Where the sources of standard libraries are, whose functions a compiler inlines.
 const STANDARD_FOLDERS: [&str; 4] = ["/usr/include/", "/include/c++/", "/rustc/", "/rustlib/"];
-/// The same for dependencies.
+/// Where the sources of dependencies are found.
 const DEPENDENCY_FOLDERS: [&str; 5] =
     ["/registry/src/", "/git/checkouts/", "/rust/deps/", "/vendor/", "/third_party/"];
 /// How the names of files end that a tool has written.

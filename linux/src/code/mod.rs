@@ -35,7 +35,7 @@ type Section<'a> = EndianSlice<'a, gimli::LittleEndian>;
 /// An executable or a library. Its addresses are those of the file, without the base at which it is loaded.
 pub(crate) struct Code<'a> {
     file: ElfBytes<'a, LittleEndian>,
-    /// Its segments of code, with their bytes.
+    /// The file's code segments, with their bytes.
     segments: Vec<(ProgramHeader, &'a [u8])>,
     go_table: OnceCell<Option<GoTable<'a>>>,
 }

@@ -81,7 +81,7 @@ impl Kernel {
             .join("\n")
     }
 
-    /// The same as data, without the standard libraries, and without the handler that reports a fault.
+    /// Like `stack`, but as data, and without the standard libraries or the handler that reports a fault.
     pub(crate) fn own_frames(&self) -> Vec<Frame> {
         let mut parts = self.call_addresses().into_iter();
         let part = if self.handled_fault().is_some() { parts.next_back() } else { parts.next() };

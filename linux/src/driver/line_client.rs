@@ -35,7 +35,8 @@ struct Program {
     stdout: DriverPipe,
     /// The beginning of its next line.
     unread: Vec<u8>,
-    /// Whether it has had a `subscribe`, and a `take`. What these leave behind ends with the program.
+    /// Whether the program has received a `subscribe`, and likewise a `take` in the next field. The state that these
+    /// leave behind ends with the program.
     has_subscribed: bool,
     has_taken: bool,
 }

@@ -60,7 +60,7 @@ enum User {
     Operations(Box<Operations>),
     LineClient(Box<LineClient>),
     Operator(Box<Operator>),
-    /// It takes the place of a node, whose processes go on. So the host outlives its server.
+    /// A command that takes over from a node, whose processes keep running. The host therefore outlives its server.
     Command(Box<UserCommand>),
 }
 

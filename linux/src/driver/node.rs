@@ -27,14 +27,15 @@ pub(super) struct Node {
     start: Option<CommandLine>,
     stop_signal: i32,
     tests_itself: bool,
-    /// Whether its exit with 0 alone makes a run one that has checked something. That of a mere service does not.
+    /// Whether an exit with 0 is enough for the run to count as having checked something. For an ordinary service, it
+    /// isn't.
     decides_run: bool,
     is_job: bool,
-    /// Whether its restart policy leaves it ended after an exit with 0.
+    /// Whether the restart policy leaves the node stopped after it exits with 0.
     stays_ended: bool,
-    /// Whether it may wait for good, as a service with `tail -f` does.
+    /// Whether the node may wait forever, as a service that runs `tail -f` does.
     may_idle: bool,
-    /// Whether it must still state that it is ready, for lack of a command that tells.
+    /// Whether the node still has to announce that it is ready, because it has no command that checks.
     owes_readiness: bool,
     phase: Phase,
     /// The command of the phase.
@@ -55,7 +56,7 @@ enum Phase {
     Running,
     /// A program that tests itself has passed, or the node has ended with 0 and never starts again.
     Finished,
-    /// It has had its stop signal.
+    /// The server has been sent its stop signal.
     Stopping,
 }
 

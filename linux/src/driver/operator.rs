@@ -20,7 +20,7 @@ pub(super) struct Operator {
     timeout: u64,
     actions: BTreeMap<String, Action>,
     running: Vec<Task>,
-    /// Those of `operator_commands` that are requests, each with its name and its node.
+    /// The running `operator_commands` that are requests, each with its name and node.
     exchanges: Vec<(String, u64, Exchange)>,
     links: Links,
     /// The nodes for which `after_faults` has failed, each with the time of the next attempt.
@@ -39,7 +39,7 @@ pub(crate) struct MemberChange {
 }
 
 struct Task {
-    /// Its name and its node, in words.
+    /// A description of the task that includes its name and node.
     what: String,
     job: Job,
     purpose: Purpose,

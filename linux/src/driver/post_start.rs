@@ -16,7 +16,7 @@ const DELAY: u64 = 100_000_000;
 
 #[derive(Default)]
 pub(super) struct PostStart {
-    /// Those that have not succeeded yet.
+    /// The hooks that haven't succeeded yet.
     hooks: VecDeque<Hook>,
     /// When the first of them begins.
     due: Option<u64>,

@@ -30,11 +30,11 @@ pub(super) type Variables = BTreeMap<String, String>;
 #[derive(Clone)]
 pub(super) struct Shell {
     folder: String,
-    /// Those that Seaworthy sets for each command of this host.
+    /// The variables that Seaworthy sets for every command on this host.
     given: Variables,
-    /// Those of the file, which may use the others.
+    /// The system file's variables, which may refer to the given ones.
     declared: Variables,
-    /// Those of the role, which may use all of these.
+    /// The role's variables, which may refer to all the others.
     of_role: Variables,
     /// The names of those that the role removes.
     unset: Vec<String>,
@@ -46,7 +46,7 @@ pub(super) struct Shell {
 
 /// A command that has been started, with all processes that descend from it.
 pub(super) struct Job {
-    /// That of its shell.
+    /// The process id of the job's shell.
     pub(super) pid: Pid,
     exit: Option<Exit>,
 }
@@ -121,13 +121,13 @@ impl Shell {
         Self { given, ..shell }
     }
 
-    /// Its commands begin in this directory.
+    /// Sets the directory that commands start in.
     pub(super) fn enter(&mut self, folder: &str) {
         folder.clone_into(&mut self.folder);
         self.given.insert("PWD".into(), folder.to_owned());
     }
 
-    /// Its commands have the home of another user, unless the image sets `HOME`.
+    /// Gives commands another user's home directory, unless the image sets `HOME`.
     pub(super) fn replace_home(&mut self, home: String) {
         if !self.has_home_of_image {
             self.given.insert("HOME".into(), home);
@@ -276,7 +276,7 @@ impl Shell {
 }
 
 impl Job {
-    /// It has no processes, and never ends.
+    /// A job that has no processes, and never ends.
     pub(super) const IDLE: Self = Self { pid: 0, exit: None };
 
     /// How its shell has ended; `None` while that runs.

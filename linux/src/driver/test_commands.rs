@@ -27,7 +27,7 @@ pub(super) struct TestCommands {
     folder: Option<String>,
     suite: Option<CommandLine>,
     running: Vec<RunningCommand>,
-    /// They wait for the end of `install`.
+    /// The orders that are waiting for `install` to finish.
     pub(super) orders: Vec<TestOrder>,
 }
 

@@ -22,7 +22,7 @@ const OUTPUT_BYTES_MAX: usize = 4 << 10;
 
 pub(super) struct Watches {
     all: Vec<Watch>,
-    /// That of `ready`, once it has succeeded.
+    /// The watch for `ready`, once it has succeeded.
     resting: Option<Watch>,
     links: Links,
     period: u64,

@@ -35,7 +35,7 @@ pub(super) struct Debugger {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Cause {
     BetweenSteps,
-    /// It ends, perhaps by the signal of a crash.
+    /// The process is ending, possibly because of a crash signal.
     End(Option<i32>),
     // With the others, its current thread is about to run an instruction.
     Step,

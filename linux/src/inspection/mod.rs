@@ -31,7 +31,7 @@ pub(crate) struct Inspection {
     is_on: bool,
     reports_processes: bool,
     pub(crate) reports_logs: bool,
-    /// Those that are not reported yet.
+    /// The activities that haven't been reported yet.
     activities: Vec<Activity>,
     halts: Vec<Halt>,
     /// The addresses of [`PANIC_FUNCTIONS`] in the processes that halt there.

@@ -13,9 +13,9 @@ const INT3: u8 = 0xcc;
 #[derive(Default)]
 pub(super) struct Traps {
     pub(super) breakpoints: BTreeSet<Address>,
-    /// It comes back after each instruction that writes to one of these.
+    /// The thread traps after every instruction that writes to one of these pages.
     pub(super) watched_pages: BTreeSet<Address>,
-    /// Whether it comes back after one instruction.
+    /// Whether the thread traps after a single instruction.
     pub(super) is_stepping: bool,
 }
 

@@ -57,7 +57,7 @@ impl Buffers {
         Self { storage: Storage::Program(parts), length, done: 0 }
     }
 
-    /// They count the bytes of a read, and store none.
+    /// Makes the buffers count the bytes of a read without storing them.
     pub(super) fn discard_all(&mut self) {
         self.storage = Storage::Program(Vec::new());
     }

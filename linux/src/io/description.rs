@@ -19,11 +19,11 @@ pub(super) struct Description {
     pub(super) inode: Rc<Inode>,
     /// `None` for a regular file or a directory, and with `O_PATH`.
     pub(super) endpoint: Option<Rc<dyn Endpoint>>,
-    /// Those of `F_GETFL`.
+    /// The flags that `F_GETFL` returns.
     pub(super) flags: Cell<i32>,
     pub(super) offset: Cell<u64>,
     pub(super) view: RefCell<View>,
-    /// That of `F_SETOWN`.
+    /// The process set with `F_SETOWN`.
     pub(super) signal_receiver: Cell<Pid>,
 }
 
@@ -63,7 +63,8 @@ pub(super) trait Endpoint: Any {
         None
     }
 
-    /// Whether it can become ready without waking its queue. It then wakes the queue when `readiness` notices that.
+    /// Whether the endpoint can become ready without waking its queue. If so, it wakes the queue when `readiness`
+    /// notices the change.
     fn changes_silently(&self) -> bool {
         false
     }
@@ -83,7 +84,7 @@ pub(super) trait Endpoint: Any {
         Err(Errno::NOTTY.into())
     }
 
-    /// Its last descriptor is gone.
+    /// Called when the endpoint's last descriptor is closed.
     fn close(&self, _: &mut Kernel) {}
 }
 

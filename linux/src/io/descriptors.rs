@@ -45,7 +45,7 @@ impl Table {
     }
 }
 
-/// That of the calling process.
+/// The calling process's table.
 pub(super) fn table(kernel: &mut Kernel) -> &mut Table {
     table_of(kernel, kernel.pid())
 }
@@ -77,7 +77,7 @@ pub(super) fn with_description(
     keeping(kernel, |kernel| description(kernel, fd), attempt)
 }
 
-/// The same for a description that the first attempt makes.
+/// Like `with_description`, for a description that the first attempt creates.
 pub(super) fn keeping(
     kernel: &mut Kernel,
     first: impl FnOnce(&mut Kernel) -> Result<Rc<Description>>,

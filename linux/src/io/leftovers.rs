@@ -90,7 +90,7 @@ impl SegmentFile {
         changes::remove(kernel, &self.place(kernel), false)
     }
 
-    /// Its name is the bytes of its id and its key.
+    /// The file's name is made from the bytes of the segment's id and key.
     fn place(self, kernel: &Kernel) -> Place {
         let (directory, name) = (segments(kernel), bytemuck::bytes_of(&[self.id, self.key]).to_vec());
         let inode = directory.directory().ok().and_then(|body| body.entries.borrow().get(&name).cloned());

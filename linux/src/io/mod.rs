@@ -83,7 +83,7 @@ pub(crate) struct Io {
     mounts: Vec<Rc<Inode>>,
     /// Whether the current call has used a path that may lead to another file next time.
     pub(crate) has_used_changeable_path: bool,
-    /// Whether it has used a path or a descriptor of the disk.
+    /// Whether the current call has used a path or a descriptor on the disk.
     pub(crate) has_used_disk: bool,
     pub(crate) shared_volumes: SharedVolumes,
     wanted_in_tmp: Wanted,

@@ -31,7 +31,7 @@ pub(crate) struct DriverPipe {
 }
 
 impl DriverPipe {
-    /// It is never full.
+    /// Creates a pipe with unlimited capacity.
     pub(crate) fn new(kernel: &mut Kernel) -> Self {
         let pipe = Pipe::new(kernel);
         pipe.capacity.set(usize::MAX);
@@ -61,7 +61,7 @@ impl DriverPipe {
         self.pipe.queue.channel
     }
 
-    /// Whether it is empty, and on the list of an epoll instance.
+    /// Whether the pipe is empty, and an epoll instance is watching it.
     pub(crate) fn is_awaited_by_epoll(&self) -> bool {
         self.pipe.len() == 0 && self.pipe.queue.has_triggers()
     }

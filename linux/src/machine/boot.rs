@@ -11,7 +11,7 @@ use std::ops::Range;
 
 /// The uptime at the beginning of a run.
 const UPTIME: u64 = 1_000 * SECOND;
-/// The same with [`HostFault::DistinctHosts`]. It reaches beyond 2^32 milliseconds.
+/// The range of initial uptimes with [`HostFault::DistinctHosts`], which extends beyond 2^32 milliseconds.
 const DISTINCT_UPTIMES: Range<u64> = UPTIME..60 * 86_400 * SECOND;
 /// The uptime at which a machine that boots starts its server.
 const BOOT_TIMES: Range<u64> = 5 * SECOND..30 * SECOND;
@@ -20,7 +20,7 @@ const FIRST_PID: Pid = 100;
 /// The ids that a real machine has reached when it starts its server.
 const DISTINCT_FIRST_PIDS: Range<u64> = 300..20_000;
 
-/// Those of the machine, as `docs/hosts.md` describes them.
+/// The host faults that concern the machine, as described in `docs/hosts.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum HostFault {
     RealMachine,

@@ -9,7 +9,7 @@ use seaworthy_protocol::host::{HostId, HostIdExt, host_with_number};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
-/// So many clients have a name on each host.
+/// How many clients have a name on each host.
 const NAMED_CLIENTS: u64 = 32;
 
 /// Where Docker has its name server, which the configuration of a proxy often names.
@@ -43,13 +43,13 @@ pub(crate) struct NamedHost {
     pub(crate) address: Ipv4Addr,
     /// The first is the one that it has for itself.
     pub(crate) names: Vec<String>,
-    /// Those of Docker Compose, such as `shop-web-1`, which only the name server knows.
+    /// The Docker Compose names, such as `shop-web-1`, which only the name server knows.
     container_names: Vec<String>,
     /// Such as `n1`, unless a role has taken it. Docker has no such name, so it resolves even while the node is absent.
     usual_name: Option<String>,
     /// The answer to a reverse lookup.
     pub(crate) name_of_address: String,
-    /// Whether it is a node that does not run, in a run with [`HostFault::ContainerDns`].
+    /// Whether the host is a node that isn't running, in a run with [`HostFault::ContainerDns`].
     pub(crate) is_absent: bool,
 }
 
@@ -176,7 +176,7 @@ impl HostNames {
     }
 }
 
-/// Those that the role of a host gives it.
+/// The names that a host gets from its role.
 fn chosen_names(commands: &Commands, nodes: &[u64], host: u64) -> Vec<String> {
     let Some(role) = commands.role_of_host(host) else { return Vec::new() };
     let (position, count) = place_in_role(commands, nodes, host, role);

@@ -44,7 +44,7 @@ pub(crate) struct Machine {
     pub(crate) has_writable_root: bool,
     /// The wall clock at the beginning of a run.
     pub(crate) date: u64,
-    /// That with which each command starts.
+    /// The limit on descriptors that every command starts with.
     pub(crate) descriptor_limit: Limit,
 }
 

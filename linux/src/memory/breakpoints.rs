@@ -15,7 +15,7 @@ use std::rc::Rc;
 pub(crate) const INT3: u8 = 0xcc;
 const CODE: i32 = PROT_READ | PROT_EXEC;
 
-/// Those of one address space.
+/// The breakpoints in one address space.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Breakpoints {
     /// The pages that are closed or open.
@@ -34,7 +34,7 @@ pub(super) struct Breakpoints {
 pub(crate) struct CodePage {
     pub(crate) address: Address,
     pub(crate) file: Rc<MappedFile>,
-    /// Its place in the file.
+    /// The page's offset in the file.
     pub(crate) offset: u64,
     /// The number of pages in its mapping, and in all code of the address space.
     pub(crate) of_mapping: u64,

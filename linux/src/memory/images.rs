@@ -37,13 +37,14 @@ impl Memory {
         (is_small && !self.spaces.values().any(|space| space.layout.is_wiped_on_fork)).then_some(ids)
     }
 
-    /// That of the current space. If it will be forked, only the pages that the checkpoint must map again.
+    /// Captures the current address space. If it will be forked, this includes only the pages that the checkpoint must
+    /// map again.
     pub(crate) fn take_image(&self, is_forked: bool) -> Result<Image, Errno> {
         let parts = self.space().layout.map.parts();
         self.image_of(parts.filter(|(_, mapping)| !is_forked || has_file_in_memory(mapping)), usize::MAX)
     }
 
-    /// That of these parts of mappings. It fails if they have more than `most` written pages.
+    /// Captures these parts of mappings. Fails if they contain more than `most` written pages.
     pub(super) fn image_of<'a>(
         &self,
         parts: impl Iterator<Item = (Range<Address>, &'a Mapping)>,

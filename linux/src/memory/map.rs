@@ -16,13 +16,13 @@ pub(crate) struct MappedFile {
     pub(crate) path: Vec<u8>,
     /// Unique on the host.
     pub(crate) inode: u64,
-    /// Whether it is a file of the real machine, which never changes.
+    /// Whether this is a file on the real machine, which never changes.
     pub(crate) is_input: bool,
     /// Whether [`take_written_pages`](super::Memory::take_written_pages) reports writes to its shared mappings.
     pub(crate) watches_writes: bool,
     /// The id of the description from which it was mapped.
     pub(crate) description: Option<u64>,
-    /// Whether that description forbids shared mappings to become writable.
+    /// Whether the description prevents shared mappings from becoming writable.
     pub(crate) is_read_only: bool,
     /// What is really mapped in its place, if a sweep observes its blocks.
     pub(crate) marked: Option<MarkedCopy>,
@@ -53,7 +53,7 @@ impl Mapping {
         Self { end, protection, is_shared: false, file: None, offset: 0 }
     }
 
-    /// Whether it is private and writable.
+    /// Whether the mapping is private and writable.
     pub(super) fn is_own(&self) -> bool {
         !self.is_shared && self.protection & libc::PROT_WRITE != 0
     }

@@ -30,7 +30,7 @@ pub(crate) type Address = u64;
 
 pub(crate) const PAGE: u64 = 4096;
 
-/// The same in all processes that share the word.
+/// Identifies a word of memory in the same way for every process that shares it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum WordId {
     Private(SpaceId, Address),
@@ -44,7 +44,7 @@ pub(crate) struct Memory {
     spaces: BTreeMap<SpaceId, Space>,
     /// The space of the real process that has the turn.
     current: SpaceId,
-    /// That of the real process which never ends.
+    /// The space of the real process that never exits.
     first: SpaceId,
     last_space: SpaceId,
     /// The last number that a change of a mapping or a family has got.

@@ -72,7 +72,7 @@ impl Memory {
         self.space_mut().layout.changes.insert(range.clone(), change);
     }
 
-    /// That of the current space, which founds one if it has none.
+    /// The current space's family. If it has none, it starts a new one.
     pub(super) fn family(&mut self) -> Family {
         self.last_change += 1;
         let new = Family(self.last_change);
@@ -189,7 +189,7 @@ impl SpareZeros {
         Ok(())
     }
 
-    /// The same, with the pages that an image has there.
+    /// Like `map`, but also restores the pages that `image` has in that range.
     pub(super) fn map_with(&mut self, start: Address, mapping: &Mapping, image: &Image) -> Result<(), Errno> {
         let (range, protection) = (start..mapping.end, libc::PROT_READ | libc::PROT_WRITE);
         if image.range(range.clone()).next().is_none() {

@@ -9,7 +9,7 @@ use crate::outcome::{Errno, Outcome, Result, unsupported};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-/// Those that programs of this start have named, by their ids.
+/// The segments that programs have referred to since the host started, by id.
 pub(super) type Segments = BTreeMap<i32, Segment>;
 
 #[derive(Clone, Debug)]

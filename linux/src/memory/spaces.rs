@@ -48,7 +48,7 @@ pub(super) struct Layout {
     cursor: Address,
     pub(super) heap_end: Address,
     pub(super) breakpoints: Breakpoints,
-    /// Whether it may have pages that a real fork turns into zeros.
+    /// Whether the space may contain pages that a real fork replaces with zeros.
     pub(super) is_wiped_on_fork: bool,
     pub(super) family: Option<Family>,
     pub(super) changes: Changes,

@@ -28,7 +28,7 @@ pub(crate) struct Command {
     pub(crate) environment: Vec<Vec<u8>>,
     pub(crate) directory: Vec<u8>,
     pub(crate) stdio: [Stdio; 3],
-    /// Whether it gets the id [`INIT`]. At most one command of a start does.
+    /// Whether the command gets the process id [`INIT`]. At most one command does for each start of the host.
     pub(crate) is_init: bool,
 }
 

@@ -35,7 +35,7 @@ pub(crate) struct Program {
 pub(super) type Facts = Vec<[u64; 2]>;
 
 impl Program {
-    /// Those at the top of its stack, each of which ends with a zero.
+    /// The strings at the top of the program's stack, each of which is followed by a zero byte.
     fn strings<'a>(&'a self, random: &'a [u8; 16]) -> impl Iterator<Item = &'a [u8]> {
         let own = self.arguments.iter().chain(&self.environment).chain([&self.path]);
         [&random[..], b"x86_64"].into_iter().chain(own.map(Vec::as_slice))

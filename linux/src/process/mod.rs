@@ -48,7 +48,7 @@ pub(crate) struct Process {
     pub(crate) job: Pid,
     pub(crate) group: Pid,
     pub(crate) session: Pid,
-    /// Those of its first thread.
+    /// The credentials of the process's first thread.
     pub(crate) credentials: Rc<Credentials>,
     pub(crate) threads: BTreeSet<Pid>,
     pub(crate) space: SpaceId,
@@ -61,7 +61,7 @@ pub(crate) struct Process {
     pub(crate) limits: [Limit; 16],
     pub(crate) signals: ProcessSignals,
     pub(crate) timers: BTreeMap<i32, Timer>,
-    /// It ends in this way as soon as one of its threads is chosen.
+    /// If set, the process exits this way as soon as one of its threads is scheduled.
     pub(crate) killed: Option<Exit>,
     /// `None` until it has ended.
     pub(crate) exit: Option<Exit>,
@@ -70,13 +70,13 @@ pub(crate) struct Process {
     exit_signal: i32,
     /// The signal that it gets when its parent ends, or 0.
     orphan_signal: i32,
-    /// Whether its parent waits in `vfork`.
+    /// Whether the process's parent is blocked in `vfork`.
     holds_parent: bool,
     niceness: i32,
     settings: Settings,
-    /// Whether it adopts the orphans among its descendants.
+    /// Whether the process adopts its orphaned descendants.
     is_subreaper: bool,
-    /// That of its threads which have ended.
+    /// The CPU time of the threads that have exited.
     cpu_time: u64,
 }
 
@@ -89,7 +89,7 @@ pub(crate) struct Thread {
     linking: Option<Box<linked::Linking>>,
     pub(crate) call: Option<PendingCall>,
     pub(crate) signals: ThreadSignals,
-    /// It ends with a zero.
+    /// The thread's name, terminated by a zero byte.
     pub(crate) name: [u8; 16],
     /// The word that becomes 0 when the thread ends.
     pub(crate) clear_tid: Address,

@@ -125,7 +125,7 @@ impl Scheduler {
         true
     }
 
-    /// Those on which a thread waits.
+    /// The channels that a thread is waiting on.
     pub(crate) fn channels_of(&self, tid: Pid) -> &[Channel] {
         self.waiting.get(&tid).map_or(&[], |wait| &wait.channels)
     }

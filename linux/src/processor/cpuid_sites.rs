@@ -10,7 +10,8 @@ pub(crate) const CPUID: [u8; 2] = [0x0f, 0xa2];
 /// `clts`, which only the real kernel may use. It fails just as a `cpuid` that traps.
 pub(crate) const REPLACED_CPUID: [u8; 2] = [0x0f, 0x06];
 
-/// Its two bytes are frequent, so only those in known functions count. Each function is decoded once.
+/// Finds `cpuid` inside known functions only, because its two bytes often occur by chance. Each function is decoded
+/// once.
 pub(crate) fn in_functions(bytes: &[u8], code: &Code<'_>, part: &Range<usize>) -> Vec<(usize, u8)> {
     let (mut changes, mut decoded, unindexed) = (Vec::new(), 0, LazyCell::new(|| code.unindexed()));
     for site in memmem::find_iter(&bytes[part.clone()], &CPUID).map(|position| (part.start + position) as u64)

@@ -64,7 +64,7 @@ pub(crate) struct Model {
 }
 
 impl Model {
-    /// It asks the real processor, so `cpuid` must not trap yet.
+    /// Queries the real processor, so `cpuid` must not trap yet.
     pub(crate) fn new(cores: u32) -> Self {
         let present = FEATURES.map(|Features { leaf: (leaf, subleaf), register, bits, are_real }| {
             let CpuidResult { eax, ebx, ecx, edx } = __cpuid_count(leaf, subleaf);

@@ -30,7 +30,7 @@ pub(crate) struct Site {
     new: u8,
 }
 
-/// Those in the parts of files that were searched, in order, by inode and offsets of the part.
+/// The sites in each searched part of a file, in order, keyed by the inode and the part's offsets.
 pub(crate) type Sites = BTreeMap<(u64, u64, u64), Vec<Site>>;
 
 impl Kernel {

@@ -12,7 +12,7 @@ use std::os::fd::IntoRawFd;
 use std::os::unix::fs::FileExt;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
-/// It has the path of the file.
+/// The environment variable that holds the cache file's path.
 pub(crate) const VARIABLE: &str = "SEAWORTHY_SEARCH_CACHE";
 
 const RECORDS: u64 = 1 << 16;

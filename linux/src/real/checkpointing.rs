@@ -11,7 +11,7 @@ use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd, RawFd};
 pub(crate) enum Side {
     /// With the bytes of the files that were copied.
     Original(u64),
-    /// Its mappings of files in memory still show the files of the original.
+    /// The new host, whose mappings of in-memory files still refer to the original's files.
     Checkpoint,
 }
 

@@ -105,7 +105,7 @@ impl Fault {
         self.signal == libc::SIGSEGV && self.exception == 14
     }
 
-    /// Whether it is `int3`. Then `rip` is after the instruction.
+    /// Whether the fault came from `int3`, in which case `rip` points after the instruction.
     pub(crate) fn is_breakpoint(&self) -> bool {
         self.signal == libc::SIGTRAP && self.exception == 3
     }
@@ -259,7 +259,7 @@ unsafe extern "C" fn handler() {
     naked_asm!("push {flags}; popfq; jmp {on_signal}", flags = const FIXED_FLAGS, on_signal = sym on_signal)
 }
 
-/// It runs with the program's `fs`, so it must not use thread-local storage.
+/// The signal handler. It runs with the program's `fs`, so it must not use thread-local storage.
 unsafe extern "C" fn on_signal(signal: i32, information: &Information, frame: &mut Frame) {
     let is_program_code = frame.registers.rip < PROGRAM_END;
     let trap = match signal {

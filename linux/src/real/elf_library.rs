@@ -15,7 +15,7 @@ const PAGE: u64 = 4096;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Form {
-    /// It is mapped as one page, and its symbols have the version `LINUX_2.6`.
+    /// A vDSO, which is mapped as one page, and whose symbols have the version `LINUX_2.6`.
     Vdso,
     /// A dynamic linker loads it.
     File,

@@ -64,7 +64,8 @@ impl Floats {
         floats
     }
 
-    /// The same registers give the same bytes on any processor. `xsave` itself may skip a component that is all zeros, or not.
+    /// Encodes the registers identically on every processor. `xsave` itself may or may not skip a component that is all
+    /// zeros.
     pub(crate) fn to_bytes(&self) -> [u8; SIZE] {
         let (mut bytes, mut shown) = ([0; SIZE], UP_TO_AVX);
         bytes[..LEGACY_END].copy_from_slice(&self.0[..LEGACY_END]);

@@ -21,7 +21,7 @@ pub(crate) enum Handover {
     Leave { next: Turn },
     /// Makes a copy of itself, which waits for this turn.
     Fork(Turn),
-    /// The same without the program's memory, whose pages a fork would have to protect one by one.
+    /// Like `Fork`, but without the program's memory, whose pages a fork would have to protect one by one.
     ForkEmpty(Turn),
     /// Makes a second host, with these standard streams and in this process group. Both go on.
     Checkpoint { streams: [OwnedFd; 3], group: u32 },
@@ -32,7 +32,7 @@ static FIRST: AtomicU64 = AtomicU64::new(0);
 static IS_FIRST: AtomicBool = AtomicBool::new(false);
 
 impl Turn {
-    /// It is never freed, because a process may still be waking it when its owner ends.
+    /// A turn is never freed, because a process may still be waking it when its owner exits.
     pub(crate) fn new() -> Self {
         Self(Box::leak(Box::new(AtomicU32::new(0))))
     }

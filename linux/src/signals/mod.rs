@@ -157,7 +157,7 @@ impl ProcessSignals {
         }
     }
 
-    /// Whether its children vanish when they end.
+    /// Whether the process's children are reaped automatically when they exit.
     pub(crate) fn ignores_children(&self) -> bool {
         self.action(SIGCHLD).handler == IGNORE || self.action(SIGCHLD).has(libc::SA_NOCLDWAIT)
     }
@@ -178,7 +178,8 @@ pub(crate) struct ThreadSignals {
     /// The mask to restore, while a call waits with another one.
     saved_mask: Option<u64>,
     pending: Pending,
-    /// Whether it takes the signals of its process. As on Linux, a signal interrupts only the thread chosen for it.
+    /// Whether the thread was chosen to take its process's signals. As on Linux, a signal interrupts only the chosen
+    /// thread.
     is_chosen: bool,
     alternate_stack: AlternateStack,
     /// The last one whose handler has not returned.

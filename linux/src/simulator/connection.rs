@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 /// The pipes to the simulator. If one closes, the host ends.
 #[derive(Default)]
 pub(crate) struct Connection {
-    /// It begins with the current line.
+    /// The received bytes, starting with the current line.
     received: Vec<u8>,
     line_length: usize,
     unsent: Vec<u8>,

@@ -21,7 +21,7 @@ const FOR_PEOPLE: [&str; 8] =
 /// Why a host stops.
 #[derive(Debug)]
 pub(crate) enum Ending {
-    /// Its program has ended.
+    /// The host's program has exited.
     Exit { code: i32, text: String },
     /// A command cannot be run, or does not keep to its contract. No fault explains that.
     Error(String),
@@ -31,7 +31,7 @@ pub(crate) enum Ending {
 
 #[derive(Debug)]
 pub(crate) struct Output {
-    /// That of the system file.
+    /// The system file's folder on the real machine.
     pub(crate) real_folder: PathBuf,
     /// The items of each field that is a list, as JSON with a comma before each.
     lists: BTreeMap<&'static str, Vec<u8>>,

@@ -21,7 +21,7 @@ pub(crate) struct Input {
     /// The fault points that fire.
     #[serde(default)]
     pub(crate) fires: Vec<String>,
-    /// That of the rule by which `stall` fires.
+    /// The code location from the rule that fires `stall`.
     pub(crate) place: Option<CodePlace>,
     /// In place of that of the start.
     pub(crate) keeps_log: Option<bool>,
@@ -105,7 +105,7 @@ pub(crate) struct Failure {
     pub(crate) text: String,
     /// The frames of its own code, from the innermost on. Empty for a plain exit.
     pub(crate) frames: Vec<Frame>,
-    /// Its last writes to stdout and stderr.
+    /// The process's last writes to stdout and stderr.
     pub(crate) printed: Vec<String>,
 }
 

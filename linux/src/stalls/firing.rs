@@ -32,15 +32,16 @@ pub(super) enum Reach {
 pub(super) struct Firing {
     pub(super) is_short: bool,
     pub(super) reach: Reach,
-    /// That of its question, since the start of the host.
+    /// Which evaluation of the fault point this is, counted since the host started.
     pub(super) number: u64,
     /// The time after which it waits no longer.
     pub(super) deadline: u64,
     /// How often threads may still pass its sites. That reaches the later rounds of a loop.
     passes_left: u64,
-    /// The same for a thread that no other one could overtake. That saves the firing for a later phase of its program.
+    /// Like `passes_left`, for a thread that no other could overtake. This saves the firing for a later phase of the
+    /// program.
     lone_passes_left: u64,
-    /// That of its stall, in nanoseconds.
+    /// The length of the stall, in nanoseconds.
     pub(super) length: u64,
     key: u64,
     /// About so many pages of each file are selected, so that a large program costs no more than a small one.
@@ -110,7 +111,7 @@ impl Firing {
         }
     }
 
-    /// Whether it stalls the thread at a system call, or begins to follow it there.
+    /// Whether the firing stalls the thread at this system call, or starts following it there.
     pub(super) fn selects_spot(&self, spot: Spot, has_read: bool, visits: &Visits) -> bool {
         match self.reach {
             _ if self.needs_sites() => false,

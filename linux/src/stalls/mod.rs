@@ -68,7 +68,7 @@ pub(crate) struct Stalls {
     reads: BTreeMap<Address, u32>,
 }
 
-/// That of a thread.
+/// An ongoing stall of one thread.
 pub(crate) struct Stall {
     end: u64,
     /// `None` for a preemption. Only a recorded run has the text.

@@ -2,7 +2,7 @@
 
 use std::collections::VecDeque;
 
-/// So many of the latest gaps count.
+/// How many of the most recent gaps are considered.
 const GAPS: usize = 15;
 /// The gap of a server that has not worked yet, in nanoseconds.
 const FIRST_GAP: u64 = 1_000_000;

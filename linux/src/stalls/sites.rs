@@ -40,7 +40,7 @@ pub(super) enum Kind {
 #[derive(Default)]
 pub(super) struct Sites(Vec<(Weak<MappedFile>, Option<FileSites>)>);
 
-/// Its addresses are those of the file.
+/// The stall sites of one file. Addresses are the file's own, without the base at which it is loaded.
 struct FileSites {
     unindexed: Unindexed,
     /// The words through which it calls the locks of other files.
@@ -59,7 +59,7 @@ struct FileSites {
 /// A function that has at least one site.
 #[derive(Clone, Default)]
 pub(super) struct Function {
-    /// Its offset in the file.
+    /// The function's offset in the file.
     pub(super) start: u64,
     pub(super) is_unchanged: bool,
     /// By their distance from the start, in order.

@@ -17,7 +17,7 @@ const POLLING_TIME: u64 = SECOND / 1_000;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Timer {
     clock: i32,
-    /// Its signal is 0 if it sends none.
+    /// The signal to send, whose number is 0 if the timer sends none.
     information: SignalInfo,
     /// The one thread that gets the signal.
     thread: Option<Pid>,

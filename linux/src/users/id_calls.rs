@@ -162,7 +162,7 @@ impl Ids {
         })
     }
 
-    /// It reports no refusal.
+    /// Changes the id used for files, if that is allowed. A refusal isn't reported.
     fn with_id_of_files(self, id: u32, is_privileged: bool) -> Self {
         if id != UNCHANGED && (is_privileged || self.has(id)) { Self { of_files: id, ..self } } else { self }
     }

@@ -25,9 +25,9 @@ pub(crate) mod capability {
     pub(crate) const SETUID: u64 = 1 << 7;
     pub(crate) const SETPCAP: u64 = 1 << 8;
     pub(crate) const SYS_CHROOT: u64 = 1 << 18;
-    /// Those that follow the user id for files.
+    /// The capabilities that follow the file system user id.
     pub(super) const OF_FILES: u64 = 0x1_0800_021f;
-    /// Those that Docker leaves to a container.
+    /// The capabilities that Docker grants a container.
     pub(super) const OF_CONTAINERS: u64 = 0xa804_25fb;
 }
 
@@ -38,9 +38,9 @@ const KEEP_CAPABILITIES: u64 = 1 << 4;
 const NO_AMBIENT_RAISE: u64 = 1 << 6;
 
 pub(crate) struct Users {
-    /// Those of the driver, with which each command begins.
+    /// The driver's credentials, which every command starts with.
     pub(crate) first: Rc<Credentials>,
-    /// They take the place of `first` while the driver starts a command that has a user of its own.
+    /// Replaces `first` while the driver starts a command that has its own user.
     pub(crate) of_command: Option<Rc<Credentials>>,
     /// The home directory of the user of `first`, if the root has its own accounts.
     pub(crate) home: Option<String>,
@@ -64,7 +64,7 @@ pub(crate) struct Credentials {
     gains_no_privileges: bool,
 }
 
-/// Those of a user, or of a group.
+/// The set of user ids, or of group ids, that a thread has.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Ids {
     pub(crate) real: u32,
@@ -96,7 +96,7 @@ impl Credentials {
         Self { user, group, groups, bounding, ..Self::default() }.after_exec([None; 2])
     }
 
-    /// That of its new files.
+    /// The owner of the files that these credentials create.
     pub(crate) fn owner(&self) -> Owner {
         [self.user.of_files, self.group.of_files]
     }
@@ -109,7 +109,7 @@ impl Credentials {
         self.group.of_files == group || self.groups.contains(&group)
     }
 
-    /// Whether it has the rights of the owner of a file.
+    /// Whether these credentials have the rights of a file's owner.
     pub(crate) fn acts_as(&self, [user, _]: Owner) -> bool {
         self.user.of_files == user || self.may(capability::FOWNER)
     }
@@ -119,7 +119,7 @@ impl Credentials {
             || [self.user.real, self.user.effective].iter().any(|id| [other.real, other.saved].contains(id))
     }
 
-    /// Those with which `access` checks a path.
+    /// The credentials that `access` uses to check a path.
     pub(crate) fn of_real_user(&self) -> Self {
         let mut real = self.clone();
         (real.user.of_files, real.group.of_files) = (self.user.real, self.group.real);
@@ -160,7 +160,7 @@ impl Credentials {
 }
 
 impl Kernel {
-    /// Those for which the kernel acts.
+    /// The credentials that the kernel is currently acting for.
     pub(crate) fn credentials(&self) -> &Credentials {
         let caller = self.threads.get(&self.tid()).filter(|_| self.users.is_in_call);
         caller

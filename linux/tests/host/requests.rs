@@ -12,7 +12,7 @@ struct Client {
     host: Host,
     /// The node and the port of each connection so far.
     connections: Vec<(u64, u16)>,
-    /// That of the last connection.
+    /// The stream number of the last connection.
     stream: u64,
     sent: Vec<u8>,
     is_listening: bool,

@@ -38,7 +38,7 @@ pub struct MixedLoad {
     pub snapshots: usize,
     /// Memory of the largest server process at the end, in bytes. 0 if the system does not report it.
     pub memory: u64,
-    /// Its highest memory so far, in bytes.
+    /// The highest memory use of that process so far, in bytes.
     pub peak_memory: u64,
     /// A restart after the load.
     pub restart: restart::Restart,

@@ -196,9 +196,9 @@ impl<A: Application> ServerHandle<A> {
 pub struct Status {
     /// The server.
     pub id: NodeId,
-    /// Its current role.
+    /// The server's current role.
     pub role: Role,
-    /// Its current term.
+    /// The server's current term.
     pub term: Term,
     /// The leader of the term; `None` if the server does not know it.
     pub leader: Option<NodeId>,

@@ -28,7 +28,7 @@ pub(crate) struct StateHashes(Mutex<Inner>);
 
 #[derive(Debug, Default)]
 struct Inner {
-    /// Those after every [`INTERVAL`]th entry, ascending.
+    /// The hashes after every [`INTERVAL`]th entry, in ascending order.
     kept: VecDeque<StateHash>,
     latest: Option<StateHash>,
     different: BTreeSet<NodeId>,

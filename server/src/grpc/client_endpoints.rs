@@ -53,7 +53,7 @@ impl Endpoints {
         Self { servers: Arc::new(servers), tls, channels: Arc::default() }
     }
 
-    /// The same connections, for clients of the application of this name.
+    /// Uses these connections for clients of the named application.
     pub fn for_application<A: Application>(self, name: ApplicationName) -> TypedEndpoints<A> {
         TypedEndpoints { endpoints: self, name, application: PhantomData }
     }

@@ -197,9 +197,9 @@ pub(super) struct Introductions {
 /// What a server tells new servers.
 #[derive(Clone, Debug)]
 pub(super) enum Reply {
-    /// It is new itself, and is about to found a cluster.
+    /// The server is new too, and is about to found a cluster.
     New { directory: u64, members: Vec<u64> },
-    /// It belongs to the cluster, which it has founded together with these directories.
+    /// The server belongs to the cluster, which it founded together with these directories.
     Member(Arc<BTreeMap<NodeId, u64>>),
 }
 

@@ -7,7 +7,7 @@ use std::ops::Range;
 use std::sync::LazyLock;
 use std::sync::atomic::{AtomicUsize, Ordering};
 
-/// These ports are below those that the system assigns by itself. It could give one of those to any other socket before the
+/// Ports below the system's ephemeral range. The system could give an ephemeral port to another socket before the
 /// server starts, or while it is down.
 const PORTS: Range<u16> = 10_000..32_000;
 

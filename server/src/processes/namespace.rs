@@ -65,8 +65,8 @@ impl Namespace {
         root.into()
     }
 
-    /// The same command, to be run inside the namespace. `nsenter` replaces itself with the program, so that the
-    /// process id stays the same.
+    /// Wraps a command so that it runs inside the namespace. `nsenter` replaces itself with the program, so the process
+    /// id stays the same.
     pub(super) fn command_inside(&self, command: &Command) -> Command {
         let mut inside = Command::new("nsenter");
         let file = format!("{}=/proc/{}/ns/{}", self.kind.option(), self.keeper(), self.kind.file());

@@ -77,7 +77,7 @@ fn an_import_from_above_or_through_the_root_is_found() {
     assert_eq!(violations(&Modules::read("src/lib.rs", &read).of_top_level()), expected);
 }
 
-/// These defaults are our Raft, and need no import.
+/// The `Default` implementations select our Raft without an import, so the rule about imports wouldn't catch them.
 #[test]
 fn no_layer_below_the_frontend_assumes_our_raft() {
     // `parse` reads the bundled scenarios, which are written for our Raft.

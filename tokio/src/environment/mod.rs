@@ -33,11 +33,12 @@ static STEP_SECONDS: LazyLock<Result<u32, String>> = LazyLock::new(|| {
 /// loop soon, and at the same place in each run.
 const POLLS_PER_SECOND: u64 = 1_000_000;
 
-/// The same after a refusal. A step that ends by itself leaks nothing, but a loop may wait for what was refused.
+/// The limit on polls after a refusal. A step that ends by itself leaks nothing, but a loop may be waiting for what was
+/// refused.
 const POLLS_AFTER_REFUSAL: u64 = 100_000;
 
 thread_local! {
-    /// It has no destructor, because allocators read the clock while a thread begins and ends.
+    /// This has no destructor, because allocators read the clock while a thread starts and exits.
     static CURRENT: Cell<*const Environment> = const { Cell::new(ptr::null()) };
     /// Whether a host has drawn random numbers on this thread.
     static HAS_DRAWN: Cell<bool> = const { Cell::new(false) };
@@ -70,7 +71,7 @@ pub(crate) trait Machine {
         false
     }
 
-    /// Whether its kernel is in the middle of an operation.
+    /// Whether the host's kernel is in the middle of an operation.
     fn is_in_kernel(&self) -> bool {
         false
     }

@@ -6,7 +6,7 @@ const RUNTIME: [&str; 10] =
 
 struct Frame<'a> {
     function: &'a str,
-    /// Its file, line and column, if the program has them.
+    /// The frame's file, line and column, if the program has that information.
     line: Option<&'a str>,
 }
 

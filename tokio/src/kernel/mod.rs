@@ -72,7 +72,7 @@ pub(crate) enum Event {
 pub(crate) struct SharedKernel(Arc<Mutex<Kernel>>);
 
 impl SharedKernel {
-    /// Its disk must be [mounted](Kernel::mount) next.
+    /// Creates the kernel for a start of a host. You must [mount](Kernel::mount) its disk next.
     pub(crate) fn new(start: &HostStart, nodes: Vec<HostId>, now: Duration) -> Self {
         let is_on = |fault| start.faults.contains(&fault);
         let mut kernel = Kernel {
@@ -99,7 +99,7 @@ impl SharedKernel {
         Self(Arc::new(Mutex::new(kernel)))
     }
 
-    /// That of the host whose code runs.
+    /// The kernel of the host whose code is currently running.
     pub(crate) fn current() -> io::Result<Self> {
         CURRENT.with_borrow(Clone::clone).ok_or_else(|| {
             io::Error::other("the sockets and files of seaworthy_tokio work only in a simulated host")

@@ -74,7 +74,7 @@ impl TcpSocket {
         fail(libc::EAFNOSUPPORT)
     }
 
-    /// It matters only with the host fault `time_wait`. [`TcpListener::bind`] always sets it.
+    /// Sets `SO_REUSEADDR`, which only matters with the `time_wait` host fault. [`TcpListener::bind`] always sets it.
     pub fn set_reuseaddr(&self, reuseaddr: bool) -> io::Result<()> {
         self.state().reuses_address = reuseaddr;
         Ok(())

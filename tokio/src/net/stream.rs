@@ -180,7 +180,7 @@ macro_rules! readable {
     };
 }
 
-/// The same for `AsyncWrite`.
+/// Implements `AsyncWrite` for a stream, or for a type that dereferences to one.
 macro_rules! writable {
     ($type:ty) => {
         impl AsyncWrite for $type {

@@ -15,12 +15,12 @@ use tokio::sync::SetOnce;
 pub struct Node(pub(super) HostId);
 
 impl Node {
-    /// Its number, from 1. A client has its own number, and the operator 0.
+    /// Returns the node's number, starting at 1. A client has its own number, and the operator's is 0.
     pub fn id(self) -> u64 {
         self.0.node().map_or(self.0.client().unwrap_or_default().into(), |node| node.get())
     }
 
-    /// Its IP address with a port, as in 10.0.0.2:80.
+    /// Returns the node's IP address with the given port, such as 10.0.0.2:80.
     pub fn address(self, port: u16) -> SocketAddr {
         address(self.0, port)
     }
@@ -76,7 +76,7 @@ pub(super) struct Shared {
     pub(super) statements: Mutex<Statements>,
 }
 
-/// Those of the current step.
+/// The marks and facts of the current step.
 #[derive(Default)]
 pub(super) struct Statements {
     pub(super) marks: Vec<&'static str>,

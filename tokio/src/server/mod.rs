@@ -107,12 +107,14 @@ pub trait Server: Default + 'static {
         ))
     }
 
-    /// Its timeouts, by which faults and the limits for progress scale, and its numbers of nodes, which may be just 1.
+    /// Declares the server's timeouts, which faults and progress limits are scaled to, and its cluster sizes, which may
+    /// be just 1.
     fn design() -> Design {
         Design::new()
     }
 
-    /// Its workloads, its disk, its operator commands, its supervisor, and the faults that it does not claim to survive.
+    /// Declares the server's workloads, disk, operator commands and supervisor, and the faults that it isn't designed
+    /// to survive.
     fn server_design() -> ServerDesign {
         ServerDesign::new()
     }

@@ -18,7 +18,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 use tokio::task::spawn_local;
 
-/// That of the protocol of servers.
+/// The revision of the server protocol that this crate implements.
 const REVISION: u32 = 3;
 
 /// The system under test that runs the server `S`, as in `System::<Process<S>>::new()`.

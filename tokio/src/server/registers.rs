@@ -18,9 +18,9 @@ pub struct Registers(BTreeMap<String, String>);
 #[allow(missing_docs)]
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Command {
-    /// Its answer is [`Answer::Value`].
+    /// Reads a key. Answer with [`Answer::Value`].
     Read { key: String },
-    /// Its answer is [`Answer::Written`].
+    /// Writes a key. Answer with [`Answer::Written`].
     Write { key: String, value: String },
 }
 

@@ -10,7 +10,7 @@ use tokio::sync::Notify;
 use tokio::task::{AbortHandle, spawn_local};
 use tokio::time::timeout;
 
-/// So many entries may wait for the simulator, which thereby sets the speed of the subscriber.
+/// How many entries may be waiting for the simulator, which thereby controls the subscriber's speed.
 const WAITING_ENTRIES_MAX: usize = 16;
 
 /// A client's request for the entries of a log.

@@ -172,7 +172,7 @@ fn only_the_wall_clock_steps_and_a_restart_keeps_it() {
     assert_eq!(seen("two_clocks", "", &[back, r#"{"kill": [1]}"#, RESTART])[0], ["500ms [-4700, -4200]"]);
 }
 
-/// Its first start fails.
+/// A program whose first start fails.
 pub(crate) async fn second_attempt(_: &Host) -> Result<Transcript, Error> {
     if File::create_new("/data/attempt").await.is_ok() {
         return Err("it cannot join".into());

@@ -40,7 +40,7 @@ type Transcript = Vec<String>;
 
 type Program = for<'a> fn(&'a Host) -> Pin<Box<dyn Future<Output = Result<Transcript, Error>> + 'a>>;
 
-/// Those of the programs that have ended, by their name and node.
+/// The transcripts of the programs that have ended, by name and node.
 static TRANSCRIPTS: Mutex<BTreeMap<(&str, u64), Transcript>> = Mutex::new(BTreeMap::new());
 
 macro_rules! programs {
@@ -152,14 +152,14 @@ fn take_transcripts(program: &'static str) -> [Transcript; 2] {
     transcripts.map(|transcript| transcript.expect("the program has ended"))
 }
 
-/// Those of both nodes, after a run that passes.
+/// Runs a program, asserts that the run passes, and returns both nodes' transcripts.
 fn transcripts(program: &'static str, seed: u64) -> [Transcript; 2] {
     let report = run(program, seed);
     assert_eq!(report.verdict, Verdict::Ok, "{report:?}");
     take_transcripts(program)
 }
 
-/// The same with events, which may be those that only a server has.
+/// Like `transcripts`, with a timeline, which may include events that only a server has.
 fn transcripts_with(program: &'static str, timeline: &str) -> [Transcript; 2] {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("test.json");

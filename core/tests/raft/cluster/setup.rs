@@ -40,7 +40,7 @@ impl Options {
         })
     }
 
-    /// These options with a changed configuration.
+    /// Applies `set` to the nodes' configuration.
     pub(crate) fn with(mut self, set: impl FnOnce(&mut Config)) -> Self {
         set(&mut self.config);
         self

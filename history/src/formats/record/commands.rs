@@ -7,7 +7,7 @@ use crate::formats::parsed_value::Data;
 use crate::formats::role::Role;
 
 impl<'a> Record<'a> {
-    /// Whether its command is an object, or a text with one.
+    /// Whether the record's command is an object, or a string that contains one.
     pub(super) fn has_workload_command(&self) -> bool {
         let is_object = |command: &Data<'_>| command.fields().is_some();
         self.get(Role::Command).is_some_and(is_object) || self.has_quoted_command()

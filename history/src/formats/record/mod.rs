@@ -51,7 +51,8 @@ pub(super) struct RecordReader {
     pub(super) written: WrittenTexts,
     /// See [`Sample::has_unset_times`](super::conventions::Sample::has_unset_times).
     pub(super) has_unset_times: bool,
-    /// Whether it only learns the habits. It then passes over mistakes, which a later record may resolve.
+    /// Whether the reader is only learning the file's habits. If so, it skips mistakes, which a later record may
+    /// resolve.
     pub(super) is_learning: bool,
     /// The open operation of each process, if [`Habits::has_nameless_ends`].
     open: BTreeMap<String, Function>,

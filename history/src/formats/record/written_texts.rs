@@ -27,7 +27,7 @@ impl WrittenTexts {
         self.0.contains(&FxBuildHasher.hash_one(word))
     }
 
-    /// Whether it is certain that no operation so far has written this text.
+    /// Whether we can be certain that no operation so far has written this text.
     pub(super) fn lacks(&self, word: &str) -> bool {
         self.0.len() < TEXTS_MAX && !self.contains(word)
     }

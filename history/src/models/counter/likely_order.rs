@@ -28,7 +28,7 @@ struct Node {
     parent: usize,
     /// The addition that led here; `None` if spares did.
     addition: Option<u32>,
-    /// Its place in [`Search::used`].
+    /// The node's position in [`Search::used`].
     used: usize,
     penalty: usize,
 }

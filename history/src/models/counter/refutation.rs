@@ -17,7 +17,7 @@ pub(crate) enum Refutation {
     Bounds { read: u32, least: i64, most: i64 },
     /// A read is below an earlier one, and nothing is subtracted.
     Decrease { read: u32, earlier: u32 },
-    /// These operations have no order from any sum. They are sorted by end.
+    /// The listed operations can't be ordered, whatever sum they start from. They are sorted by end time.
     Window(Vec<u32>),
 }
 

@@ -18,7 +18,7 @@ pub(super) struct Entry {
     /// The sum that it read; `None` for an addition, and for a read whose answer is not known.
     pub(super) read: Option<i64>,
     pub(super) added: i64,
-    /// Its bit in [`Point::done`]. No concurrent operation has the same one.
+    /// The operation's bit in [`Point::done`], which no concurrent operation shares.
     pub(super) bit: u64,
 }
 

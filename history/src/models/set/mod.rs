@@ -55,7 +55,7 @@ impl Set {
         Self::split(history.iter().map(|operation| &operation.command))
     }
 
-    /// The same for the commands of a history without positions.
+    /// Like `of`, given only the commands of a history without positions.
     pub(crate) fn split<'a>(mut commands: impl Iterator<Item = &'a SetCommand>) -> Self {
         Self { is_split: commands.all(|command| *command != SetCommand::Read) }
     }

@@ -48,7 +48,7 @@ impl Choice {
 }
 
 impl Convention {
-    /// Its flag, the value that stands for it, and the one for its opposite.
+    /// The convention's flag, followed by the value that selects it and the value that selects its opposite.
     fn flag(self) -> [&'static str; 3] {
         match self {
             Self::DigitsAreNumbers => ["--digits", "number", "text"],

@@ -45,9 +45,9 @@ impl fmt::Display for Dependence {
 
 /// The result of a reading with the alternatives of some guesses.
 enum Trial {
-    /// It has the same verdict, and has made these guesses.
+    /// The reading gave the same verdict, and made these guesses.
     Same(Vec<Guess>),
-    /// It has the other verdict, or may have it.
+    /// The reading gave the opposite verdict, or might give it.
     Other { is_certain: bool },
     /// The file is not meant so.
     Wrong,

@@ -15,7 +15,7 @@ pub(super) struct Evidence {
     answers: u64,
     /// The first value that was written, after its key.
     first_write: Option<(Option<Value>, Value)>,
-    /// Whether that value was written to that key again.
+    /// Whether the value in `first_write` was written to the same key again.
     repeats_write: bool,
     /// Whether a value was written that is not [empty](is_empty).
     has_values: bool,
@@ -117,7 +117,7 @@ impl Evidence {
     }
 }
 
-/// Whether it is nil, the empty text, a text such as `N/A`, or a list with nothing else.
+/// Whether the value is nil, an empty string, a placeholder such as `N/A`, or a list of only those.
 fn is_empty(data: &Data<'_>) -> bool {
     match data {
         Data::Nil => true,

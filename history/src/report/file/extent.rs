@@ -10,9 +10,9 @@ const GAP_RATIO: u128 = 100;
 #[derive(Clone, Debug)]
 pub(super) struct Extent {
     pub(super) clients: Vec<u64>,
-    /// Whether it has one client, which does one operation after another.
+    /// Whether the file has a single client, whose operations don't overlap.
     pub(super) is_one_client: bool,
-    /// Whether it has other operations than reads.
+    /// Whether the file contains any operations other than reads.
     pub(super) has_changes: bool,
     pub(super) keys: Vec<u64>,
     /// The earliest and the latest time.

@@ -18,7 +18,7 @@ pub(super) struct Survey {
     /// The number of events that it has seen, and the most that it looks at.
     events: usize,
     events_max: usize,
-    /// Whether it remembers values. That would take long for reads of whole sets or lists.
+    /// Whether the survey remembers values, which would be slow for reads of whole sets or lists.
     has_values: bool,
     /// The first value that a read returned, other than nil.
     pub(super) first_read: Option<Value>,
@@ -33,7 +33,7 @@ pub(super) struct Survey {
     clients: FxHashMap<u64, (u64, Option<u64>)>,
     /// For each value its first write: the key, and when it started.
     written: FxHashMap<u64, (u64, u64)>,
-    /// The same for the writes of that value to other keys, by key and value.
+    /// When a value was first written to each of the other keys, indexed by key and value.
     written_again: FxHashMap<(u64, u64), u64>,
     last_written: Option<Value>,
     /// Keys with values that no line before them has written: how each was used first, and when.
@@ -42,7 +42,7 @@ pub(super) struct Survey {
     /// Whether a client started an operation before its last one had ended.
     overlaps_itself: bool,
     has_changes: bool,
-    /// It sees all events.
+    /// Unlike the rest of the survey, this sees every event.
     pub(super) evidence: Evidence,
 }
 
@@ -150,7 +150,7 @@ impl Survey {
         self.written.contains_key(&FxBuildHasher.hash_one(value))
     }
 
-    /// Whether it ends with a text that was appended.
+    /// Whether the value ends with text that was appended.
     pub(super) fn is_composed(&self, value: &Value) -> bool {
         let text = value.text();
         self.has_appends && text.char_indices().any(|(at, _)| self.is_written(&text[at..].into()))
@@ -204,7 +204,7 @@ impl Survey {
     }
 }
 
-/// Whether it is 0 or the empty text.
+/// Whether the value is 0 or an empty string.
 pub(super) fn is_blank(value: &Value) -> bool {
     matches!(value, Value::Integer(0)) || matches!(value, Value::Text(text) if text.is_empty())
 }

@@ -16,15 +16,15 @@ pub(super) const ACYCLIC: u32 = u32::MAX;
 /// Why one transaction comes before another one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum Kind {
-    /// Its element `earlier` is before the other's element `later` (a write dependency).
+    /// The first transaction's element `earlier` precedes the other's element `later` (a write dependency).
     Write,
-    /// The same, although no read shows these elements.
+    /// Like `Write`, but no read shows these elements.
     AssumedWrite,
     /// The other one read its element `earlier` (a read dependency).
     Read,
-    /// It read the list without the other's element `later` (an anti-dependency).
+    /// The first transaction read the list without the other's element `later` (an anti-dependency).
     Miss,
-    /// It ended before the other one began.
+    /// The first transaction ended before the other began.
     Time,
     /// Continues the edge before it, from a vertex that is no transaction. Such vertices save edges between all pairs.
     Link,

@@ -33,7 +33,7 @@ pub(super) struct List {
 pub(super) struct Element {
     /// The transactions that append it and are not aborted, once per append.
     pub(super) writers: Vec<usize>,
-    /// Its first position in [`List::order`].
+    /// The element's first position in [`List::order`].
     pub(super) position: Option<usize>,
     /// How often it is there.
     copies: usize,

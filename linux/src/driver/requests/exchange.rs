@@ -32,7 +32,7 @@ pub(in crate::driver) struct Exchange {
     question: Question,
     steps: Vec<Step>,
     address: SocketAddr,
-    /// That of the last redirect.
+    /// The path from the last redirect.
     path: Option<String>,
     restarts: u32,
     /// `None` before the first statement, and after the end.
@@ -227,7 +227,7 @@ impl Exchange {
         kernel.machine.nodes.iter().any(|node| names.address_of(*node) == ip).then_some((ip, port).into())
     }
 
-    /// That of a variable in a step.
+    /// The value of a variable in a step.
     fn value(&self, name: &str, step: &Step, shell: &Shell) -> Value {
         let Question { node, variables, .. } = &self.question;
         match (name, &step.access) {

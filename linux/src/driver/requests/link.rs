@@ -20,15 +20,15 @@ pub(super) struct Link {
     protocol: Protocol,
     pub(super) address: SocketAddr,
     stream: DriverStream,
-    /// Those without a reply. The last one is the statement, and all others belong to the login.
+    /// The messages that are waiting for a reply. The last one is the statement, and the others belong to the login.
     messages: VecDeque<Vec<u8>>,
     /// The bytes of the first message that are sent.
     sent: usize,
     received: Vec<u8>,
-    /// Whether it has served an earlier request, so that the server may have forgotten it.
+    /// Whether the connection served an earlier request, so the server may have dropped it since.
     pub(super) is_reused: bool,
     pub(super) is_in_transaction: bool,
-    /// Whether it takes no further statement.
+    /// Whether the connection can't take any more statements.
     pub(super) is_spent: bool,
 }
 

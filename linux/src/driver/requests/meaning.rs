@@ -13,7 +13,7 @@ use serde_json::Value;
 pub(in crate::driver) enum Expected {
     /// Only the success counts.
     Done,
-    /// The same, and a missing key is a success too.
+    /// Like `Done`, but a missing key also counts as success.
     Deleted,
     Value,
     OptionalValue,

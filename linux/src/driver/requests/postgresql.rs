@@ -18,7 +18,8 @@ const BOOLEAN: Oid = 16;
 const JSON: [Oid; 2] = [114, 3802];
 const ARRAYS: [Oid; 6] = [1005, 1007, 1016, 1009, 1015, 1231];
 
-/// Those of the messages that can answer ours. Other text is refused at once, because its next bytes would count as a huge length.
+/// The tags of the messages that can answer ours. Anything else is rejected immediately, because its next bytes would
+/// be read as a huge length.
 const TAGS: &[u8] = b"RSKNA12nITDCEZGH";
 
 pub(super) fn startup(connection: &Connection) -> Result<Vec<u8>, Failure> {

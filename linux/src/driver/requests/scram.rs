@@ -8,7 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256};
 
-/// It says that the client cannot bind the login to a channel.
+/// The GS2 header, which says that the client doesn't support channel binding.
 const HEADER: &str = "n,,";
 /// PostgreSQL takes the user's name from the start of the connection. It extends the nonce with one of its own.
 const USER_AND_NONCE: &str = "n=,r=seaworthy";

@@ -14,12 +14,13 @@ pub(super) struct Reply {
 pub(super) enum Content {
     /// The statement has no result, as with `begin`.
     Nothing,
-    /// The same, and it has committed a transaction. After `commit and chain`, the next one is open.
+    /// The statement has no result, and committed a transaction. After `commit and chain`, the next one is already
+    /// open.
     Committed,
     /// The rows that a statement without a result has changed.
     Count(u64),
     Value(Value),
-    /// Its result will be in `Executed`.
+    /// The statement was queued, and its result will arrive in `Executed`.
     Queued,
     Executed(Vec<Value>),
 }

@@ -31,7 +31,7 @@ pub(crate) fn find_of_open(kernel: &mut Kernel, fd: i32) -> Outcome {
     list_of_open(kernel, fd).and(Err(Errno::NODATA.into()))
 }
 
-/// It fails as on a file system without them.
+/// Fails as it would on a file system without extended attributes.
 pub(crate) fn set(kernel: &mut Kernel, _file: u64, name: Address) -> Outcome {
     let is_of_user = kernel.memory.read_path(name)?.starts_with(b"user.");
     let what = if is_of_user { "extended attributes" } else { "access control lists and labels of files" };

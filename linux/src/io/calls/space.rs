@@ -108,7 +108,7 @@ pub(crate) fn syncfs(kernel: &mut Kernel, fd: i32) -> Outcome {
     })
 }
 
-/// It cannot report an error.
+/// Unlike `fsync`, `sync` has no way to report an I/O error.
 pub(crate) fn sync(kernel: &mut Kernel) -> Outcome {
     let outcome =
         sync_scopes(kernel, |kernel| Ok(kernel.io.fixed().data.on_disk().map(|_| (Scope::Everything, None))));
@@ -130,7 +130,7 @@ pub(crate) fn msync(kernel: &mut Kernel, address: Address, length: u64, flags: i
     })
 }
 
-/// It does not empty the cache of the disk, so it makes nothing durable.
+/// This call doesn't flush the disk's cache, so it makes nothing durable.
 pub(crate) fn sync_file_range(kernel: &mut Kernel, fd: i32, offset: i64, length: i64, flags: i32) -> Outcome {
     only_flags(flags, 7)?;
     advise(kernel, fd, 0 <= offset && 0 <= length)

@@ -24,7 +24,7 @@ use std::rc::Rc;
 struct Request {
     side: Side,
     position: Option<i64>,
-    /// Those of `preadv2`.
+    /// The flags of `preadv2`.
     flags: i32,
 }
 

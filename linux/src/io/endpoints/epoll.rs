@@ -189,7 +189,7 @@ impl Epoll {
         self.silent.borrow().iter().filter_map(|key| Some(self.watched(key)?.0)).collect()
     }
 
-    /// Whether it is the other instance, or watches that, perhaps through further ones.
+    /// Whether this instance is `other`, or watches it directly or through further instances.
     fn reaches(&self, other: &Self) -> bool {
         let mut inner = self.silent_descriptions().into_iter().filter_map(|it| it.endpoint_as::<Self>());
         std::ptr::eq(self, other) || inner.any(|inner| inner.reaches(other))

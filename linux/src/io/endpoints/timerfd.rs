@@ -88,7 +88,7 @@ fn timer(kernel: &mut Kernel, fd: i32) -> Result<Rc<Timer>> {
     Ok(description(kernel, fd)?.endpoint_as().ok_or(Errno::INVAL)?)
 }
 
-/// It changes when the wall clock is set.
+/// The wall clock's offset from the monotonic one, which changes when the wall clock is set.
 fn wall_offset(kernel: &Kernel) -> u64 {
     kernel.clock.wall() - kernel.clock.now()
 }

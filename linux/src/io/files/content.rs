@@ -30,14 +30,14 @@ pub(in crate::io) struct Content {
     store: Option<Rc<OwnedFd>>,
     /// The numbers of the blocks that take space.
     allocated: RangeSet<u64>,
-    /// Those of them to which anything has been written. To `lseek`, the others are holes.
+    /// The allocated blocks that have been written to. `lseek` treats the others as holes.
     filled: RangeSet<u64>,
     /// The numbers of the blocks to which something else than zeros has been written.
     written: RangeSet<u64>,
     /// Whether a mapping may have changed blocks that are not in `written`.
     is_mapped: bool,
     usage: Rc<Usage>,
-    /// Its share of `usage`: blocks and bytes of data.
+    /// This file's share of `usage`, in blocks and in bytes of data.
     share: (u64, u64),
 }
 

@@ -22,11 +22,11 @@ pub(in crate::io) struct Inode {
     pub(in crate::io) volume: Rc<Volume>,
     /// No other file of its volume has it during this start.
     pub(in crate::io) number: u64,
-    /// Its `st_ino`.
+    /// The number that programs see as `st_ino`.
     pub(in crate::io) shown_number: u64,
     /// The number under which the simulator knows it. Without one, no change is reported.
     pub(in crate::io) stored: Cell<Option<u64>>,
-    /// Its kind and its permissions.
+    /// The file's type and permissions.
     pub(in crate::io) mode: Cell<u32>,
     pub(in crate::io) owner: Cell<Owner>,
     /// For a file that comes from a [layer](super::layers).
@@ -83,7 +83,7 @@ pub(in crate::io) struct Input {
     pub(in crate::io) size: u64,
     /// All descriptions and mappings share one real descriptor.
     pub(in crate::io) real: RefCell<Weak<OwnedFd>>,
-    /// It takes the place of the real file once a program can write to it.
+    /// A copy that replaces the real file once a program can write to it.
     pub(in crate::io) copy: OnceCell<RefCell<Content>>,
 }
 
@@ -146,7 +146,7 @@ impl Body {
 }
 
 impl Inode {
-    /// It belongs to the user, and has no name yet.
+    /// Creates an inode that belongs to the user, and has no name yet.
     pub(in crate::io) fn new(volume: &Rc<Volume>, number: u64, mode: u32, body: Body) -> Self {
         Self {
             volume: Rc::clone(volume),

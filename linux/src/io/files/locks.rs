@@ -73,7 +73,7 @@ impl Locks {
         false
     }
 
-    /// It replaces the owner's locks on these bytes.
+    /// Sets a lock, replacing any that its owner holds on the same bytes.
     pub(in crate::io) fn set(&mut self, file: u64, lock: Lock) {
         self.held.entry(file).or_default().entry(lock.holder).or_default().insert(lock.bytes, lock.kind);
     }

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 #[derive(Default)]
 pub(in crate::io) struct RealFiles {
-    /// That of the system file. Relative paths begin there.
+    /// The system file's folder, where relative paths start.
     pub(in crate::io) folder: PathBuf,
     /// With the path of its index, beside which the contents are.
     pack: Option<(PathBuf, PackedInputs)>,

@@ -20,7 +20,7 @@ use std::rc::Rc;
 
 /// The extensions of programs that need no right to be executed.
 const PROGRAMS: &str = "awk bash beam cjs class dll egg exs jar java js lua mjs php pl pm py pyc pyz rb sh so tcl ts war wasm whl";
-/// Those of files with settings.
+/// The extensions of configuration files.
 const SETTINGS: &str = "cfg cnf conf config crt env ini json key pem properties sql toml xml yaml yml";
 /// A folder with more entries is not searched to its end, and shows.
 const SEARCHED_MAX: usize = 20_000;

@@ -8,7 +8,7 @@ use crate::outcome::Result;
 use crate::real::voidstar;
 use std::rc::Rc;
 
-/// It is in memory, so no fault of a disk reaches it.
+/// This folder is in memory, so disk faults never affect it.
 pub(crate) const SDK_FOLDER: &str = "/dev/antithesis";
 pub(in crate::io) const SDK_DEVICE: u64 = 19;
 

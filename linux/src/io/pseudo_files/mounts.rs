@@ -23,13 +23,13 @@ pub(super) const RUN: Mount = in_memory("/run", 25);
 pub(super) const TMP: Mount = in_memory("/tmp", 26);
 pub(super) const VAR_TMP: Mount = in_memory("/var/tmp", 27);
 
-/// That of pipes, sockets and memfds.
+/// The device number of pipes, sockets and memfds.
 pub(in crate::io) const NAMELESS_DEVICE: u64 = 20;
 
-/// That of the segments of System V.
+/// The device number of System V segments.
 pub(in crate::io) const SEGMENTS_DEVICE: u64 = 28;
 
-/// That of the files which cover those in `/etc` of a writable root.
+/// The device number of the files that are mounted over `/etc` in a writable root.
 pub(in crate::io) const ETC_DEVICE: u64 = 39;
 
 /// The mounts of a system file have the devices after it.

@@ -24,7 +24,7 @@ pub(super) fn directory_for<'a>(
     (directory, last)
 }
 
-/// It takes the place of a real file.
+/// Adds a file at `path`, which hides any real file there.
 pub(super) fn add(kernel: &mut Kernel, top: &Rc<Inode>, path: &str, mode: u32, body: Body) {
     let (directory, name) = directory_for(kernel, top, path.as_bytes());
     directory.attach(name, &Rc::new(Inode::below(&directory, &top.volume, name, mode, body)));

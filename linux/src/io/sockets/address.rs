@@ -64,7 +64,7 @@ impl Family {
         matches!(self, Self::Ipv4 | Self::Ipv6)
     }
 
-    /// That of a socket which is not bound.
+    /// The address of an unbound socket.
     pub(super) fn no_address(self) -> SocketAddress {
         match self {
             Self::Ipv4 => SocketAddress::Internet((Ipv4Addr::UNSPECIFIED, 0).into()),

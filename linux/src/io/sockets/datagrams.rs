@@ -98,7 +98,7 @@ impl Socket {
         }
     }
 
-    /// Whether it can send to a Unix socket. If not, it is woken when that may have changed.
+    /// Whether this socket can send to a Unix socket. If not, it is woken when that may have changed.
     pub(super) fn has_room_at(&self, receiver: &Self) -> bool {
         let mut blocked = receiver.blocked_senders.borrow_mut();
         if receiver.is_full() && !blocked.iter().any(|sender| sender.ptr_eq(&self.this)) {

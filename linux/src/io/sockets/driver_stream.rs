@@ -9,7 +9,7 @@ use seaworthy_protocol::host::Call;
 use std::net::SocketAddr;
 use std::rc::Rc;
 
-/// It keeps its port until [`DriverStream::close`].
+/// A TCP connection that keeps its port until [`DriverStream::close`] is called.
 pub(crate) struct DriverStream(Rc<Socket>);
 
 impl DriverStream {

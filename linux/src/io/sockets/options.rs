@@ -37,7 +37,8 @@ pub(super) enum Values {
 /// The default and the limit of the size of a buffer.
 pub(super) const BUFFER_SIZE: i32 = 212_992;
 
-/// Those without a constant above only tune what the simulator decides. They are just read back.
+/// The values that an option accepts. Options without a constant above only tune things that the simulator decides, so
+/// they are just stored and read back.
 pub(super) fn values_of(option: OptionName) -> Option<Values> {
     Some(match option {
         REUSES_ADDRESS | REUSES_PORT | KEEPS_ALIVE | MAY_BROADCAST | PASSES_CREDENTIALS | BINDS_FREELY => {

@@ -93,7 +93,7 @@ pub(in crate::io) struct Socket {
     pub(super) state: Cell<State>,
     pub(super) local: RefCell<SocketAddress>,
     pub(super) binding: RefCell<Option<Binding>>,
-    /// Whether its address comes from `bind`.
+    /// Whether the socket got its address from `bind`.
     pub(super) has_chosen_address: Cell<bool>,
     pub(super) remote: RefCell<Option<SocketAddress>>,
     pub(super) link: RefCell<Link>,
@@ -210,7 +210,7 @@ impl Socket {
         self.options.borrow().timeouts[side as usize]
     }
 
-    /// Its own address, if it is a socket of the Internet.
+    /// The socket's local address, if it is an Internet socket.
     pub(super) fn internet_address(&self) -> Option<SocketAddr> {
         self.local.borrow().internet()
     }

@@ -19,7 +19,7 @@ const ABOUT_CORES: [&str; 5] =
 
 static INPUTS: OnceLock<Inputs> = OnceLock::new();
 
-/// They are made in advance, because an allocator may ask for them.
+/// The inputs are prepared in advance, because an allocator may ask for them.
 struct Inputs {
     about_cores: [(&'static str, String); 5],
     /// A backtrace reads it, wherever it is.

@@ -18,7 +18,8 @@ pub(super) const SIGNAL: c_int = libc::SIGVTALRM;
 const TICK: Duration = Duration::from_millis(100);
 const WAITS_MIN: u32 = 10;
 
-/// So many signals try to find a busy thread outside of the C library, where it may hold the lock of the allocator.
+/// How many signals to send while trying to catch a busy thread outside the C library, where it might hold the
+/// allocator's lock.
 const SIGNALS_MAX: u32 = 1_000;
 
 static WATCHED: Mutex<Vec<Watch>> = Mutex::new(Vec::new());
@@ -45,10 +46,10 @@ struct RunThread {
 struct Watch {
     thread: Weak<RunThread>,
     step: u64,
-    /// Its CPU time when that step was first seen, and at the last tick.
+    /// The thread's CPU time when `step` was first seen. The next field holds its CPU time at the last tick.
     first_cpu_time: Duration,
     cpu_time: Duration,
-    /// Whether it has been in that step since the last tick, and does not wait.
+    /// Whether the thread has been in the same step since the last tick, and isn't blocked.
     is_busy: bool,
     /// The number of ticks for which it has waited.
     waits: u32,
@@ -161,7 +162,7 @@ impl RunThread {
         Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
     }
 
-    /// Whether it is in a system call. A write does not count: it waits for the reader of our output.
+    /// Whether the thread is in a system call. Writes don't count, because they wait for whoever reads our output.
     fn is_blocked(&self) -> bool {
         let state = fs::read_to_string(format!("/proc/self/task/{}/syscall", self.id)).unwrap_or_default();
         let number = state.split(' ').next().and_then(|word| word.parse::<c_long>().ok());

@@ -32,7 +32,7 @@ use std::process::Command;
 use std::sync::{Mutex, OnceLock};
 use std::{env, fs, panic};
 
-/// Those of both nodes.
+/// The plans for both nodes.
 static PLANS: OnceLock<[String; 2]> = OnceLock::new();
 
 /// The JSON for each step. A run that fails is repeated, and must not add to it.
