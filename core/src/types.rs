@@ -6,7 +6,7 @@ use core::num::NonZeroU64;
 use core::ops::{Add, Sub};
 use core::time::Duration;
 
-/// The id of a node, from 1. A server that lost its disk must return under a new id.
+/// A node's id, starting at 1. A server that has lost its disk must rejoin under a new id.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize))]
 pub struct NodeId(NonZeroU64);

@@ -14,7 +14,7 @@ pub(super) struct ElectionTimer {
     pub(super) expires_at: Instant,
     /// How long the disk took for a recent write.
     write_time: Duration,
-    /// How long it took for the faster one of the last two measured writes.
+    /// The shorter of the last two measured write times.
     repeated_write_time: Duration,
     /// The write that is measured now, and when it was first seen.
     measured_write: Option<(WriteSeq, Instant)>,

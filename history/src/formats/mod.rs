@@ -248,14 +248,12 @@ impl<R: Read> Events<R> {
         self.conventions.uses_times
     }
 
-    /// Describes the final event if the file ends in the middle of it, as happens when the writer is killed. That event
-    /// is skipped.
+    /// Describes the final event if the file ends in the middle of it, as happens when the writer is killed. That event is skipped.
     pub fn cut_off(&self) -> Option<&FormatError> {
         self.cut_off.as_deref()
     }
 
-    /// Returns the first result that `find` produces for the events in the file's first megabyte, without consuming
-    /// them.
+    /// Returns the first result that `find` produces for the events in the file's first megabyte, without consuming them.
     pub fn find<T>(&self, mut find: impl FnMut(&Event<'_>) -> Option<T>) -> Option<T> {
         let mut conventions = self.conventions.clone();
         conventions.origins = None;

@@ -18,7 +18,7 @@ const GAP_RATIO: u64 = 100;
 /// What the files have had so far.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Origins {
-    /// Otherwise there is one file, without a name.
+    /// Whether several files are joined. If not, there is a single unnamed file.
     pub(crate) is_joined: bool,
     /// The files up to the one that is being read.
     files: Vec<JoinedFile>,

@@ -121,7 +121,7 @@ pub fn check_with<M: Recorded, R: Read>(
 /// What is found out about a violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Detail {
-    /// Only that there is one: its counterexample is empty.
+    /// Only the fact that there is a violation, with an empty counterexample.
     Verdict,
     Counterexample,
 }

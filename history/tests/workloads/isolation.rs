@@ -22,7 +22,7 @@ struct Transaction {
 }
 
 impl Transaction {
-    /// What it reads from a state, and the state after it.
+    /// Returns what the transaction reads from `state`, and the resulting state.
     fn run(&self, state: &State) -> (Vec<Vec<i64>>, State) {
         let (mut reads, mut state) = (Vec::new(), state.clone());
         for &(list, element) in &self.accesses {

@@ -13,7 +13,7 @@ use std::os::fd::AsFd;
 const MOST_FRAMES: usize = 24;
 /// The place of a stall names the innermost function with a source line, if that is among so many.
 const FRAMES_TO_SEARCH: usize = 8;
-/// Otherwise it names so many functions.
+/// How many functions the place of a stall names if none of the searched frames has a source line.
 const FRAMES_TO_NAME: usize = 3;
 /// All threads pass the same functions of these libraries, so a place there would say nothing.
 const STANDARD_LIBRARIES: [&str; 4] = ["/libc.so", "/libc-", "/libpthread", "/libstdc++"];

@@ -141,7 +141,7 @@ impl HostNames {
         self.hosts.get(&host).map_or_else(|| free_address_of(host, &self.chosen_addresses), |it| it.address)
     }
 
-    /// Also those that are absent.
+    /// The hosts that have this name, including absent ones.
     pub(crate) fn hosts_named(&self, name: &str) -> impl Iterator<Item = &NamedHost> {
         // Docker also knows each name in the domain of its network.
         let short = self

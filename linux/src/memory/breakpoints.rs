@@ -20,7 +20,7 @@ const CODE: i32 = PROT_READ | PROT_EXEC;
 pub(super) struct Breakpoints {
     /// The pages that are closed or open.
     guarded: RangeSet<Address>,
-    /// How many they were when code was last added.
+    /// The number of guarded pages when code was last added.
     page_count: u64,
     /// By their page: the breakpoints, and the bytes that they have replaced.
     open: BTreeMap<Address, Vec<(Address, u8)>>,

@@ -96,7 +96,7 @@ pub(crate) struct Thread {
     pub(crate) robust_list: Address,
     /// The virtual nanoseconds that its traps, its readings of the clock and its spin loops have taken.
     pub(crate) cpu_time: u64,
-    /// How often it was found in a spin loop since its last call.
+    /// How often the thread was found in a spin loop since its last system call.
     pub(crate) spins: u32,
     pub(crate) stall: Option<Stall>,
     pub(crate) followed: Option<Box<Followed>>,

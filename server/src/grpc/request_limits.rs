@@ -191,7 +191,7 @@ impl tonic::codegen::Body for ResponseBody {
         Poll::Ready(frame)
     }
 
-    /// Otherwise an error would lack the mark that it has no body, and some clients would not understand it.
+    /// Without this, an error response wouldn't be marked as having no body, and some clients wouldn't understand it.
     fn is_end_stream(&self) -> bool {
         self.body.is_end_stream()
     }

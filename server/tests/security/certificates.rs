@@ -125,7 +125,7 @@ fn a_private_key_may_be_shared_only_with_its_group() -> io::Result<()> {
     Ok(())
 }
 
-/// Otherwise the server would run, but reject all connections or be rejected.
+/// Without this check, the server would run, but would reject every connection or be rejected itself.
 #[test]
 fn a_server_detects_that_its_own_certificate_is_not_usable() {
     let (authority, foreign) = (Authority::new(), Authority::new());

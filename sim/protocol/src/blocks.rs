@@ -84,7 +84,7 @@ pub struct ProgramCode {
 pub struct LeftOut {
     /// Why they are left out.
     pub reason: Omission,
-    /// How many they are.
+    /// The number of functions that are left out.
     pub functions: u64,
     /// The names of the largest ones. For the dependencies of a Go program, these are packages.
     pub examples: Vec<String>,

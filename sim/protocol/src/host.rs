@@ -42,8 +42,7 @@ pub struct HostStart {
     /// The limit on the data written to the files, and on the data in one step's calls. A program that exceeds it must
     /// call [`Call::Unsupported`].
     pub max_data: u64,
-    /// A limit like `max_data`, on everything that the program prints until it next restarts, whether or not the log is
-    /// kept.
+    /// A limit like `max_data`, on everything that the program prints until it next restarts, whether or not the log is kept.
     pub max_log: u64,
     /// See [`HostEvent::Disk`].
     pub is_full: bool,
@@ -233,15 +232,13 @@ pub enum Call {
     StopListening { port: u16 },
     /// Opens a stream to another host. `stream` must be a new, odd number.
     Connect { stream: u64, to: HostId, port: u16, from_port: u16 },
-    /// Sends data on a stream. The program must wait once it is [`WINDOW`] bytes ahead of what [`HostEvent::Writable`]
-    /// has reported.
+    /// Sends data on a stream. The program must wait once it is [`WINDOW`] bytes ahead of what [`HostEvent::Writable`] has reported.
     Send {
         stream: u64,
         #[serde(with = "base64_text")]
         data: Vec<u8>,
     },
-    /// Reports that the program has read this many more bytes. Make this call whenever they add up to a quarter of
-    /// [`WINDOW`].
+    /// Reports that the program has read this many more bytes. Make this call whenever they add up to a quarter of [`WINDOW`].
     Consume { stream: u64, bytes: u64 },
     /// Closes the sending side of a stream. The program can still read from it.
     Shutdown { stream: u64 },
@@ -288,15 +285,13 @@ pub enum Call {
         #[serde(with = "base64_text")]
         data: Vec<u8>,
     },
-    /// Notes that the next [`Call::Write`] is only part of a write of `length` bytes by the program. This affects only
-    /// the trace.
+    /// Notes that the next [`Call::Write`] is only part of a write of `length` bytes by the program. This affects only the trace.
     PartOfWrite { length: u64 },
     /// Truncates a file, or extends it with zeros.
     Resize { file: u64, size: u64 },
     /// Changes the permissions.
     SetMode { file: u64, mode: u32 },
-    /// Starts syncing a file or directory, or everything if `file` is 0. [`HostEvent::Synced`] reports when it has
-    /// finished.
+    /// Starts syncing a file or directory, or everything if `file` is 0. [`HostEvent::Synced`] reports when it has finished.
     Sync { file: u64, id: u64 },
     /// Makes everything written so far durable immediately, as if an administrator had installed it.
     Install,
@@ -306,23 +301,20 @@ pub enum Call {
     /// A hash of what the program has done within its host. It goes into the run's fingerprint, and has no other effect.
     #[serde(skip)]
     Fingerprint { hash: u64 },
-    /// Ends the process. Unless a signal, a disk fault or a supervisor excuses it, this violates `no_panic` with `text`
-    /// as the cause.
+    /// Ends the process. Unless a signal, a disk fault or a supervisor excuses it, this violates `no_panic` with `text` as the cause.
     #[serde(skip)]
     Exit { text: String },
     /// The program needs something that cannot be simulated. The run ends undecided.
     #[serde(skip)]
     Unsupported { text: String },
-    /// Reports a bug in the SDK itself. The step's other calls are discarded, and the run ends as if the simulator had
-    /// panicked.
+    /// Reports a bug in the SDK itself. The step's other calls are discarded, and the run ends as if the simulator had panicked.
     #[serde(skip)]
     InternalError { text: String },
     /// Like `Exit`, but for an unintended end, which a supervisor doesn't excuse. If `text` is a crash message, such as
     /// an index out of range, nothing excuses it.
     #[serde(skip)]
     Panic { text: String },
-    /// Like `Sync`, for `fdatasync`, `msync` and writes with `O_DSYNC`. A `length` of 0 means up to the end of the
-    /// file.
+    /// Like `Sync`, for `fdatasync`, `msync` and writes with `O_DSYNC`. A `length` of 0 means up to the end of the file.
     SyncData {
         file: u64,
         id: u64,
@@ -334,8 +326,7 @@ pub enum Call {
     /// Reports that a datagram from `port` on the host `to` found no socket at `from_port`. Used with the
     /// `refused_datagram` host fault.
     RefuseDatagram { to: HostId, port: u16, from_port: u16 },
-    /// Sets the microseconds between keep-alive probes, and how many may go unanswered. Used with the
-    /// `keep_alive_probes` host fault.
+    /// Sets the microseconds between keep-alive probes, and how many may go unanswered. Used with the `keep_alive_probes` host fault.
     SetProbes { stream: u64, interval: u64, count: u32 },
     /// Reports an assertion. If `holds` is false, the run violates a custom property with this name.
     Assert {
@@ -401,8 +392,7 @@ pub enum HostEvent {
         #[serde(default)]
         failed: bool,
     },
-    /// The disk has filled up, or has space again. While it is full, the program must fail any call that needs more
-    /// space.
+    /// The disk has filled up, or has space again. While it is full, the program must fail any call that needs more space.
     Disk { is_full: bool },
     /// The process has received SIGTERM.
     Terminate,
@@ -410,8 +400,7 @@ pub enum HostEvent {
     Operate { command: String, to: HostId },
     /// From the start of this step, the wall clock is `offset` microseconds ahead of the monotonic clock.
     WallClock { offset: i64 },
-    /// A datagram sent from `port` found no socket. Only a socket that is connected to that address should get an
-    /// error.
+    /// A datagram sent from `port` found no socket. Only a socket that is connected to that address should get an error.
     DatagramRefused { port: u16, to: HostId, to_port: u16 },
     /// This is the first step after a pause, and overdue timers must not fire in it.
     LateTimers,

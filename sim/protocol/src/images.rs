@@ -54,7 +54,7 @@ pub struct ImageFile {
     pub mode: u32,
     /// The file's user and group.
     pub owner: [u32; 2],
-    /// When it was modified, in seconds since 1970.
+    /// When the file was modified, in seconds since 1970.
     pub time: u32,
     /// The bytes of a regular file.
     pub size: u64,

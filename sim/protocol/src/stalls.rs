@@ -52,7 +52,7 @@ pub enum StallReport {
     Begun {
         /// How often the host has asked for `stall` since the firing.
         later_questions: u64,
-        /// Where it stalls.
+        /// Where the thread stalls.
         place: CodePlace,
         /// Whether the firing is one of `short_stall`, for which a host asks in the same steps.
         #[serde(default)]

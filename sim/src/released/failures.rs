@@ -24,7 +24,7 @@ pub(super) mod artifact {
     }
 
     impl Artifact {
-        /// A warning if another version made the run, so that a comparison may be misleading.
+        /// Returns a warning if the run was saved by another version, in which case a comparison may be misleading.
         pub fn warning(&self) -> Option<String> {
             self.current().warning()
         }
@@ -52,8 +52,8 @@ pub(super) mod artifact {
         }
     }
 
-    /// Reads the scenario and the result of the artifact in `dir`. [`Artifact::trace`] and [`Artifact::history`] read the
-    /// rest.
+    /// Reads the scenario and the result of the run saved in `dir`. Use [`Artifact::trace`] and [`Artifact::history`]
+    /// to read the rest.
     pub fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, ArtifactError> {
         let current::Artifact { dir, scenario, result, .. } = current::read(dir, system)?;
         let refuse = |part: String| inexpressible(&dir.join(current::SCENARIO).to_string_lossy(), &part);
@@ -80,8 +80,8 @@ pub(super) mod artifact {
         current::capture(out, &scenario.current(), report, &|_, seed| recorder(scenario, seed))
     }
 
-    /// Saves a run in `out/<fingerprint>/`, and returns that path. Replaces the files of an earlier artifact of the same
-    /// run, and leaves all others.
+    /// Saves a run in `out/<fingerprint>/`, and returns that path. If the same run was saved before, its files are
+    /// replaced, and any other files are left alone.
     pub fn write(
         out: &Path,
         scenario: &Scenario,
@@ -98,13 +98,13 @@ pub(super) mod viewer {
     use crate::output::viewer as current;
     use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
 
-    /// The page of a run of `scenario`. The timeline needs a trace that was recorded in this process: one that was read
-    /// from a file is only shown as text. Of a long run, the page shows the end.
+    /// Renders the HTML page for a run of `scenario`. The timeline requires a trace that was recorded in this process,
+    /// so one that was read from a file is only shown as text. For a long run, the page shows the end.
     pub fn page(scenario: &Scenario, report: &RunReport, recording: &Recording) -> String {
         current::page(&scenario.current(), report, recording)
     }
 
-    /// The data of that page, which `showRun` takes as JSON.
+    /// Returns the data behind the [`page`], which `showRun` takes as JSON.
     pub fn data(
         scenario: &Scenario,
         report: &RunReport,
@@ -125,13 +125,14 @@ pub(super) mod shrink {
     /// The result of shrinking.
     #[derive(Clone, Debug)]
     pub struct ShrunkScenario {
-        /// The scenario, which is valid. If it violates a property, it expects that, and its name and claim say so.
+        /// The shrunk scenario, which is always valid. If it violates a property, it expects that violation, and its
+        /// name and claim say so.
         pub scenario: Scenario,
-        /// A seed at which it fails.
+        /// A seed with which the scenario fails.
         pub seed: u64,
         /// Whether the scenario failed with every seed that was tried.
         pub any_seed: bool,
-        /// How it fails.
+        /// How the scenario fails.
         pub failure: Failure,
         /// The size of the scenario.
         pub size: Size,
@@ -142,8 +143,8 @@ pub(super) mod shrink {
     }
 
     impl ShrunkScenario {
-        /// The scenario as a regression test: it must hold, and so fails until the bug is fixed. If it fails only at some seeds,
-        /// it lists a few of them.
+        /// Turns the scenario into a regression test, which expects no violation and so fails until the bug is fixed.
+        /// If the scenario only fails with some seeds, the test lists a few of them.
         pub fn regression(&self, simulator: &Simulator) -> Scenario {
             self.current().regression(simulator, &|| false).frozen()
         }

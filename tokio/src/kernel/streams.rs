@@ -22,7 +22,7 @@ pub(crate) struct Stream {
     peer_has_ended: bool,
     has_ended: bool,
     is_gone: bool,
-    /// Why it is gone, until an operation has reported that.
+    /// Why the stream failed, until an operation has reported the error.
     error: Option<i32>,
 }
 

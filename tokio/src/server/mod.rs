@@ -119,7 +119,8 @@ pub trait Server: Default + 'static {
         ServerDesign::new()
     }
 
-    /// What it promises. The functions of [`Guarantees::convergence`] look at a node with [`Process::inspect`].
+    /// Declares what the server promises. The functions that you pass to [`Guarantees::convergence`] can examine a node
+    /// with [`Process::inspect`].
     fn guarantees() -> Guarantees<Process<Self>> {
         Guarantees::linearizability()
     }

@@ -17,7 +17,7 @@ pub(in crate::formats) struct Record<'a> {
     further_keys: Vec<Part<'a>>,
     /// Fields such as `unit` or `end_unit`, and the roles that their names mention.
     units: Vec<(Role, Part<'a>)>,
-    /// Where it starts.
+    /// Where the record starts.
     pub(in crate::formats) start: u32,
     /// The place of the parts that it lacks.
     pub(in crate::formats) absent_at: u32,

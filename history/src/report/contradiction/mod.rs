@@ -22,7 +22,7 @@ pub(super) const INVOLVED_MAX: usize = 10;
 pub(super) struct Contradiction {
     /// The first one is that whose answer is called impossible.
     pub(super) operations: Vec<u32>,
-    /// Why it is. It may have several lines.
+    /// Why the first operation's answer is impossible. This may span several lines.
     pub(super) reason: String,
     /// Whether the reason calls the operations T1, T2 and so on.
     pub(super) has_labels: bool,

@@ -35,7 +35,7 @@ pub(super) struct Element {
     pub(super) writers: Vec<usize>,
     /// The element's first position in [`List::order`].
     pub(super) position: Option<usize>,
-    /// How often it is there.
+    /// How many times the element appears in [`List::order`].
     copies: usize,
     aborted: Option<usize>,
     acknowledged: Option<usize>,

@@ -46,7 +46,7 @@ pub(super) struct Transactions {
 #[derive(Default)]
 struct View<'a> {
     appended: Vec<Value>,
-    /// What it has read, without its own appends.
+    /// What the transaction read, excluding its own appends.
     snapshot: Option<&'a [Value]>,
 }
 

@@ -23,7 +23,7 @@ impl MissingChecks {
         format!("{}: {}", self.properties.join(", "), self.remedy)
     }
 
-    /// All of them, in the lines that a test prints for the system of this name; `None` if there are none.
+    /// Formats the note that a test prints about a system's missing checks, or returns `None` if there are none.
     pub fn note(system: &str, all: &[Self]) -> Option<String> {
         let rows = String::from_iter(all.iter().map(|group| format!("\n  - {}", group.text())));
         (!all.is_empty()).then(|| format!("note: {system}: {}:{rows}", Self::TITLE))

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 impl Scenario {
-    /// A scenario with every default: three nodes, no clients, no faults.
+    /// Creates a scenario with all the defaults: three nodes, no clients and no faults.
     pub fn named(name: &str, claim: &str) -> Self {
         model::Scenario::named(name, claim).frozen()
     }
@@ -19,8 +19,8 @@ impl Scenario {
         self.current().without_bugs().frozen()
     }
 
-    /// The kinds of faults that can happen in this scenario: by its nemeses, its timeline, its network and its rules.
-    /// Consequences of faults, such as writes that a crash loses, are not included.
+    /// Returns the kinds of faults that the scenario's nemeses, timeline, network and rules can cause. This doesn't
+    /// include their consequences, such as writes that are lost in a crash.
     pub fn enabled_faults(&self) -> BTreeSet<FaultKind> {
         self.current().enabled_faults().into_iter().filter_map(|kind| kind.frozen()).collect()
     }

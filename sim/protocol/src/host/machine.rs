@@ -68,7 +68,7 @@ pub struct VolumeStart {
 pub enum AwaitedCall {
     /// All calls count.
     Any(u32),
-    /// Only those count that use a path or a descriptor of the disk.
+    /// Only calls that use a path or a descriptor on the disk count.
     OnDisk(u32),
 }
 
@@ -78,7 +78,7 @@ pub enum AwaitedCall {
 pub struct FileAttributes {
     /// The file's `st_ino`.
     pub inode: u64,
-    /// When it was accessed, modified, changed and created, in nanoseconds since 1970.
+    /// When the file was accessed, modified, changed and created, in nanoseconds since 1970.
     pub times: [i64; 4],
     /// The file's user and group, on a host that has several users.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -10,7 +10,7 @@ pub(super) struct Member {
     label: String,
     /// The transaction's position among the page's operations, if it is one of them.
     operation: Option<usize>,
-    /// Why it must come before the next member. After the last one comes the first.
+    /// Why this transaction must precede the next member. The last member leads back to the first.
     reason: String,
 }
 

@@ -126,7 +126,7 @@ impl BugSearch {
         self.bug
     }
 
-    /// Where it is searched for: `"swarm"` for the mix of all generators, or the name of a bundled scenario.
+    /// Where the bug is searched for: `"swarm"` for the mix of all generators, or the name of a bundled scenario.
     pub fn source_name(&self) -> &str {
         match self.first_source() {
             Source::Fixed { argument, .. } => argument,

@@ -20,7 +20,7 @@ const LASTING_ERROR_MAX: usize = 300;
 pub(crate) struct CauseGroup {
     /// [`Failure::cause_name`], but for a rule or a fact the name of its property, and for the error of a process its message.
     pub(crate) name: String,
-    /// [That](Failure::cause_id) of the smallest run.
+    /// The [cause id](Failure::cause_id) of the smallest run.
     pub(crate) id: Option<String>,
     /// The ids of the group's other runs, because one location can panic with several messages.
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -20,8 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// The results of a sweep, which serialize to one JSON object. Everything except [`Summary::speed`] is determined by
-/// the batches.
+/// The results of a sweep, which serialize to one JSON object. Everything except [`Summary::speed`] is determined by the batches.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Summary {
     /// [`SCHEMA_VERSION`].
@@ -54,8 +53,7 @@ pub struct Summary {
     pub failures: Vec<Failure>,
     /// The first ten undecided runs, in the same order.
     pub undecided: Vec<UndecidedRun>,
-    /// How many bundled scenarios were skipped because they need a different design, keyed by the declaration that
-    /// differs.
+    /// How many bundled scenarios were skipped because they need a different design, keyed by the declaration that differs.
     #[serde(default)]
     pub skipped_scenarios: BTreeMap<String, u64>,
     /// The number of scenarios and generators for which `--runs` left no run.

@@ -397,7 +397,8 @@ fn each_cause_of_nondeterminism_is_named_with_the_first_line_that_differs() {
     seaworthy.expect(&system, "run elections/split-vote --verify-determinism", 5, &parts);
 }
 
-/// Otherwise `replay` would call it fixed. The sample run is too short to show that the state survives.
+/// If the failure were saved, `replay` would report it as fixed. The sample run is too short to show that the state
+/// survives.
 #[test]
 fn a_failure_that_needs_the_state_of_earlier_runs_is_not_saved() {
     if is_left_to_gate() {

@@ -18,7 +18,7 @@ pub struct Subjects {
     pub nodes: Vec<NodeId>,
     pub terms: Vec<(NodeId, Term)>,
     pub entries: Vec<EntryId>,
-    /// Also those of the entries.
+    /// The log indexes that the violation is about, including the indexes of `entries`.
     pub indexes: Vec<LogIndex>,
     /// The session and sequence number of the request that the violation is about.
     pub request: Option<(u64, u64)>,

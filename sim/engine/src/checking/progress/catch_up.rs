@@ -75,7 +75,7 @@ struct Standstill {
     deadline: Option<Time>,
     /// The lowest index after which the leader has offered entries since.
     offered_after: LogIndex,
-    /// How often it has gone back through entries that its search need not visit.
+    /// How often the leader has gone back through entries that its search didn't need to visit.
     needless_steps: u64,
 }
 

@@ -36,7 +36,7 @@ pub(crate) struct CatchUpUnderLoss {
 struct Member {
     /// The member's last entry and commit index.
     position: (EntryId, LogIndex),
-    /// When it was last seen to move, or to lack nothing.
+    /// When the member was last seen to advance, or to be fully caught up.
     moved_at: Time,
     standstill: Option<Standstill>,
 }

@@ -32,7 +32,7 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) id: NodeId,
     /// `None` while the node is down.
     pub(crate) replica: Option<R>,
-    /// Only that of a server is ever used.
+    /// The node's process, which is only used for servers.
     pub(crate) process: Process,
     pub(crate) supervisor: Supervisor,
     pub(crate) has_power: bool,
@@ -72,7 +72,7 @@ pub(crate) struct Host<R: Replica> {
     pub(crate) log_end_when_elected: LogIndex,
     /// The number of that election among all of the run.
     pub(crate) election: u64,
-    /// When it last became a candidate.
+    /// When the node last became a candidate.
     pub(crate) campaigned_at: Option<Time>,
     /// The replica's state after its last step.
     pub(crate) view: View,

@@ -12,7 +12,7 @@ use seaworthy_core::types::LogIndex;
 /// The properties of a user in one run, and what is followed only for them.
 pub(super) struct CustomProperties<A: Application> {
     checkers: CustomCheckers<A>,
-    /// Also those that are switched off.
+    /// Every custom property, including the disabled ones.
     pub(super) all: Vec<(Property, When)>,
     /// Whether any of them has seen the cluster.
     pub(super) was_checked: bool,

@@ -73,7 +73,7 @@ struct Request {
     broken_after: Option<usize>,
     /// How it ended, and how many writes the run had seen by then.
     end: Option<(End, usize)>,
-    /// How often it has made each call.
+    /// How often the request has made each call.
     calls: BTreeMap<String, u32>,
 }
 

@@ -45,11 +45,11 @@ pub fn long_schedule(bytes: &[u8], reached: &mut dyn FnMut(u64)) -> RunReport {
 }
 
 impl<S: Simulated> System<S> {
-    /// The body of a fuzz target: the bytes choose faults, the order of messages and the commands of a short run.
-    /// `replay --fuzz-input` explains an input that fails.
+    /// Runs one fuzzer input, whose bytes choose the faults, the message order and the commands of a short run. Call
+    /// this from a fuzz target, and use `replay --fuzz-input` to explain an input that fails.
     ///
     /// # Panics
-    /// If a property is violated.
+    /// Panics if the run violates a property.
     pub fn fuzz(&self, bytes: &[u8]) {
         let (scenario, randomness) = read(bytes);
         if let Some(scenario) = self.description().adapt(scenario, 0) {

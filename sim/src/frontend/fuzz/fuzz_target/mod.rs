@@ -24,16 +24,17 @@ use std::path::Path;
 use std::sync::atomic::AtomicU64;
 use undecided_runs::UndecidedRuns;
 
-/// The whole of a target for `cargo fuzz`, in a file that begins with `#![no_main]`. Its crate needs `libfuzzer-sys`.
-///
-/// The argument is a [`System`](crate::System) or a [`Simulator`](crate::run::Simulator). The fuzzer decides the order, loss and
-/// duplication of single messages and the faults between them. It is guided by the branches of the system's code, its marks, and
-/// the situations that the cluster reaches. `docs/fuzzing.md` in the repository is the guide.
+/// Defines a complete `cargo fuzz` target. Use it in a file that starts with `#![no_main]`, in a crate that depends on
+/// `libfuzzer-sys`:
 ///
 /// ```text
 /// #![no_main]
 /// seaworthy_sim::fuzz_message_orders!(seaworthy_sim::System::<my_protocol::Node>::new());
 /// ```
+///
+/// The argument is a [`System`](crate::System) or a [`Simulator`](crate::run::Simulator). The fuzzer decides the order,
+/// loss and duplication of individual messages, and the faults between them. It is guided by the branches and marks in
+/// your code, and by the situations that the cluster reaches. See the repository's `docs/fuzzing.md` for a guide.
 #[macro_export]
 macro_rules! fuzz_message_orders {
     ($system:expr) => {

@@ -33,7 +33,7 @@ enum Part {
         file: String,
         until: Option<u64>,
         end: Option<&'static str>,
-        /// Otherwise the bytes show no value, and an operation such as `add c 2` stands in for it.
+        /// Whether the bytes contain the value. If not, an operation such as `add c 2` stands in for it.
         is_value: bool,
     },
     Loss {

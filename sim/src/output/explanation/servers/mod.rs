@@ -341,8 +341,7 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// Adds the disk faults before line `first` that may have destroyed the update, and what became of each full disk
-    /// that is shown.
+    /// Adds the disk faults before line `first` that may have destroyed the update, and what became of each full disk that is shown.
     fn add_disk_faults(&mut self, lead: &Lead, first: usize) {
         let trace = self.trace;
         for node in self.nodes.clone().into_iter().filter(|_| lead.tells_loss) {

@@ -30,7 +30,7 @@ const SPARE_NODES: usize = 50_000;
 pub(super) struct Tree<'a> {
     /// Without one, nothing is written.
     folder: Option<&'a Path>,
-    /// Also those that have lost their names.
+    /// Every node of the tree, including the ones that no longer have a name.
     nodes: Vec<Node>,
     layer: usize,
     bytes: u64,

@@ -73,7 +73,7 @@ pub(crate) struct SystemFile {
 #[derive(Clone, Debug)]
 pub(crate) struct PackedFile {
     pub(crate) text: String,
-    /// Where it was.
+    /// The file's original path.
     pub(crate) path: PathBuf,
     /// See [`Commands::packed_inputs`].
     pub(crate) inputs: PathBuf,

@@ -77,7 +77,7 @@ struct End {
     port: u16,
     stream: u64,
     state: State,
-    /// What it has sent and its peer has not got, and the number of items before that.
+    /// What this end has sent but its peer hasn't received. `delivered` counts the items before these.
     queue: VecDeque<Item>,
     delivered: u64,
     /// What follows the queue, and waits for bandwidth.

@@ -15,7 +15,7 @@ pub(super) struct Consumers {
 
 struct Message {
     value: String,
-    /// Where it was taken.
+    /// The node that the message was taken from.
     node: NodeId,
     /// Whether this is the last message that its client took.
     is_last: bool,

@@ -43,7 +43,7 @@ pub(super) struct FinalReads {
     updated: SortedSet<(Kind, String)>,
     /// The updated keys that no final read has shown completely, or `None` before the final reads begin.
     unread: Option<SortedSet<(Kind, String)>>,
-    /// Why it was given up.
+    /// Why the final reads were abandoned.
     pub(super) standstill: Option<Violation>,
     drain: Drain,
     trial: QueueTrial,

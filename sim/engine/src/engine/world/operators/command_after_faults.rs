@@ -16,7 +16,7 @@ use seaworthy_core::types::NodeId;
 pub(crate) struct CommandAfterFaults {
     /// The nodes for which it has not succeeded yet, ascending.
     open: Vec<NodeId>,
-    /// When it has last succeeded for a node.
+    /// When the command last succeeded for a node.
     done_at: Option<Time>,
 }
 

@@ -35,7 +35,7 @@ pub(super) struct SuiteRuns {
     began_at: Time,
     /// How long its last trial has taken; `None` before that.
     pub(super) usual_length: Option<Span>,
-    /// How often it has begun, with the trials and the load.
+    /// How many times the suite has started, including as a trial and as load.
     executions: u32,
     /// The suite's node, once the suite has started. `has_sent` says whether that node has sent anything since the last
     /// start.
