@@ -155,7 +155,7 @@ pub trait Replica: Sized + 'static {
     ///         effects.send(self.next, number); // Sent once the write is durable.
     ///     }
     /// }
-    /// # fn boot(_: &Boot<'_>, _: Instant, _: &u64, _: &mut Effects<Self>) -> Self { unimplemented!() }
+    /// # fn boot(_: &Boot<'_>, _: Instant, _: &u64, _: &mut Effects<Self>) -> Self { Node { next: NodeId::new(2), highest: 0 } }
     /// # fn deadline(&self) -> Instant { Instant::NEVER }
     /// # fn persist(_: &mut u64, _: u64) {}
     /// # }
