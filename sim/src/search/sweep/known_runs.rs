@@ -9,12 +9,41 @@ use super::known_file::EXACT;
 use super::{Failure, KnownFile, Outcome, Source, Summary, Tally};
 use crate::base::property::Evidence;
 use crate::base::short_text::listed;
-use crate::engine::report::{RunReport, RunReportExt, WithEvidence};
+use crate::engine::report::{ReachedExt, RunReport, RunReportExt, WithEvidence};
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
+/// A suite that also fails without faults leaves its run undecided, but a user can still accept that failure by listing its id.
+fn with_withdrawn_failure(report: &RunReport) -> Cow<'_, RunReport> {
+    match report.reached.internal().withdrawn_failure.as_deref() {
+        Some(failed) => {
+            Cow::Owned(RunReport { seed: report.seed, system: report.system.clone(), ..failed.clone() })
+        }
+        None => Cow::Borrowed(report),
+    }
+}
+
+/// The id under which a user can list the failure that has left this run undecided.
+pub(super) fn id_of_withdrawn_failure(report: &RunReport) -> Option<String> {
+    let outcome = Outcome::Finished(*report.reached.internal().withdrawn_failure.clone()?);
+    Failure::of(&report.scenario, "", report.seed, &outcome)?.cause_id(&outcome.evidence())
+}
+
 impl KnownFile {
+    /// Turns an undecided run back into a failure if the file lists that failure.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn restore_listed_failure(&self, outcome: Outcome) -> Outcome {
+        match outcome {
+            Outcome::Finished(report) if !report.fails() && self.covers(&report) => {
+                Outcome::Finished(with_withdrawn_failure(&report).into_owned())
+            }
+            other => other,
+        }
+    }
+
     /// Whether a run has failed for a listed cause.
     pub(crate) fn covers(&self, report: &RunReport) -> bool {
+        let report = &*with_withdrawn_failure(report);
         let id = || {
             let outcome = Outcome::Finished(report.clone());
             Failure::of(&report.scenario, "", report.seed, &outcome)?.id_in(&self.0, &outcome.evidence())
@@ -117,7 +146,7 @@ impl Summary {
 
     /// Counts a run of the batch at `position` that the added file [covers](KnownFile::covers).
     pub(crate) fn count_known_run(&mut self, position: usize, source: &Source, report: &RunReport) {
-        let outcome = Outcome::Finished(report.clone());
+        let outcome = Outcome::Finished(with_withdrawn_failure(report).into_owned());
         self.count_run(position, (source.argument(), report.seed), &outcome);
         let failure =
             Failure::of(source.name(), source.argument(), report.seed, &outcome).expect("the run has failed");

@@ -268,9 +268,8 @@ impl Summary {
             // The list is in the order of the batches, also if they take turns.
             let so_far: u64 = self.scenarios[..=position].iter().map(|figures| figures.tally.cutoffs).sum();
             let place = self.undecided.len().min(so_far as usize - 1);
-            let unsupported = report.and_then(|report| report.reached.internal().unsupported.as_ref());
-            if let Some(text) = unsupported.filter(|_| place < UNDECIDED_KEPT) {
-                self.unsupported_by_run.insert((argument.clone(), seed), text.clone());
+            if let Some(text) = report.filter(|_| place < UNDECIDED_KEPT).and_then(Self::unsupported_text) {
+                self.unsupported_by_run.insert((argument.clone(), seed), text);
             }
             self.undecided.insert(place, UndecidedRun { scenario, argument, seed, cutoff });
             self.undecided.truncate(UNDECIDED_KEPT);

@@ -1,10 +1,21 @@
 //! Why the runs of a sweep are undecided, and when further ones would be a waste.
 
+use super::known_runs::id_of_withdrawn_failure;
 use super::summary::UNDECIDED_KEPT;
 use super::{Summary, UndecidedRun};
 use crate::base::log_template::template;
+use crate::engine::report::{ReachedExt, RunReport};
 
 impl Summary {
+    /// Why a run is undecided, unless it has only reached a limit.
+    pub(super) fn unsupported_text(report: &RunReport) -> Option<String> {
+        let reason = report.reached.internal().unsupported.as_ref()?;
+        Some(match id_of_withdrawn_failure(report) {
+            Some(id) => format!("{reason}\nCause:   {id} (to accept this failure, list the id in --known)"),
+            None => reason.clone(),
+        })
+    }
+
     /// What one of the listed runs has needed that is not supported, if that has ended it.
     pub(crate) fn unsupported_in(&self, run: &UndecidedRun) -> Option<&str> {
         self.unsupported_by_run.get(&(run.argument.clone(), run.seed)).map(String::as_str)

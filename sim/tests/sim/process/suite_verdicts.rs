@@ -100,7 +100,11 @@ fn dead_connections_are_excused_and_a_lasting_error_is_not() {
 fn a_suite_that_wears_itself_out_does_not_blame_the_application() {
     require!(linux_host);
     let suite = with_suite(&format!("{COUNT}; [ $runs -le 4 ]; {ASK}"));
-    suite.scenario(&OUTAGE).expect(SWEEP, 3, &["also fails without any fault once it has run 4 times"]);
+    suite.scenario(&OUTAGE);
+    let output = suite.0.run(SWEEP).expect(3, "also fails without any fault once it has run 4 times").stdout;
+    let id = output.split_whitespace().skip_while(|word| *word != "Cause:").nth(1).unwrap();
+    std::fs::write(suite.0.path("known.txt"), format!("{id} the suite leaves data behind")).unwrap();
+    suite.expect(&format!("{SWEEP} --known known.txt"), 0, &["no new failure", "leaves data behind"]);
 }
 
 #[test]

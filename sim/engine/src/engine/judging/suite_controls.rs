@@ -9,11 +9,13 @@ const TIMEOUTS_TO_RECOVER: u64 = 20;
 
 /// `failed` is the report of the run in which the suite blamed the application.
 pub fn judge_with_controls(mut failed: RunReport, controls: &SuiteControls) -> RunReport {
-    let internal = failed.reached.internal_mut();
     // A scenario that expects the violation was written or kept for it.
     if let Some(reason) = &controls.without_faults.failure_without_faults
         && failed.verdict == Verdict::Violation
     {
+        let withdrawn = Box::new(failed.clone());
+        let internal = failed.reached.internal_mut();
+        internal.withdrawn_failure = Some(withdrawn);
         internal.unsupported = Some(reason.clone());
         internal.evidence = None;
         internal.not_judged.blame_limit();
@@ -26,7 +28,12 @@ pub fn judge_with_controls(mut failed: RunReport, controls: &SuiteControls) -> R
     }
     let sentence = match (controls.longer_wait.last_failure, controls.longer_wait.recovery) {
         (Some(failure), Some(recovery)) => {
-            internal.evidence.iter_mut().for_each(|evidence| evidence.recovers_late = true);
+            failed
+                .reached
+                .internal_mut()
+                .evidence
+                .iter_mut()
+                .for_each(|evidence| evidence.recovers_late = true);
             late_recovery(failure, recovery)
         }
         (Some(failure), None) => {

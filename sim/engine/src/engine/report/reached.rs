@@ -2,7 +2,7 @@
 
 use super::dropped_lines::DroppedLines;
 use super::excused_ends::ExcusedEnds;
-use super::{Activity, Cutoff, Gap, NotJudged, SdkUse, Suspects, TwoLeaders};
+use super::{Activity, Cutoff, Gap, NotJudged, RunReport, SdkUse, Suspects, TwoLeaders};
 use crate::base::fault::FaultKind;
 use crate::base::property::Evidence;
 use crate::base::service::FinalAnswers;
@@ -76,6 +76,9 @@ pub struct InternalReached {
     /// `None` unless the run has started a suite.
     #[serde(skip)]
     pub suite_course: Option<Box<SuiteCourse>>,
+    /// For a run that is undecided because its suite also fails without faults, the report in which that failure was a violation.
+    #[serde(skip)]
+    pub withdrawn_failure: Option<Box<RunReport>>,
     /// Whether a supervisor has skipped a start that might have succeeded.
     #[serde(skip)]
     pub doubts_skipped_starts: bool,

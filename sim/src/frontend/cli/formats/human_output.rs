@@ -112,11 +112,15 @@ pub(crate) fn branches(output: &mut Output, summary: &Summary) -> io::Result<()>
 /// Prints the runs that exceeded a limit, so that their verdict is unknown.
 pub(crate) fn undecided(output: &mut Output, summary: &Summary) -> io::Result<()> {
     for run in &summary.undecided {
-        output.line(format_args!(
-            "{UNSURE}undecided, {}:{UNSURE:#} {}",
-            summary.why_undecided(run),
-            run.replay_command()
-        ))?;
+        let (reason, command) = (summary.why_undecided(run), run.replay_command());
+        match reason.split_once('\n') {
+            Some((headline, details)) => {
+                output.line(format_args!("{UNSURE}undecided, {headline}{UNSURE:#}"))?;
+                details.lines().try_for_each(|line| output.line(format_args!("  {line}")))?;
+                output.line(format_args!("  Replay:  {command}"))?;
+            }
+            None => output.line(format_args!("{UNSURE}undecided, {reason}:{UNSURE:#} {command}"))?,
+        }
     }
     if let Some(detail) =
         summary.reached.internal().cutoff_detail.as_ref().filter(|_| 0 < summary.tally.cutoffs)

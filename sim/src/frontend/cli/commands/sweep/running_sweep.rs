@@ -179,7 +179,7 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
         let run_again: Runner<'_> = &|scenario, seed| self.simulator.simulate_again(scenario, seed);
         let second_run = self.arguments.outcome.verify_determinism.then_some(run_again);
         let (source, seed) = (&*planned.source, planned.seed);
-        let outcome = run_seed(source, seed, second_run, &run);
+        let outcome = self.known.restore_listed_failure(run_seed(source, seed, second_run, &run));
         let failure = Failure::of(source.name(), source.argument(), seed, &outcome);
         // A scheduler may send SIGTERM to the process of `--system` too. Its end is no failure of the system.
         if outcome.is_interrupted() || failure.is_some() && interrupt::is_terminated() {
