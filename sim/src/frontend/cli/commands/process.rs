@@ -69,11 +69,16 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
         Err(error) => return Err(error),
     }
     written?;
-    let (guide, success) = match SystemFile::is_named_by(command) {
-        true => ("`seaworthy explain programs` prints the guide", "The system works without faults"),
+    let (guide, success, extent) = match SystemFile::is_named_by(command) {
+        true => (
+            "`seaworthy explain programs` prints the guide",
+            "The system works without faults",
+            "--runs 100 --max-failures 1",
+        ),
         false => (
             "`seaworthy explain process-protocol.md` shows an example of each line",
             "The program speaks the protocol",
+            "--seeds 1 --swarm-seeds 1",
         ),
     };
     let failed = results.iter().filter(|result| matches!(result, CheckResult::Failed(_))).count();
@@ -90,7 +95,7 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
     } else {
         format!(" --system {}", shell_quoted(command))
     };
-    output.line(format_args!("\n{success}. Next: {}{option} sweep --seeds 1 --swarm-seeds 1", program()))?;
+    output.line(format_args!("\n{success}. Next: {}{option} sweep {extent}", program()))?;
     Ok(Exit::Ok)
 }
 
