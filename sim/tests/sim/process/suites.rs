@@ -29,7 +29,7 @@ fn a_suite_is_load_during_the_faults_and_a_verdict_after_them() {
     suite.scenario(&OUTAGE).expect(
         "sweep x.json --seeds 1",
         0,
-        &["passed after the faults in 1 of 1 run.", "it has failed in 1 of 2 starts"],
+        &["passed after the faults in 1 of 1 run;", "failed 1 of 2 times during the faults"],
     );
     let parts = ["VIOLATION \"suite\"", "It exits with 3", "This test fails: test_store.py::test_count"];
     suite.expect("sweep x.json --seeds 1 --inject forgets", 1, &parts);
@@ -66,7 +66,7 @@ fn a_suite_gets_further_attempts_and_must_end() {
     with_suite(&after_four(&format!("{{ [ $runs -ge 9 ] && {ASK}; }}"))).scenario(&OUTAGE).expect(
         "sweep x.json --seeds 1",
         0,
-        &["in 1 of 1 run.", "4 failures were excused as recovery"],
+        &["in 1 of 1 run;", "4 failures were excused as recovery"],
     );
     with_suite("read now </dev/tcp/10.0.0.1/7000").scenario(&OUTAGE).expect(
         "sweep x.json --seeds 1 --inject forgets",

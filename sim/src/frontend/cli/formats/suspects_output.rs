@@ -71,11 +71,15 @@ pub(crate) fn print_sweep(output: &mut Output, summary: &Summary, all_rows: bool
         }
         (style, word, _) => (style, word),
     };
+    let suspects = counted(count as u64, "suspect");
+    if 0 < summary.tally.failed() {
+        return output.line(format_args!("\n{style}{word}{style:#}: see the causes above; also {suspects}"));
+    }
     let hint = match summary.fail_on_suspects {
         true => "list the harmless ones in --known",
         false => "pass --fail-on-suspects to fail for them",
     };
-    output.line(format_args!("\n{style}{word}{style:#}: {}; {hint}", counted(count as u64, "suspect")))
+    output.line(format_args!("\n{style}{word}{style:#}: {suspects}; {hint}"))
 }
 
 fn print_title(output: &mut Output) -> io::Result<()> {

@@ -16,14 +16,19 @@ pub(crate) fn print(output: &mut Output, reached: &Reached, indent: &str) -> io:
     for TestCounts { suite_as_load: load, suite_after_faults: last, .. } in
         tests.clone().filter(|it| it.commands.contains_key(SUITE))
     {
-        let text = format!(
-            "it has passed after the faults in {} of {}. As their load, it has failed in {} of {}.",
-            grouped(last.succeeded),
-            counted(last.tried, "run"),
-            grouped(load.tried - load.succeeded),
-            counted(load.tried, "start")
-        );
-        if 0 < last.tried + load.tried {
+        let after = (0 < last.tried).then(|| {
+            format!(
+                "passed after the faults in {} of {}",
+                grouped(last.succeeded),
+                counted(last.tried, "run")
+            )
+        });
+        let during = (0 < load.tried).then(|| {
+            let failures = grouped(load.tried - load.succeeded);
+            format!("failed {failures} of {} during the faults", counted(load.tried, "time"))
+        });
+        let text = Vec::from_iter(after.into_iter().chain(during)).join("; ");
+        if !text.is_empty() {
             paragraph(output, FAINT, &format!("{indent}the suite:"), &text)?;
         }
     }
