@@ -17,10 +17,13 @@ pub(super) enum Declaration {
     Entry(usize),
 }
 
+/// A unit's header, and its abbreviations once they have been needed.
+type LazyUnit<'a> = (UnitHeader<Section<'a>>, OnceCell<Option<Arc<Abbreviations>>>);
+
 pub(super) struct Declarations<'a> {
     dwarf: &'a Dwarf<Section<'a>>,
     /// In order. The abbreviations of a unit are parsed when they are first needed.
-    units: Vec<(UnitHeader<Section<'a>>, OnceCell<Option<Arc<Abbreviations>>>)>,
+    units: Vec<LazyUnit<'a>>,
 }
 
 impl<'a> Declarations<'a> {

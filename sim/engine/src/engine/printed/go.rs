@@ -38,7 +38,7 @@ struct Frame<'a> {
 
 pub(super) fn panic<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>> {
     let is_panic = first.starts_with("panic: ") || first.starts_with("fatal error: ");
-    is_panic.then(|| Panic { form: Form::Go, message: first, place: None, first, rest })
+    is_panic.then_some(Panic { form: Form::Go, message: first, place: None, first, rest })
 }
 
 /// `log.Fatal` prints the date, the time and a message, and nothing after that.

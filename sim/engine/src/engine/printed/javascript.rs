@@ -14,7 +14,7 @@ pub(super) const STANDARD_LIBRARY: &str = "node:";
 pub(super) fn exception<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>> {
     let name = first.split([':', ' ']).next()?;
     let is_exception = name.ends_with("Error") || name.ends_with("Exception") || first.contains(" [Error]: ");
-    (is_exception && rest.iter().any(|line| is_at_frame(line))).then(|| Panic {
+    (is_exception && rest.iter().any(|line| is_at_frame(line))).then_some(Panic {
         form: Form::Exception,
         message: first,
         place: None,
