@@ -2,9 +2,18 @@
 
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
-use crate::engine::trace::{Ending, EventLine, FileCall, Loss, TraceEvent, TraceLine};
+use crate::engine::report::RunReport;
+use crate::engine::trace::{
+    Ending, EventLine, FileCall, Loss, Recording, RecordingExt, TraceEvent, TraceLine,
+};
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeSet;
+
+/// A run goes on after a crash that its server survives, but the rest of the run does not explain that crash.
+pub(super) fn lines_until_failure<'a>(report: &RunReport, recording: &'a Recording) -> Vec<EventLine<'a>> {
+    let earlier_step = report.violation.as_ref().map(|found| found.step).filter(|step| *step < report.steps);
+    recording.lines().take_while(|line| earlier_step.is_none_or(|step| line.step <= step)).collect()
+}
 
 pub(super) fn nodes_in(trace: &[EventLine]) -> BTreeSet<NodeId> {
     tree_of(trace.iter().filter_map(|line| line.node))

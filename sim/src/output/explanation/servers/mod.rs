@@ -43,7 +43,7 @@ use crate::interface::host::machine::ADVICE_ON_MARKS;
 use crate::scenarios::model::Action;
 use exit_loops::{ExitLoop, exit_loops};
 use lead::Lead;
-use lines::{file_call, is_lossy_crash, is_of_files, losses, nodes_in};
+use lines::{file_call, is_lossy_crash, is_of_files, lines_until_failure, losses, nodes_in};
 use operations::{Operation, operations};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
@@ -195,12 +195,6 @@ pub(super) fn explain(
         states: trace.iter().filter_map(state).collect(),
         operations: subjects.operations.clone(),
     }
-}
-
-/// A run goes on after a crash that its server survives, but the rest of the run does not explain that crash.
-fn lines_until_failure<'a>(report: &RunReport, recording: &'a Recording) -> Vec<EventLine<'a>> {
-    let earlier_step = report.violation.as_ref().map(|found| found.step).filter(|step| *step < report.steps);
-    recording.lines().take_while(|line| earlier_step.is_none_or(|step| line.step <= step)).collect()
 }
 
 /// A newcomer may have given an ordinary test the name of a driver.
