@@ -42,6 +42,8 @@ pub enum UnusedPart {
     TooManyDown(usize),
     /// One that was left out, because the roles of its nodes rule it out.
     Exempt(usize),
+    /// A membership change from which the operator left out a node, because that node was shut down permanently.
+    AddsDeadNode(usize),
     /// An action that prepared a fault, whose moment never came.
     NeverDue(usize),
     /// An expectation about something that the system has not shown, with what would show it.

@@ -92,6 +92,9 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
             position,
             "its nodes have finished their job, or their role has it in `unsupported_faults`",
         ),
+        UnusedPart::AddsDeadNode(position) => {
+            action(position, "the operator does not add a node that was shut down permanently")
+        }
         UnusedPart::NeverDue(position) => {
             action(position, "the node did not get to such a step or disk operation afterwards")
         }

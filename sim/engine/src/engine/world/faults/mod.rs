@@ -76,6 +76,7 @@ impl<R: Replica> World<'_, R> {
         let aimed = self.without_exempt(aimed);
         let is_exempt = aimed.is_empty();
         let aimed = self.within_limit(aimed);
+        let dead_nodes_left_out = self.operators.dead_nodes_left_out;
         self.apply_aimed_actions(Owner::Timeline, &aimed)?;
         let has_changed = match action {
             Action::Invoke { .. } => true,
@@ -84,7 +85,9 @@ impl<R: Replica> World<'_, R> {
             Action::Heal {} | Action::Clog(_) => before.0 != faults(self),
             _ => before != (faults(self), traces(self)),
         };
-        if !has_changed {
+        if dead_nodes_left_out < self.operators.dead_nodes_left_out {
+            self.observers.judge.scenario_use.note_unused(UnusedPart::AddsDeadNode(position));
+        } else if !has_changed {
             let part = match (has_target, aimed.is_empty()) {
                 (false, _) => UnusedPart::NoTarget,
                 _ if is_exempt => UnusedPart::Exempt,

@@ -41,6 +41,8 @@ pub(super) struct Operators {
     instructions: u64,
     /// The nodes whose removal was requested, if that is final.
     removed: BTreeSet<NodeId>,
+    /// How often an action asked to add a node that was shut down permanently, which operators do not do.
+    pub(super) dead_nodes_left_out: u64,
 }
 
 /// A membership that an operator wants to reach.
@@ -113,6 +115,7 @@ impl<R: Replica> World<'_, R> {
             Action::ChangeMembership { add, learn, remove, node } => {
                 let [add, learn, remove] =
                     [add, learn, remove].map(|targets| self.resolve_targets(owner, targets));
+                let [add, learn] = [add, learn].map(|nodes| self.without_dead_nodes(nodes));
                 let goal = MembershipGoal::new(owner, add, learn, remove);
                 match node {
                     None => {
@@ -143,6 +146,13 @@ impl<R: Replica> World<'_, R> {
             _ => unreachable!("the caller passes only these actions"),
         }
         Ok(())
+    }
+
+    /// Leaves out the nodes that are shut down permanently. As members, they would count towards quorums but never answer.
+    fn without_dead_nodes(&mut self, mut nodes: Vec<NodeId>) -> Vec<NodeId> {
+        let dead = nodes.extract_if(.., |node| self.hosts[position(*node)].shut_down);
+        self.operators.dead_nodes_left_out += dead.count() as u64;
+        nodes
     }
 
     /// Sets the goal of an owner, and begins to work on it.
@@ -212,7 +222,12 @@ impl<R: Replica> World<'_, R> {
     /// Whether there are changes, the system supports their result, and the usable voters are a quorum of it. Operators know
     /// which servers lost their disks, and do not let the cluster depend on them.
     pub(super) fn may_request_changes(&self, membership: &Membership, changes: &[Change]) -> bool {
-        if changes.is_empty() {
+        // A request can wait at a paused node while the server that it adds is shut down.
+        let adds_dead_node = |change: &Change| match change {
+            Change::AddVoter(node) | Change::AddLearner(node) => self.hosts[position(*node)].shut_down,
+            Change::Remove(_) => false,
+        };
+        if changes.is_empty() || changes.iter().any(adds_dead_node) {
             return false;
         }
         // The node refuses an invalid change, which is worth testing.

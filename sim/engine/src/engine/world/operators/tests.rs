@@ -4,7 +4,7 @@ use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::TraceLine;
 use crate::engine::world::tests::Raft;
 use crate::engine::world::{Options, WorldExt};
-use crate::scenarios::Scenario;
+use crate::scenarios::{Scenario, UnusedPart};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, Term};
 use std::borrow::Cow;
@@ -134,5 +134,23 @@ fn a_removed_server_is_shut_down_if_it_would_disturb_the_others() {
         assert_eq!((report.verdict, report.missed), (Verdict::Ok, None), "{pre_vote} {check_quorum}");
         assert_eq!(removed, (disturbs, !disturbs), "{pre_vote} {check_quorum}");
         assert_eq!(report.faults.contains_key("wipe"), !disturbs, "{pre_vote} {check_quorum}");
+    }
+}
+
+/// A Raft that accepted such a change would be blamed for the quorum that it then cannot reach.
+#[test]
+fn an_operator_does_not_add_a_server_that_is_shut_down() {
+    for change in [r#""add": [3, 2], "node": 1"#, r#""add": [3, 2]"#, r#""add": [2], "learn": [3]"#] {
+        let scenario = scenario(&format!(
+            r#""cluster": {{"check_quorum": false}}, "expect": [{{"that": {{"voters": [1, 2]}}}}, {{"that": {{"learners": []}}}}],
+               "timeline": [{{"at": "0s", "do": {{"campaign": 1}}}},
+                 {{"at": "100ms", "do": {{"change_membership": {{"learn": [2]}}}}}},
+                 {{"at": "500ms", "do": {{"change_membership": {{"remove": [3]}}}}}},
+                 {{"at": "2s", "do": {{"change_membership": {{{change}}}}}}}]"#
+        ));
+        let (is_shut_down, report) = look(&scenario, 1, |world| world.hosts[2].shut_down);
+        assert_eq!((is_shut_down, report.verdict, &report.missed), (true, Verdict::Ok, &None), "{change}");
+        assert_eq!(report.reached.internal.unused.parts, [UnusedPart::AddsDeadNode(3)], "{change}");
+        assert!(trace(&scenario, 1).iter().all(|line| !line.text.contains("add n3")), "{change}");
     }
 }
