@@ -55,7 +55,7 @@ pub use what_checkers_see::{VISIBILITIES, Visibility};
 use crate::base::capabilities::{Capabilities, CapabilitiesExt};
 use crate::base::declaration::Declaration;
 use crate::base::observation::{Fact, SnapshotFact};
-use crate::base::property::{Property, PropertyRule, Sentence, Violation, reported, rule};
+use crate::base::property::{Property, PropertyRule, Sentence, Unchecked, Violation, reported, rule};
 use crate::base::quorums::Quorum;
 use general::crash_consistency::CrashConsistency;
 use general::exactly_once::ExactlyOnce;
@@ -398,6 +398,12 @@ impl Checkers {
     pub fn has_converged(&self) -> bool {
         self.liveness.missing(self.visible_cluster(), &self.observed.unchecked).is_none()
             && self.lagging_node_without_raft_state().is_none()
+    }
+
+    /// Whether the cluster has converged even by the rules that are switched off.
+    pub(crate) fn has_converged_by_all_rules(&self) -> bool {
+        self.liveness.missing(self.visible_cluster(), &Unchecked::default()).is_none()
+            && self.without_raft_state.as_ref().is_none_or(|it| it.missing_for_convergence().is_none())
     }
 
     /// The first term that has had two leaders, if the system has not declared that it has one per term.

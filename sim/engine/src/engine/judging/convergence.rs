@@ -4,7 +4,7 @@ use super::{Answer, ClientEvent, Judge, Situation};
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::node_role::NodeRoles;
-use crate::base::property::{Property, Sentence, Violation};
+use crate::base::property::{Property, Sentence, Unchecked, Violation};
 use crate::base::time::Time;
 use crate::checking::convergent::{
     ConvergentHistory, Replicas, SessionGuarantees, Text, difference, unequal,
@@ -89,6 +89,12 @@ impl<R: Replica> Judge<R> {
     pub(super) fn have_values_converged(&self, run: &Situation<'_, R>) -> bool {
         self.convergent(run)
             .is_none_or(|(history, nodes)| history.has_converged(&nodes, &run.declaration.unchecked))
+    }
+
+    /// Whether the values have converged even by the properties that are switched off.
+    pub(super) fn have_values_converged_by_all_rules(&self, run: &Situation<'_, R>) -> bool {
+        self.convergent(run)
+            .is_none_or(|(history, nodes)| history.has_converged(&nodes, &Unchecked::default()))
     }
 
     pub(super) fn check_convergence(&self, run: &Situation<'_, R>) -> Result<(), Violation> {

@@ -57,6 +57,17 @@ impl<R: Replica> Judge<R> {
         })
     }
 
+    /// Whether an expectation would be missed if the run ended now.
+    pub(super) fn would_miss_expectation(&self, run: &Situation<'_, R>) -> bool {
+        let mut open =
+            run.scenario.expect.iter().zip(&self.expectations.checked).filter(|(_, checked)| !**checked);
+        open.any(|(Expectation { that, .. }, _)| match that {
+            Predicate::Violated(_) => false,
+            Predicate::Converged(true) if self.difference_of_values(run).is_some() => true,
+            _ => self.scenario_use.has_occurred(run, that).unwrap_or_else(|| self.holds(run, that)).is_err(),
+        })
+    }
+
     fn holds(&self, run: &Situation<'_, R>, that: &Predicate) -> Result<(), Missed> {
         // A node without state counts as down, so that it need not converge.
         let counts =

@@ -23,6 +23,14 @@ impl<R: Replica> Judge<R> {
         self.checkers.as_ref().is_some_and(Checkers::awaits_reply)
     }
 
+    /// Whether a run that has converged by the rules that are on should go on, because it would fail at its end, and a rule
+    /// that is switched off would have given it more time. Switching off a rule must not make a run fail.
+    pub(crate) fn needs_full_recovery(&mut self, run: &Situation<'_, R>) -> bool {
+        let is_complete = self.checkers.as_ref().is_none_or(Checkers::has_converged_by_all_rules)
+            && self.have_values_converged_by_all_rules(run);
+        !is_complete && (self.would_miss_expectation(run) || self.check_custom(run, When::AtEnd).is_err())
+    }
+
     /// The time to recover is over. So many operations are `open`, and an `instruction` may not have been carried out.
     pub(crate) fn check_recovery(
         &mut self,

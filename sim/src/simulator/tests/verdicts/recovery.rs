@@ -2,8 +2,10 @@
 
 use super::{excuse, scenario_for};
 use crate::base::excuse::Excuse;
+use crate::base::property::rule;
 use crate::engine::report::{RunReport, Verdict};
 use crate::simulator::Simulator;
+use crate::{Raft, System};
 
 fn run(fields: &str, seed: u64) -> RunReport {
     let simulator = Simulator::default();
@@ -60,4 +62,32 @@ fn a_change_of_the_members_that_never_ends_is_listed() {
     assert_eq!(promoting(&format!("{stuck}, {checked}")), Some(Excuse::OpenRequest));
     assert_eq!(promoting(r#""injected": []"#), Some(Excuse::Settings));
     assert_eq!(promoting(checked), None);
+}
+
+/// n3 needs several hundred milliseconds after the faults to catch up.
+const LATE_FOLLOWER: &str = r#""duration": "2s", "workload": {"clients": 3},
+    "cluster": {"nodes": 3, "max_batch_entries": 1, "max_inflight_messages": 1},
+    "timeline": [{"at": "0s", "do": {"campaign": 1}}, {"at": "200ms", "do": {"crash": 3}}]"#;
+
+#[test]
+fn switching_off_a_rule_of_liveness_does_not_end_a_run_before_its_expectations_can_hold() {
+    let simulator = Simulator::default().without_rule(rule::MEMBERS_CATCH_UP);
+    let expecting = |expect: &str| {
+        simulator.simulate(&scenario_for(&simulator, &format!(r#"{LATE_FOLLOWER}, "expect": [{expect}]"#)), 0)
+    };
+    let (plain, converged) = (expecting(""), expecting(r#"{"that": {"converged": true}}"#));
+    assert_eq!((plain.verdict, converged.verdict), (Verdict::Ok, Verdict::Ok));
+    assert!(plain.steps < converged.steps);
+    assert_eq!(expecting(r#"{"that": {"leader_exists": true}}"#).fingerprint, plain.fingerprint);
+    let impossible = expecting(r#"{"that": {"commit_at_least": 9999}}"#);
+    assert_eq!((impossible.verdict, impossible.steps), (Verdict::Expectation, run(LATE_FOLLOWER, 0).steps));
+}
+
+#[test]
+fn switching_off_a_rule_of_liveness_does_not_end_a_run_before_its_final_properties_can_hold() {
+    let system = System::<Raft>::new().without_rule("liveness.caught_up").at_end("all_applied", |cluster| {
+        cluster.members().all(|node| cluster.members().all(|other| other.view.applied == node.view.applied))
+    });
+    let simulator = system.simulator();
+    assert_eq!(simulator.simulate(&scenario_for(&simulator, LATE_FOLLOWER), 0).violation, None);
 }

@@ -93,7 +93,9 @@ impl<R: Replica> World<'_, R> {
     /// node owes a reply.
     pub(crate) fn continue_recovery_check(&mut self) -> Result<(), Stop> {
         if self.recovery_check.remaining.is_empty() && self.recovery_check.pending.is_none() {
-            return if self.observers.judge.awaits_reply() { Ok(()) } else { Err(Stop::Ended) };
+            let (judge, run) = self.judge();
+            let goes_on = judge.awaits_reply() || judge.needs_full_recovery(&run);
+            return if goes_on { Ok(()) } else { Err(Stop::Ended) };
         }
         if let Some(PendingInstruction { expected, retry_at }) = self.recovery_check.pending {
             if !self.is_done(expected) {
