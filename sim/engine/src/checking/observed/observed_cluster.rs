@@ -155,7 +155,7 @@ impl ObservedCluster {
         if !log.entries.is_empty() {
             observed.disk_log.replace(&log.entries)?;
         }
-        observed.disk_hard_state = hard_state;
+        observed.store_hard_state(hard_state);
         observed.disk_base = log.base.index;
         observed.disk_snapshot = snapshot.map(|snapshot| snapshot.last);
         observed.log.copy_from(&observed.disk_log);
@@ -288,7 +288,7 @@ impl ObservedCluster {
     }
 
     pub(crate) fn persist_hard_state(&mut self, node: NodeId, hard_state: HardStateFact) {
-        self.node_mut(node).disk_hard_state = hard_state;
+        self.node_mut(node).store_hard_state(hard_state);
     }
 
     pub(crate) fn persist_append(&mut self, node: NodeId, log: &LogFacts) -> Result<(), Gap> {

@@ -46,6 +46,8 @@ pub(crate) struct ObservedNode {
     pub(crate) snapshot_is_copy: bool,
     /// The term and vote on the node's disk.
     pub(crate) disk_hard_state: HardStateFact,
+    /// Whether that vote was already on the disk before its term was, as in a store with separate keys for the two.
+    pub(crate) disk_vote_is_left_over: bool,
     /// The log on the node's disk.
     pub(crate) disk_log: HashChain,
     /// The index before the first entry of its durable log.
@@ -86,6 +88,7 @@ impl ObservedNode {
             snapshot: None,
             snapshot_is_copy: false,
             disk_hard_state: HardStateFact::default(),
+            disk_vote_is_left_over: false,
             disk_log: HashChain::new(),
             disk_base: LogIndex::ZERO,
             disk_snapshot: None,
@@ -96,6 +99,13 @@ impl ObservedNode {
             unused_leadership: None,
             votes: NodesByTerm::default(),
         }
+    }
+
+    /// Records a new durable term and vote.
+    pub(super) fn store_hard_state(&mut self, new: HardStateFact) {
+        let old = std::mem::replace(&mut self.disk_hard_state, new);
+        self.disk_vote_is_left_over =
+            new.vote == old.vote && (old.term < new.term || self.disk_vote_is_left_over);
     }
 
     /// Whether the node has neither a snapshot nor a log, because it hasn't joined a cluster yet or has lost its disk.

@@ -3,6 +3,9 @@
 //!
 //! Both the votes that leave a node and the vote on its disk are compared with the earlier ones of the term. The disk
 //! matters because a restarted node votes by it.
+//!
+//! A store with separate keys for the term and the vote still holds the vote of an earlier term right after it writes a new
+//! term. The node may replace that vote as long as nobody can have counted it in the new term.
 
 use crate::base::observation::HardStateFact;
 use crate::base::property::{About, Violation, rule};
@@ -43,6 +46,9 @@ pub(crate) fn on_durable(
     let held = observed.node(node).disk_hard_state;
     match held.vote {
         Some(vote) if held.term == hard_state.term && hard_state.vote != held.vote => {
+            if is_unused_leftover(observed, node) {
+                return Ok(());
+            }
             let yields = observed.yields_to_leader(hard_state.term, hard_state.vote);
             if yields && observed.design.leader_replaces_vote {
                 return Ok(());
@@ -57,4 +63,14 @@ pub(crate) fn on_durable(
         }
         _ => Ok(()),
     }
+}
+
+/// Whether the vote on a node's disk was cast in an earlier term, and has had no effect in the term that is stored with it.
+fn is_unused_leftover(observed: &ObservedCluster, node: NodeId) -> bool {
+    let voter = observed.node(node);
+    let HardStateFact { term, vote } = voter.disk_hard_state;
+    // Such a candidate counts its own vote without ever sending it.
+    let has_elected_itself =
+        observed.design.early_vote_requests && vote == Some(node) && observed.leaders.of(term) == Some(node);
+    voter.disk_vote_is_left_over && voter.vote_in(term).is_none() && !has_elected_itself
 }

@@ -76,6 +76,37 @@ fn a_disk_that_replaces_a_vote_within_a_term_is_found() {
     cluster.assert_violation(VoteOnce, "the disk of n3@1 held a vote for n1, but now holds one for n2");
 }
 
+/// n3 votes for n1 in term 1, and then stores these terms and votes. If it `sends`, it grants its vote after the first one.
+fn storing_after_a_vote(states: &[(u64, Option<u64>)], sends: bool) -> ScriptedCluster {
+    let (mut cluster, node) = (ScriptedCluster::new(3), NodeId::new(3));
+    cluster.adopt(3, 1, Some(1));
+    cluster.sync(3);
+    cluster.send_vote(3, 1);
+    for (position, &(term, vote)) in states.iter().enumerate() {
+        let hard_state = HardStateFact { term: Term(term), vote: vote.map(NodeId::new) };
+        cluster.observe(&Fact::HardStateWritten { node, hard_state });
+        cluster.observe(&Fact::DurableHardState { node, hard_state });
+        if sends && position == 0 {
+            cluster.release(3, 1, term, Promise::Vote);
+        }
+    }
+    cluster
+}
+
+#[test]
+fn a_disk_may_replace_the_vote_of_an_earlier_term_unless_it_was_granted_again() {
+    let stale = (2, Some(1));
+    for states in [&[stale, (2, Some(2))][..], &[stale, stale, (2, None), (2, Some(3))]] {
+        storing_after_a_vote(states, false).assert_no_violation();
+        storing_after_a_vote(states, true).assert_violation(VoteOnce, "the disk of n3@2 held a vote for n1");
+    }
+    storing_after_a_vote(&[stale, (2, Some(2)), (2, Some(3))], false)
+        .assert_violation(VoteOnce, "held a vote for n2, but now holds one for n3");
+    // In the opposite order, a crash between the two writes lets the node vote twice in term 1.
+    storing_after_a_vote(&[(1, Some(2))], false)
+        .assert_violation(VoteOnce, "the disk of n3@1 held a vote for n1");
+}
+
 #[test]
 fn two_votes_of_four_elect_no_leader() {
     let mut cluster = ScriptedCluster::new(4);
