@@ -104,6 +104,24 @@ mod tests {
         }
     }
 
+    /// Without a no-op, old entries wait for the next write. `liveness` may report that, but no expectation may count on the entry.
+    #[test]
+    fn no_scenario_for_any_raft_expects_a_leader_to_begin_with_a_no_op() {
+        let simulator = crate::simulator::Simulator::default();
+        let other = SystemDescription { class: HoldsFor::AnyRaft, ..SystemDescription::default() };
+        let mut checked = 0;
+        for entry in bundled() {
+            let (mut scenario, _) = simulator.system().parse_scenario(entry.path, entry.text).unwrap();
+            if other.is_addressed_by(&scenario) && scenario.workload.is_none() {
+                other.fit_bundled_expectations(&mut scenario);
+                scenario.injected = vec!["no_noop".into()];
+                assert_eq!(simulator.simulate(&scenario, 0).missed, None, "{}", entry.path);
+                checked += 1;
+            }
+        }
+        assert!(10 < checked, "only {checked} scenarios were run");
+    }
+
     /// Diagnostics find an expectation in the file by its position, which the removal of others must not change.
     #[test]
     fn expectations_that_other_systems_leave_out_come_last() {
