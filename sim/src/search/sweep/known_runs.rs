@@ -43,12 +43,17 @@ impl KnownFile {
 
     /// Whether a run has failed for a listed cause.
     pub(crate) fn covers(&self, report: &RunReport) -> bool {
+        self.id_for(report).is_some()
+    }
+
+    /// The listed id that covers the failure of a run, as the file spells it.
+    pub(crate) fn id_for(&self, report: &RunReport) -> Option<String> {
         let report = &*with_withdrawn_failure(report);
-        let id = || {
-            let outcome = Outcome::Finished(report.clone());
-            Failure::of(&report.scenario, "", report.seed, &outcome)?.id_in(&self.0, &outcome.evidence())
-        };
-        !self.0.is_empty() && report.fails() && id().is_some()
+        if self.0.is_empty() || !report.fails() {
+            return None;
+        }
+        let outcome = Outcome::Finished(report.clone());
+        Failure::of(&report.scenario, "", report.seed, &outcome)?.id_in(&self.0, &outcome.evidence())
     }
 
     /// One for each listed id that matches nothing, with the ids of those `failures` that it has matched in 0.1.5.

@@ -4,6 +4,7 @@
 
 mod counters;
 mod undecided_runs;
+mod known_inputs;
 mod flags;
 pub(crate) mod corpus;
 
@@ -16,9 +17,10 @@ use crate::engine::report::{RunReport, Verdict, headline, run_identity};
 use crate::output::artifact::{FuzzInput, out_of_environment};
 use crate::scenarios::SystemDescription;
 use crate::search::guided::{GuidedSearch, Options};
-use crate::search::sweep::{ExaminedRun, Outcome, Source, difference, shares_state};
+use crate::search::sweep::{ExaminedRun, KnownFile, Outcome, Source, difference, shares_state};
 use crate::simulator::Simulator;
 use arbitrary::{Arbitrary, Unstructured};
+use known_inputs::KnownInputs;
 use std::fmt;
 use std::path::Path;
 use std::sync::atomic::AtomicU64;
@@ -84,6 +86,7 @@ pub struct MessageOrders {
     /// The inputs that have passed; `None` if none is to be repeated.
     passed: Option<u64>,
     undecided: UndecidedRuns,
+    known: KnownInputs,
 }
 
 /// The bytes of an input. `cargo fuzz` ends its report with their `Debug` form, which says what to do with them.
@@ -100,13 +103,14 @@ impl MessageOrders {
         set_program(program_of(simulator.system()).to_owned());
         let variable = |name| std::env::var_os(name).map(|value| value.to_string_lossy().into_owned());
         let repeats = variable("SEAWORTHY_FUZZ_NO_REPETITION").is_none() && !shares_state(&simulator);
-        match options(&simulator, variable("SEAWORTHY_INJECT"), variable("SEAWORTHY_FUZZ_START")) {
-            Ok(options) => Self {
-                search: GuidedSearch::new(simulator, options, counters),
-                has_warned_of_length: false,
-                invalid_inputs: Some(0),
+        let known = std::env::var_os("SEAWORTHY_KNOWN").filter(|path| !path.is_empty());
+        let known = KnownFile::read(known.as_deref().map(Path::new));
+        let options = options(&simulator, variable("SEAWORTHY_INJECT"), variable("SEAWORTHY_FUZZ_START"));
+        match options.and_then(|options| Ok((options, known?))) {
+            Ok((options, known)) => Self {
                 passed: repeats.then_some(0),
-                undecided: UndecidedRuns::default(),
+                known: KnownInputs::new(known),
+                ..Self::of(GuidedSearch::new(simulator, options, counters))
             },
             Err(error) => {
                 eprintln!("error: {error}");
@@ -115,10 +119,21 @@ impl MessageOrders {
         }
     }
 
+    fn of(search: GuidedSearch) -> Self {
+        Self {
+            search,
+            has_warned_of_length: false,
+            invalid_inputs: Some(0),
+            passed: None,
+            undecided: UndecidedRuns::default(),
+            known: KnownInputs::default(),
+        }
+    }
+
     /// Runs an input, and returns whether it may enter the corpus. `reach` gets the number of each of its facets.
     ///
     /// # Panics
-    /// If a property is violated. The failure is saved first. Also if a run does not repeat, or if the fuzzer makes its inputs without
+    /// If a property is violated, unless `SEAWORTHY_KNOWN` lists the cause. The failure is saved first. Also if a run does not repeat, or if the fuzzer makes its inputs without
     /// [`Self::mutate`], so that none is valid.
     pub fn run(&mut self, bytes: &InputBytes, reach: &mut dyn FnMut(usize)) -> bool {
         self.try_run(bytes, reach).unwrap_or_else(|failure| panic!("{failure}"))
@@ -156,9 +171,14 @@ impl MessageOrders {
         };
         let report = self.search.run(&input, reach);
         self.undecided.count(report.cutoff).inspect(|text| eprintln!("warning: {text}"));
+        if self.known.count(&report) {
+            return Ok(false);
+        }
         match report.verdict {
             Verdict::Violation => {
-                Err(save(&self.search.simulator, FuzzInput::clone(&input), report, &out_of_environment()))
+                let failure =
+                    save(&self.search.simulator, FuzzInput::clone(&input), report, &out_of_environment());
+                Err(self.known.text().map(|known| known + "\n").unwrap_or_default() + &failure)
             }
             Verdict::Ok => self.repeat_if_due(&input, &report).map(|()| true),
             _ => Ok(false),
@@ -228,6 +248,8 @@ fn save(simulator: &Simulator, input: FuzzInput, report: RunReport, out: &Path) 
     let source = Source::fixed("INPUT", input.scenario);
     let mut run = ExaminedRun::new(simulator, (&source, input.seed), Outcome::Finished(report), None);
     run.save(out);
+    let cause = run.failure().and_then(|failure| failure.cause_id(&failure.evidence));
+    lines.extend(cause.map(|id| format!("Cause:   {id}")));
     match &run.artifact {
         Some(Err(error)) => lines.push(format!("the run could not be saved: {error}")),
         _ => lines.extend(run.advice()),
@@ -258,13 +280,7 @@ mod tests {
     fn run_invalid_inputs(is_mutated: bool) -> bool {
         let search =
             GuidedSearch::new(Simulator::default(), Options { injected: None, starts_calm: true }, &[]);
-        let mut target = MessageOrders {
-            search,
-            has_warned_of_length: false,
-            invalid_inputs: Some(0),
-            passed: None,
-            undecided: UndecidedRuns::default(),
-        };
+        let mut target = MessageOrders::of(search);
         if is_mutated {
             target.mutate(&mut [0; 4096], 0, 4096, 1);
         }
@@ -286,17 +302,42 @@ mod tests {
                 (RunReport { fingerprint, ..sample(0, Verdict::Ok) }, Default::default())
             });
             let search = GuidedSearch::new(simulator, Options::default(), &[]);
-            let mut target = MessageOrders {
-                search,
-                has_warned_of_length: false,
-                invalid_inputs: None,
-                passed,
-                undecided: UndecidedRuns::default(),
-            };
+            let mut target = MessageOrders { invalid_inputs: None, passed, ..MessageOrders::of(search) };
             target.try_run(&InputBytes(br#"{"name": "a", "claim": "B."}"#.into()), &mut |_| ())
         };
         assert!(fuzz(1, Some(0)).unwrap_err().contains("not deterministic"));
         assert_eq!([fuzz(1, None), fuzz(0, Some(0))], [Ok(true), Ok(true)]);
+    }
+
+    #[test]
+    fn inputs_that_fail_for_a_known_cause_are_counted_and_do_not_end_the_search() {
+        let (folder, simulator) = (tempfile::tempdir().unwrap(), Simulator::default());
+        let bytes_of = |name: &str| {
+            InputBytes(
+                crate::scenarios::bundled().iter().find(|entry| entry.stem() == name).unwrap().text.into(),
+            )
+        };
+        let mut target = MessageOrders::of(GuidedSearch::new(simulator.clone(), Options::default(), &[]));
+        let report_of = |name: &str| {
+            let input = target.search.decode(&bytes_of(name).0).unwrap();
+            let mut input = FuzzInput::clone(&input);
+            input.scenario.expect.clear();
+            (simulator.simulate(&input.scenario, input.seed), input)
+        };
+        let [(report, input), (other, _)] = ["votes-twice", "stale-read"].map(report_of);
+        let bytes = InputBytes(input.encode());
+        let failure = save(&simulator, input, report, folder.path());
+        let id = failure.lines().find_map(|line| line.strip_prefix("Cause:   ")).unwrap();
+        let path = folder.path().join("known.txt");
+        std::fs::write(&path, format!("{id} It is injected.")).unwrap();
+        target.known = KnownInputs::new(KnownFile::read(Some(&path)).unwrap());
+
+        assert_eq!(target.try_run(&bytes, &mut |_| ()), Ok(false));
+        assert_eq!(target.try_run(&bytes, &mut |_| ()), Ok(false));
+        assert_eq!(target.try_run(&bytes_of("first-election"), &mut |_| ()), Ok(true));
+        assert!(other.fails() && !target.known.count(&other));
+        let text = target.known.text().unwrap();
+        assert!(text.starts_with("2 of 4 inputs") && text.ends_with(&format!("{id} in 2")), "{text}");
     }
 
     #[test]
