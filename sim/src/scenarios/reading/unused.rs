@@ -92,9 +92,10 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
             position,
             "its nodes have finished their job, or their role has it in `unsupported_faults`",
         ),
-        UnusedPart::AddsDeadNode(position) => {
-            action(position, "the operator does not add a node that was shut down permanently")
-        }
+        UnusedPart::AddsDeadNode(position) => Problem {
+            message: "the operator left a node out of this change".into(),
+            ..action(position, "a node that was shut down permanently cannot be added again")
+        },
         UnusedPart::NeverDue(position) => {
             action(position, "the node did not get to such a step or disk operation afterwards")
         }

@@ -335,7 +335,7 @@ mod tests {
         assert_eq!(target.try_run(&bytes, &mut |_| ()), Ok(false));
         assert_eq!(target.try_run(&bytes, &mut |_| ()), Ok(false));
         assert_eq!(target.try_run(&bytes_of("first-election"), &mut |_| ()), Ok(true));
-        assert!(other.fails() && !target.known.count(&other));
+        assert!(other.violation.is_some() && !target.known.count(&other));
         let text = target.known.text().unwrap();
         assert!(text.starts_with("2 of 4 inputs") && text.ends_with(&format!("{id} in 2")), "{text}");
     }

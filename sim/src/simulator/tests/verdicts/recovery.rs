@@ -86,7 +86,9 @@ fn switching_off_a_rule_of_liveness_does_not_end_a_run_before_its_expectations_c
 #[test]
 fn switching_off_a_rule_of_liveness_does_not_end_a_run_before_its_final_properties_can_hold() {
     let system = System::<Raft>::new().without_rule("liveness.caught_up").at_end("all_applied", |cluster| {
-        cluster.members().all(|node| cluster.members().all(|other| other.view.applied == node.view.applied))
+        cluster
+            .members()
+            .all(|node| cluster.members().all(|other| other.view().applied == node.view().applied))
     });
     let simulator = system.simulator();
     assert_eq!(simulator.simulate(&scenario_for(&simulator, LATE_FOLLOWER), 0).violation, None);
