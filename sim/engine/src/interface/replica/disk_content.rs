@@ -137,6 +137,12 @@ impl Disk {
         HardState { commit, ..self.hard_state }
     }
 
+    /// Term, vote and commit index exactly as they were written. Start a library from these if it is meant to cope with a commit
+    /// index that lags behind its snapshot.
+    pub fn written_hard_state(&self) -> HardState {
+        self.hard_state
+    }
+
     /// Returns the snapshot, or `None` if the disk is blank.
     pub fn snapshot(&self) -> Option<&Snapshot> {
         self.snapshot.as_ref()
@@ -236,4 +242,21 @@ fn hard_state_fact(hard_state: HardState) -> HardStateFact {
 
 fn snapshot_fact(snapshot: &Snapshot) -> SnapshotFact<'_> {
     SnapshotFact { last: snapshot.last, membership: &snapshot.membership, data: xxh3_64(&snapshot.data) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_snapshot_does_not_raise_the_written_commit_index() {
+        let snapshot =
+            Snapshot { last: EntryId::new(1, 5), membership: Membership::default(), data: Bytes::default() };
+        let mut disk = Disk::default();
+        disk.write(Write::Snapshot { snapshot, compacted: LogIndex(5) });
+        assert_eq!(
+            [disk.hard_state().commit, disk.written_hard_state().commit],
+            [LogIndex(5), LogIndex::ZERO]
+        );
+    }
 }

@@ -21,7 +21,8 @@ pub trait Consensus {
     /// Returns the current leader, if this node knows it.
     fn leader(&self) -> Option<NodeId>;
 
-    /// Whether this leader has committed an entry of its own term.
+    /// Whether this leader has committed an entry of its own term. Until then, [`KvService`] refuses reads, unless you choose
+    /// [`passing_early_reads`](KvService::passing_early_reads).
     fn has_committed_in_own_term(&self) -> bool;
 
     /// Appends data to this leader's log. Returns the new entry's id, or `None` if the library refuses.
@@ -31,6 +32,8 @@ pub trait Consensus {
     fn propose(&mut self, data: Bytes) -> Option<EntryId>;
 
     /// Asks a majority to confirm a read. Pass `context` to [`KvService::confirm`] when the confirmation arrives.
+    ///
+    /// A follower is asked too if the client wants a follower read. If the library has none, call [`KvService::refuse_read`].
     fn read_index(&mut self, context: Vec<u8>);
 }
 
@@ -50,6 +53,16 @@ pub struct KvService {
     ready: SortedMap<(LogIndex, u64), Read>,
     /// The number of the last read.
     reads: u64,
+    passed_reads: PassedReads,
+}
+
+/// Which reads the service passes on to the library. Each read that it refuses itself could have shown a bug there.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum PassedReads {
+    AfterFirstCommit,
+    EarlyToo,
+    /// The library also decides when a read has failed.
+    All,
 }
 
 #[derive(Debug)]
@@ -75,12 +88,28 @@ impl KvService {
             unconfirmed,
             ready,
             reads: 0,
+            passed_reads: PassedReads::AfterFirstCommit,
         }
     }
 
     /// Like [`KvService::new`], but also follows the system's [design](crate::base::design::Design).
     pub fn start(boot: &Boot<'_>, snapshot: Option<&Snapshot>) -> Self {
         Self { late_writers: boot.design.late_proposals.then(Vec::new), ..Self::new(boot.config, snapshot) }
+    }
+
+    /// Passes reads to a leader even before it has committed an entry of its term. Use this unless the library tells its users
+    /// to wait for that commit: such a leader may have an outdated commit index, and the default would hide a library that uses it
+    /// (thesis §6.4).
+    #[must_use]
+    pub fn passing_early_reads(self) -> Self {
+        Self { passed_reads: PassedReads::EarlyToo, ..self }
+    }
+
+    /// Passes every linearizable read to the library, whatever the node's role is, and waits for the result without a timeout.
+    /// Use this if the library promises to confirm or refuse each read, and call [`refuse_read`](Self::refuse_read) when it refuses one.
+    #[must_use]
+    pub fn passing_all_reads(self) -> Self {
+        Self { passed_reads: PassedReads::All, ..self }
     }
 
     /// The index of the last applied entry.
@@ -185,11 +214,12 @@ impl KvService {
         if mode == ReadMode::Stale {
             return Some(Ok(self.query(command)));
         }
-        if !leads && (mode != ReadMode::Follower || leader.is_none()) {
+        let is_at_wrong_node = !leads && (mode != ReadMode::Follower || leader.is_none());
+        if is_at_wrong_node && self.passed_reads != PassedReads::All {
             return Some(Err(Refusal::NotLeader { leader }));
         }
-        // The library silently drops reads before the leader has committed an entry of its term.
-        if leads && !raft.has_committed_in_own_term() {
+        // Some libraries silently drop reads before the leader has committed an entry of its term.
+        if self.passed_reads == PassedReads::AfterFirstCommit && leads && !raft.has_committed_in_own_term() {
             return Some(Err(Refusal::Busy));
         }
         if self.settings.max_pending_reads <= self.pending_reads() {
@@ -214,14 +244,25 @@ impl KvService {
         self.unconfirmed.len() + self.ready.len()
     }
 
-    /// Confirms the read identified by `context`, so that it can be answered once `index` is applied.
+    /// Confirms the read with this context: it may be answered once `index` is applied. If it is the library's job to wait for
+    /// that, pass [`LogIndex::ZERO`], so that a read which it releases too early is answered too early.
     pub fn confirm(&mut self, context: &[u8], index: LogIndex) {
-        if let Some(number) = context.last_chunk().copied().map(u64::from_le_bytes)
-            && context == self.context(number)
-            && let Some(read) = self.unconfirmed.remove(&number)
-        {
+        if let Some((number, read)) = self.take_unconfirmed(context) {
             self.ready.insert((index, number), read);
         }
+    }
+
+    /// Refuses the read with this context, unless it is already confirmed or refused.
+    pub fn refuse_read(&mut self, context: &[u8], refusal: Refusal, replies: &mut Vec<Reply>) {
+        replies.extend(self.take_unconfirmed(context).map(|(_, read)| (read.token, Err(refusal))));
+    }
+
+    fn take_unconfirmed(&mut self, context: &[u8]) -> Option<(u64, Read)> {
+        let number = u64::from_le_bytes(*context.last_chunk()?);
+        if context != self.context(number) {
+            return None;
+        }
+        Some((number, self.unconfirmed.remove(&number)?))
     }
 
     /// Answers a read from the current state.
@@ -230,24 +271,35 @@ impl KvService {
     }
 
     /// Answers the confirmed reads whose index is applied. Refuses reads that are not confirmed within an election
-    /// timeout, since the messages that should confirm them may be lost.
+    /// timeout, since the messages that should confirm them may be lost. With [`passing_all_reads`](Self::passing_all_reads),
+    /// it refuses none.
     pub fn answer_reads(&mut self, now: Instant, replies: &mut Vec<Reply>) {
         let timeout = self.settings.election_timeout_max;
         while let Some((_, read)) = self.ready.pop_first_if(|(index, _), _| *index <= self.applied) {
             replies.push((read.token, Ok(self.query(&read.command))));
         }
-        while let Some((_, read)) = self.unconfirmed.pop_first_if(|_, read| read.at + timeout <= now) {
+        let times_out = self.passed_reads != PassedReads::All;
+        while let Some((_, read)) =
+            self.unconfirmed.pop_first_if(|_, read| times_out && read.at + timeout <= now)
+        {
             replies.push((read.token, Err(Refusal::NotLeader { leader: None })));
         }
     }
 
-    /// Replies to all waiting clients after a leader change. Writes are reported as having an unknown outcome, and
-    /// reads are refused so that the clients retry them.
-    pub fn fail_waiting_clients(&mut self, leader: Option<NodeId>, replies: &mut Vec<Reply>) {
+    /// Tells the clients with a waiting write that its outcome is unknown, after a change of the leader. Reads keep waiting, so
+    /// a library that still confirms them is found out.
+    pub fn fail_waiting_writes(&mut self, leader: Option<NodeId>, replies: &mut Vec<Reply>) {
         let writers = std::mem::take(&mut self.writers).into_values();
         let late = self.late_writers.iter_mut().flat_map(|writers| writers.drain(..));
         let tokens = writers.map(|(_, token)| token).chain(late.map(|(.., token)| token));
         replies.extend(tokens.map(|token| (token, Err(Refusal::Unknown { leader }))));
+    }
+
+    /// Answers all waiting clients after a change of the leader: the outcome of their writes is unknown, and they must
+    /// send their reads again. If it is the library's job to drop those reads, use
+    /// [`fail_waiting_writes`](Self::fail_waiting_writes).
+    pub fn fail_waiting_clients(&mut self, leader: Option<NodeId>, replies: &mut Vec<Reply>) {
+        self.fail_waiting_writes(leader, replies);
         let unconfirmed = std::mem::take(&mut self.unconfirmed).into_values();
         let reads = unconfirmed.chain(std::mem::take(&mut self.ready).into_values());
         replies.extend(reads.map(|read| (read.token, Err(Refusal::NotLeader { leader }))));
@@ -256,4 +308,75 @@ impl KvService {
 
 fn decode(data: &[u8]) -> StateMachine {
     StateMachine::decode(data).expect("all nodes of a run use the same format")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use seaworthy_core::types::SessionId;
+
+    /// A library that has committed nothing, and only notes the contexts of its reads.
+    struct Library {
+        leads: bool,
+        contexts: Vec<Vec<u8>>,
+    }
+
+    impl Consensus for Library {
+        fn leads(&self) -> bool {
+            self.leads
+        }
+
+        fn leader(&self) -> Option<NodeId> {
+            None
+        }
+
+        fn has_committed_in_own_term(&self) -> bool {
+            false
+        }
+
+        fn propose(&mut self, _: Bytes) -> Option<EntryId> {
+            None
+        }
+
+        fn read_index(&mut self, context: Vec<u8>) {
+            self.contexts.push(context);
+        }
+    }
+
+    fn service() -> KvService {
+        KvService::new(&Settings::new(NodeId::new(1), 0), None)
+    }
+
+    /// Returns the context with which a read reaches the library, or why the service refuses it.
+    fn read(service: &mut KvService, leads: bool) -> Result<Vec<u8>, Refusal> {
+        let operation = Operation::Command(Command::parse("GET a").unwrap());
+        let request = Request { session: SessionId::ZERO, sequence: 0, operation };
+        let mut library = Library { leads, contexts: Vec::new() };
+        service.on_request(&mut library, Instant(0), Token(1), &request, ReadMode::Leader).transpose()?;
+        Ok(library.contexts.remove(0))
+    }
+
+    #[test]
+    fn a_read_reaches_a_new_leader_or_a_follower_only_on_request() {
+        let refusals = |mut service: KvService| [true, false].map(|leads| read(&mut service, leads).err());
+        let not_leader = Some(Refusal::NotLeader { leader: None });
+        assert_eq!(refusals(service()), [Some(Refusal::Busy), not_leader]);
+        assert_eq!(refusals(service().passing_early_reads()), [None, not_leader]);
+        assert_eq!(refusals(service().passing_all_reads()), [None, None]);
+    }
+
+    #[test]
+    fn with_all_reads_passed_on_only_the_library_ends_a_read() {
+        let (mut service, mut replies) = (service().passing_all_reads(), Vec::new());
+        let [refused, confirmed] = [(); 2].map(|()| read(&mut service, true).unwrap());
+        let much_later = Instant(0) + 100 * service.settings.election_timeout_max;
+        service.fail_waiting_writes(None, &mut replies);
+        service.answer_reads(much_later, &mut replies);
+        assert_eq!(replies, []);
+        service.refuse_read(&refused, Refusal::Busy, &mut replies);
+        service.confirm(&refused, LogIndex::ZERO);
+        service.confirm(&confirmed, LogIndex::ZERO);
+        service.answer_reads(much_later, &mut replies);
+        assert!(matches!(replies[..], [(_, Err(Refusal::Busy)), (_, Ok(_))]), "{replies:?}");
+    }
 }

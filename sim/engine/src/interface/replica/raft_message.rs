@@ -1,10 +1,10 @@
 //! The messages that every Raft has, as a short way to their [`MessageFacts`].
 
-use super::{MessageFacts, MessageKind};
+use super::{MessageFacts, MessageKind, MessageName};
 use crate::base::observation::Promise;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 
-/// Describes one of your Raft's messages in the paper's terms (Raft Figure 2). For any other message, use
+/// Describes one of your Raft's messages in the terms of the paper and the thesis. For any other message, use
 /// [`MessageFacts::named`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -41,6 +41,31 @@ pub enum RaftMessage {
         /// The index up to which the sender's log matches the leader's, or `None` for a rejection.
         matched: Option<LogIndex>,
     },
+    /// A leader sends a snapshot, or a part of one (Raft Figure 13).
+    InstallSnapshot {
+        /// The last entry that the snapshot covers.
+        last: EntryId,
+    },
+    /// The reply to `InstallSnapshot`.
+    SnapshotReply {
+        /// The index up to which the sender's disk now agrees with the leader's log. It is `None` for a rejection, and for a
+        /// reply that only asks for the next part.
+        matched: Option<LogIndex>,
+    },
+    /// A leader that transfers its leadership tells its successor to campaign at once (thesis §3.10).
+    TimeoutNow,
+    /// A leader asks whether it still leads, so that it can answer reads (thesis §6.4). If your heartbeats do that, describe
+    /// them as `AppendEntries`. In a scenario, this kind is `{"other": "ReadRound"}`.
+    ReadRound,
+    /// The reply to `ReadRound`. In a scenario, this kind is `{"other": "ReadRoundReply"}`.
+    ReadRoundReply,
+    /// A follower asks its leader for the index at which it may answer a read.
+    ReadIndex,
+    /// The reply to `ReadIndex`.
+    ReadIndexReply {
+        /// The index that the follower must apply first; `None` for a refusal.
+        index: Option<LogIndex>,
+    },
 }
 
 impl RaftMessage {
@@ -59,6 +84,13 @@ impl RaftMessage {
             granted,
         };
         let (nothing, none) = (Promise::Nothing, EntryId::ZERO);
+        let at = |index| EntryId { index, ..none };
+        let acknowledgement = |kind, matched| match matched {
+            Some(matched) => facts(kind, Promise::Acknowledge { matched }, at(matched), true),
+            None => facts(kind, nothing, none, false),
+        };
+        // Programs match on all variants of `MessageKind`, so it cannot get one for read rounds.
+        let own_kind = |name| MessageKind::Other(MessageName::new(name));
         match self {
             Self::PreVote { last } => facts(MessageKind::PreVote, nothing, last, false),
             Self::PreVoteReply { granted } => facts(MessageKind::PreVoteReply, nothing, none, granted),
@@ -71,11 +103,46 @@ impl RaftMessage {
                 entries: u32::try_from(entries).unwrap_or(u32::MAX),
                 ..facts(MessageKind::AppendEntries, Promise::Lead, previous, false)
             },
-            Self::AppendReply { matched: Some(matched) } => {
-                let about = EntryId { index: matched, ..none };
-                facts(MessageKind::AppendReply, Promise::Acknowledge { matched }, about, true)
+            Self::AppendReply { matched } => acknowledgement(MessageKind::AppendReply, matched),
+            Self::InstallSnapshot { last } => facts(MessageKind::InstallSnapshot, Promise::Lead, last, false),
+            Self::SnapshotReply { matched } => acknowledgement(MessageKind::SnapshotReply, matched),
+            Self::TimeoutNow => facts(MessageKind::TimeoutNow, Promise::Lead, none, false),
+            Self::ReadRound => facts(own_kind("ReadRound"), Promise::Lead, none, false),
+            Self::ReadRoundReply => facts(own_kind("ReadRoundReply"), nothing, none, true),
+            Self::ReadIndex => facts(MessageKind::ReadIndex, nothing, none, false),
+            Self::ReadIndexReply { index } => {
+                facts(MessageKind::ReadIndexReply, nothing, index.map_or(none, at), index.is_some())
             }
-            Self::AppendReply { matched: None } => facts(MessageKind::AppendReply, nothing, none, false),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::trace::Record;
+
+    #[test]
+    fn snapshots_transfers_and_reads_have_their_names_and_promises() {
+        use RaftMessage::*;
+        let matched = LogIndex(7);
+        for (message, text, promise) in [
+            (InstallSnapshot { last: EntryId::new(2, 7) }, "InstallSnapshot last 7@2", Promise::Lead),
+            (
+                SnapshotReply { matched: Some(matched) },
+                "SnapshotReply last 7",
+                Promise::Acknowledge { matched },
+            ),
+            (SnapshotReply { matched: None }, "SnapshotReply", Promise::Nothing),
+            (TimeoutNow, "TimeoutNow", Promise::Lead),
+            (ReadRound, "ReadRound", Promise::Lead),
+            (ReadRoundReply, "ReadRoundReply", Promise::Nothing),
+            (ReadIndex, "ReadIndex", Promise::Nothing),
+            (ReadIndexReply { index: Some(matched) }, "ReadIndexReply 7", Promise::Nothing),
+        ] {
+            let message = message.facts(NodeId::new(1), NodeId::new(2), Term(3));
+            assert_eq!(Record::Delivered { message }.to_string(), format!("n2 ← n1@3 {text}"));
+            assert_eq!(message.promise, promise, "{text}");
         }
     }
 }
