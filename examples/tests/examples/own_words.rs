@@ -8,14 +8,14 @@ const VIEWSTAMPED: &str = env!("CARGO_BIN_EXE_viewstamped");
 const CHAIN: &str = env!("CARGO_BIN_EXE_chain_replication");
 
 /// A folder with this scenario of the examples as `a.json`.
-fn folder_with(scenario: &str) -> TempDir {
+pub(crate) fn folder_with(scenario: &str) -> TempDir {
     let folder = tempfile::tempdir().unwrap();
     fs::copy(format!("scenarios/{scenario}.json"), folder.path().join("a.json")).unwrap();
     folder
 }
 
 #[track_caller]
-fn assert_contains(text: &str, parts: &[&str]) {
+pub(crate) fn assert_contains(text: &str, parts: &[&str]) {
     let unwrapped = text.split_whitespace().collect::<Vec<_>>().join(" ");
     for part in parts {
         assert!(unwrapped.contains(part), "{part} is missing\n{text}");
@@ -87,7 +87,7 @@ fn a_report_names_a_node_that_has_applied_nothing() {
         "workload": {}, "liveness": {"check": false}, "timeline": [{"at": "0s", "do": {"isolate": 3}}],
         "expect": [{"that": {"answered_at_most": 0}}]}"#;
     fs::write(folder.path().join("a.json"), scenario).unwrap();
-    assert_contains(&run(&folder, VIEWSTAMPED, "run a.json", 1), &["n3 applied 0;"]);
+    assert_contains(&run(&folder, VIEWSTAMPED, "run a.json", 1), &["n3 applied 0 entries;"]);
 }
 
 #[test]
@@ -105,4 +105,25 @@ fn writes_and_disks_are_shown_by_their_debug_forms() {
     );
     let page = fs::read_to_string(folder.path().join("run.html")).unwrap();
     assert!(page.contains(r#""is_disk":true,"text":"State { chain: Chain { epoch: 1"#));
+}
+
+#[test]
+fn a_report_counts_applied_entries_and_shows_messages_briefly() {
+    let folder = tempfile::tempdir().unwrap();
+    let scenario = r#"{"name": "a", "claim": "Nobody is answered.", "duration": "1s", "cluster": {"nodes": 3},
+        "timeline": [{"at": "0s", "do": {"campaign": 1}},
+            {"at": "100ms", "do": {"invoke": {"client": 1, "node": 1, "command": "SET a 1"}}}],
+        "expect": [{"at": "130ms", "that": {"answered_at_most": 0}}]}"#;
+    fs::write(folder.path().join("a.json"), scenario).unwrap();
+    let report = run(&folder, env!("CARGO_BIN_EXE_opaque_raft"), "run a.json", 1);
+    assert_contains(
+        &report,
+        &[
+            "Message(AppendReply) { term: 1,",
+            "applies its 3rd entry (s2.1)",
+            "n1 applied 3 entries",
+            "Entries are counted in the order in which a node applies them.",
+        ],
+    );
+    assert!(!report.contains("at index") && !report.contains("from: n"), "{report}");
 }

@@ -205,7 +205,7 @@ fn a_node_that_never_catches_up_violates_liveness() {
     let mut scenario = crashes(None);
     scenario.cluster.nodes = 2;
     let found = Sweep::<Server<true>>::scenario(scenario).assert_violates(Property::Liveness);
-    assert!(found.detail.contains("n2 has applied up to index 0"), "{found}");
+    assert!(found.detail.contains("n2 has applied 0 entries"), "{found}");
 }
 
 /// Sends the time to the first two nodes, and panics unless it ascends.

@@ -18,6 +18,23 @@ pub fn grouped(number: u64) -> String {
     text
 }
 
+/// `1st`, `12th`, `23rd`
+pub fn ordinal(number: u64) -> String {
+    let suffix = match (number % 100, number % 10) {
+        (11..=13, _) => "th",
+        (_, 1) => "st",
+        (_, 2) => "nd",
+        (_, 3) => "rd",
+        _ => "th",
+    };
+    format!("{number}{suffix}")
+}
+
+/// `1 entry`, `7 entries`
+pub fn entry_count(number: u64) -> String {
+    format!("{number} {}", if number == 1 { "entry" } else { "entries" })
+}
+
 /// `a, b, and 7 more (see HINT)`: as many items as fit into `width` characters. If none does, the first one without the hint.
 pub fn first_items(items: &[String], width: usize, hint: &str) -> String {
     let with = |shown: usize, hint: &str| match items.len() - shown {

@@ -7,6 +7,7 @@ use crate::base::observation::View;
 use crate::base::property::{About, Evidence, Property, Quoted, Sentence, Subjects};
 use crate::base::safe_text::in_one_line;
 use crate::base::shared_sort::SharedSort;
+use crate::base::short_text::entry_count;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
@@ -218,7 +219,7 @@ fn converged(wanted: bool, state: &RunState<'_>) -> Result<(), Missed> {
         || {
             let word = |view: &&View| match (view.term, view.last.term) {
                 (Term::ZERO, Term::ZERO) => {
-                    format!("{} ends at {}, applied {}", view.node, view.last.index, view.applied)
+                    format!("{} has applied {}", view.node, entry_count(view.applied.0))
                 }
                 _ => format!("{} ends at {}, applied {}", view.node, view.last, view.applied),
             };

@@ -5,6 +5,8 @@
 //! 3. `evidence` picks, for each property, the steps that establish the facts about those subjects, and the steps that
 //!    are relevant to them. `own_evidence` does the same for systems other than Raft. `failed_writes` adds writes that
 //!    should have had no effect, and `disagreement` finds two stated facts that conflict.
+//!    `late_messages`, `stalled_transfer` and `unwritten_entries` look for common causes that are far from the
+//!    violation, or invisible in it.
 //! 4. `selection` adds their causes from the `causal_past`, and ranks the result. `small_runs` adds everything that
 //!    survived shrinking.
 //! 5. `step_text`, `action_text` and `summary` describe the best steps in words.
@@ -22,6 +24,9 @@ mod subjects;
 mod evidence;
 mod own_evidence;
 mod failed_writes;
+mod unwritten_entries;
+mod late_messages;
+mod stalled_transfer;
 mod disagreement;
 mod servers;
 mod versions;
@@ -123,6 +128,11 @@ fn labeled_statement(property: Property, report: &RunReport, recording: &Recordi
     }
 }
 
+fn is_about_progress(property: Property) -> bool {
+    let of_requests = [Property::NODE_AVAILABILITY, Property::REQUESTS_ANSWERED, Property::ANSWER_RATE];
+    matches!(property, Property::Liveness | Property::Availability) || of_requests.contains(&property)
+}
+
 impl Explanation {
     /// Explains the violation or the missed expectation of a run.
     pub fn new(report: &RunReport, recording: &Recording) -> Self {
@@ -161,11 +171,16 @@ impl Explanation {
             Some(Property::Linearizability | Property::StaleReads | Property::ExactlyOnce)
         );
         if is_wrong_answer {
+            notes.extend(subjects.operations.first().and_then(|read| selection.add_late_messages(*read)));
             for write in failed_writes::failed_writes(&run, &recording.history, subjects) {
                 selection.add(Rank::Fact, write.steps);
                 notes.push(write.note);
             }
         }
+        if report.violated().is_none_or(is_about_progress) {
+            notes.extend(selection.add_stalled_transfer());
+        }
+        notes.extend(selection.violating.and_then(|step| unwritten_entries::note(&run, step)));
         notes.extend(summary::damage(&run, subjects));
         notes.extend(omission(recording));
         let mut shown = SortedMap::new();

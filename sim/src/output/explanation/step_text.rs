@@ -6,9 +6,11 @@ use super::selection::Selection;
 use super::steps::{Caller, Effect, Fate, Input, Step, TextWrite, match_index};
 use super::summary::{LATE, clock, rounded};
 use crate::base::observation::{RequestKind, View};
+use crate::base::short_text::ordinal;
 use crate::base::sorted_map::SortedSet;
 use crate::checking::{MembershipText, list_nodes};
 use crate::engine::trace::bracketed_text::{fields, request_text};
+use crate::engine::trace::brief_message::brief_message;
 use crate::engine::trace::shortened::{Width, shortened};
 use crate::engine::trace::system_text::VALUE_WIDTH;
 use crate::engine::trace::{MessageLabel, Record, Write, entries_text, write_content};
@@ -29,7 +31,7 @@ const LOGGED_MAX: usize = 24;
 pub(super) fn shown(selection: &Selection, position: usize, is_fact: bool) -> ShownStep {
     let step = &selection.run.steps[position];
     let message = quoted_message(selection, position);
-    let mut text = input(selection, step, message.is_some());
+    let mut text = input(selection, position, message.is_some());
     text.extend(step.early_by.map(|by| format!(" ({} early)", rounded(by))));
     if let Some((count @ 3.., first)) = selection.repetitions.get(&position) {
         text += &format!(" ({count} times since {})", clock(selection.run.steps[*first].at));
@@ -83,15 +85,30 @@ fn quoted_message(selection: &Selection, position: usize) -> Option<String> {
     // Without its names, nothing tells what the numbers of such a message mean.
     let is_unknown = matches!(message.kind, MessageKind::Other(_));
     let width = if is_unknown { Width { named: 4 * width.bare, ..width } } else { width };
-    (!content.is_empty() && selection.quoted.contains(&position)).then(|| shortened(content, &[], width))
+    let is_in_trace = is_unknown && content.len() <= VALUE_WIDTH;
+    (!content.is_empty() && !is_in_trace && selection.quoted.contains(&position))
+        .then(|| shortened(content, &[], width))
 }
 
-fn input(selection: &Selection, step: &Step, is_quoted: bool) -> String {
+/// The arrival of a message of the system's own kind, with the brief form of its content. A step that is worth quoting keeps
+/// all that the trace has.
+fn brief_arrival(selection: &Selection, position: usize) -> Option<String> {
+    let Input::Message { message, content, .. } = selection.run.steps[position].input else { return None };
+    if !matches!(message.kind, MessageKind::Other(_)) || selection.quoted.contains(&position) {
+        return None;
+    }
+    let term = if message.term == Term::ZERO { String::new() } else { format!("@{}", message.term) };
+    Some(format!("{} ← {}{term} {}", message.to, message.from, brief_message(&message, content)?))
+}
+
+fn input(selection: &Selection, position: usize, is_quoted: bool) -> String {
+    let step = &selection.run.steps[position];
     let node = list_nodes(step.node.into_iter());
     match step.input {
         Input::Message { message, sent, is_duplicate, label, .. } => {
             let is_in_line = is_quoted && matches!(message.kind, MessageKind::Other(_));
             let text = if is_in_line { &Record::Delivered { message }.to_string() } else { step.text };
+            let text = brief_arrival(selection, position).unwrap_or_else(|| text.to_owned());
             let text = format!("{text}{}", round(selection, label));
             let mut remarks = Vec::from_iter(is_duplicate.then(|| "a duplicate".to_owned()));
             remarks.extend((LATE <= step.at - sent).then(|| format!("sent {} ago", rounded(step.at - sent))));
@@ -227,7 +244,12 @@ fn writes(step: &Step) -> Vec<String> {
             .zip(hard_state(next))
             .is_some_and(|(one, next)| one.term == next.term && one.vote.is_none())
     });
-    groups.filter_map(|group| storage(group.last()?)).collect()
+    let texts = Vec::from_iter(groups.filter_map(|group| storage(group.last()?)));
+    let counted = |equal: &[String]| match equal.len() {
+        1 => equal[0].clone(),
+        times => format!("{} ({times} times)", equal[0]),
+    };
+    texts.chunk_by(String::eq).map(counted).collect()
 }
 
 fn storage(effect: &Effect) -> Option<String> {
@@ -281,7 +303,7 @@ fn applied(selection: &Selection, step: &Step) -> Vec<String> {
     all.into_iter().chain(at_most(requests)).collect()
 }
 
-/// `applies 3 (s1.2)`, or `applies 1..7` and the requests at the indexes that the violation names.
+/// `applies its 3rd entry (s1.2)`, or `applies its 1st to 7th entries` with the requests that the violation names.
 fn own_applied(selection: &Selection, step: &Step) -> Option<String> {
     let applied: Vec<_> = (step.effects.iter())
         .filter_map(|effect| match *effect {
@@ -292,13 +314,19 @@ fn own_applied(selection: &Selection, step: &Step) -> Option<String> {
     let text = |(session, sequence): (SessionId, u64)| request_text((session.0, sequence));
     Some(match applied[..] {
         [] => return None,
-        [(index, None)] => format!("applies {index}"),
-        [(index, Some(request))] => format!("applies {index} ({})", text(request)),
+        [(index, None)] => format!("applies its {} entry", ordinal(index.0)),
+        [(index, Some(request))] => format!("applies its {} entry ({})", ordinal(index.0), text(request)),
         [(first, _), .., (last, _)] => {
             let named = applied.iter().filter(|(index, _)| selection.subjects.indexes.contains(index));
-            let named =
-                named.filter_map(|(index, request)| Some(format!(" ({index} is {})", text((*request)?))));
-            format!("applies {first}..{last}{}", named.collect::<String>())
+            let named = named.filter_map(|(index, request)| {
+                Some(format!(" (the {} is {})", ordinal(index.0), text((*request)?)))
+            });
+            format!(
+                "applies its {} to {} entries{}",
+                ordinal(first.0),
+                ordinal(last.0),
+                named.collect::<String>()
+            )
         }
     })
 }

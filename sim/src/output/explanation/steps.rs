@@ -186,6 +186,14 @@ impl Step<'_> {
         Some((message.kind, label.filter(|label| matches!(label, MessageLabel::Wraps(_)))))
     }
 
+    /// The same kinds as the trace names them: `Probe`, or `Message(Probe)`.
+    pub(super) fn received_name(&self) -> Option<String> {
+        Some(match self.received_kind()? {
+            (kind, Some(MessageLabel::Wraps(inner))) => format!("{kind}({inner:?})"),
+            (kind, _) => kind.to_string(),
+        })
+    }
+
     pub(super) fn sends(&self, wanted: impl Fn(&MessageFacts) -> bool) -> bool {
         self.effects.iter().any(|effect| matches!(effect, Effect::Sent { message, .. } if wanted(message)))
     }

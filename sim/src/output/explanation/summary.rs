@@ -3,6 +3,7 @@
 use super::steps::{Effect, Input, Node, Step, Steps};
 use super::subjects::Subjects;
 use crate::base::observation::View;
+use crate::base::short_text::entry_count;
 use crate::base::time::{Span, Time};
 use crate::checking::{MembershipText, list_nodes};
 use crate::engine::report::RunReport;
@@ -79,14 +80,17 @@ pub(super) fn notes(run: &Steps, subjects: &Subjects) -> Vec<String> {
 
 /// What a reader needs to know about these steps of a system that is no Raft.
 pub(super) fn notation(run: &Steps, shown: impl Iterator<Item = usize>) -> Vec<String> {
-    let (mut has_requests, mut has_unknown_writes) = (false, false);
+    let (mut has_requests, mut has_unknown_writes, mut has_entries) = (false, false, false);
     for effect in shown.flat_map(|step| &run.steps[step].effects) {
         match effect {
             Effect::WroteText(write) => {
                 has_requests |= !write.requests.is_empty();
                 has_unknown_writes |= write.text == UNKNOWN_WRITE;
             }
-            Effect::Applied { request: Some(_), .. } => has_requests = true,
+            Effect::Applied { request, .. } => {
+                has_requests |= request.is_some();
+                has_entries = true;
+            }
             _ => {}
         }
     }
@@ -94,6 +98,10 @@ pub(super) fn notation(run: &Steps, shown: impl Iterator<Item = usize>) -> Vec<S
         (
             has_requests,
             "s1.2 is request 2 of session 1. With `s0.N Register`, client N asks for a new session.",
+        ),
+        (
+            has_entries,
+            "Entries are counted in the order in which a node applies them. Your log's indexes may differ.",
         ),
         (
             has_unknown_writes,
@@ -137,7 +145,7 @@ pub(super) fn states(run: &Steps) -> Vec<String> {
         let since = crash.map_or(String::new(), |step| format!(" since {}", clock(step.at)));
         let mut parts = Vec::from_iter(match node.view {
             Some(view) if run.shows_raft_state => Some(raft_state(run, node, view)),
-            Some(view) => any_applied.then(|| format!("{id} applied {}", view.applied)),
+            Some(view) => any_applied.then(|| format!("{id} applied {}", entry_count(view.applied.0))),
             None if node.is_up => Some(format!("{id} starting")),
             None if run.shows_writes => Some(format!("{id} down{since}; log {}", node.durable_log)),
             None => Some(format!("{id} down{since}")),

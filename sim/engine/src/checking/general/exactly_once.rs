@@ -6,10 +6,10 @@
 
 use crate::base::property::{About, Property, Sentence, Violation};
 use crate::base::sorted_map::SortedMap;
-use crate::checking::observed::node_and_membership_text::entry_text;
+use crate::checking::observed::node_and_membership_text::{entry_text, nth_applied};
 use crate::checking::observed::per_index::PerIndex;
 use crate::checking::violation;
-use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId};
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term};
 
 /// The log index at which each request ran.
 #[derive(Clone, Debug)]
@@ -69,19 +69,21 @@ impl ExactlyOnce {
             .about(&[&(session, sequence), &id, &what]);
             Err(violation(Property::ExactlyOnce, node, detail))
         };
+        let place = |index| if id.term == Term::ZERO { nth_applied(index) } else { format!("index {index}") };
         match requests.get(position) {
             Some((other, first)) if *other == sequence && *first != id.index => {
-                return failure(format!("it had already run at index {first}").about(&[&first]));
+                return failure(format!("it had already run at {}", place(*first)).about(&[&first]));
             }
             Some((other, first)) if *other != sequence && *first < id.index => {
                 return failure(
-                    format!("the later request {other} had already run at index {first}").about(&[&first]),
+                    format!("the later request {other} had already run at {}", place(*first))
+                        .about(&[&first]),
                 );
             }
             _ => {}
         }
         if let Some((other, later)) = before.filter(|(_, index)| id.index < *index) {
-            return failure(format!("the earlier request {other} ran at index {later}").about(&[&later]));
+            return failure(format!("the earlier request {other} ran at {}", place(later)).about(&[&later]));
         }
         if requests.get(position).is_none_or(|(other, _)| *other != sequence) {
             requests.insert(position, (sequence, id.index));

@@ -17,6 +17,7 @@ use crate::base::property::{About, Property, Sentence, Violation};
 use crate::base::short_text::short_debug;
 use crate::base::sorted_map::SortedMap;
 use crate::checking::ApplicationChecker;
+use crate::checking::observed::node_and_membership_text::nth_applied;
 use seaworthy_core::Application;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::LogIndex;
@@ -87,10 +88,12 @@ impl<M: Model> LinearizableInAppliedOrder<M> {
         let Some(mode) = open.mode else {
             return match &open.executed {
                 Some((index, right)) if model.fits(answer, right) => Ok(*index),
-                Some((index, right)) => {
-                    Err(format!("it ran at index {index}, where the right answer is {}", short_debug(right))
-                        .into())
-                }
+                Some((index, right)) => Err(format!(
+                    "it ran as {}, where the right answer is {}",
+                    nth_applied(*index),
+                    short_debug(right)
+                )
+                .into()),
                 None => Err("no node has applied it".into()),
             };
         };
@@ -109,8 +112,9 @@ impl<M: Model> LinearizableInAppliedOrder<M> {
             let state = match index {
                 LogIndex::ZERO => "the initial state".into(),
                 _ => format!(
-                    "operation {} had seen the state at index {index} before it began; that state",
-                    by.0
+                    "operation {} had seen the state after {} before it began; that state",
+                    by.0,
+                    nth_applied(index)
                 )
                 .about(&[&by]),
             };
@@ -150,7 +154,9 @@ where
                 }
                 Err(why) => format!("answered {}, but {why}", short_debug(answer)).about(&[&why]),
             },
-            (Completion::Failed, Some((index, _))) => format!("was refused, but ran at index {index}").into(),
+            (Completion::Failed, Some((index, _))) => {
+                format!("was refused, but ran as {}", nth_applied(*index)).into()
+            }
             (Completion::Failed, None) if open.mode.is_none() => {
                 self.refused.push(operation);
                 return Ok(());
@@ -186,8 +192,9 @@ where
             open.executed = Some((index, answer));
         } else if self.refused.contains(&operation) {
             let (number, command) = (operation.0, short_debug(&command));
-            let detail = format!("operation {number}: {command} was refused, but ran at index {index}")
-                .about(&[&operation]);
+            let detail =
+                format!("operation {number}: {command} was refused, but ran as {}", nth_applied(index))
+                    .about(&[&operation]);
             return Err(Violation::new(Property::Linearizability, detail));
         }
         Ok(())

@@ -5,11 +5,12 @@
 
 use crate::base::observation::View;
 use crate::base::property::{About, Property, Violation};
+use crate::base::short_text::entry_count;
 use crate::checking::observed::node_and_membership_text::{NodeAtTerm, entry_text};
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use crate::checking::observed::per_index::PerIndex;
 use crate::checking::violation;
-use seaworthy_core::types::{EntryId, LogIndex, NodeId};
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 
 /// The states of the replicated state machine.
 #[derive(Clone, Debug)]
@@ -78,9 +79,12 @@ impl ReplicasAgree {
                     NodeAtTerm(view.node, view.term).to_string().about(&[&(view.node, view.term)])
                 };
                 let (hash, applied) = (view.state_hash, view.applied);
+                let place = match view.last.term {
+                    Term::ZERO => format!("after applying {}", entry_count(applied.0)),
+                    _ => format!("at applied index {applied}"),
+                };
                 let detail = format!(
-                    "{me} is in state {hash:016x} at applied index {applied}, \
-                     but {first} was in state {other:016x} there"
+                    "{me} is in state {hash:016x} {place}, but {first} was in state {other:016x} there"
                 )
                 .about(&[&me, &applied, &first]);
                 Err(violation(Property::ReplicasAgree, view.node, detail))

@@ -8,7 +8,9 @@ use crate::base::node_role::NodeRoles;
 use crate::base::node_sets::{Nodes, only};
 use crate::base::observation::{Fact, View};
 use crate::base::property::{About, Sentence, Unchecked, Violation, rule};
+use crate::base::short_text::{entry_count, ordinal};
 use crate::base::sorted_map::SortedMap;
+use crate::checking::observed::node_and_membership_text::nth_applied;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use crate::checking::observed::per_index::PerIndex;
 use seaworthy_core::membership::Membership;
@@ -129,8 +131,11 @@ impl WithoutRaftState {
         let (ahead, (last, members)) = self.running.iter().max_by_key(|(_, (applied, _))| *applied)?;
         if *last < self.acknowledged {
             return Some(
-                format!("index {} was acknowledged, but no running node has applied it", self.acknowledged)
-                    .about(&[&self.acknowledged]),
+                format!(
+                    "{} was acknowledged, but no running node has got that far",
+                    nth_applied(self.acknowledged)
+                )
+                .about(&[&self.acknowledged]),
             );
         }
         let mut running = self
@@ -139,7 +144,7 @@ impl WithoutRaftState {
             .filter(|(node, _)| members.contains(**node) && self.lost_disks & only(**node) == 0);
         let (behind, (applied, _)) = running.find(|(_, (applied, _))| applied < last)?;
         Some(
-            format!("{behind} has applied up to index {applied}, but {ahead} up to index {last}")
+            format!("{behind} has applied {}, but {ahead} has applied {last}", entry_count(applied.0))
                 .about(&[&behind, &applied, &ahead, &last]),
         )
     }
@@ -159,12 +164,15 @@ impl WithoutRaftState {
         }
         let named = [request, first].into_iter().flatten().find(|(session, _)| *session != SessionId::ZERO);
         let [request, first] = [request, first].map(describe);
-        let detail =
-            format!("{node} applied {request} at index {index}, but {first_node} had applied {first} there")
-                .about(&[&named, &index, &first_node]);
+        let detail = format!(
+            "{node} applied {request} as its {} entry, but {first_node} had applied {first} there",
+            ordinal(index.0)
+        )
+        .about(&[&named, &index, &first_node]);
         Err(if index <= self.acknowledged {
-            let detail = format!("{detail}, and clients have answers up to index {}", self.acknowledged)
-                .about(&[&detail, &self.acknowledged]);
+            let detail =
+                format!("{detail}, and clients have answers up to {}", nth_applied(self.acknowledged))
+                    .about(&[&detail, &self.acknowledged]);
             rule::ANSWERED_IS_KEPT.violation(node, detail)
         } else {
             rule::SAME_APPLIED.violation(node, detail)
@@ -177,9 +185,12 @@ impl WithoutRaftState {
         if LogIndex::ZERO < index && index < next {
             return Ok(self.entries.get(index).copied());
         }
-        let detail =
-            format!("{node} has applied index {index}, but no node has reported index {next} as applied")
-                .about(&[&index, &next]);
+        let detail = format!(
+            "{node} claims to have applied {}, but no node has reported {}",
+            entry_count(index.0),
+            nth_applied(next)
+        )
+        .about(&[&index, &next]);
         Err(rule::APPLIED_IN_ORDER.violation(node, detail))
     }
 

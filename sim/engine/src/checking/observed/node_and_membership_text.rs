@@ -2,9 +2,10 @@
 
 use super::observed_cluster::ObservedCluster;
 use crate::base::property::{About, Sentence, Subject, Subjects};
+use crate::base::short_text::ordinal;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::quorum::JointMajority;
-use seaworthy_core::types::{EntryId, NodeId, Term};
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 use std::fmt;
 
 /// A node in a term: `n1@3`.
@@ -16,9 +17,14 @@ pub(crate) struct Voters<'a>(pub(crate) &'a JointMajority);
 /// A configuration: `voters n1, n2, learners n3`.
 pub struct MembershipText<'a>(pub &'a Membership);
 
-/// `7@2`, and `index 7` in a system without terms.
+/// `the 7th applied entry`. A system without Raft's state only counts what it applies, and its own log may number that differently.
+pub(crate) fn nth_applied(number: LogIndex) -> String {
+    format!("the {} applied entry", ordinal(number.0))
+}
+
+/// `7@2`, or [`nth_applied`] in a system without terms.
 pub(crate) fn entry_text(id: EntryId) -> String {
-    if id.term == Term::ZERO { format!("index {}", id.index) } else { id.to_string() }
+    if id.term == Term::ZERO { nth_applied(id.index) } else { id.to_string() }
 }
 
 impl Subject for NodeAtTerm {

@@ -38,8 +38,8 @@ impl StateMachineSafety {
                 return Ok(());
             }
             let detail = match log.id(id.index) {
-                Some(held) => format!("{node} applied {id}, but its log holds {held}").about(&[&id, &held]),
-                None => format!("{node} applied {id}, but its log ends at {}", log.last())
+                Some(held) => format!("{node} applied {id}, but holds it only in memory: the log that it wrote has {held} instead").about(&[&id, &held]),
+                None => format!("{node} applied {id}, but holds it only in memory: the log that it wrote ends at {}", log.last())
                     .about(&[&id, &log.last()]),
             };
             return Err(rule::APPLIED_FROM_LOG.violation(node, detail));

@@ -69,7 +69,10 @@ fn an_applied_entry_is_in_the_log_and_equal_on_all_nodes() {
         state_hash: 0,
     };
     cluster.observe(&fact(id));
-    cluster.assert_violation(StateMachineSafety, "n2 applied 4@1, but its log ends at 3@1");
+    cluster.assert_violation(
+        StateMachineSafety,
+        "n2 applied 4@1, but holds it only in memory: the log that it wrote ends at 3@1",
+    );
 
     let mut cluster = ScriptedCluster::starting_from(&[(1, &[]), (1, &[]), (1, &[1])]);
     cluster.elect(1, &[2]);

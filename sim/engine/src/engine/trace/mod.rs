@@ -19,6 +19,7 @@ pub mod long_values;
 mod written_log;
 pub mod system_text;
 pub mod shortened;
+pub mod brief_message;
 mod value_names;
 pub mod bracketed_text;
 pub mod waiting_messages;

@@ -72,13 +72,19 @@ pub(super) fn shortened_outline(outline: &Outline, others: &[Outline], width: Wi
     if is_short(text.text, width) {
         return printable(text.text, usize::MAX);
     }
-    let at = |level, names, text: Part<'_>, others: &[Part<'_>]| {
-        let mut line = String::new();
-        Writer { level, names, depth: 0, nesting: 0 }.write(&mut line, text, others);
-        line
-    };
+    let line = fitted(text, &others, width).unwrap_or_else(|| {
+        let least = |text: Part<'_>| written(&LEVELS[LEVELS.len() - 1], Names::OuterTypes, text, &[]);
+        let others: Vec<String> = others.iter().map(|other| least(*other)).collect();
+        cut(&least(text), &others.iter().map(String::as_str).collect::<Vec<_>>(), width.bare)
+    });
+    printable(&line, usize::MAX)
+}
+
+/// A value with all its fields; `None` if those alone are too wide.
+pub(super) fn fitted(text: Part<'_>, others: &[Part<'_>], width: Width) -> Option<String> {
     let named = |level| {
-        let fitting = |(names, width)| Some(at(level, names, text, &others)).filter(|line| fits(line, width));
+        let fitting =
+            |(names, width)| Some(written(level, names, text, others)).filter(|line| fits(line, width));
         let bare = fitting((Names::OuterTypes, width.bare))?;
         let choices = [
             (Names::All, width.bare),
@@ -88,13 +94,13 @@ pub(super) fn shortened_outline(outline: &Outline, others: &[Outline], width: Wi
         Some(choices.into_iter().find_map(fitting).unwrap_or(bare))
     };
     // Names do not make a text longer by this factor.
-    let mut levels = LEVELS.iter().skip(if 16 * width.bare < text.text.len() { 2 } else { 0 });
-    let line = levels.find_map(named).unwrap_or_else(|| {
-        let least = |text: Part<'_>| at(&LEVELS[LEVELS.len() - 1], Names::OuterTypes, text, &[]);
-        let others: Vec<String> = others.iter().map(|other| least(*other)).collect();
-        cut(&least(text), &others.iter().map(String::as_str).collect::<Vec<_>>(), width.bare)
-    });
-    printable(&line, usize::MAX)
+    LEVELS.iter().skip(if 16 * width.bare < text.text.len() { 2 } else { 0 }).find_map(named)
+}
+
+fn written(level: &Level, names: Names, text: Part<'_>, others: &[Part<'_>]) -> String {
+    let mut line = String::new();
+    Writer { level, names, depth: 0, nesting: 0 }.write(&mut line, text, others);
+    line
 }
 
 fn is_short(text: &str, width: Width) -> bool {

@@ -4,7 +4,7 @@ use super::Record;
 use super::bracketed_text::Outline;
 use super::shortened::{Width, shortened, shortened_outline};
 use crate::base::catch_panic::catch_panic;
-use crate::base::short_text::{debug_up_to, printable};
+use crate::base::short_text::{debug_up_to, entry_count, ordinal, printable};
 use crate::interface::replica::MessageName;
 use seaworthy_core::types::{NodeId, Term};
 use std::fmt::Debug;
@@ -81,8 +81,10 @@ pub(super) fn record_text(record: &Record) -> String {
     match *record {
         Record::Booted { node, .. } => format!("{node} booted"),
         Record::Campaign { node } => format!("{node} told to time out"),
-        Record::Applied { node, id, .. } => format!("{node} applied {}", id.index),
-        Record::Committed { node, commit, .. } => format!("{node} committed {commit}"),
+        Record::Applied { node, id, .. } => format!("{node} applied its {} entry", ordinal(id.index.0)),
+        Record::Committed { node, commit, .. } => {
+            format!("{node} committed {} in all", entry_count(commit.0))
+        }
         Record::Became { node, term: Term::ZERO, role } => format!("{node} ⇨ {}", role.name()),
         // This form leaves out the term 0 of a sender.
         _ => format!("{record:#}"),

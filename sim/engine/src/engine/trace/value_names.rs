@@ -78,7 +78,7 @@ pub(super) fn is_body(item: &str) -> bool {
 }
 
 /// The name and the value of `term: 3`, `"term":3` or `term=3`. Keys such as `a` and `n1` are data.
-fn field(item: &str) -> Option<(&str, &str)> {
+pub(super) fn field(item: &str) -> Option<(&str, &str)> {
     let quote = if item.starts_with('"') { "\"" } else { "" };
     let item = &item[quote.len()..];
     let (name, rest) = item.split_at(item.find(|c: char| !c.is_ascii_alphabetic() && c != '_')?);

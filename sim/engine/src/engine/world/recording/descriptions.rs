@@ -118,7 +118,9 @@ impl<R: Replica> World<'_, R> {
         if is_in_line {
             trace.add_message_text(&text);
         }
-        if !is_in_line || VALUE_WIDTH < text.len() && !trace.values.are_whole {
+        // Reports make their own brief form of a system's own kinds.
+        let is_needed = matches!(kind, MessageKind::Other(_)) || VALUE_WIDTH < text.len();
+        if !is_in_line || is_needed && !trace.values.are_whole {
             self.observers.note_detail(|| Detail::Content(text));
         }
     }

@@ -135,7 +135,8 @@ impl<R: Replica> World<'_, R> {
                         self.unwritten_changes.on_request(&self.hosts[node].view, token, changes);
                     }
                 }
-                if let Instruction::TransferLeadership(_) = instruction {
+                if let Instruction::TransferLeadership(successor) = instruction {
+                    self.observers.trace.add_to_line(&format_args!(" to {successor}"));
                     self.observers.judge.observe(Observation::TransferRequest { node: at })?;
                 }
                 self.step_replica(node, Input::Instruct { token, instruction })

@@ -1,0 +1,105 @@
+//! The `Debug` form of a message, cut down for a report that shows dozens of them. The trace has more of each.
+
+use super::bracketed_text::{Outline, Part};
+use super::shortened::{Width, fitted};
+use super::value_names::{field, is_body, split_type, wrapped_kind};
+use crate::base::short_text::printable;
+use crate::interface::replica::MessageFacts;
+use seaworthy_core::types::NodeId;
+
+/// The first of these that has room for all the fields of a message is used.
+const WIDTHS: [Width; 2] = [Width { bare: 56, named: 100 }, Width { bare: 100, named: 200 }];
+
+/// The names of the fields that repeat the sender and the receiver, which a step already shows.
+const SENDER_FIELDS: [&str; 4] = ["from", "sender", "src", "source"];
+const RECEIVER_FIELDS: [&str; 5] = ["to", "receiver", "dst", "dest", "destination"];
+
+/// Turns `Message { from: 1, term: 2, body: Vote { granted: true } }` into `Message(Vote) { term: 2, granted: true }`, and
+/// shortens long lists and strings. Returns `None` for a text that is no struct or tuple, or has too many fields.
+pub fn brief_message(message: &MessageFacts, text: &str) -> Option<String> {
+    let outline = Outline::of(text);
+    let group =
+        outline.whole().first_group().filter(|group| group.after.text.is_empty() && group.open != '[')?;
+    let outer =
+        Some(split_type(group.before)).filter(|(before, name)| before.is_empty() && !name.is_empty())?.1;
+    let inner = wrapped_kind(outer, text);
+    let mut fields = Vec::new();
+    add_fields(&mut fields, group.inside, inner.as_deref());
+    fields.retain(|item| {
+        !is_address(item, &SENDER_FIELDS, message.from) && !is_address(item, &RECEIVER_FIELDS, message.to)
+    });
+
+    let (open, close) =
+        if fields.iter().any(|item| field(item).is_some()) { (" { ", " }") } else { ("(", ")") };
+    let content =
+        if fields.is_empty() { String::new() } else { format!("{open}{}{close}", fields.join(", ")) };
+    // The name marks it as a struct, whose fields all stay.
+    let flat = Outline::of(&format!("Flat{content}"));
+    let line = WIDTHS.into_iter().find_map(|width| fitted(flat.whole(), &[], width))?;
+    let kind = message.kind.to_string();
+    let described = if kind == outer { String::new() } else { kind + " " };
+    let inner = inner.map(|inner| format!("({inner})")).unwrap_or_default();
+    Some(printable(&format!("{described}{outer}{inner}{}", line.strip_prefix("Flat")?), usize::MAX))
+}
+
+/// Adds the items of an envelope, with the fields of the `inner` kind in place of that message.
+fn add_fields(fields: &mut Vec<String>, items: Part<'_>, mut inner: Option<&str>) {
+    for item in items.items() {
+        let group = item.first_group();
+        let (before, name) = split_type(group.map_or(item.text, |group| group.before));
+        let is_wrapped = (before.is_empty() || is_body(before))
+            && inner
+                .is_some_and(|inner| name == inner || name.ends_with("Message") && item.text.contains(inner));
+        if !is_wrapped {
+            fields.push(item.text.to_owned());
+        } else if let (Some(group), wanted) = (group, inner.take()) {
+            add_fields(fields, group.inside, wanted.filter(|wanted| *wanted != name));
+        }
+    }
+}
+
+fn is_address(item: &str, names: &[&str], node: NodeId) -> bool {
+    field(item).is_some_and(|(name, value)| {
+        names.contains(&name) && value.trim_matches(|c: char| !c.is_ascii_digit()).parse() == Ok(node.get())
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn brief(kind: &str, text: &str) -> Option<String> {
+        brief_message(&MessageFacts::named(NodeId::new(1), NodeId::new(2), kind), text)
+    }
+
+    #[test]
+    fn a_message_loses_its_envelope_but_none_of_its_numbers() {
+        for (kind, text, expected) in [
+            (
+                "Message",
+                "Message { from: n1, to: NodeId(2), term: 3, body: Vote { granted: true } }",
+                "Message(Vote) { term: 3, granted: true }",
+            ),
+            ("Raft", "Raft(Message { from: 1, body: Ack(7) })", "Raft(Ack)(7)"),
+            ("Ping", "Message { from: 1, term: 3, body: Probe }", "Ping Message(Probe) { term: 3 }"),
+            // These are not the nodes of the link.
+            ("Copy", "Copy { from: 4, to: 9 }", "Copy { from: 4, to: 9 }"),
+        ] {
+            assert_eq!(brief(kind, text).as_deref(), Some(expected));
+        }
+        assert_eq!(brief("Ping", r#"{"from":1}"#), None);
+    }
+
+    #[test]
+    fn long_lists_are_cut_and_the_fields_after_them_stay() {
+        let entry = format!("Entry {{ term: 3, data: {:?} }}", [200; 30]);
+        let line =
+            brief("Append", &format!("Append {{ prev: 41, entries: [{entry}, {entry}], commit: 39 }}"))
+                .unwrap();
+        assert!(
+            line.starts_with("Append { prev: 41, entries: [") && line.ends_with("], commit: 39 }"),
+            "{line}"
+        );
+        assert!(line.chars().count() <= 105, "{line}");
+    }
+}

@@ -1,0 +1,85 @@
+//! The late messages on which a wrong answer may rest.
+//!
+//! A stale read often comes from a message that confirms a leader long after it was sent. That message need not be the input of
+//! the step that answers, and it may even arrive before the read. It is found by its age alone, so its kind does not matter.
+
+use super::causal_past::CausalPast;
+use super::selection::Rank::{Cause, Origin};
+use super::selection::Selection;
+use super::steps::{Input, Step};
+use super::summary::{LATE, clock};
+use crate::base::history::OperationId;
+use crate::base::observation::RequestKind;
+use seaworthy_core::role::Role;
+
+/// The most late messages that are shown.
+const SHOWN_MAX: usize = 2;
+
+impl Selection<'_> {
+    /// Adds the late messages that led to the answer of a read. Returns a sentence about the most suspicious one.
+    pub(super) fn add_late_messages(&mut self, read: OperationId) -> Option<String> {
+        let run = self.run;
+        let (arrived, replied) = run.operations.get(&read)?.served?;
+        let (node, steps) = (run.steps[replied].node?, &run.steps);
+        if !matches!(steps[arrived].input, Input::Request(Some((_, RequestKind::Read(_))))) {
+            return None;
+        }
+        let past =
+            CausalPast::up_to([(node, steps[replied].line)].into_iter().collect(), false, run.recording);
+        let is_late = |position: &usize| {
+            past.inside[steps[*position].line]
+                && self.late_link(*position).is_some_and(|(sent, _)| sent < arrived)
+        };
+        // A node forgets its messages when it restarts.
+        let booted =
+            steps[..arrived].iter().rposition(|step| step.is_at(node) && matches!(step.input, Input::Boot));
+        let (own, others): (Vec<_>, Vec<_>) =
+            (arrived..=replied).rev().filter(is_late).partition(|position| steps[*position].is_at(node));
+        let earlier = (booted.unwrap_or(0)..arrived).rev().filter(|position| steps[*position].is_at(node));
+        let mut found = Vec::from_iter(own.into_iter().chain(others).take(SHOWN_MAX));
+        if found.is_empty() {
+            found.extend(earlier.filter(is_late).take(SHOWN_MAX));
+        }
+        for &position in &found {
+            self.add_late_message(position);
+        }
+        let (sent, received) = self.late_link(*found.first()?)?;
+        let message = steps[received].received()?;
+        let when = if received < arrived { "before the read arrived" } else { "while the read was waiting" };
+        Some(format!(
+            "A late message may have led to this answer: {} sent {} at {}, and {} received it at {}, {when}.",
+            message.from,
+            steps[received].received_name()?,
+            clock(steps[sent].at),
+            message.to,
+            clock(steps[received].at)
+        ))
+    }
+
+    /// The steps that sent and received a late message: the input of this step, or the request to which that is a reply.
+    fn late_link(&self, position: usize) -> Option<(usize, usize)> {
+        let steps = &self.run.steps;
+        // The step that sent it counts, because the message may have waited for the disk.
+        let link = |received: usize| {
+            let sent = steps[received].cause.filter(|_| steps[received].received().is_some())?;
+            (LATE <= steps[received].at - steps[sent].at).then_some((sent, received))
+        };
+        let message = steps[position].received()?;
+        let is_request =
+            |cause: &usize| steps[*cause].received().is_some_and(|request| request.from == message.to);
+        link(position).or_else(|| link(steps[position].cause.filter(is_request)?))
+    }
+
+    /// Adds a message with its sending, and what its receiver went through in the meantime.
+    fn add_late_message(&mut self, position: usize) {
+        let Some((sent, received)) = self.late_link(position) else { return };
+        self.shows_rounds = true;
+        self.add(Origin, [sent, received, position]);
+        self.add_causes(sent, &[Cause]);
+        let node = self.run.steps[position].node;
+        let begins_anew = |step: &Step| {
+            step.node == node && (matches!(step.input, Input::Boot) || step.becomes(Role::Leader).is_some())
+        };
+        self.last_in(sent..position, Cause, 2, begins_anew);
+    }
+}
