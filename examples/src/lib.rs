@@ -12,6 +12,7 @@ pub mod primary_backup;
 #[cfg(clippy)]
 pub mod gossip_counter;
 pub mod raft_starter;
+pub mod full_raft;
 pub mod optimized_log;
 pub mod viewstamped;
 pub mod chain_replication;

@@ -7,6 +7,7 @@ mod replica_without_raft_state;
 mod replica_with_raft_state;
 mod leaders_of_terms;
 mod raft_starter;
+mod full_raft;
 mod proptest_and_insta;
 mod marks_and_fault_points;
 mod convergent_counter;
