@@ -112,8 +112,8 @@ fn a_report_counts_applied_entries_and_shows_messages_briefly() {
     let folder = tempfile::tempdir().unwrap();
     let scenario = r#"{"name": "a", "claim": "Nobody is answered.", "duration": "1s", "cluster": {"nodes": 3},
         "timeline": [{"at": "0s", "do": {"campaign": 1}},
-            {"at": "100ms", "do": {"invoke": {"client": 1, "node": 1, "command": "SET a 1"}}}],
-        "expect": [{"at": "130ms", "that": {"answered_at_most": 0}}]}"#;
+            {"at": "500ms", "do": {"invoke": {"client": 1, "node": 1, "command": "SET a 1"}}}],
+        "expect": [{"at": "700ms", "that": {"answered_at_most": 0}}]}"#;
     fs::write(folder.path().join("a.json"), scenario).unwrap();
     let report = run(&folder, env!("CARGO_BIN_EXE_opaque_raft"), "run a.json", 1);
     assert_contains(

@@ -8,7 +8,7 @@ use crate::interface::replica::MessageFacts;
 use seaworthy_core::types::NodeId;
 
 /// The first of these that has room for all the fields of a message is used.
-const WIDTHS: [Width; 2] = [Width { bare: 56, named: 100 }, Width { bare: 100, named: 200 }];
+const WIDTHS: [Width; 2] = [Width { bare: 56, named: 140 }, Width { bare: 100, named: 300 }];
 
 /// The names of the fields that repeat the sender and the receiver, which a step already shows.
 const SENDER_FIELDS: [&str; 4] = ["from", "sender", "src", "source"];
@@ -100,6 +100,6 @@ mod tests {
             line.starts_with("Append { prev: 41, entries: [") && line.ends_with("], commit: 39 }"),
             "{line}"
         );
-        assert!(line.chars().count() <= 105, "{line}");
+        assert!(line.chars().count() <= 145, "{line}");
     }
 }

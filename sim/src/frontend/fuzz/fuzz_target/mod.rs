@@ -324,7 +324,7 @@ mod tests {
             input.scenario.expect.clear();
             (simulator.simulate(&input.scenario, input.seed), input)
         };
-        let [(report, input), (other, _)] = ["votes-twice", "stale-read"].map(report_of);
+        let [(report, mut input), (other, _)] = ["votes-twice", "stale-read"].map(report_of);
         let bytes = InputBytes(input.encode());
         let failure = save(&simulator, input, report, folder.path());
         let id = failure.lines().find_map(|line| line.strip_prefix("Cause:   ")).unwrap();
