@@ -25,7 +25,8 @@ fn run(scenario: &Scenario, seed: u64) -> (RunReport, Vec<TraceLine>) {
 /// The kinds of instructions of operators in order, without repetitions.
 fn instructions(trace: &[TraceLine]) -> Vec<&str> {
     let sent = trace.iter().filter_map(|line| line.text.split_once(" told to "));
-    let mut sent: Vec<&str> = sent.filter_map(|(_, what)| what.split(':').next()).collect();
+    let mut sent: Vec<&str> =
+        sent.filter_map(|(_, what)| what.split(':').next()?.split(" to n").next()).collect();
     sent.dedup();
     sent
 }
@@ -97,7 +98,7 @@ fn a_transfer_to_a_server_that_lost_its_vote_is_not_awaited() {
             && instructions.windows(2).any(|pair| {
                 pair[0].at == pair[1].at
                     && pair[0].text.contains("change the membership")
-                    && pair[1].text.ends_with("transfer leadership")
+                    && pair[1].text.contains("transfer leadership")
             })
     };
     let runs = (0..5_000).map(|seed| run_recorded(&scenario, seed));
