@@ -118,6 +118,8 @@ fn core_history_and_simulator_use_no_outside_randomness() {
         "sim/engine/src/systems/process/batch.rs: thread_local!",
         // The length of a section of the fuzzer. No run sees it.
         "sim/src/frontend/fuzz/fuzz_target/counters.rs: addr()",
+        // Prints how many inputs of the fuzzer had a known cause. No run sees it.
+        "sim/src/frontend/fuzz/fuzz_target/known_inputs.rs: thread_local!",
         // It only saves a lock: a text is the same with and without it.
         "sim/engine/src/base/interned_text.rs: thread_local!",
         // Only tests count with it.
