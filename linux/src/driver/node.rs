@@ -146,6 +146,8 @@ impl Node {
         }
         self.watches.stop(kernel);
         kernel.failures.last_exit_code = None;
+        kernel.failures.stopped_at = Some(kernel.clock.now());
+        kernel.output.begin_stop();
         // A shell would not pass the signal on.
         match self.start {
             Some(CommandLine::Script(_)) | None => self.job.signal(kernel, self.stop_signal),

@@ -18,6 +18,8 @@ pub(crate) struct Failures {
     pub(crate) unreported: Vec<(u64, Failure)>,
     /// The code of the job's last process that exited by itself, as opposed to being killed by a signal.
     pub(crate) last_exit_code: Option<u8>,
+    /// When the job received its stop signal.
+    pub(crate) stopped_at: Option<u64>,
     /// Each with its job, and a sentence that names its program.
     pub(crate) crashes_of_other_jobs: Vec<(Pid, String)>,
     /// The path of the last script of any job whose line with `#!` has a carriage return, so that its interpreter is not found.
@@ -52,8 +54,11 @@ impl LastWrites {
         }
     }
 
-    fn into_texts(mut self, now: u64) -> Vec<String> {
-        self.forget_old(now);
+    fn count_before(&self, limit: u64) -> usize {
+        self.writes.partition_point(|(time, _)| *time < limit)
+    }
+
+    fn texts(&self) -> Vec<String> {
         self.writes.iter().map(|(_, bytes)| String::from_utf8_lossy(bytes).into_owned()).collect()
     }
 }
@@ -135,12 +140,16 @@ impl Kernel {
         if self.reports_failures() {
             let (now, process) = (self.clock.now(), self.process_mut());
             let program = String::from_utf8_lossy(&process.program).into_owned();
-            let printed = std::mem::take(&mut process.last_writes).into_texts(now);
+            let mut writes = std::mem::take(&mut process.last_writes);
+            writes.forget_old(now);
+            let printed = writes.texts();
+            let writes_before_stop = self.failures.stopped_at.map(|time| writes.count_before(time));
             if let Some(need) = sanitizers::refusal(&printed) {
                 return self.give_up(&need);
             }
             let frames = if kind == FailureKind::Exit { Vec::new() } else { self.own_frames() };
-            self.failures.unreported.push((now, Failure { kind, program, code, text, frames, printed }));
+            let failure = Failure { kind, program, code, text, frames, printed, writes_before_stop };
+            self.failures.unreported.push((now, failure));
         } else if kind == FailureKind::Crash && self.failures.job != Pid::default() {
             let sentence = text.lines().next().unwrap_or_default().to_owned();
             self.failures.crashes_of_other_jobs.push((self.process().job, sentence));

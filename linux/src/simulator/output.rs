@@ -42,6 +42,8 @@ pub(crate) struct Output {
     printed: u64,
     open_line: Vec<u8>,
     last_lines: VecDeque<String>,
+    /// The end of what the programs have printed since the stop signal. `None` before that signal.
+    since_stop: Option<VecDeque<u8>>,
     /// The bytes in `lists`.
     size: usize,
     sends: u64,
@@ -61,6 +63,7 @@ impl Output {
             printed: 0,
             open_line: Vec::new(),
             last_lines: VecDeque::new(),
+            since_stop: None,
             size: 0,
             sends: 0,
             results: BTreeSet::new(),
@@ -126,6 +129,10 @@ impl Output {
 
     /// Adds to the programs' log.
     pub(crate) fn print(&mut self, bytes: &[u8]) {
+        if let Some(since_stop) = &mut self.since_stop {
+            since_stop.extend(bytes);
+            since_stop.drain(..since_stop.len().saturating_sub(LAST_LINES * LONGEST_LINE));
+        }
         for piece in bytes.split_inclusive(|byte| *byte == b'\n').flat_map(|line| line.chunks(LONGEST_LINE)) {
             self.open_line.extend_from_slice(piece);
             if self.open_line.pop_if(|byte| *byte == b'\n').is_some() || LONGEST_LINE <= self.open_line.len()
@@ -182,6 +189,22 @@ impl Output {
         Vec::from_iter(lines).join("\n")
     }
 
+    /// The node has received its stop signal.
+    pub(crate) fn begin_stop(&mut self) {
+        self.since_stop = Some(VecDeque::new());
+    }
+
+    fn exit_field(&self, code: i32, text: &str) -> Value {
+        let mut exit = json!({"code": code, "text": text});
+        if let Some(since_stop) = &self.since_stop {
+            let bytes = Vec::from_iter(since_stop.iter().copied());
+            let printed = String::from_utf8_lossy(&bytes);
+            let lines = Vec::from_iter(printed.lines());
+            exit["text_since_stop"] = lines[lines.len().saturating_sub(LAST_LINES)..].join("\n").into();
+        }
+        exit
+    }
+
     /// Appends the line of this step, and begins the next step. `deadline` is in microseconds.
     pub(crate) fn finish(
         &mut self,
@@ -194,7 +217,7 @@ impl Output {
             self.close_line();
         }
         match &self.ending {
-            Some(Ending::Exit { code, text }) => self.set("exit", json!({"code": code, "text": text})),
+            Some(Ending::Exit { code, text }) => self.set("exit", self.exit_field(*code, text)),
             Some(Ending::Error(text)) => {
                 self.set("error", json!(text));
                 self.set("is_setup_error", true.into());

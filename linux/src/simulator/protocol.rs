@@ -107,6 +107,9 @@ pub(crate) struct Failure {
     pub(crate) frames: Vec<Frame>,
     /// The process's last writes to stdout and stderr.
     pub(crate) printed: Vec<String>,
+    /// How many of these writes came before the node's stop signal. `None` if there was no such signal.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) writes_before_stop: Option<usize>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]

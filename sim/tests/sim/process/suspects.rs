@@ -47,6 +47,25 @@ fn only_a_stop_that_ends_with_an_error_or_never_ends_is_a_suspect() {
 }
 
 #[test]
+fn a_failed_stop_ignores_what_was_printed_before_the_signal() {
+    require!(linux_host);
+    let suspect = |earlier: &str| {
+        let start = format!(
+            "start = '''trap 'exit 99' TERM; echo always true it runs >/proc/seaworthy; {earlier}; sleep 1000 & wait'''"
+        );
+        let directory = services("", &[("api", &start)]);
+        write_scenario(&directory, &timeline(1, &STOP));
+        let result = json(&directory.run("run x.json --format json").expect(0, "").stdout);
+        assert_eq!(
+            result["suspects"][0]["headline"],
+            "api failed to stop cleanly after SIGTERM: exit code 99"
+        );
+        id_of_first(&result).to_owned()
+    };
+    assert_eq!(suspect("echo ERROR: unclean shutdown"), suspect("printf recovering"));
+}
+
+#[test]
 fn a_shell_around_the_server_does_not_hide_its_exit_code() {
     require!(linux_host);
     let start = r#"start = '''echo always true it runs >/proc/seaworthy; sh -c 'trap "exit 3" TERM; sleep 1000 & wait'; echo done'''"#;

@@ -32,6 +32,9 @@ pub(super) struct ExitJson {
     code: i64,
     #[serde(default, deserialize_with = "or_default")]
     text: String,
+    /// The part of `text` that was printed after the stop signal, if there was one.
+    #[serde(default)]
+    text_since_stop: Option<String>,
 }
 
 /// One of the `failures` of an output: a process that may have panicked or crashed.
@@ -45,6 +48,9 @@ pub(super) struct FailureJson {
     text: String,
     #[serde(default, deserialize_with = "or_default")]
     printed: Vec<String>,
+    /// How many of the writes in `printed` came before the stop signal.
+    #[serde(default, deserialize_with = "or_default")]
+    writes_before_stop: usize,
     #[serde(default, deserialize_with = "or_default")]
     frames: Vec<Frame>,
 }
@@ -77,7 +83,7 @@ const LAST_LINES: usize = 30;
 impl Ends {
     /// The last calls of the step.
     pub(super) fn into_calls(self) -> Vec<Call> {
-        let Self { unsupported, error, is_setup_error, exit, failures, deadlock } = self;
+        let Self { unsupported, error, is_setup_error, exit, mut failures, deadlock } = self;
         if let Some(text) = unsupported {
             return vec![Call::Unsupported { text: printable(&text, 1_000) }];
         }
@@ -85,9 +91,7 @@ impl Ends {
             let end = ProcessEnd::of_panic(message_and_stack(&error));
             ProcessEnd { kind: if is_setup_error { EndKind::SetupError } else { end.kind }, ..end }
         });
-        if let Some(end) = of_error
-            .or_else(|| exit.and_then(|exit| with_former(|reading| Some(exit.end(&failures, reading)))))
-        {
+        if let Some(end) = of_error.or_else(|| exit?.into_end(&mut failures)) {
             return vec![Call::Report(ProcessReport::End(end))];
         }
         let of_children =
@@ -131,6 +135,19 @@ impl Reading {
 }
 
 impl ExitJson {
+    /// What a program printed before its stop signal doesn't explain how it stopped, so it is left out. A crash keeps all of it,
+    /// because a crash is a violation, whose id must not change.
+    fn into_end(self, failures: &mut [FailureJson]) -> Option<ProcessEnd> {
+        let is_no_crash = |end: &ProcessEnd| end.kind != EndKind::Crash;
+        let whole = with_former(|reading| Some(self.end(failures, reading)))?;
+        let Some(text) = self.text_since_stop.filter(|_| is_no_crash(&whole)) else { return Some(whole) };
+        for failure in failures.iter_mut() {
+            failure.printed.drain(..failure.writes_before_stop.min(failure.printed.len()));
+        }
+        let stop = Self { code: self.code, text, text_since_stop: None };
+        with_former(|reading| Some(stop.end(failures, reading))).filter(is_no_crash).or(Some(whole))
+    }
+
     /// Determines how the process ended. The cause is the first of the most severe `failures`, which a shell or parent
     /// process merely passed on.
     fn end(&self, failures: &[FailureJson], reading: Reading) -> ProcessEnd {
@@ -275,13 +292,23 @@ mod tests {
     }
 
     fn exit(code: i64, text: &str) -> Ends {
-        Ends { exit: Some(ExitJson { code, text: text.into() }), ..Ends::default() }
+        Ends { exit: Some(ExitJson { code, text: text.into(), text_since_stop: None }), ..Ends::default() }
     }
 
     #[test]
     fn an_exit_begins_with_the_last_line_without_its_colors() {
         let text = end(exit(1, "starting\n[\x1b[31mFTL\x1b[0m] no disk\n")).text;
         assert_eq!(text.lines().next(), Some("exit code 1: [FTL] no disk"));
+    }
+
+    #[test]
+    fn only_a_crash_keeps_what_was_printed_before_the_stop_signal() {
+        let stopped = |code| {
+            let exit = ExitJson { code, text: "recovered".into(), text_since_stop: Some(String::new()) };
+            end(Ends { exit: Some(exit), ..Ends::default() })
+        };
+        assert_eq!(stopped(99), end(exit(99, "")));
+        assert_eq!(stopped(139), end(exit(139, "recovered")));
     }
 
     #[test]
