@@ -71,6 +71,8 @@ impl ShrunkScenario {
         let mut scenario = self.scenario.clone();
         let Some(property) = self.failure.property() else { return scenario };
         scenario.expect.retain(|expectation| !expectation.is_violation());
+        // The expectation made the shrunk run thorough, and the test must stay so without it.
+        scenario.make_suite_thorough();
         if let Some(name) = property.custom_name() {
             scenario.needs_properties = vec![name.to_owned()];
         }

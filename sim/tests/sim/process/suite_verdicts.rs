@@ -56,6 +56,30 @@ fn cause_id(suite: &Suite) -> String {
 }
 
 #[test]
+fn a_scenario_with_a_shared_start_is_thorough_if_it_says_so() {
+    require!(linux_host);
+    let starts = |keys: &str| {
+        let suite = after_outage("true");
+        suite.0.replace("x.json", r#""setup""#, &format!(r#"{keys} "setup""#));
+        suite.0.run("replay x.json --seed 1 --trace").expect(0, "").stdout.matches("suite begins").count()
+    };
+    let shared = r#""shared_start": {"seed": 1, "until": "500ms"},"#;
+    let thorough = starts("");
+    assert_eq!(starts(shared), thorough - 3);
+    assert_eq!(starts(&format!(r#"{shared} "thorough_suite": true,"#)), thorough);
+}
+
+#[test]
+fn a_generated_file_checks_the_suite_thoroughly() {
+    require!(linux_host);
+    with_suite(ASK).expect(
+        "new - --generator windows --seed 1",
+        0,
+        &["shared_start", r#""thorough_suite": true"#],
+    );
+}
+
+#[test]
 fn a_pass_at_another_replica_does_not_hide_a_broken_one() {
     if is_left_to_gate() {
         return;

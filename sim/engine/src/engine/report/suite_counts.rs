@@ -188,7 +188,9 @@ impl SuiteCounts {
         if 0 < self.single_passes {
             add(
                 format!("the suite ran only once after the faults{}", in_runs(self.single_passes)),
-                "An error that hits only some requests can slip through one pass, so let the tests repeat their requests.",
+                "An error that hits only some requests can slip through one pass, so let the tests repeat their requests. To require \
+                 several passes whenever the suite failed during the faults, run a scenario with `\"thorough_suite\": true`, such as \
+                 one from `new --generator` (see `explain suites`).",
             );
         }
         gaps

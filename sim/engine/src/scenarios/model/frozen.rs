@@ -48,7 +48,8 @@ pub impl Scenario {
                 setup: None,
                 limits_nodes_down: false,
                 varied_times: false,
-                fail_on_suspects: Vec::new()
+                fail_on_suspects: Vec::new(),
+                thorough_suite: false
             }
         )
     }
@@ -71,6 +72,7 @@ impl super::Scenario {
             ("limits_nodes_down", self.limits_nodes_down),
             ("varied_times", self.varied_times),
             ("fail_on_suspects", !self.fail_on_suspects.is_empty()),
+            ("thorough_suite", self.thorough_suite),
         ];
         if let Some((field, _)) = added.into_iter().find(|(_, is_set)| *is_set) {
             return Err(field.into());

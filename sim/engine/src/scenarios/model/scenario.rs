@@ -160,6 +160,10 @@ scenario! {
     /// Seaworthy saves a suspect's run, it lists the suspect here.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     fail_on_suspects: Vec<String>,
+    /// Whether every run checks the suite thoroughly after the faults. Only a scenario with a `shared_start` needs this, because
+    /// its runs are otherwise checked like random ones.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    thorough_suite: bool,
 }
 
 fn default_duration() -> Span {
@@ -173,6 +177,18 @@ impl Scenario {
             super::Action::Test { command, .. } => Some(command.as_str()),
             _ => None,
         })
+    }
+
+    /// Whether only a sample of this scenario's runs check the suite thoroughly. Generators make such scenarios, and a saved
+    /// failure must stay one in order to replay exactly.
+    pub(crate) fn samples_thorough_runs(&self) -> bool {
+        self.shared_start.is_some() && self.expect.is_empty() && !self.thorough_suite
+    }
+
+    /// Makes every run check the suite thoroughly. A scenario that already does, or that starts no suite, stays as it is.
+    pub fn make_suite_thorough(&mut self) {
+        let has_suite = self.test_commands().any(|name| name == seaworthy_protocol::test_commands::SUITE);
+        self.thorough_suite |= has_suite && self.samples_thorough_runs();
     }
 
     /// Formats each setting as `NAME=value`, quoted for the server's shell.
@@ -225,6 +241,7 @@ impl Scenario {
             limits_nodes_down: false,
             varied_times: false,
             fail_on_suspects: Vec::new(),
+            thorough_suite: false,
         }
     }
 

@@ -32,7 +32,10 @@ pub(crate) fn new(
     let text = match random {
         Some((name, seed)) => {
             let source = Source::find_generator(name, simulator.system()).map_err(Error::Input)?;
-            inject(simulator, source.scenario(seed).into_owned(), &arguments.inject)?
+            let mut scenario = source.scenario(seed).into_owned();
+            // The file may get only one run, so it cannot leave the thorough check to another.
+            scenario.make_suite_thorough();
+            inject(simulator, scenario, &arguments.inject)?
         }
         None => scenarios::template_for(&simulator.system().declaration, &path.to_string_lossy()),
     };

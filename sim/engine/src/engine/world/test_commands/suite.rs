@@ -132,10 +132,8 @@ impl<R: Replica> World<'_, R> {
         self.end_drivers(|_| true);
     }
 
-    /// A scenario that someone has written or shrunk may get only one run, so it cannot leave the check to another.
     fn is_thorough(&mut self) -> bool {
-        let is_random = self.scenario.shared_start.is_some() && self.scenario.expect.is_empty();
-        !is_random || self.random.below(Stream::Swarm, THOROUGH_ODDS) == 0
+        !self.scenario.samples_thorough_runs() || self.random.below(Stream::Swarm, THOROUGH_ODDS) == 0
     }
 
     /// `code` is `None` if the suite was killed.
