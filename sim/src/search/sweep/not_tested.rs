@@ -5,15 +5,20 @@
 
 use super::Summary;
 use crate::base::counted_faults::{CountedAs, injected_faults};
+use crate::base::fault::FaultKind;
 use crate::base::missing_checks::MissingChecks;
 use crate::base::short_text::{first_items, grouped, printable};
-use crate::engine::report::{Gap, ReachedExt};
+use crate::engine::report::{ExchangeChoice, Gap, ReachedExt};
 use crate::interface::host::machine::ADVICE_ON_MARKS;
+use crate::search::generators::{EACH_EXCHANGE, Generator};
 use seaworthy_protocol::commands::STALL_POINTS;
 use std::collections::BTreeMap;
 
 /// How the host of Linux programs begins the name of a mark for a feature that it lacks.
 pub(crate) const MARK_OF_HOST: &str = "a program did without ";
+
+/// How the names of the missing features begin that runtimes and allocators only probe. No code of the user's depends on them.
+const HARMLESS_PROBES: [&str; 3] = ["/sys/", "/proc/sys/", "its true resident size"];
 
 /// The most characters of a name.
 const NAME_MAX: usize = 60;
@@ -49,7 +54,7 @@ impl Summary {
         if self.tally.runs == 0 {
             return Vec::new();
         }
-        let mut gaps = self.reached.gaps(self.tally.runs);
+        let mut gaps = self.reached.gaps_with(self.tally.runs, self.exchange_choice());
         gaps.extend(self.ended_by_known_causes());
         gaps.extend(self.known_causes.iter().filter_map(|(id, cause)| cause.gap(id)));
         gaps.extend(self.missing_checks().iter().map(of_missing_checks));
@@ -69,6 +74,23 @@ impl Summary {
         self.tally.failed() == 0 || 0 < self.tally.ok && self.planned <= self.tally.runs
     }
 
+    fn exchange_choice(&self) -> ExchangeChoice {
+        let is_listed = self.scenarios.iter().all(|figures| {
+            Generator::named(&figures.argument).is_some_and(|generator| generator.name == EACH_EXCHANGE.name)
+        });
+        if is_listed { ExchangeChoice::Listed } else { ExchangeChoice::Random }
+    }
+
+    /// How to get the faults that this sweep lacked.
+    pub(super) fn remedy_for_faults(&self) -> &'static str {
+        match self.exchange_choice() {
+            ExchangeChoice::Random => "Make more runs, or write a scenario with these faults.",
+            ExchangeChoice::Listed => {
+                "This sweep only interrupts exchanges. For the other faults, sweep without --exchanges too."
+            }
+        }
+    }
+
     /// The faults that were enabled but never happened, or that no generator chose.
     pub(crate) fn untested_faults(&self, lists: Lists) -> Option<Gap> {
         let is_raft = self.checks.as_ref().is_none_or(|checks| checks.is_raft);
@@ -77,15 +99,18 @@ impl Summary {
         let enabled =
             self.tally.never_fired.iter().filter(|(name, _)| is_listed(name)).map(|(name, runs)| {
                 let noun = if *runs == 1 { "run" } else { "runs" };
-                format!("{} (enabled in {} {noun})", fault_name_for(name, is_raft), grouped(*runs))
+                // Its name alone doesn't say what this fault does.
+                let is_rule = *name == FaultKind::Rule.name();
+                let meaning = if is_rule { "drops, delays or duplicates chosen messages; " } else { "" };
+                format!("{} ({meaning}enabled in {} {noun})", fault_name_for(name, is_raft), grouped(*runs))
             });
         let never_generated = self.never_generated().filter(|name| is_listed(name));
-        let names =
-            Lists::Whole.of(enabled.chain(never_generated.map(|name| format!("{name} (never generated)"))))?;
-        Some(gap(
-            format!("untested faults: {names}"),
-            "Make more runs, or write a scenario with these faults.",
-        ))
+        let never_generated = never_generated.map(|name| match self.exchange_choice() {
+            ExchangeChoice::Random => format!("{name} (never generated)"),
+            ExchangeChoice::Listed => name.to_owned(),
+        });
+        let names = Lists::Whole.of(enabled.chain(never_generated))?;
+        Some(gap(format!("untested faults: {names}"), self.remedy_for_faults()))
     }
 
     /// A run stops at its first failure, so a frequent known cause hides whatever would have gone wrong later.
@@ -140,6 +165,8 @@ impl Summary {
             )
         });
         let lacking = reached.marks.keys().filter_map(|name| name.strip_prefix(MARK_OF_HOST));
+        let is_harmless = |name: &str| HARMLESS_PROBES.iter().any(|start| name.starts_with(start));
+        let lacking = lacking.filter(|name| lists == Lists::Whole || !is_harmless(name));
         let lacking = lists.of(lacking.map(shown)).map(|names| {
             gap(
                 format!("a program did without {names}"),

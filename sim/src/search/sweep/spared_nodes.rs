@@ -22,7 +22,7 @@ impl Summary {
         let ruled_out = &checks.ruled_out;
         let gaps = [
             services_with_tests(activity),
-            never_ended(activity, ruled_out),
+            never_ended(activity, ruled_out, self.remedy_for_faults()),
             ruled_out_for_roles(activity, ruled_out),
             ruled_out_for_system(ruled_out),
         ];
@@ -40,7 +40,7 @@ fn services_with_tests(activity: &Activity) -> Option<Gap> {
     })
 }
 
-fn never_ended(activity: &Activity, ruled_out: &RuledOutFaults) -> Option<Gap> {
+fn never_ended(activity: &Activity, ruled_out: &RuledOutFaults, remedy: &str) -> Option<Gap> {
     let is_spared = |(service, faults): &(&String, &BTreeMap<String, u64>)| {
         !activity.test_hosts.contains_key(*service)
             && ENDINGS.iter().any(|fault| !ruled_out.covers(service, *fault))
@@ -49,7 +49,7 @@ fn never_ended(activity: &Activity, ruled_out: &RuledOutFaults) -> Option<Gap> {
     let names = Vec::from_iter(activity.faults_of_services.iter().filter(is_spared).map(|(name, _)| name));
     (!names.is_empty()).then(|| Gap {
         what: format!("no run aimed a kill, a stop or a power loss at {}", listed(names)),
-        remedy: "Make more runs, or write a scenario with these faults.".into(),
+        remedy: remedy.into(),
     })
 }
 

@@ -113,6 +113,16 @@ fn each_exchange_is_tried_and_the_report_names_the_interrupted_request() {
 }
 
 #[test]
+fn a_sweep_of_exchanges_gives_only_advice_that_can_help() {
+    require!(linux_host);
+    let output =
+        shop(true, 99).0.run("sweep --exchanges --runs 1 --jobs 1").expect(0, "\n\nNot tested:\n").stdout;
+    let text = Vec::from_iter(output.split_whitespace()).join(" ");
+    assert!(text.contains("let it finish") && text.contains("sweep without --exchanges"), "{text}");
+    assert!(!text.contains("Run `sweep --exchanges`") && !text.contains("never generated"), "{text}");
+}
+
+#[test]
 fn only_a_lost_reply_makes_a_retry_do_its_work_twice() {
     require!(linux_host);
     let shop = shop(false, 1);

@@ -65,5 +65,5 @@ fn an_answer_after_the_client_has_given_up_is_counted() {
     let timeouts = "timeouts = { heartbeat_interval = '10ms', election_timeout_min = '100ms', election_timeout_max = '1s' }";
     let system = register(timeouts, 0, "true");
     schedule(&system, &[(1, &write(1_000_001)), (2, &write(1_000_003))]);
-    system.expect(SWEEP, 0, &["1 answer arrived too late to be judged", "set `client_timeout`"]);
+    system.expect(SWEEP, 0, &["1 of 2 answers arrived too late to be judged", "set `client_timeout`"]);
 }

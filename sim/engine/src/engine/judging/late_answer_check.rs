@@ -125,6 +125,7 @@ impl<R: Replica> Judge<R> {
             LateAnswerCounts {
                 reads: late.rounds.iter().map(|round| round.len() as u64).sum(),
                 others: late.others,
+                total: late.total,
             }
         })
     }

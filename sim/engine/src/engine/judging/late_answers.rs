@@ -30,6 +30,8 @@ pub(super) struct LateAnswers<A: Application> {
     pub(super) rounds: Vec<Vec<LateAnswer<A>>>,
     /// The late answers to operations other than plain reads. They may have changed what their client holds.
     pub(super) others: u64,
+    /// All answers, whether late or not.
+    pub(super) total: u64,
 }
 
 pub(super) enum CheckerInput<A: Application> {
@@ -69,6 +71,7 @@ impl<A: Application> LateAnswers<A> {
             attempts: BTreeMap::new(),
             rounds: Vec::new(),
             others: 0,
+            total: 0,
         }
     }
 
@@ -114,6 +117,7 @@ impl<A: Application> LateAnswers<A> {
     /// Comes before the client gets the reply. `answer` is `None` for a refusal.
     pub(super) fn on_reply(&mut self, token: Token, from: NodeId, at: Time, answer: Option<&A::Answer>) {
         let Some((operation, answer)) = self.attempts.remove(&token).zip(answer) else { return };
+        self.total += 1;
         let known = &self.operations[operation.0 as usize];
         if !known.has_ended {
             return;

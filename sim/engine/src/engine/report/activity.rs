@@ -1,7 +1,7 @@
 //! What the clients, the operator and the faults of a server achieved. A run passes even if they achieved little, so these counts
 //! tell the user how much its "ok" is worth.
 
-use super::exchange_counts::ExchangeCounts;
+use super::exchange_counts::{ExchangeChoice, ExchangeCounts};
 use super::late_answer_counts::LateAnswerCounts;
 use super::not_judged::Gap;
 use super::test_counts::TestCounts;
@@ -142,7 +142,7 @@ impl Activity {
     }
 
     /// What these counts show to be hardly tested. They are the sum over `runs` runs.
-    pub fn gaps(&self, runs: u64) -> Vec<Gap> {
+    pub fn gaps(&self, runs: u64, choice: ExchangeChoice) -> Vec<Gap> {
         let of_runs = |count: u64| match runs {
             1 => String::new(),
             _ => format!(" in {} of {} runs", grouped(count), grouped(runs)),
@@ -150,7 +150,7 @@ impl Activity {
         let mut gaps = Vec::from_iter(self.gap_of_readiness());
         gaps.extend(self.tests.iter().flat_map(TestCounts::gaps));
         gaps.extend(self.late_answers.gaps());
-        gaps.extend(self.exchanges.gaps());
+        gaps.extend(self.exchanges.gaps(choice));
         gaps.extend(self.settings.iter().flat_map(TriedSettings::gaps));
         gaps.extend(self.unclear_checks.gaps(&of_runs));
         gaps.extend(self.failing_requests());

@@ -1,6 +1,7 @@
 //! Which exchanges between services no fault has interrupted, and which work the check for half-done requests could not follow.
 
 use super::not_judged::Gap;
+use super::suite_counts::counted;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::{first_items, grouped, printable};
 use serde::{Deserialize, Serialize};
@@ -34,6 +35,31 @@ pub(crate) struct ExchangeCounts {
 pub(crate) struct ExchangeKind {
     pub(crate) writes: bool,
     pub(crate) was_interrupted: bool,
+}
+
+/// How runs chose the exchanges to interrupt, which decides the advice about the other exchanges.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ExchangeChoice {
+    Random,
+    /// From the list of `sweep --exchanges`.
+    Listed,
+}
+
+impl ExchangeChoice {
+    fn remedy(self) -> &'static str {
+        match self {
+            Self::Random => {
+                "Run `sweep --exchanges`, which lists the exchanges that a driver or the suite causes, and interrupts them one \
+                 by one, writes first. Its list has a limit per driver, so split a long suite into several drivers (see \
+                 `explain exchanges`)."
+            }
+            Self::Listed => {
+                "If this sweep ended early, let it finish. Its list has a limit per driver, and leaves out polls and repeated \
+                 calls (see `explain exchanges`). To reach an exchange that isn't listed, give its request a driver of its own, \
+                 or use `interrupt_exchange` in a scenario."
+            }
+        }
+    }
 }
 
 impl ExchangeCounts {
@@ -75,8 +101,8 @@ impl ExchangeCounts {
         self.background_writers.extend(other.background_writers.iter().cloned());
     }
 
-    pub(crate) fn gaps(&self) -> Vec<Gap> {
-        let mut gaps = Vec::from_iter(self.gap_of_interruptions());
+    pub(crate) fn gaps(&self, choice: ExchangeChoice) -> Vec<Gap> {
+        let mut gaps = Vec::from_iter(self.gap_of_interruptions(choice));
         let mut add = |names: &BTreeSet<String>, what: &str, remedy: &str| {
             let names = Vec::from_iter(names.iter().cloned());
             if !names.is_empty() {
@@ -99,27 +125,29 @@ impl ExchangeCounts {
         );
         add(
             &self.background_writers,
-            "the background work of these services was not checked for half-done jobs",
+            "these services write outside of any request, and that work was not checked for half-done jobs",
             "Add a test command that checks that each job is done completely, and only once.",
         );
         gaps
     }
 
-    fn gap_of_interruptions(&self) -> Option<Gap> {
+    fn gap_of_interruptions(&self, choice: ExchangeChoice) -> Option<Gap> {
         let mut spared = Vec::from_iter(self.kinds.iter().filter(|(_, kind)| !kind.was_interrupted));
         spared.sort_shared_by_key(|(_, kind)| !kind.writes);
         let names = Vec::from_iter(spared.iter().map(|(name, _)| (*name).clone()));
         let at_least = if self.kinds.len() == NAMES_MAX { "at least " } else { "" };
+        let writes = match spared.iter().filter(|(_, kind)| kind.writes).count() {
+            0 => "none of them a recognized write".to_owned(),
+            count => format!("including {}", counted(count as u64, "write", "writes")),
+        };
         (!names.is_empty()).then(|| Gap {
             what: format!(
-                "no run interrupted {at_least}{} of the {} kinds of exchanges between services: {}",
+                "no run interrupted {at_least}{} of the {} kinds of exchanges between services, {writes}: {}",
                 grouped(names.len() as u64),
                 grouped(self.kinds.len() as u64),
                 first_items(&names, NAMES_WIDTH, "")
             ),
-            remedy: "Run `sweep --exchanges`, which interrupts each exchange that a driver or the suite causes. If it does not \
-                     list an exchange, give that request a driver of its own, or use `interrupt_exchange` in a scenario."
-                .into(),
+            remedy: choice.remedy().into(),
         })
     }
 }

@@ -2,6 +2,7 @@
 
 use super::not_judged::Gap;
 use super::suite_counts::counted;
+use crate::base::short_text::grouped;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -11,6 +12,8 @@ pub(crate) struct LateAnswerCounts {
     pub(crate) reads: u64,
     /// Answers to other operations, which their client had given up.
     pub(crate) others: u64,
+    /// All answers, whether late or not.
+    pub(crate) total: u64,
 }
 
 impl LateAnswerCounts {
@@ -21,15 +24,17 @@ impl LateAnswerCounts {
     pub(super) fn add(&mut self, other: Self) {
         self.reads += other.reads;
         self.others += other.others;
+        self.total += other.total;
     }
 
     pub(super) fn gaps(self) -> impl Iterator<Item = Gap> {
         let others = (0 < self.others).then(|| Gap {
             what: format!(
-                "{} too late to be judged, after the client had given up",
-                counted(self.others, "answer arrived", "answers arrived")
+                "{} of {} arrived too late to be judged, after the client had given up",
+                grouped(self.others),
+                counted(self.total, "answer", "answers")
             ),
-            remedy: "Such an operation counts as one that may or may not have happened. To let clients wait longer, set `client_timeout` in \
+            remedy: "The checkers assume that these operations may or may not have happened. To let clients wait longer, set `client_timeout` in \
                      a system file, or raise the timeouts of a scenario's `workload`."
                 .into(),
         });

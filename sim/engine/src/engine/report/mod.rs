@@ -30,6 +30,7 @@ pub use activity::Activity;
 pub use dropped_lines::DroppedLines;
 pub(crate) use evidence::violation_by_panic;
 pub use evidence::{WithEvidence, evidence_of_panic, kind_of_panic, with_evidence};
+pub use exchange_counts::ExchangeChoice;
 pub(crate) use exchange_counts::{ExchangeCounts, ExchangeKind};
 pub use json::check_schema_version;
 pub use json::{Fingerprint, RunRecord, SCHEMA_VERSION, VERSION};

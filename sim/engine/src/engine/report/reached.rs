@@ -2,7 +2,7 @@
 
 use super::dropped_lines::DroppedLines;
 use super::excused_ends::ExcusedEnds;
-use super::{Activity, Cutoff, Gap, NotJudged, RunReport, SdkUse, Suspects, TwoLeaders};
+use super::{Activity, Cutoff, ExchangeChoice, Gap, NotJudged, RunReport, SdkUse, Suspects, TwoLeaders};
 use crate::base::fault::FaultKind;
 use crate::base::property::Evidence;
 use crate::base::service::FinalAnswers;
@@ -113,11 +113,16 @@ pub impl Reached {
 
     /// What makes the "ok" of so many runs worth little, the most important first.
     fn gaps(&self, runs: u64) -> Vec<Gap> {
+        self.gaps_with(runs, ExchangeChoice::Random)
+    }
+
+    /// Like `gaps`, for runs that may come from `sweep --exchanges`.
+    fn gaps_with(&self, runs: u64, choice: ExchangeChoice) -> Vec<Gap> {
         let mut gaps = Vec::from_iter(self.internal.two_leaders.map(|leaders| leaders.gap(runs)));
         gaps.extend(self.internal.not_judged.gaps(runs));
         gaps.extend(self.internal.suspects.gap());
         gaps.extend(self.internal.sdk.as_ref().and_then(|sdk| sdk.gap()));
-        gaps.extend(self.internal.activity.iter().flat_map(|activity| activity.gaps(runs)));
+        gaps.extend(self.internal.activity.iter().flat_map(|activity| activity.gaps(runs, choice)));
         gaps.extend(self.internal.dropped_lines.gap());
         gaps
     }

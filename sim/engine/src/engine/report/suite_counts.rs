@@ -203,6 +203,7 @@ fn recovery_only(load: Tries) -> String {
     let clause = "this suite shows recovery only, and not what happened to requests during the faults";
     match load.tried - load.succeeded {
         0 => clause.to_owned(),
+        _ if load.tried == 1 => format!("{clause}, when it ran once and failed"),
         failures => {
             format!("{clause}, when it failed {} of {} times", grouped(failures), grouped(load.tried))
         }

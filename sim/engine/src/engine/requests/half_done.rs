@@ -84,11 +84,8 @@ impl Requests {
             }
         }
         let first = self.writes_of_setup.unwrap_or(usize::MAX);
-        let late = (0..self.requests.len()).flat_map(|position| {
-            comparison.writes[position].iter().filter(move |number| comparison.end_of(position) <= **number)
-        });
-        for number in comparison.background.iter().chain(late).filter(|number| first <= **number) {
-            counts.note_background_writes(&self.writes[*number].caller);
+        for write in comparison.writes_of_jobs(first) {
+            counts.note_background_writes(&write.caller);
         }
         self.counts = counts;
         found
@@ -153,6 +150,28 @@ impl<'a> Comparison<'a> {
             is_common && !repeated.contains(key)
         });
         makers.into_keys().collect()
+    }
+
+    /// The writes from number `first` on that show a service to have background jobs.
+    ///
+    /// A fault can separate a call from its request, for example when a stalled thread goes on. A write therefore doesn't count
+    /// if the service is known to make it for a request.
+    fn writes_of_jobs(&self, first: usize) -> Vec<&'a Write> {
+        let mut unclaimed = self.background.clone();
+        let mut of_requests = BTreeSet::new();
+        for (position, numbers) in self.writes.iter().enumerate() {
+            for number in numbers {
+                let write = &self.all.writes[*number];
+                if self.end_of(position) <= *number {
+                    unclaimed.push(*number);
+                } else if write.owner.is_some_and(|owner| !owner.is_guess) {
+                    of_requests.insert((&*write.caller, name_of(write)));
+                }
+            }
+        }
+        let writes =
+            unclaimed.into_iter().filter(|number| first <= *number).map(|number| &self.all.writes[number]);
+        writes.filter(|write| !of_requests.contains(&(&*write.caller, name_of(write)))).collect()
     }
 
     /// The writes from this number on are no part of a request, because its successful reply has not waited for them.

@@ -1,5 +1,6 @@
 use super::half_done::WriteCount;
 use super::*;
+use crate::engine::report::ExchangeChoice;
 use crate::interface::host::StreamError;
 use seaworthy_core::types::NodeId;
 
@@ -193,6 +194,23 @@ fn background_work_can_complete_a_request() {
 }
 
 #[test]
+fn only_a_write_that_no_request_makes_shows_background_work() {
+    for (command, is_reported) in [("GET orders", false), (ORDER[1], false), ("SADD archive 1", true)] {
+        let mut application = Application::with_one_order();
+        application.requests.begin_round();
+        application.requests.end_step();
+        application.execute(&[command]);
+        application.verdict();
+        let gaps = application.requests.counts.gaps(ExchangeChoice::Random);
+        assert_eq!(
+            gaps.iter().any(|gap| gap.what.ends_with("half-done jobs: api")),
+            is_reported,
+            "{command}"
+        );
+    }
+}
+
+#[test]
 fn a_name_in_a_path_counts_as_an_id_if_it_keeps_changing() {
     let mut application = Application::default();
     application.handle("POST /users/ann/orders", &ORDER, 200).handle("POST /users/bob/orders", &ORDER, 200);
@@ -207,10 +225,12 @@ fn what_cannot_be_judged_is_reported() {
     let link = application.send([API, REDIS], "\x16\x03\x01");
     application.complete(link);
     assert!(application.verdict().is_empty());
-    let gaps = Vec::from_iter(application.requests.counts.gaps().into_iter().map(|gap| gap.what));
+    let gaps = Vec::from_iter(
+        application.requests.counts.gaps(ExchangeChoice::Random).into_iter().map(|gap| gap.what),
+    );
     assert!(
         gaps[0].contains(
-            "2 of the 2 kinds of exchanges between services: api → redis `HSET order:*` for `POST /orders`"
+            "2 of the 2 kinds of exchanges between services, including 1 write: api → redis `HSET order:*` for `POST /orders`"
         ),
         "{gaps:?}"
     );

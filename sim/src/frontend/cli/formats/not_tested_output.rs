@@ -41,6 +41,7 @@ pub(crate) fn print_sweep(output: &mut Output, summary: &Summary, all_rows: bool
 
 fn print(output: &mut Output, gaps: &[Gap]) -> io::Result<()> {
     if !gaps.is_empty() {
+        output.end_paragraph()?;
         output.line(format_args!("{UNSURE}{TITLE}:{UNSURE:#}"))?;
     }
     for Gap { what, remedy } in gaps {

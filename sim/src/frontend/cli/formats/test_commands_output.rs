@@ -23,9 +23,12 @@ pub(crate) fn print(output: &mut Output, reached: &Reached, indent: &str) -> io:
                 counted(last.tried, "run")
             )
         });
-        let during = (0 < load.tried).then(|| {
-            let failures = grouped(load.tried - load.succeeded);
-            format!("failed {failures} of {} during the faults", counted(load.tried, "time"))
+        let during = (0 < load.tried).then(|| match (load.tried, load.tried - load.succeeded) {
+            (1, 0) => "ran once during the faults, and passed".to_owned(),
+            (1, _) => "ran once during the faults, and failed".to_owned(),
+            (tried, failures) => {
+                format!("failed {} of {} times during the faults", grouped(failures), grouped(tried))
+            }
         });
         let text = Vec::from_iter(after.into_iter().chain(during)).join("; ");
         if !text.is_empty() {

@@ -14,6 +14,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 /// code must not depend on how much is read.
 pub(crate) struct Output {
     stream: Option<BufWriter<Box<dyn Write>>>,
+    /// Whether text was written since the last blank line.
+    is_in_paragraph: bool,
 }
 
 impl Output {
@@ -28,12 +30,19 @@ impl Output {
     }
 
     fn to(stream: impl Write + 'static) -> Self {
-        Self { stream: Some(BufWriter::new(Box::new(stream))) }
+        Self { stream: Some(BufWriter::new(Box::new(stream))), is_in_paragraph: false }
     }
 
     /// Writes one line.
     pub(crate) fn line(&mut self, line: impl fmt::Display) -> io::Result<()> {
-        self.attempt(|stream| writeln!(stream, "{}", rendered(&line.to_string())))
+        let line = line.to_string();
+        self.is_in_paragraph = !line.is_empty() && !line.ends_with('\n');
+        self.attempt(|stream| writeln!(stream, "{}", rendered(&line)))
+    }
+
+    /// Writes a blank line, unless the last line was blank.
+    pub(crate) fn end_paragraph(&mut self) -> io::Result<()> {
+        if self.is_in_paragraph { self.line("") } else { Ok(()) }
     }
 
     /// Writes lines that have their line ends.
