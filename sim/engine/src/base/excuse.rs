@@ -64,13 +64,13 @@ excuses! {
     LeaderChanges = "no steady leader",
         "No leader has lasted long enough to demand progress.",
         "Let the leader work undisturbed for ten to twenty election timeouts.";
-    MembershipChange = "a change of the members",
+    MembershipChange = "a membership change",
         "The members have changed too often to demand progress.", CALM_TIME;
     NoQuorum = "no working quorum",
         "Too many nodes were down, cut off or without their disks to demand progress.",
         "Let the faults spare a majority of the nodes.";
     LostDisk = "a lost disk",
-        "A node that the check relies on has lost its disk.", "Run scenarios that wipe and damage no disk, too.";
+        "A node that the check relies on has lost its disk.", "Also run scenarios that don't wipe or damage disks.";
     HostDown = "a node down or paused",
         "A node that the check relies on was down or paused for at least a fifth of the run.", CALM_TIME;
     FaultPoint = "a fault point that keeps firing",
@@ -83,16 +83,16 @@ excuses! {
         "Messages were late for at least a fifth of the run.", CALM_TIME;
     LostMessages = "lost messages",
         "Messages were lost for at least a fifth of the run.", CALM_TIME;
-    DiskFault = "a server has ended after a fault of its disk",
+    DiskFault = "a server exited after a disk fault",
         "A server may exit when its disk fails, so its exit was no violation.",
-        "Run scenarios without faults of the disk, too.";
-    OpenRequest = "an operator's request has not ended",
+        "Also run scenarios without disk faults.";
+    OpenRequest = "an operator's request never finished",
         "A change of the members has never ended.", "Replay the run with --trace to see what the change waits for.";
-    NoClients = "no clients have asked",
+    NoClients = "no client sent a request",
         "No client has sent a request.", ADD_WORKLOAD;
     NoAnswer = "no client got an answer",
         "Clients have sent requests, and each has failed or stayed unanswered.",
-        "Run a scenario without faults, and see with --trace where its requests end.";
+        "Run a scenario without faults, and use --trace to see where its requests end.";
     NotShown = "the system does not show what the check needs",
         "The simulator cannot see what the check needs, such as the single requests to a server.",
         "For `leader_stability`, a process declares `persisted` or `blocking_sync`. Otherwise nothing needs to change.";
@@ -109,30 +109,30 @@ excuses! {
     SwitchedOff = "switched off",
         "The system or the user has switched the check off.",
         "Switch it on: see --without, --harms-only and what the system declares as unchecked.";
-    Supervised = "a server has exited, and has a supervisor",
+    Supervised = "a supervised server exited",
         "The server declares `supervised`, so its exit was no violation.",
         "Replay a run with --trace to see why it exits.";
     NoReadBack = "not read back",
         "An acknowledged update was not read at the end, so its loss would not have shown.",
-        "Set `read_back` in the scenario. If it is set, see with --trace why the last reads end early.";
+        "Set `read_back` in the scenario. If it is set, use --trace to see why the last reads end early.";
     UnknownTake = "a take without an answer",
         "A message is missing, and a take whose outcome is unknown may have swallowed it.",
         "If the client certainly gives the message back after an error, let it refuse the take.";
     Standby = "a node that does not serve without faults",
         "A node has not answered at the end, and not every node answers that request in a run without faults.",
-        "If every node is meant to serve, see with `process check` why one does not.";
+        "If every node is meant to serve, run `process check` to see why one does not.";
     AwaitsOperator = "a node may await its operator",
         "A node has not answered at the end, and its disk has failed, been full or been damaged.",
-        "Run scenarios without faults of the disk, too.";
+        "Also run scenarios without disk faults.";
     Damage = "a damaged disk that the cluster cannot spare",
         "The server declares `detects_damage`, so it may stop answering, and lack updates that the damage has destroyed.",
-        "Run scenarios without `corrupt_disk`, too.";
+        "Also run scenarios without `corrupt_disk`.";
     WrongClock = "a wrong clock",
         "A lease has ended too early or too late, by no more than the clocks of the nodes were wrong.",
-        "Run scenarios without faults of clocks, too.";
-    LastUpdatesLost = "a power loss has taken the last updates",
+        "Also run scenarios without clock faults.";
+    LastUpdatesLost = "a power loss destroyed the last updates",
         "Acknowledged updates are missing. The server declares `power_loss_keeps_prefix`, and a prefix has remained.",
-        "Run scenarios without a power loss, too.";
+        "Also run scenarios without power losses.";
 }
 
 impl Excuse {

@@ -147,7 +147,7 @@ impl Summary {
         let marks = lists.of(zeros(&reached.marks).map(shown)).map(|names| {
             gap(
                 format!("marks never reached: {names}"),
-                "Make more runs, or write a scenario that gets there.",
+                "Make more runs, or write a scenario that reaches them.",
             )
         });
         // Every system file has the stalls, even if its programs have only one thread to stall.
@@ -179,9 +179,9 @@ impl Summary {
     fn scenarios_left_out(&self, lists: Lists) -> impl Iterator<Item = Gap> {
         // Other shards run what this one leaves out.
         let idle = self.scenarios.iter().filter(|figures| figures.tally.runs == 0 && self.shard.is_none());
-        let idle = lists.of(idle.map(|figures| shown(&figures.argument))).map(|names| {
-            gap(format!("the sweep ended before any run of {names}"), "Give it more runs or more time.")
-        });
+        let idle = lists
+            .of(idle.map(|figures| shown(&figures.argument)))
+            .map(|names| gap(format!("the sweep ended before any run of {names}"), "Raise --runs or --for."));
         let beyond_runs = (0 < self.scenarios_beyond_runs).then(|| {
             let count = grouped(self.scenarios_beyond_runs);
             gap(
@@ -210,7 +210,7 @@ impl Summary {
         };
         Some(gap(
             format!("never judged: {}", names?),
-            "No run had what these checks need. `explain NAME` describes each of them.",
+            "No run gave these checks anything to judge. `explain NAME` describes each of them.",
         ))
     }
 }

@@ -35,7 +35,7 @@ fn services_with_tests(activity: &Activity) -> Option<Gap> {
     let servers = activity.test_hosts.iter().filter(|(_, is_listening)| **is_listening);
     let names = Vec::from_iter(servers.map(|(name, _)| name));
     (!names.is_empty()).then(|| Gap {
-        what: format!("no fault may end {}, because the tests run there", listed(names)),
+        what: format!("no fault can stop or kill {}, because the tests run there", listed(names)),
         remedy: "Move the tests to a role of their own.".into(),
     })
 }

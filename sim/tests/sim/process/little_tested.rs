@@ -84,10 +84,7 @@ fn an_operation_or_a_command_that_never_succeeds_gets_a_warning() {
     let cas = r#"{"at": "1s", "do": {"invoke": {"client": 2, "command": {"type": "cas", "key": "z", "from": 1, "to": 2}}}}"#;
     let fields = format!(r#"{ONE_CLIENT}, "timeline": [{cas}, {}, {}]"#, operate("compact"), operate("trim"));
     let text = output(&file, &fields, "sweep x.json --seeds 3", 0);
-    has(
-        &text,
-        &["no `cas` was answered", "the operator's command `compact` has never succeeded, in 3 tries"],
-    );
+    has(&text, &["no `cas` was answered", "the operator's command `compact` never succeeded in 3 tries"]);
     assert!(
         !text.contains("`trim`") && !text.contains("`write`") && !text.contains("never generated"),
         "{text}"
@@ -201,7 +198,7 @@ fn a_run_is_the_same_before_and_after_a_run_without_faults_has_shown_the_standby
     let fields =
         format!(r#""duration": "2s", "read_back": true, "timeline": [{{"at": "1s", "do": {write}}}]"#);
     for (refuses, code, text) in [
-        ("true", 0, "n2 has answered nothing after the last fault"),
+        ("true", 0, "n2 answered nothing after the last fault"),
         ("[ $CLIENT = 2 ]", 1, "n2 has answered no `read` for 60s"),
         ("[ $CLIENT = 2 -a $SEQUENCE -lt 9 ]", 0, "ok seed 0"),
     ] {

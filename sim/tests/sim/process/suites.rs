@@ -33,7 +33,7 @@ fn a_suite_is_load_during_the_faults_and_a_verdict_after_them() {
     );
     let parts = ["VIOLATION \"suite\"", "It exits with 3", "This test fails: test_store.py::test_count"];
     suite.expect("sweep x.json --seeds 1 --inject forgets", 1, &parts);
-    suite.expect("sweep x.json --seeds 1 --inject forgets --without suite", 4, &["has had no verdict"]);
+    suite.expect("sweep x.json --seeds 1 --inject forgets --without suite", 4, &["never reached a verdict"]);
     suite.expect("process check", 0, &["ok suite"]);
     suite.expect("sweep windows walk --seeds 1 --jobs 1", 0, &["passed after the faults in 2 of 2 runs"]);
 }

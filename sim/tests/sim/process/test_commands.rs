@@ -175,7 +175,7 @@ fn commands_that_never_end_are_no_success() {
     suite.expect(
         "sweep windows --seeds 2",
         4,
-        &["no test command has ended", "`parallel_driver_a` never ended with 0"],
+        &["no test command has ended", "`parallel_driver_a` never exited with 0"],
     );
     let suite =
         Suite::new(STORE, &[("anytime_a", "true"), ("eventually_a", "echo job 7 is open; sleep 9999")]);
@@ -194,7 +194,7 @@ fn a_last_command_that_never_begins_leaves_the_sweep_unchecked() {
     let commands = [("parallel_driver_a", "true"), ("anytime_a", "sleep 9999"), ("finally_a", "exit 1")];
     let suite = Suite::new(STORE, &commands);
     suite.scenario(&[(10, "parallel_driver_a"), (10, "anytime_a"), (29, "finally_a")]);
-    suite.expect("sweep x.json --seeds 1", 4, &["has never begun", "`finally_a` never began"]);
+    suite.expect("sweep x.json --seeds 1", 4, &["has never begun", "`finally_a` never started"]);
     suite.expect("sweep x.json --seeds 1 --without finally_a", 0, &[]);
     suite.expect("sweep windows --seeds 6 --max-failures 1 --jobs 1", 1, &["finally_a"]);
 }
@@ -283,7 +283,7 @@ fn the_first_check_tries_each_command_of_each_template() {
         "early | it is wrong",
         "ok a/first_x ok a/singleton_driver_x ok b/anytime_x",
         "FAILED c/eventually_x: it never runs",
-        "leave out `a/paralel_driver_x`. Rename",
+        "were ignored: `a/paralel_driver_x`. Give",
     ];
     Suite::new(STORE, &commands).expect("process check", 1, &parts);
     Suite::new(STORE, &[]).expect("process check", 1, &["tests, which is no folder"]);

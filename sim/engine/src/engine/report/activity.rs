@@ -179,17 +179,13 @@ impl Activity {
             );
         }
         if let Some(most) = self.silent_nodes.values().max() {
-            let verb = if self.silent_nodes.len() == 1 { "has" } else { "have" };
             let when = if self.silent_nodes.values().all(|count| count == most) {
                 of_runs(*most)
             } else {
                 " in some runs".into()
             };
             add(
-                format!(
-                    "{} {verb} answered nothing after the last fault{when}",
-                    self.names_in(&self.silent_nodes)
-                ),
+                format!("{} answered nothing after the last fault{when}", self.names_in(&self.silent_nodes)),
                 "A standby may stay silent, and so may a node whose disk has failed. Use --trace to see what the node prints.",
             );
         }
@@ -203,7 +199,7 @@ impl Activity {
         // If nothing at all was answered, another gap says so.
         let has_answer = self.operations.values().any(|tries| 0 < tries.succeeded);
         for (name, tried) in never_succeeded(&self.operations, TRIES_MIN).filter(|_| has_answer) {
-            add(format!("no `{name}` was answered, in {tried}"), "Run `process check` to see why it fails.");
+            add(format!("no `{name}` was answered in {tried}"), "Run `process check` to see why it fails.");
         }
         for (name, Tries { tried, succeeded }) in &self.operations {
             let expected_max = succeeded.saturating_mul(TRIES_PER_ANSWER_MAX);
@@ -221,7 +217,7 @@ impl Activity {
         }
         for (name, tried) in never_succeeded(&self.operator_commands, 1) {
             add(
-                format!("the operator's command `{name}` has never succeeded, in {tried}"),
+                format!("the operator's command `{name}` never succeeded in {tried}"),
                 "Replay a run with --trace to see what it prints.",
             );
         }

@@ -93,7 +93,7 @@ impl TestCounts {
         } else if let Some(why) = self.suite.why_empty().filter(|_| self.suite_after_faults.tried == 0) {
             Some(why)
         } else if self.ended == 0 && self.commands.contains_key(SUITE) {
-            Some("the suite has had no verdict after the faults")
+            Some("the suite never reached a verdict after the faults")
         } else if self.ended == 0 && !self.has_main_process_checked {
             Some("no test command has ended, apart from any `first_`")
         } else if self.due_checks.iter().any(|name| self.commands.get(name).is_some_and(|it| it.tried == 0)) {
@@ -109,8 +109,8 @@ impl TestCounts {
         let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
         if 0 < self.incomplete_setups {
             add(
-                format!("the setup was never complete in {} of the runs", grouped(self.incomplete_setups)),
-                "These runs had no fault and no test command. `--trace` shows which node is not ready.",
+                format!("the setup never finished in {} of the runs", grouped(self.incomplete_setups)),
+                "No fault or test command could start in these runs. Replay one with --trace to see which node is not ready.",
             );
         }
         let without_success = |has_begun: bool| {
@@ -120,20 +120,20 @@ impl TestCounts {
         };
         if let Some(names) = without_success(true) {
             add(
-                format!("{names} never ended with 0"),
-                "A command that is killed has no verdict. `--trace` shows what it prints.",
+                format!("{names} never exited with 0"),
+                "A killed command gives no verdict. Replay a run with --trace to see its output.",
             );
         }
         if let Some(names) = without_success(false) {
             add(
-                format!("{names} never began"),
-                "A run has only some of the commands, so make more runs. A last command needs a driver in its template, and `finally_` needs all other commands to end.",
+                format!("{names} never started"),
+                "Each run starts only some of the commands, so try more runs. An `eventually_` or `finally_` command needs a driver in its template, and `finally_` also waits for all other commands to exit.",
             );
         }
         for (command, text) in &self.crashes {
             add(
                 format!("in `{}`, {}", printable(command, 100), printable(text, 300)),
-                "Only the exit code of a command counts, so let it fail then. `--trace` shows the stack.",
+                "Only a command's exit code counts, so make it fail when one of its processes crashes. Use --trace to see the stack.",
             );
         }
         gaps.extend(self.gaps_of_kills());
@@ -150,7 +150,7 @@ impl TestCounts {
                 times(&self.killed_at_limit)
             ),
             remedy:
-                "A killed command has no verdict. Give its requests a timeout, and let it exit by itself."
+                "A killed command gives no verdict. Give its requests a timeout, and let it exit by itself."
                     .into(),
         });
         let excused = names(self.excused_failures.keys()).map(|names| Gap {
@@ -172,16 +172,17 @@ impl TestCounts {
     /// The gaps that come from the test folders themselves, which more runs can't close.
     pub fn gaps_of_folders(&self) -> impl Iterator<Item = Gap> {
         let ignored = names(self.ignored_files.iter()).map(|names| Gap {
-            what: format!("the tests leave out {names}"),
+            what: format!("these files in the test folder were ignored: {names}"),
             remedy: format!(
-                "Rename each with the prefix helper_, or make it a command: {}.",
+                "Give each of them the prefix helper_, or make it a command: {}.",
                 TestKind::rule()
             ),
         });
         let spared = self.are_on_all_nodes.then(|| Gap {
             what: "no node is ever killed".into(),
-            remedy: "Every node has test commands. Give them to one role, and `tests = \"\"` to the others."
-                .into(),
+            remedy:
+                "Every node runs test commands. Keep them in one role, and set `tests = \"\"` in the others."
+                    .into(),
         });
         ignored.into_iter().chain(spared)
     }

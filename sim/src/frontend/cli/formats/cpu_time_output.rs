@@ -35,7 +35,7 @@ fn words(part: CpuPart) -> (&'static str, &'static str) {
     match part {
         CpuPart::Nodes => (
             "nodes",
-            "that is the server's own work. Shorten its timeouts along with `timeouts`, and switch off its metrics, debug logs \
+            "this is the server's own work. Shorten its timeouts along with `timeouts`, and switch off its metrics, debug logs \
              and busy waiting.",
         ),
         CpuPart::Starts => (
@@ -45,8 +45,8 @@ fn words(part: CpuPart) -> (&'static str, &'static str) {
         ),
         CpuPart::Restarts => (
             "restarts",
-            "move work from `start` to `install`, make the server's caches and preallocated files smaller, and give a JVM an \
-             archive of classes.",
+            "move work from `start` to `install`, make the server's caches and preallocated files smaller, and give a JVM a \
+             class data sharing archive.",
         ),
         CpuPart::Clients => ("clients", ""),
         CpuPart::Commands => (
@@ -61,7 +61,7 @@ fn words(part: CpuPart) -> (&'static str, &'static str) {
         ),
         CpuPart::Reruns => (
             "reruns",
-            "they explain failures, and check determinism. To search longer, rule out a known failure with `unsupported_faults` \
+            "Seaworthy repeats runs to explain failures and to check determinism. To search longer, rule out a known failure with `unsupported_faults` \
              or --without, and leave out --verify-determinism.",
         ),
     }

@@ -103,8 +103,8 @@ fn row(output: &mut Output, title: &str, counts: &[(&str, u64)]) -> io::Result<(
 pub(crate) fn branches(output: &mut Output, summary: &Summary) -> io::Result<()> {
     let text = match summary.branches.filter(|_| !is_quiet()) {
         None => return Ok(()),
-        Some(0) => "none; they need more runs, or a rare line, mark or block".to_owned(),
-        Some(count) => format!("{} of the runs, in the rows of their parents", grouped(count)),
+        Some(0) => "none; branching needs more runs, or a rare log line, mark or code block".to_owned(),
+        Some(count) => format!("{} of the runs, counted in their parents' rows", grouped(count)),
     };
     output.line(format_args!("{FAINT}branches:{FAINT:#} {text}"))
 }

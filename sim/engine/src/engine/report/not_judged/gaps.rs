@@ -174,7 +174,7 @@ fn gap(missing: Missing, excuse: Excuse, names: &[String]) -> Gap {
         ),
         (Missing::AllAnswers, Excuse::SwitchedOff) => (format!("{list} is switched off"), excuse.advice()),
         (Missing::OwnCheck, Excuse::NoOccasion) => {
-            ("no run has reached the assertion".to_owned(), excuse.advice())
+            ("no run reached the assertion".to_owned(), excuse.advice())
         }
         _ => (excuse.words().to_owned(), excuse.advice()),
     };
@@ -211,9 +211,9 @@ mod tests {
             [&checks.map(|name| (name, NoClients))[..], &[("no debt", NoOccasion), ("no_panic", Supervised)]]
                 .concat();
         insta::assert_snapshot!(text(&[&excuses]), @r#"
-            no answer was checked: no clients have asked. Add a `workload` to the scenario, or sweep random scenarios too.
-            "no debt" was never checked: no run has reached the assertion. Run more seeds, or write a scenario in which it happens.
-            exits of the server were not checked: a server has exited, and has a supervisor. Replay a run with --trace to see why it exits.
+            no answer was checked: no client sent a request. Add a `workload` to the scenario, or sweep random scenarios too.
+            "no debt" was never checked: no run reached the assertion. Run more seeds, or write a scenario in which it happens.
+            exits of the server were not checked: a supervised server exited. Replay a run with --trace to see why it exits.
             answer_rate, availability, and 3 more (see all)
         "#);
     }
