@@ -146,7 +146,7 @@ fn a_fault_that_never_happened_or_was_never_generated_is_untested() {
 #[test]
 fn a_harmless_probe_is_listed_only_with_all_rows() {
     require!(linux_host);
-    let file = "name = 'test'\nstart = 'cat /sys/kernel/mm/none; true'\n";
+    let file = "name = 'test'\nstart = 'cat /sys/kernel/mm/none || true'\n";
     let sweep = |options: &str| output(file, ONE_CLIENT, &format!("sweep servers --seeds 1{options}"), 0);
     let text = sweep("");
     assert!(!text.contains("did without"), "{text}");
