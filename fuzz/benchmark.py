@@ -17,10 +17,11 @@ from dataclasses import dataclass
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
-ROWS = ["catalogue", "calm", "state-transfer", "rare-branches", "judged", "tuned", "rare"]
+ROWS = ["catalogue", "calm", "state-transfer", "rare-branches", "judged", "tuned", "rare", "yardstick"]
 
 # CPU seconds per search.
 CATALOGUE_BUDGET, STATE_TRANSFER_BUDGET, RARE_BRANCH_BUDGET, HARD_BUDGET = 10, 60, 30, 60
+YARDSTICK_BUDGET = 20
 
 # The command of each fuzz target that has no program of its own name.
 COMMANDS = {"message_orders": ["seaworthy"], "raft_harms": ["seaworthy", "--harms-only"]}
@@ -33,7 +34,8 @@ DOES_NOT_REPEAT, NOT_DETERMINISTIC = "address_leak", "the system is not determin
 
 
 def build(programs: Path, fuzzers: Path) -> None:
-    subprocess.run(["cargo", "build", "--profile=dist", "-pseaworthy-sim", "-pseaworthy-examples"], check=True)
+    packages = ["-pseaworthy-sim", "-pseaworthy-examples", "-pseaworthy-yardstick-raft"]
+    subprocess.run(["cargo", "build", "--profile=dist", *packages], check=True)
     options = ["-O", "--sanitizer", "none", "--no-trace-compares", "--target-dir", str(ROOT / "fuzz/target")]
     subprocess.run(["cargo", "fuzz", "build", *options, "message_orders"], check=True)
     subprocess.run(["cargo", "fuzz", "build", *options, "--fuzz-dir", "examples/fuzz"], check=True)
@@ -157,13 +159,14 @@ def main() -> None:
         program, *flags = COMMANDS.get(name, [name])
         return Target(fuzzers / name, programs / program, flags)
 
-    raft, log = target("message_orders"), target("optimized_log")
+    raft, log, yardstick = target("message_orders"), target("optimized_log"), target("yardstick_raft")
     catalogue = [(raft, bug) for bug in bugs_of(raft) if bug != NOT_BY_RANDOM_RUNS]
     rows = {
         "catalogue": (catalogue, CATALOGUE_BUDGET),
         "calm": (catalogue, CATALOGUE_BUDGET),
         "state-transfer": ([(target("viewstamped"), "truncates_before_state_transfer")], STATE_TRANSFER_BUDGET),
         "rare-branches": ([(log, bug) for bug in bugs_of(log)], RARE_BRANCH_BUDGET),
+        "yardstick": ([(yardstick, bug) for bug in bugs_of(yardstick)], YARDSTICK_BUDGET),
     }
     for line in (ROOT / "fuzz/hard-bugs.txt").read_text().splitlines():
         if not line.startswith("#"):
