@@ -299,11 +299,12 @@ impl<S: Simulated> System<S> {
     /// let simulator = System::<Raft>::new().simulator();
     /// ```
     pub fn simulator(self) -> Simulator {
-        Simulator::new(self.description(), move |scenario, random, settings| {
+        let simulator = Simulator::new(self.description(), move |scenario, random, settings| {
             let specification = &self.specification;
             let mut run = || S::run_scenario(specification, scenario, random, settings);
             if S::Replica::NEEDS_NEW_THREAD { on_new_thread(&mut run) } else { run() }
-        })
+        });
+        if simulator.system().declaration.server.is_none() { simulator.with_survey() } else { simulator }
     }
 
     pub(crate) fn declaration(&self) -> Declaration {

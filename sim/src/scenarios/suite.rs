@@ -39,7 +39,7 @@ pub(crate) struct TestCommand {
 impl SystemDescription {
     /// `None` if no node has test commands, says `ready`, or has a main process whose test begins late. The first call makes a run.
     pub(crate) fn suite(&self) -> Option<Suite> {
-        let surveyor = self.surveyor.as_ref()?;
+        let surveyor = self.surveyor.as_ref().filter(|_| self.is_file())?;
         surveyor.once(("suite", 0), || {
             let events = surveyor.run(&self.scenario_until_setup(true)).events;
             let ready_line = events.iter().any(|it| it.kind == SurveyEventKind::ReadyLine);

@@ -1,7 +1,9 @@
-//! Lets a generator look at a server before it writes a scenario.
+//! Lets a generator observe a system before it writes a scenario.
 
 use super::Scenario;
 use super::survey_event::SurveyEvent;
+use crate::base::time::Time;
+use crate::interface::replica::MessageFacts;
 use std::any::Any;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -17,12 +19,13 @@ pub(crate) struct Surveyor {
 pub(crate) struct SurveyRun {
     /// In the order of their times.
     pub(crate) events: Vec<SurveyEvent>,
+    /// The messages that the nodes of a protocol have sent. Empty for a server.
+    pub(crate) messages: Vec<(Time, MessageFacts)>,
     /// Whether the run reached its end, rather than being cut short by a server crash or a limit.
     pub(crate) is_whole: bool,
 }
 
 impl Surveyor {
-    #[cfg_attr(not(feature = "process"), allow(dead_code))]
     pub(crate) fn new(run: impl Fn(&Scenario) -> SurveyRun + Send + Sync + 'static) -> Self {
         Self { run: Box::new(run), findings: Mutex::default() }
     }

@@ -47,7 +47,7 @@ pub struct SystemDescription {
     /// Whether `bugs` saves and prints the run that finds each bug, before its table.
     #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) saves_found_bugs: bool,
-    /// Only the server of a system file has one.
+    /// Protocols and the servers of system files have one, if the description comes from their simulator.
     pub(crate) surveyor: Option<Arc<Surveyor>>,
     pub(crate) images: BTreeSet<UsedImage>,
 }
@@ -72,7 +72,7 @@ impl fmt::Debug for SystemDescription {
 impl SystemDescription {
     /// Whether the system comes from a system file.
     pub(crate) fn is_file(&self) -> bool {
-        self.surveyor.is_some()
+        self.surveyor.is_some() && self.declaration.server.is_some()
     }
 
     /// A system without properties of its own.

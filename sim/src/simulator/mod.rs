@@ -6,7 +6,6 @@ mod standbys;
 mod one_shots;
 mod logs_of_failures;
 mod suite_controls;
-#[cfg(feature = "process")]
 mod survey_runs;
 pub(crate) mod skipped_starts;
 

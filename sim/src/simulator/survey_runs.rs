@@ -1,4 +1,4 @@
-//! Makes the runs in which the generators look at a server. They are not judged.
+//! Makes the runs in which the generators observe a system. They are not judged.
 
 use super::Simulator;
 use crate::base::randomness::Randomness;
@@ -31,8 +31,14 @@ impl Simulator {
         let (report, mut recording) = (self.run)(scenario, &mut Randomness::seeded(0), settings);
         breakpoint.put();
         let mut events = std::mem::take(&mut recording.internal_mut().survey_events);
+        let is_protocol = self.system.declaration.server.is_none();
+        let mut messages = Vec::new();
         for (at, record) in &recording.internal().records {
             let (node, kind) = match *record {
+                Record::Sent { message, .. } if is_protocol => {
+                    messages.push((*at, message));
+                    continue;
+                }
                 Record::Delivered { message } => (message.from, SurveyEventKind::PacketTo(message.to)),
                 Record::Became { node, role, .. } => (node, SurveyEventKind::Leads(role == Role::Leader)),
                 _ => continue,
@@ -43,6 +49,6 @@ impl Simulator {
             SurveyEvent { at: it.at, node: it.caller, kind: SurveyEventKind::Exchange(Box::new(it)) }
         }));
         events.sort_shared_by_key(|event| event.at);
-        SurveyRun { events, is_whole: scenario.duration <= report.virtual_time }
+        SurveyRun { events, messages, is_whole: scenario.duration <= report.virtual_time }
     }
 }

@@ -14,7 +14,7 @@ use seaworthy_core::Raft;
 
 impl Default for SystemDescription {
     fn default() -> Self {
-        System::<Raft>::new().description()
+        Simulator::default().system().clone()
     }
 }
 

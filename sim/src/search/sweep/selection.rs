@@ -63,7 +63,7 @@ impl RandomSelection {
 
     /// Whether the system is a server that a survey can observe.
     pub(super) fn is_surveyed(&self) -> bool {
-        self.system.as_ref().is_some_and(|system| system.surveyor.is_some())
+        self.system.as_ref().is_some_and(|system| system.is_file())
     }
 
     /// The name of the window in the scenario of `seed`, if it has one.

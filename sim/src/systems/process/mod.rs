@@ -180,7 +180,8 @@ impl ProcessSystem {
         });
         let mut simulator = simulator.with_determinism_check(self.clone());
         simulator.code_observer = self.code_observer.clone().map(|observer| observer as _);
-        if self.file.is_some() { simulator.with_survey() } else { simulator }
+        let is_protocol = self.description.declaration.server.is_none();
+        if is_protocol || self.file.is_some() { simulator.with_survey() } else { simulator }
     }
 
     #[cfg(feature = "system-cli")]
