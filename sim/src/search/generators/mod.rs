@@ -6,6 +6,7 @@
 
 pub(crate) mod language;
 mod staged;
+pub(crate) mod late_messages;
 pub(super) mod leader_changes;
 mod reconfigurations;
 mod aftermaths;
@@ -116,14 +117,14 @@ generators! {
     STAGED {
         name: "staged",
         description: "Small random scenarios, in which messages and writes are held until the leader has changed.",
-        shares: Shares { raft: 35, other: 24, ..Shares::NONE },
+        shares: Shares { raft: 22, other: 14, ..Shares::NONE },
         applies_to: |_| true,
         write: staged::write,
     }
     LEADER_CHANGES {
         name: "leader-changes",
         description: "Small random scenarios, in which one leader after the other has a quorum of its own.",
-        shares: Shares { raft: 12, other: 38, ..Shares::NONE },
+        shares: Shares { raft: 7, other: 30, ..Shares::NONE },
         applies_to: |_| true,
         write: leader_changes::write,
     }
@@ -144,21 +145,21 @@ generators! {
     STORMS {
         name: "storms",
         description: "Random scenarios of few nodes under loss, with busy clients, or with partitions and crashes that overlap.",
-        shares: Shares { raft: 1, other: 14, ..Shares::NONE },
+        shares: Shares { raft: 1, other: 10, ..Shares::NONE },
         applies_to: |_| true,
         write: storms::write,
     }
     STORAGE_HISTORIES {
         name: "storage-histories",
         description: "Small random scenarios, in which one node truncates its log, stores snapshots and restarts, in any order.",
-        shares: Shares { raft: 10, other: 3, ..Shares::NONE },
+        shares: Shares { raft: 6, other: 3, ..Shares::NONE },
         applies_to: |_| true,
         write: storage_histories::write,
     }
     HANDOVERS {
         name: "handovers",
         description: "Small random scenarios, in which clients act just as the leader or the membership changes.",
-        shares: Shares { raft: 8, other: 3, ..Shares::NONE },
+        shares: Shares { raft: 6, other: 3, ..Shares::NONE },
         applies_to: |_| true,
         write: handovers::write,
     }
@@ -168,6 +169,13 @@ generators! {
         shares: Shares { raft: 1, other: 1, ..Shares::NONE },
         applies_to: |_| true,
         write: recoveries::write,
+    }
+    LATE_MESSAGES {
+        name: "late-messages",
+        description: "Small random scenarios, in which each kind of message in turn is late across each change of the cluster.",
+        shares: Shares { raft: 24, other: 22, ..Shares::NONE },
+        applies_to: |_| true,
+        write: late_messages::write,
     }
     SERVERS {
         name: "servers",
@@ -327,7 +335,7 @@ impl Generator {
 
     /// Whether a file of its name is meant instead. Such a file could be named before the generator existed.
     pub(crate) fn yields_to_file(&self) -> bool {
-        [WALK.name, EACH_EXCHANGE.name].contains(&self.name) || self.window.is_some()
+        [WALK.name, EACH_EXCHANGE.name, LATE_MESSAGES.name].contains(&self.name) || self.window.is_some()
     }
 
     fn is_for_servers(&self) -> bool {
@@ -356,8 +364,17 @@ impl Generator {
 
     /// Whether a sweep begins with it: its runs are short, or test the upgrade that the user has asked for.
     pub(crate) fn comes_first(&self) -> bool {
-        let short =
-            [STAGED, LEADER_CHANGES, RECONFIGURATIONS, STORAGE_HISTORIES, HANDOVERS, WINDOWS, WALK, UPGRADES];
+        let short = [
+            STAGED,
+            LEADER_CHANGES,
+            RECONFIGURATIONS,
+            STORAGE_HISTORIES,
+            HANDOVERS,
+            LATE_MESSAGES,
+            WINDOWS,
+            WALK,
+            UPGRADES,
+        ];
         self.window.is_some() || short.iter().any(|short| short.name == self.name)
     }
 

@@ -24,6 +24,9 @@ pub(crate) struct Checks {
     pub(crate) missing: Vec<MissingChecks>,
     #[serde(default, skip_serializing_if = "RuledOutFaults::is_empty")]
     pub(super) ruled_out: RuledOutFaults,
+    /// The runs that `late-messages` needs to try all its pairs; `None` if the sweep does not use that generator.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) late_message_pairs: Option<u64>,
     /// Whether the system shows the state of a Raft.
     pub(crate) is_raft: bool,
     /// What the commands begin with that repeat the runs.
@@ -60,6 +63,7 @@ impl Checks {
             expected_violations: BTreeMap::new(),
             missing,
             ruled_out: RuledOutFaults::of(&system.declaration),
+            late_message_pairs: None,
             is_raft,
             program,
             files: BTreeSet::new(),

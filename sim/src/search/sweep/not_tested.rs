@@ -10,7 +10,7 @@ use crate::base::missing_checks::MissingChecks;
 use crate::base::short_text::{first_items, grouped, printable};
 use crate::engine::report::{ExchangeChoice, Gap, ReachedExt};
 use crate::interface::host::machine::ADVICE_ON_MARKS;
-use crate::search::generators::{EACH_EXCHANGE, Generator};
+use crate::search::generators::{EACH_EXCHANGE, Generator, LATE_MESSAGES};
 use seaworthy_protocol::commands::STALL_POINTS;
 use std::collections::BTreeMap;
 
@@ -62,6 +62,7 @@ impl Summary {
         gaps.extend(self.without_faults());
         gaps.extend(self.spared_nodes());
         gaps.extend(self.untested_faults(lists));
+        gaps.extend(self.untried_late_messages());
         gaps.extend(self.unreached_code(lists));
         gaps.extend(self.features.as_ref().and_then(|features| features.gap_of_code()));
         gaps.extend(self.scenarios_left_out(lists));
@@ -139,6 +140,18 @@ impl Summary {
         let has_fired = self.reached.fault_points_fired.values().any(|count| 0 < *count);
         (is_server && injected_faults(&self.tally.faults) == 0 && !has_fired).then(|| {
             gap("no run had a fault".to_owned(), "Sweep without naming a scenario to get random faults.")
+        })
+    }
+
+    /// Each run of the generator tries the next pair of a kind of message and a change. Other shards try what this one leaves out.
+    fn untried_late_messages(&self) -> Option<Gap> {
+        let pairs = self.checks.as_ref()?.late_message_pairs.filter(|_| self.shard.is_none())?;
+        let runs = self.scenarios.iter().find(|figures| figures.scenario == LATE_MESSAGES.name)?.tally.runs;
+        (0 < runs && runs < pairs).then(|| {
+            gap(
+                format!("{} of {pairs} pairs of a late message and a change of the cluster", pairs - runs),
+                &format!("Make {} times as many runs to try them all.", pairs.div_ceil(runs)),
+            )
         })
     }
 

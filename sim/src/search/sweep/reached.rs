@@ -6,13 +6,16 @@ use crate::engine::report::{Reached, ReachedExt, RunReport};
 use crate::scenarios::{Diagnostics, SystemDescription, bundled, warnings_about};
 #[cfg(feature = "system-cli")]
 use crate::search::generators::Generator;
+use crate::search::generators::{LATE_MESSAGES, late_messages};
 
 impl Summary {
     /// Registers the marks and fault points that `system` declares, so that unreached ones appear with a count of 0.
     /// This also records which properties the system checks.
     pub fn declare(&mut self, system: &SystemDescription) {
         self.reached.add(&Reached::declared(system.marks, system.fault_points));
-        self.checks = Some(Checks::of(system));
+        let has_late_messages = self.scenarios.iter().any(|figures| figures.scenario == LATE_MESSAGES.name);
+        let late_message_pairs = has_late_messages.then(|| late_messages::pairs(system));
+        self.checks = Some(Checks { late_message_pairs, ..Checks::of(system) });
     }
 
     /// The checks that the system does not get.

@@ -12,6 +12,8 @@ pub(crate) mod settings;
 mod initial_logs;
 pub(crate) mod moves;
 pub(crate) mod absences;
+pub(crate) mod episodes;
+pub(crate) mod late_arrivals;
 pub(crate) mod lasting_faults;
 pub(crate) mod timed_runs;
 mod contested_election;

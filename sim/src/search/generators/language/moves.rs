@@ -320,6 +320,15 @@ impl Script<'_> {
         }
     }
 
+    /// The voters that a bare majority with the leader and the victim leaves out, and its other members.
+    pub(crate) fn outsiders_and_partners(&self) -> (Vec<u64>, Vec<u64>) {
+        let mut outsiders = self.voters.clone();
+        outsiders.retain(|node| ![self.leader, self.victim].contains(node));
+        let minority = (self.voters.len().max(1) - 1) / 2;
+        let partners = outsiders.split_off(minority.min(outsiders.len()));
+        (outsiders, partners)
+    }
+
     /// Notes that `next` is meant to lead from here on.
     pub(crate) fn make_leader(&mut self, next: u64) {
         if self.victim == next {

@@ -34,6 +34,8 @@ pub(crate) struct Schedule<'a> {
     pub(crate) end: Option<Span>,
     pub(super) events: Vec<TimelineEvent>,
     rules: Vec<Rule>,
+    /// The rules that decide after those of the impairments.
+    last_rules: Vec<Rule>,
     impairments: Vec<Period>,
     operations: u32,
     appends: u32,
@@ -94,6 +96,10 @@ impl Messages {
         Self { from: Some(node), to: None, kind: None, within: None }
     }
 
+    fn is_loop(self) -> bool {
+        self.from.is_some() && self.from == self.to
+    }
+
     /// When the last of them is sent, if an impairment lasts from `start` to `end`.
     fn sent_before(self, start: Span, end: Span) -> Span {
         self.within.map_or(end, |within| Span(start.0 + within.0))
@@ -110,7 +116,7 @@ impl Impairment {
         let reorders = !system.capabilities.assumes_ordered_links;
         match self {
             // In a small cluster, one node may have two roles.
-            Self::Drop(link) | Self::Hold(link) | Self::Repeat(link) if link.from == link.to => false,
+            Self::Drop(link) | Self::Hold(link) | Self::Repeat(link) if link.is_loop() => false,
             Self::Drop(_) => all(&[FaultKind::Rule, FaultKind::Drop]),
             Self::Hold(messages) => (reorders || messages.kind.is_none()) && all(&[FaultKind::Rule]),
             Self::Repeat(_) => reorders && all(&[FaultKind::Rule, FaultKind::Duplicate]),
@@ -132,6 +138,7 @@ impl<'a> Schedule<'a> {
             end: None,
             events: Vec::new(),
             rules: Vec::new(),
+            last_rules: Vec::new(),
             impairments: Vec::new(),
             operations: 0,
             appends: 0,
@@ -157,6 +164,13 @@ impl<'a> Schedule<'a> {
 
     pub(crate) fn wait(&mut self, span: Span) {
         self.now.0 += span.0;
+    }
+
+    /// Takes back up to `span` of the time that has been waited since the last action or impairment.
+    pub(crate) fn hurry(&mut self, span: Span) {
+        let periods = self.impairments.iter().map(|period| period.end.unwrap_or(period.start));
+        let last = self.events.iter().map(|event| event.at).chain(periods).max().unwrap_or_default();
+        self.now = Span(self.now.0.saturating_sub(span.0)).max(last.min(self.now));
     }
 
     /// The time of the last thing that it has so far.
@@ -234,6 +248,13 @@ impl<'a> Schedule<'a> {
     pub(crate) fn add_rule(&mut self, rule: Rule) {
         if self.system.supports_rule(&rule) {
             self.rules.push(rule);
+        }
+    }
+
+    /// Adds a rule for the messages that no other rule or impairment affects, unless the system does not support it.
+    pub(crate) fn add_last_rule(&mut self, rule: Rule) {
+        if self.system.supports_rule(&rule) {
+            self.last_rules.push(rule);
         }
     }
 
@@ -366,7 +387,8 @@ impl<'a> Schedule<'a> {
         let mut rules = self.rules;
         let mut events = Vec::new();
         // The first rule that matches decides, so the latest impairment comes first.
-        for rule in self.impairments.iter().rev().filter_map(|period| period.rule(self.now)) {
+        let of_impairments = self.impairments.iter().rev().filter_map(|period| period.rule(self.now));
+        for rule in of_impairments.chain(self.last_rules) {
             if !rules.iter().any(|earlier| earlier.covers(&rule)) {
                 rules.push(rule);
             }

@@ -1,0 +1,70 @@
+use super::*;
+use crate::base::capabilities::Capabilities;
+use crate::engine::trace::{Record, RecordingExt};
+use crate::scenarios::Scenario;
+use crate::scenarios::model::Verdict;
+use crate::search::generators::LATE_MESSAGES;
+use crate::simulator::Simulator;
+use seaworthy_core::role::Role;
+
+fn records(simulator: &Simulator, mut scenario: Scenario, seed: u64) -> Vec<Record> {
+    scenario.liveness.check = false;
+    let recording = simulator.run_with_records(&scenario, seed, u64::MAX, None).1;
+    recording.internal().records.iter().map(|(_, record)| *record).collect()
+}
+
+/// Each move aims at the node that the script takes for the leader, so a wrong guess wastes the rest of the run.
+#[test]
+fn the_node_that_an_episode_means_to_lead_usually_does() {
+    let simulator = Simulator::default();
+    for episode in Episode::all_for(simulator.system()) {
+        let is_right = |seed: &u64| {
+            let mut script = Script::new(*seed, simulator.system());
+            script.begin_episodes();
+            script.episode(episode);
+            script.schedule.wait(script.heartbeat());
+            let meant = script.leader;
+            let elected = |record: &Record| match record {
+                Record::Became { node, role: Role::Leader, .. } => Some(node.get()),
+                _ => None,
+            };
+            records(&simulator, script.finish("episode"), *seed).iter().rev().find_map(elected) == Some(meant)
+        };
+        assert!(20 <= (0..30).filter(is_right).count(), "{episode:?}");
+    }
+}
+
+#[test]
+fn the_survey_learns_the_kinds_that_only_some_episodes_cause() {
+    let kinds = kinds_of(&SystemDescription::default());
+    for (kind, episode) in [
+        (MessageKind::InstallSnapshot, Episode::Compaction),
+        (MessageKind::TimeoutNow, Episode::Handover),
+        (MessageKind::VoteReply, Episode::LeaderRestarts),
+        (MessageKind::ReadIndexReply, Episode::Traffic),
+    ] {
+        assert!(kinds[&kind].iter().any(|sighting| sighting.episode == episode), "{kind}");
+    }
+    assert!(kinds[&MessageKind::TimeoutNow].iter().all(|sighting| sighting.episode != Episode::Traffic));
+}
+
+#[test]
+fn one_round_of_seeds_makes_every_kind_late() {
+    let system = SystemDescription::default();
+    let rules = (0..pairs(&system)).flat_map(|seed| LATE_MESSAGES.scenario(seed, &system).rules);
+    let late = rules.filter(|rule| matches!(rule.verdict, Verdict::Delay(_) | Verdict::Duplicate(_)));
+    let late = BTreeSet::from_iter(late.filter_map(|rule| rule.kind));
+    let missing = Vec::from_iter(kinds_of(&system).keys().copied().filter(|kind| !late.contains(kind)));
+    assert_eq!(missing, []);
+}
+
+#[test]
+fn whole_links_stall_if_messages_cannot_overtake_each_other() {
+    let mut system = SystemDescription::default();
+    system.declaration.capabilities = Capabilities { assumes_ordered_links: true, ..Capabilities::FULL_RAFT };
+    for seed in 0..40 {
+        let scenario = LATE_MESSAGES.scenario(seed, &system);
+        assert_eq!(system.validate_scenario(&scenario), Ok(()));
+        assert!(scenario.rules.iter().any(|rule| matches!(rule.verdict, Verdict::Delay(_))), "{scenario}");
+    }
+}
