@@ -6,6 +6,8 @@ use crate::scenarios::model::{Action, CRASH_POINTS, Distribution, Rule, Timeline
 use crate::scenarios::scalar::{Ppm, Target};
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::draw::Draw;
+use crate::search::generators::language::episodes::Episode;
+use crate::search::generators::language::late_arrivals::LateMessages;
 use crate::search::generators::language::moves::Act;
 use crate::search::generators::language::schedule::{Impairment, Messages, SYNC, Schedule};
 use crate::search::generators::language::script::{LATENCY, ROUNDS, Script};
@@ -75,6 +77,21 @@ pub(super) fn lasting_fault(seed: u64, system: &SystemDescription, scenario: &Sc
     script.lasting_fault_of_leader();
     script.write();
     script.schedule.wait(script.time_to_notice(4));
+    script.into_moves()
+}
+
+/// After a step, the cluster changes, the `late` messages arrive, and clients look for their effect.
+pub(super) fn late_across_change(
+    seed: u64,
+    system: &SystemDescription,
+    scenario: &Scenario,
+    aim: Aim,
+    late: LateMessages,
+) -> Moves {
+    let mut script = script_at(seed, system, scenario, aim);
+    script.begin_after(aim.node, false);
+    let change = script.draw.any_of(&Episode::all_for(system));
+    script.late_across(change, late, &[]);
     script.into_moves()
 }
 

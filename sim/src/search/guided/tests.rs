@@ -8,13 +8,14 @@ use crate::base::time::Span;
 use crate::scenarios::model::{Action, TimelineEvent, Verdict as RuleVerdict};
 use crate::scenarios::{Scenario, SystemDescription};
 
-const CHANGES: [Change; 8] = [
+const CHANGES: [Change; 9] = [
     Change::Splits,
     Change::Crashes,
     Change::LastingFault,
     Change::Moves,
     Change::Messages,
     Change::OldMessages,
+    Change::LateMessages,
     Change::Events,
     Change::FaultPoint,
 ];

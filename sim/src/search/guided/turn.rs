@@ -15,13 +15,14 @@ const STEPS_PER_TURN: u64 = 10_000;
 /// Each so many steps of its run count against a goal like one more turn. A long run leaves time for few mutants.
 const STEPS_OF_A_SHORT_RUN: u64 = 1_500;
 
-const CHANGES: [(Change, u32); 8] = [
+const CHANGES: [(Change, u32); 9] = [
     (Change::Splits, 8),
     (Change::Crashes, 3),
     (Change::LastingFault, 1),
     (Change::Moves, 2),
     (Change::Messages, 2),
     (Change::OldMessages, 3),
+    (Change::LateMessages, 4),
     (Change::Events, 1),
     (Change::FaultPoint, 1),
 ];

@@ -1,10 +1,12 @@
 //! Gives a run another ending.
 
-use super::super::continuation::{AT_ONCE, crashes, lasting_fault};
+use super::super::continuation::{AT_ONCE, crashes, lasting_fault, late_across_change};
 use super::super::danger::Danger;
 use super::super::splits::splits;
 use super::{Aim, Moves, Mutation, times};
 use crate::base::time::Span;
+use crate::search::generators::language::late_arrivals::LateMessages;
+use crate::search::generators::language::schedule::Messages;
 
 impl Mutation<'_> {
     /// Splits of the cluster take the place of all that follows a step.
@@ -35,6 +37,22 @@ impl Mutation<'_> {
             workload.stop = None;
         }
         Some(aim.at)
+    }
+
+    /// A change of the cluster replaces all that follows a step. An earlier message arrives after the change, along with some later
+    /// ones of its kind.
+    pub(super) fn late_across_change(&mut self) -> Option<Span> {
+        let aim = self.aim().filter(|aim| aim.at <= self.scenario.duration)?;
+        let first = self.earlier_message(aim.at, None)?;
+        let end = Span(first.at.0 + self.draw.any_magnitude(8) * 1_000_000).min(aim.at);
+        let from = Some(first.from).filter(|_| self.draw.one_in(2));
+        let messages = Messages { from, kind: Some(first.kind), ..Messages::to(first.to) };
+        let are_copies = self.may_duplicate() && !first.is_lost && !self.draw.one_in(4);
+        let late = LateMessages { messages, sent: first.at..end, are_copies };
+        self.end_with(aim.at, true, |mutation, seed| {
+            late_across_change(seed, mutation.system, &mutation.scenario, aim, late)
+        });
+        Some(first.at)
     }
 
     /// Nodes crash soon after a step. Mostly the faults end then.

@@ -27,18 +27,7 @@ impl Mutation<'_> {
     pub(super) fn bring_old_message(&mut self) -> Option<Span> {
         let Aim { at, node, .. } = self.aim()?;
         let is_for_node = !self.draw.one_in(4);
-        let mut candidates = self.start.earlier_messages.clone();
-        candidates.retain(|sent| sent.at < at && (sent.to == node || !is_for_node));
-        // Rare kinds are as likely as heartbeats.
-        let mut kinds = Vec::new();
-        for sent in &candidates {
-            if !kinds.contains(&sent.kind) {
-                kinds.push(sent.kind);
-            }
-        }
-        let kind = self.any_of(&kinds)?;
-        candidates.retain(|sent| sent.kind == kind);
-        let sent = self.any_of(&candidates)?;
+        let sent = self.earlier_message(at, is_for_node.then_some(node))?;
         let delay = Span(at.0 - sent.at.0 + self.draw.any_of(&[0, 1_000]));
         let is_repeated = self.may_duplicate() && !sent.is_lost;
         let count = if self.draw.one_in(4) { self.draw.any_magnitude(2) } else { 1 };
@@ -49,7 +38,22 @@ impl Mutation<'_> {
         ))
     }
 
-    fn may_duplicate(&self) -> bool {
+    /// A message that was sent `before` a time, perhaps to a given `receiver`. Rare kinds are as likely as heartbeats.
+    pub(super) fn earlier_message(&mut self, before: Span, receiver: Option<u64>) -> Option<Sent> {
+        let mut candidates = self.start.earlier_messages.clone();
+        candidates.retain(|sent| sent.at < before && receiver.is_none_or(|node| sent.to == node));
+        let mut kinds = Vec::new();
+        for sent in &candidates {
+            if !kinds.contains(&sent.kind) {
+                kinds.push(sent.kind);
+            }
+        }
+        let kind = self.any_of(&kinds)?;
+        candidates.retain(|sent| sent.kind == kind);
+        self.any_of(&candidates)
+    }
+
+    pub(super) fn may_duplicate(&self) -> bool {
         let capabilities = &self.system.declaration.capabilities;
         !capabilities.assumes_no_duplicates && !capabilities.assumes_ordered_links
     }

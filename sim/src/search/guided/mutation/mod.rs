@@ -35,6 +35,8 @@ pub(crate) enum Change {
     Messages,
     /// Earlier messages arrive around the moment.
     OldMessages,
+    /// The cluster changes after the moment, and earlier messages of one kind arrive only after that.
+    LateMessages,
     /// An event of the timeline is removed, moved or repeated.
     Events,
     FaultPoint,
@@ -68,6 +70,7 @@ pub(crate) fn mutate(start: &Start, change: Change, system: &SystemDescription, 
         Change::Moves => mutation.add_moves(),
         Change::Messages => mutation.several(Mutation::change_message),
         Change::OldMessages => mutation.several(Mutation::bring_old_message),
+        Change::LateMessages => mutation.late_across_change(),
         // They could damage another disk.
         Change::Events if loses_disk => None,
         Change::Events => mutation.change_events(),
