@@ -151,10 +151,10 @@ fn kinds_of(system: &SystemDescription) -> Arc<Kinds> {
             let mut scenario = script.finish("survey");
             scenario.liveness.check = false;
             // A design with other timeouts stretches the whole scenario.
-            let start = played.period.start.0 / 1_000 * (scenario.cluster.election_timeout_min.0 / 1_000)
-                / (timeout.0 / 1_000);
+            let stretched = u128::from(scenario.cluster.election_timeout_min.0);
+            let start = u128::from(played.period.start.0) * stretched / u128::from(timeout.0);
             let sent = surveyor.run(&scenario).messages;
-            for (_, message) in sent.iter().filter(|(at, _)| Span::micros(start) <= at.since_start()) {
+            for (_, message) in sent.iter().filter(|(at, _)| start <= u128::from(at.0)) {
                 let (from, to) = (played.party(message.from.get()), played.party(message.to.get()));
                 kinds.entry(message.kind).or_default().insert(Sighting { episode, from, to });
             }

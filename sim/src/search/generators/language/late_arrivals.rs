@@ -50,6 +50,7 @@ impl<'a> Script<'a> {
         if !arrives_early && self.draw.one_in(2) {
             // The messages of the change are late too, so the cluster has to act while the change is incomplete.
             self.traffic(1, 3);
+            late.are_copies &= self.draw.one_in(2);
             late.sent = self.draw.any_of(&[late.sent.start, start])..self.schedule.now;
             if self.draw.one_in(2) {
                 (late.messages.from, late.messages.to) = (None, None);
@@ -109,17 +110,18 @@ impl<'a> Script<'a> {
         self.add_slices(late, percent);
     }
 
-    /// Adds a rule for about `percent` of the slices.
+    /// Adds a rule for about `percent` of the slices, and for at least one.
     fn add_slices(&mut self, late: &LateMessages, percent: u64) {
         let (Messages { from, to, kind, .. }, Range { start, end }) = (late.messages, late.sent.clone());
         let arrival = self.schedule.now.max(end);
         let count = (end.0 - start.0).div_ceil(SLICE.0);
-        let most = if late.are_copies { 100 * SLICES_MAX / count.max(1) } else { 100 };
-        let percent = if count == 1 { 100 } else { percent.min(most) };
-        for after in (start.0..end.0).step_by(SLICE.0 as usize).map(Span) {
-            if percent <= self.draw.below(100) {
+        let percent = if late.are_copies { percent.min(100 * SLICES_MAX / count.max(1)) } else { percent };
+        let certain = self.draw.below(count.max(1));
+        for number in 0..count {
+            if number != certain && percent <= self.draw.below(100) {
                 continue;
             }
+            let after = Span(start.0 + number * SLICE.0);
             let (before, delay) = (Span(after.0 + SLICE.0).min(end), Span(arrival.0 - after.0));
             let rule = |verdict| Rule { from, to, kind, after: Some(after), ..rule_for_all(before, verdict) };
             if late.are_copies {

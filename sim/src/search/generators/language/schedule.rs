@@ -1,14 +1,17 @@
 //! A timeline and its rules, written from the start to the end. Faults that last are begun and released, and become actions
 //! and rules at the end, when their lengths are known.
 
+mod period;
+
 use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{Action, Distribution, ReadModeName, Rule, RuleExt, TimelineEvent, Verdict};
+use crate::scenarios::model::{Action, ReadModeName, Rule, RuleExt, TimelineEvent, Verdict};
 use crate::scenarios::random_operations::COLD_KEY;
 use crate::scenarios::scalar::{Ppm, Target};
+use period::Period;
 use std::collections::BTreeSet;
 
 /// How long a sync takes on a disk that is not slow.
@@ -39,14 +42,6 @@ pub(crate) struct Schedule<'a> {
     impairments: Vec<Period>,
     operations: u32,
     appends: u32,
-}
-
-#[derive(Clone, Copy)]
-struct Period {
-    impairment: Impairment,
-    start: Span,
-    /// `None` until it is released.
-    end: Option<Span>,
 }
 
 /// Some of the messages between nodes.
@@ -404,69 +399,6 @@ impl<'a> Schedule<'a> {
         self.operations += 1;
         let client = FIRST_CLIENT + client % CLIENTS;
         self.act(Action::Invoke { client, command, node: Some(node), stay: false, read });
-    }
-}
-
-impl Period {
-    /// No message that is sent from then on is affected.
-    fn end_at(&mut self, end: Span) {
-        self.end = Some(end);
-        if let Impairment::Drop(messages) | Impairment::Hold(messages) | Impairment::Repeat(messages) =
-            &mut self.impairment
-        {
-            messages.within = messages.within.map(|within| within.min(Span(end.0 - self.start.0)));
-        }
-    }
-
-    /// The rule of an impairment of messages.
-    fn rule(&self, last: Span) -> Option<Rule> {
-        let end = self.end.unwrap_or(last);
-        let length = Span(end.0 - self.start.0);
-        let (messages, verdict) = match self.impairment {
-            Impairment::Drop(messages) => (messages, Verdict::Drop),
-            Impairment::Hold(messages) => (messages, Verdict::Delay(length)),
-            Impairment::Repeat(messages) => (messages, Verdict::Duplicate(length)),
-            _ => return None,
-        };
-        let Messages { from, to, kind, .. } = messages;
-        Some(Rule {
-            from,
-            to,
-            kind,
-            after: Some(self.start),
-            ..rule_for_all(messages.sent_before(self.start, end), verdict)
-        })
-    }
-
-    /// Adds the actions that begin and end any other impairment.
-    fn add_actions(&self, last: Span, events: &mut Vec<TimelineEvent>) {
-        let end = self.end.unwrap_or(last);
-        let slow_disk =
-            |node, sync| Action::SlowDisk { node: Target::Node(node), sync: Distribution::Constant(sync) };
-        // The end of the impairment shortens the sync in progress.
-        let stall = |node| slow_disk(node, Span(end.0 - self.start.0 + SYNC.0));
-        let nodes = |node| vec![Target::Node(node)];
-        let (begin, ending) = match self.impairment {
-            Impairment::Drop(_) | Impairment::Hold(_) | Impairment::Repeat(_) => return,
-            Impairment::Clog(node) => (Action::Clog(Target::Node(node)), vec![Action::Unclog {}]),
-            Impairment::SlowDisk(node, sync) => (slow_disk(node, sync), vec![slow_disk(node, SYNC)]),
-            Impairment::StallDisk(node) => (stall(node), vec![slow_disk(node, SYNC)]),
-            Impairment::LoseWrites(node) => (
-                stall(node),
-                vec![Action::Crash(nodes(node)), slow_disk(node, SYNC), Action::Restart(nodes(node))],
-            ),
-            Impairment::Down(node) => (Action::Crash(nodes(node)), vec![Action::Restart(nodes(node))]),
-            Impairment::Pause(node) => {
-                (Action::Pause(Target::Node(node)), vec![Action::Resume(Target::Node(node))])
-            }
-            Impairment::Separate(one, other) => {
-                let mut group = [one, other].map(Target::Node).to_vec();
-                group.dedup();
-                (Action::Partition { groups: vec![group] }, vec![Action::Heal {}])
-            }
-        };
-        events.push(TimelineEvent { at: self.start, action: begin });
-        events.extend(ending.into_iter().map(|action| TimelineEvent { at: end, action }));
     }
 }
 

@@ -1,0 +1,77 @@
+//! An impairment with its start and end, and the rule or the actions that stand for it in a scenario.
+
+use super::{Impairment, Messages, SYNC, rule_for_all};
+use crate::base::time::Span;
+use crate::scenarios::model::{Action, Distribution, Rule, TimelineEvent, Verdict};
+use crate::scenarios::scalar::Target;
+
+#[derive(Clone, Copy)]
+pub(super) struct Period {
+    pub(super) impairment: Impairment,
+    pub(super) start: Span,
+    /// `None` until it is released.
+    pub(super) end: Option<Span>,
+}
+
+impl Period {
+    /// No message that is sent from then on is affected.
+    pub(super) fn end_at(&mut self, end: Span) {
+        self.end = Some(end);
+        if let Impairment::Drop(messages) | Impairment::Hold(messages) | Impairment::Repeat(messages) =
+            &mut self.impairment
+        {
+            messages.within = messages.within.map(|within| within.min(Span(end.0 - self.start.0)));
+        }
+    }
+
+    /// The rule of an impairment of messages.
+    pub(super) fn rule(&self, last: Span) -> Option<Rule> {
+        let end = self.end.unwrap_or(last);
+        let length = Span(end.0 - self.start.0);
+        let (messages, verdict) = match self.impairment {
+            Impairment::Drop(messages) => (messages, Verdict::Drop),
+            Impairment::Hold(messages) => (messages, Verdict::Delay(length)),
+            Impairment::Repeat(messages) => (messages, Verdict::Duplicate(length)),
+            _ => return None,
+        };
+        let Messages { from, to, kind, .. } = messages;
+        Some(Rule {
+            from,
+            to,
+            kind,
+            after: Some(self.start),
+            ..rule_for_all(messages.sent_before(self.start, end), verdict)
+        })
+    }
+
+    /// Adds the actions that begin and end any other impairment.
+    pub(super) fn add_actions(&self, last: Span, events: &mut Vec<TimelineEvent>) {
+        let end = self.end.unwrap_or(last);
+        let slow_disk =
+            |node, sync| Action::SlowDisk { node: Target::Node(node), sync: Distribution::Constant(sync) };
+        // The end of the impairment shortens the sync in progress.
+        let stall = |node| slow_disk(node, Span(end.0 - self.start.0 + SYNC.0));
+        let nodes = |node| vec![Target::Node(node)];
+        let (begin, ending) = match self.impairment {
+            Impairment::Drop(_) | Impairment::Hold(_) | Impairment::Repeat(_) => return,
+            Impairment::Clog(node) => (Action::Clog(Target::Node(node)), vec![Action::Unclog {}]),
+            Impairment::SlowDisk(node, sync) => (slow_disk(node, sync), vec![slow_disk(node, SYNC)]),
+            Impairment::StallDisk(node) => (stall(node), vec![slow_disk(node, SYNC)]),
+            Impairment::LoseWrites(node) => (
+                stall(node),
+                vec![Action::Crash(nodes(node)), slow_disk(node, SYNC), Action::Restart(nodes(node))],
+            ),
+            Impairment::Down(node) => (Action::Crash(nodes(node)), vec![Action::Restart(nodes(node))]),
+            Impairment::Pause(node) => {
+                (Action::Pause(Target::Node(node)), vec![Action::Resume(Target::Node(node))])
+            }
+            Impairment::Separate(one, other) => {
+                let mut group = [one, other].map(Target::Node).to_vec();
+                group.dedup();
+                (Action::Partition { groups: vec![group] }, vec![Action::Heal {}])
+            }
+        };
+        events.push(TimelineEvent { at: self.start, action: begin });
+        events.extend(ending.into_iter().map(|action| TimelineEvent { at: end, action }));
+    }
+}
