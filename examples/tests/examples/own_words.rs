@@ -127,3 +127,12 @@ fn a_report_counts_applied_entries_and_shows_messages_briefly() {
     );
     assert!(!report.contains("at index") && !report.contains("from: n"), "{report}");
 }
+
+#[test]
+fn late_messages_are_of_the_kinds_that_the_system_sends() {
+    let folder = tempfile::tempdir().unwrap();
+    let scenario =
+        |seed| run(&folder, VIEWSTAMPED, &format!("new - --generator late-messages --seed {seed}"), 0);
+    let text = String::from_iter((0..100).step_by(6).map(scenario));
+    assert_contains(&text, &[r#""other": "StartView""#, r#""other": "PrepareOk""#]);
+}

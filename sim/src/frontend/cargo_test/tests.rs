@@ -144,14 +144,15 @@ fn a_random_sweep_runs_the_mix() {
             ("swarm", 1, 2),
             ("message-orders", 5, 10),
             ("transitions", 6, 12),
-            ("staged", 35, 70),
-            ("leader-changes", 12, 24),
+            ("staged", 22, 44),
+            ("leader-changes", 7, 14),
             ("reconfigurations", 17, 34),
             ("aftermaths", 4, 8),
             ("storms", 1, 2),
-            ("storage-histories", 10, 20),
-            ("handovers", 8, 16),
-            ("recoveries", 1, 2)
+            ("storage-histories", 6, 12),
+            ("handovers", 6, 12),
+            ("recoveries", 1, 2),
+            ("late-messages", 24, 48)
         ]
     );
 }

@@ -1,6 +1,7 @@
 //! Tests of the search that make thousands of runs or scenarios. Unlike the unit tests, they use the optimized library.
 
 mod detection_study;
+mod late_messages;
 mod shrink;
 mod shrunk_cause;
 
