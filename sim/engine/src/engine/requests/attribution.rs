@@ -19,6 +19,8 @@ pub(super) struct Step {
     causes: Vec<Option<Owner>>,
     /// The connections on which it has received a reply.
     replied_links: Vec<usize>,
+    /// The connections on which a request has begun to wait in this step.
+    new_waits: Vec<usize>,
     /// The requests that it answers, even if it does so only after its calls.
     answered: Vec<usize>,
 }
@@ -55,6 +57,11 @@ impl Requests {
         self.end_wait(now, link, has_ended);
     }
 
+    /// The caller closes a connection. If it has only just sent something, that was a goodbye, and no call that it has given up on.
+    pub(super) fn hang_up(&mut self, now: Time, link: usize) {
+        self.end_wait(now, link, !self.step.new_waits.contains(&link));
+    }
+
     /// The owner of a connection no longer waits for a reply on it.
     pub(super) fn end_wait(&mut self, now: Time, link: usize, has_failed: bool) {
         let Some(owner) = self.links[&link].owner else { return };
@@ -74,7 +81,9 @@ impl Requests {
         self.step.replied_links.push(link);
         if let Some(owner) = owner {
             let request = &mut self.requests[owner.request];
-            request.awaited_link = Some(link);
+            if request.awaited_link.replace(link) != Some(link) {
+                self.step.new_waits.push(link);
+            }
             request.active_at = now;
         }
         owner

@@ -76,6 +76,11 @@ impl Link {
         matches!(&self.protocol, Protocol::Database(database) if database.is_in_transaction())
     }
 
+    /// Whether the caller announces with this data that it is closing the connection. PostgreSQL's `Terminate` gets no reply.
+    pub(super) fn is_goodbye(&self, data: &[u8]) -> bool {
+        matches!(self.protocol, Protocol::Database(Database::Postgres(_))) && data == b"X\0\0\0\x04"
+    }
+
     /// Whether a write on this connection would go unnoticed.
     pub(super) fn hides_writes(&self) -> bool {
         !self.is_to_database() && !self.turn.request_text.as_ref().is_some_and(|text| text.is_http)

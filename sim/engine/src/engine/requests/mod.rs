@@ -156,6 +156,9 @@ impl Requests {
     pub(crate) fn on_send(&mut self, now: Time, host: HostId, stream: u64, data: &[u8], is_exposed: bool) {
         let Some((number, is_caller)) = self.link_of(host, stream) else { return };
         let mut decoded = Decoded { first_number: self.writes.len(), ..Decoded::default() };
+        if is_caller && self.links[&number].is_goodbye(data) {
+            return;
+        }
         if is_caller {
             let owner = self.attribute_call(now, host, number);
             let link = self.link(number);
@@ -185,7 +188,7 @@ impl Requests {
     /// A program closes a stream.
     pub(crate) fn on_close(&mut self, now: Time, host: HostId, stream: u64) {
         match self.link_of(host, stream) {
-            Some((link, true)) => self.end_wait(now, link, true),
+            Some((link, true)) => self.hang_up(now, link),
             Some((link, false)) => self.end_request_on(link, End::Dropped),
             None => {}
         }

@@ -237,3 +237,18 @@ fn what_cannot_be_judged_is_reported() {
     assert!(gaps[1].ends_with("in this traffic: api → redis"), "{gaps:?}");
     assert!(gaps[2].ends_with("half done: `POST /orders` at api"), "{gaps:?}");
 }
+
+#[test]
+fn a_request_that_says_goodbye_on_its_connections_is_still_an_example_of_success() {
+    let mut application = Application::default();
+    let request = application.begin("POST /orders/1");
+    for command in ORDER {
+        let link = application.call(command);
+        application.complete(link);
+        application.requests.on_send(Time::ZERO, host(API), streams(link)[0], b"QUIT\r\n", true);
+        application.requests.on_close(Time::ZERO, host(API), streams(link)[0]);
+    }
+    application.answer(request, 200);
+    let verdict = application.handle("POST /orders/2", &[ORDER[0], "?DECR stock"], 500).verdict();
+    assert_eq!(verdict, ["POST /orders/#: RPUSH jobs"]);
+}
