@@ -144,15 +144,15 @@ fn a_random_sweep_runs_the_mix() {
             ("swarm", 1, 2),
             ("message-orders", 5, 10),
             ("transitions", 6, 12),
-            ("staged", 22, 44),
-            ("leader-changes", 7, 14),
+            ("staged", 27, 54),
+            ("leader-changes", 6, 12),
             ("reconfigurations", 17, 34),
             ("aftermaths", 4, 8),
             ("storms", 1, 2),
             ("storage-histories", 6, 12),
-            ("handovers", 6, 12),
+            ("handovers", 5, 10),
             ("recoveries", 1, 2),
-            ("late-messages", 24, 48)
+            ("late-messages", 21, 42)
         ]
     );
 }

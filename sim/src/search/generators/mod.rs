@@ -117,14 +117,14 @@ generators! {
     STAGED {
         name: "staged",
         description: "Small random scenarios, in which messages and writes are held until the leader has changed.",
-        shares: Shares { raft: 22, other: 14, ..Shares::NONE },
+        shares: Shares { raft: 27, other: 17, ..Shares::NONE },
         applies_to: |_| true,
         write: staged::write,
     }
     LEADER_CHANGES {
         name: "leader-changes",
         description: "Small random scenarios, in which one leader after the other has a quorum of its own.",
-        shares: Shares { raft: 7, other: 30, ..Shares::NONE },
+        shares: Shares { raft: 6, other: 30, ..Shares::NONE },
         applies_to: |_| true,
         write: leader_changes::write,
     }
@@ -159,7 +159,7 @@ generators! {
     HANDOVERS {
         name: "handovers",
         description: "Small random scenarios, in which clients act just as the leader or the membership changes.",
-        shares: Shares { raft: 6, other: 3, ..Shares::NONE },
+        shares: Shares { raft: 5, other: 3, ..Shares::NONE },
         applies_to: |_| true,
         write: handovers::write,
     }
@@ -173,7 +173,7 @@ generators! {
     LATE_MESSAGES {
         name: "late-messages",
         description: "Small random scenarios, in which each kind of message in turn is late across each change of the cluster.",
-        shares: Shares { raft: 24, other: 22, ..Shares::NONE },
+        shares: Shares { raft: 21, other: 19, ..Shares::NONE },
         applies_to: |_| true,
         write: late_messages::write,
     }

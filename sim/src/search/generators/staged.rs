@@ -2,10 +2,10 @@
 //! what was held; act and write again. So messages and unsynced writes of one stage take effect in the next, at a moment at
 //! which a client looks.
 //!
-//! With every move drawn freely, the stages rarely fit together. So most scenarios follow one of five plots, each of which
+//! With every move drawn freely, the stages rarely fit together. So most scenarios follow one of seven plots, each of which
 //! leads to a situation that every protocol with a leader has to handle.
 
-use super::language::draw::Odds::Always;
+use super::language::draw::Odds::{Always, Never};
 use super::language::moves::Act;
 use super::language::schedule::{Impairment, Messages};
 use super::language::script::{ROUNDS, Script};
@@ -22,6 +22,8 @@ enum Plot {
     MinorityWrite,
     ForgottenWrite,
     TransferUnderFaults,
+    LateMessage,
+    ReturningLeader,
     Free,
 }
 
@@ -36,10 +38,15 @@ pub(super) fn write(script: &mut Script<'_>) {
         (Plot::TransferUnderFaults, transfers),
         (Plot::Free, 3),
     ]);
+    let plot = if script.varies(12) { Plot::LateMessage } else { plot };
+    let plot = if script.varies(20) { Plot::ReturningLeader } else { plot };
     let nodes = script.draw.of(match plot {
         // A minority of two needs five nodes.
         Plot::MinorityWrite => &[(3, 2), (5, 3)],
-        Plot::DeposedLeader | Plot::LaggingFollower | Plot::ForgottenWrite => &[(3, 6), (4, 1), (5, 1)],
+        Plot::ReturningLeader => &[(5, 1)],
+        Plot::DeposedLeader | Plot::LaggingFollower | Plot::ForgottenWrite | Plot::LateMessage => {
+            &[(3, 6), (4, 1), (5, 1)]
+        }
         Plot::TransferUnderFaults | Plot::Free => &[(2, 2), (3, 5), (4, 3), (5, 1)],
     });
     // With the longer timeout, the leader mostly changes when the schedule says so.
@@ -48,6 +55,10 @@ pub(super) fn write(script: &mut Script<'_>) {
     // A transfer is the one way to a new leader that does not wait for a lease to end.
     if plot == Plot::TransferUnderFaults && system.has(Feature::Leases) && script.draw.one_in(2) {
         script.choose(&[CheckQuorum(Always), Leases(Always)]);
+    }
+    if plot == Plot::ReturningLeader {
+        // Three of five voters must elect a leader at once.
+        script.choose(&[Learner(Never), Leases(Never)]);
     }
     script.prepare_moves();
     let is_diverged = matches!(plot, Plot::LaggingFollower | Plot::Free) && script.draw.one_in(4);
@@ -61,7 +72,9 @@ pub(super) fn write(script: &mut Script<'_>) {
     }
     script.start();
     // The first impairment hits the election, the first entry, or a settled cluster.
-    if !matches!(plot, Plot::DeposedLeader | Plot::ForgottenWrite) && (is_diverged || script.draw.one_in(3)) {
+    if !matches!(plot, Plot::DeposedLeader | Plot::ForgottenWrite | Plot::ReturningLeader)
+        && (is_diverged || script.draw.one_in(3))
+    {
         script.wait_up_to(3);
     } else {
         script.settle();
@@ -82,6 +95,8 @@ pub(super) fn write(script: &mut Script<'_>) {
             script.forgotten_write(next);
         }
         Plot::TransferUnderFaults => script.transfer_under_faults(),
+        Plot::LateMessage => script.late_message(),
+        Plot::ReturningLeader => script.returning_leader(),
         Plot::Free => script.free_stages(),
     }
 }
@@ -304,6 +319,71 @@ impl Script<'_> {
                 self.probe(old);
             }
         }
+    }
+
+    /// A leader and a bare majority commit entries, while an earlier message of the same leader is held. It arrives, and its
+    /// sender is lost at once, so that nothing repairs what it has done. The next majority depends on its receiver.
+    fn late_message(&mut self) {
+        let (old, victim) = (self.leader, self.victim);
+        let (mut outsiders, partners) = self.outsiders_and_partners();
+        self.schedule.cut_off(&outsiders);
+        let within = Span::millis(self.draw.between(2, 20));
+        self.delay(Messages { within: Some(within), ..Messages::of_link(old, victim) }, victim);
+        self.write();
+        self.schedule.wait(ROUNDS);
+        self.acts(0, 1);
+        self.write();
+        self.wait_one_of(&[ROUNDS, self.heartbeat()]);
+        self.release(100);
+        self.schedule.cut_off(&[&[old], &partners[..]].concat());
+        self.schedule.wait_for_released();
+        if self.draw.one_in(2) {
+            self.restart(Target::Node(victim));
+        }
+        outsiders.push(victim);
+        let next = self.draw.any_of(&outsiders);
+        self.wait_for_election(next);
+        self.probe(old);
+    }
+
+    /// A node leads twice, and another leader replaces its entries in between. In its second term it gets the replies of its
+    /// first, from a follower that has noticed nothing.
+    fn returning_leader(&mut self) {
+        let (old, victim) = (self.leader, self.victim);
+        self.choose(&[HeartbeatMillis(&[(30, 1)])]);
+        self.reach_only(victim);
+        self.delay(Messages::of_link(victim, old), victim);
+        self.write();
+        // Some leaders send entries only with a heartbeat.
+        self.schedule.wait(self.heartbeat());
+        self.schedule.impair(&[Impairment::Drop(Messages::to(victim))]);
+        // Where leaders take turns, all others come first.
+        let in_turn = !self.system.shows_raft_state() && self.draw.one_in(2);
+        let others = if in_turn {
+            Vec::from_iter(old + 1..=self.scenario.cluster.nodes)
+        } else {
+            vec![self.bystander()]
+        };
+        for next in others {
+            self.overthrow(next);
+            self.victim = victim;
+            self.schedule.release_drops_from(old);
+        }
+        self.write();
+        self.schedule.wait(Span(2 * self.heartbeat().0));
+        self.appoint(old);
+        // With the old reply, one more follower may seem to make a majority.
+        let reached = self.bystander();
+        self.reach_only(reached);
+        self.write();
+        self.wait_up_to(3);
+        self.schedule.release_messages();
+        self.schedule.wait(self.heartbeat());
+        self.schedule.release_all_but_messages();
+        self.schedule.cut_off(&[old, reached]);
+        let next = self.bystander();
+        self.wait_for_election(next);
+        self.probe(old);
     }
 
     /// The stages with every move drawn freely.
