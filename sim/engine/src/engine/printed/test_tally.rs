@@ -48,7 +48,7 @@ impl TestTally {
                 .or_else(|| tap(line))
                 .or_else(|| build_tool(line))
                 .or_else(|| with_labels_first(line))
-                .or_else(|| with_numbers_first(line))
+                .or_else(|| with_numbers_first(line, tally.has_summary))
                 .or_else(|| NO_TESTS.iter().any(|start| line.starts_with(start)).then(|| Self::of(0, 0)));
             found.into_iter().for_each(|found| tally.add(found));
         }
@@ -158,7 +158,7 @@ fn with_labels_first(line: &str) -> Option<TestTally> {
 }
 
 /// pytest, `cargo test`, Jest, Vitest, Mocha, Playwright, RSpec, Minitest and ExUnit, as in `2 passed, 1 skipped in 0.1s`.
-fn with_numbers_first(line: &str) -> Option<TestTally> {
+fn with_numbers_first(line: &str, follows_summary: bool) -> Option<TestTally> {
     let words = words(line);
     let counts = match &words[..] {
         ["test", "result", "ok.", counts @ ..] | ["Tests", counts @ ..] => counts,
@@ -177,6 +177,8 @@ fn with_numbers_first(line: &str) -> Option<TestTally> {
         ["example" | "examples" | "runs" | "test" | "tests", _, "failures" | "assertions", ..] => {
             Some(TestTally::of(first.saturating_sub(skipped + sum(&["excluded"])), skipped))
         }
+        // Any script may print `0 pending` or `12 total`, so such a line counts only as a part of a runner's summary.
+        [label] if !PASSED.contains(&label) && !follows_summary && words[0] != "Tests" => None,
         // A line of a log such as `3 pending orders` goes on with other words.
         [label] | [label, "in", _] | [label, "in", _, _, _, _] if is_count(label) => {
             Some(TestTally::of(sum(&PASSED), skipped))
@@ -251,8 +253,7 @@ mod tests {
 
     #[test]
     fn the_lines_of_a_log_count_no_test() {
-        let output =
-            "ok\nOK\n200 OK\n3 pending orders\nskipped 2 rows\n0 failed\nthe page was (cached)\n{\"ok\":1}";
+        let output = "ok\nOK\n200 OK\n3 pending orders\n0 pending\n 12 total\nskipped 2 rows\n0 failed\nthe page was (cached)\n{\"ok\":1}";
         assert_eq!(TestTally::in_output(output), TestTally::default());
     }
 }
