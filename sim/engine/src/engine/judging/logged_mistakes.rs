@@ -35,6 +35,8 @@ pub(super) struct LoggedMistakes {
     found: BTreeMap<(NodeId, Vec<String>), (Moment, Mistake)>,
     /// The processes that have panicked or crashed.
     ends: Vec<(NodeId, Time, ProcessEnd)>,
+    /// Whether a crash became a suspect because the run had another violation.
+    has_further_crash: bool,
 }
 
 /// When a line was printed.
@@ -158,7 +160,10 @@ impl<R: Replica> Judge<R> {
             if let Stop::Violation(violation) = &stop { violation.detail.clone() } else { String::new() };
         for (moment, node, mistake) in logged.all() {
             let is_allowed = mistake.is_crash() && run.declaration.unchecked.excuses(rule::NO_SURVIVED_CRASH);
-            if self.checkers.is_none() || is_allowed || own_failure.contains(&mistake.message) {
+            // Many crashes have the same message, so the place must agree too.
+            let is_own_failure = own_failure.contains(&mistake.message)
+                && mistake.site.as_ref().is_none_or(|site| own_failure.contains(&site.place));
+            if self.checkers.is_none() || is_allowed || is_own_failure {
                 continue;
             }
             if mistake.is_crash() && matches!(stop, Stop::Ended | Stop::Cutoff(_)) {
@@ -167,12 +172,18 @@ impl<R: Replica> Judge<R> {
                 continue;
             }
             // A run has only one violation. A further crash becomes a suspect, so that a known failure cannot hide it.
+            self.logged_mistakes.has_further_crash |= mistake.is_crash();
             let suspect = violation_by(run, rule::LOGGED_EXCEPTION, node, mistake);
             if let Err(violation) = self.suspect(&Situation { step: moment.step, ..*run }, suspect) {
                 return (violation.into(), Some(moment));
             }
         }
         (stop, failed_at)
+    }
+
+    /// Whether the run has a survived crash besides its violation. Call it after [`Self::judge_logged_mistakes`].
+    pub(crate) fn has_further_crash(&self) -> bool {
+        self.logged_mistakes.has_further_crash
     }
 }
 

@@ -4,8 +4,9 @@ use super::{Stop, World, frozen};
 use crate::base::fault::FaultKind;
 use crate::base::internal_error;
 use crate::base::interruption::RunDeadline;
-use crate::base::property::Evidence;
+use crate::base::property::{Evidence, Property};
 use crate::base::shared_sort::tree_of;
+use crate::base::suite_control::SuiteCourse;
 use crate::base::system_kind::SystemKind;
 use crate::base::time::Time;
 use crate::engine::judging::{Moment, until_panic};
@@ -112,7 +113,7 @@ impl<R: Replica> World<'_, R> {
             evidence,
             activity,
             final_answers,
-            suite_course: self.suite_course(),
+            suite_course: self.suite_course_for(found.as_ref()),
             ended_nodes: self.hosts.iter().filter(|host| host.is_done()).map(|host| host.id).collect(),
             doubted_ends: std::mem::take(&mut self.observers.judge.doubted_ends),
             two_leaders: self.observers.judge.two_leaders(&self.declaration),
@@ -159,6 +160,14 @@ impl<R: Replica> World<'_, R> {
         }
         let (judge, run) = self.judge();
         judge.judge_logged_mistakes(&run, stop)
+    }
+
+    /// Control runs can withdraw a failure of the suite. They must not do that if the run has shown more than that failure.
+    fn suite_course_for(&self, found: Option<&FoundViolation>) -> Option<Box<SuiteCourse>> {
+        let mut course = self.suite_course()?;
+        let is_suspect = found.is_some_and(|found| found.property == Property::SUSPECT);
+        course.control.take_if(|_| is_suspect || self.observers.judge.has_further_crash());
+        Some(course)
     }
 
     /// Makes the checks that belong to the end of a run.
