@@ -49,6 +49,14 @@ pub(crate) struct KnownRun {
 }
 
 impl KnownCause {
+    /// Forgets the folders of saved runs that are on another machine, so that those runs are replayed by their seeds.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn forget_missing_folders(&mut self) {
+        for run in self.shortest.iter_mut().chain(self.forms.iter_mut().map(|form| &mut form.shortest)) {
+            run.artifact.take_if(|folder| !folder.exists());
+        }
+    }
+
     /// Adds the runs of another shard.
     pub(super) fn add(&mut self, other: &Self) {
         if self.reason.is_empty() {

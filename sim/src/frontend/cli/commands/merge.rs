@@ -59,6 +59,7 @@ pub(crate) fn merge(
     for suspect in &mut summary.reached.internal_mut().suspects.ranked {
         suspect.artifact.take_if(|folder| !Path::new(folder).exists());
     }
+    summary.known_causes.values_mut().for_each(|cause| cause.forget_missing_folders());
     let has_commands = summary.tally.ok < summary.tally.runs || !summary.suspects().is_empty();
     if plan.system != simulator.system().name_with_unchecked() && has_commands {
         let tested = printable(&plan.system, LINE_MAX);
