@@ -1,6 +1,7 @@
 //! Makes the runs in which the generators observe a system. They are not judged.
 
 use super::Simulator;
+use crate::base::interleaving::alone;
 use crate::base::randomness::Randomness;
 use crate::base::shared_sort::SharedSort;
 use crate::engine::breakpoint::Handover;
@@ -28,7 +29,8 @@ impl Simulator {
             ..self.settings(Options { check: false, ..Options::default() })
         };
         let breakpoint = Handover::take();
-        let (report, mut recording) = (self.run)(scenario, &mut Randomness::seeded(0), settings);
+        // Other tasks of this thread may be waiting for the survey, so it must not yield to them.
+        let (report, mut recording) = alone(|| (self.run)(scenario, &mut Randomness::seeded(0), settings));
         breakpoint.put();
         let mut events = std::mem::take(&mut recording.internal_mut().survey_events);
         let is_protocol = self.system.declaration.server.is_none();
