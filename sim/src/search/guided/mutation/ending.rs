@@ -49,10 +49,13 @@ impl Mutation<'_> {
         let messages = Messages { from, kind: Some(first.kind), ..Messages::to(first.to) };
         let are_copies = self.may_duplicate() && !first.is_lost && !self.draw.one_in(4);
         let late = LateMessages { messages, sent: first.at..end, are_copies };
+        let mut differs_from = aim.at;
         self.end_with(aim.at, true, |mutation, seed| {
-            late_across_change(seed, mutation.system, &mutation.scenario, aim, late)
+            let moves = late_across_change(seed, mutation.system, &mutation.scenario, aim, late);
+            differs_from = moves.rules.iter().filter_map(|rule| rule.after).fold(aim.at, Span::min);
+            moves
         });
-        Some(first.at)
+        Some(differs_from)
     }
 
     /// Nodes crash soon after a step. Mostly the faults end then.

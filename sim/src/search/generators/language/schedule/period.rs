@@ -46,7 +46,8 @@ impl Period {
 
     /// Adds the actions that begin and end any other impairment.
     pub(super) fn add_actions(&self, last: Span, events: &mut Vec<TimelineEvent>) {
-        let end = self.end.unwrap_or(last);
+        // An impairment of a fixed length may outlast the faults.
+        let end = self.end.map_or(last, |end| end.min(last));
         let slow_disk =
             |node, sync| Action::SlowDisk { node: Target::Node(node), sync: Distribution::Constant(sync) };
         // The end of the impairment shortens the sync in progress.
