@@ -3,7 +3,7 @@
 use crate::base::capabilities::Capabilities;
 use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
 use crate::search::generators::language::claim;
-use crate::search::generators::{GENERATORS, Generator, SWARM};
+use crate::search::generators::{GENERATORS, Generator, LATE_MESSAGES, SWARM};
 
 /// A generator of random scenarios.
 #[derive(Clone, Copy)]
@@ -25,8 +25,13 @@ impl RandomScenarios {
     }
 
     /// Returns every generator whose scenarios [`Scenario`] can represent, which excludes `servers` and `upgrades`.
+    ///
+    /// `late-messages` is left out too, because it has to run a system before it can write a scenario for it.
     pub fn all() -> impl Iterator<Item = Self> {
-        GENERATORS.iter().filter(|generator| generator.added_field().is_none()).map(Self::of)
+        GENERATORS
+            .iter()
+            .filter(|generator| generator.added_field().is_none() && generator.name != LATE_MESSAGES.name)
+            .map(Self::of)
     }
 
     /// Finds the generator that `argument` selects.

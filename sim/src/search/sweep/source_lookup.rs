@@ -283,7 +283,8 @@ mod tests {
     #[test]
     fn our_raft_must_pass_every_bundled_scenario_and_gets_random_ones_as_they_are_drawn() {
         let system = SystemDescription::default();
-        assert_eq!(built_in_names(&system).count(), RandomScenarios::all().count() + bundled().len());
+        // `late-messages` has no public form.
+        assert_eq!(built_in_names(&system).count(), RandomScenarios::all().count() + 1 + bundled().len());
         for random in RandomScenarios::all() {
             let source = Source::find(random.argument, &system).unwrap();
             for seed in 0..200 {

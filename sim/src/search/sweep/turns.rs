@@ -180,8 +180,8 @@ mod tests {
         let [long, short] =
             [&MESSAGE_ORDERS, &HANDOVERS].map(|generator| Source::of_generator(generator, &FULL_RAFT));
         let turns = Turns::of([fixed, long, short].iter());
-        let sources = Vec::from_iter((0..15).map(|index| turns.locate(0, index).0));
-        assert_eq!(sources, [2, 2, 2, 2, 2, 2, 2, 2, 0, 1, 1, 1, 1, 1, 2]);
+        let sources = Vec::from_iter((0..12).map(|index| turns.locate(0, index).0));
+        assert_eq!(sources, [2, 2, 2, 2, 2, 0, 1, 1, 1, 1, 1, 2]);
     }
 
     #[test]

@@ -128,7 +128,7 @@ fn the_default_sweep_runs_every_bundled_scenario_and_random_ones() {
     // Each scenario with an injected bug is also run without it.
     let with_bugs = bundled.iter().filter(|entry| entry.topic() == "injected").count();
     let scenarios = summary["scenarios"].as_array().unwrap();
-    assert_eq!(scenarios.len(), bundled.len() + with_bugs + 11);
+    assert_eq!(scenarios.len(), bundled.len() + with_bugs + 12);
     let listed = |entry: &seaworthy_sim::scenario::Bundled| {
         seaworthy_sim::scenario::parse(entry.path, entry.text)
             .unwrap()
@@ -235,7 +235,7 @@ fn sources_take_turns_from_the_first_run_and_the_fingerprint_is_that_of_one_afte
     };
     let fingerprints = |lines: &[Value]| Vec::from_iter(lines.iter().map(|line| line["fingerprint"].clone()));
     let plain = lines("--jobs 1");
-    assert_eq!(plain[124]["fingerprint"], "76a61654155d0bad");
+    assert_eq!(plain[124]["fingerprint"], "3f3b7943ec2785f6");
     assert_eq!(fingerprints(&lines("--jobs 3 --for 1h")), fingerprints(&plain));
     let first_of =
         |name| plain.iter().position(|run| run["scenario"].as_str().unwrap().starts_with(name)).unwrap();
