@@ -1,4 +1,7 @@
-"""A proxy in front of a store. With `reuses`, it keeps its connection after a timeout, and so takes a late reply for the next one."""
+"""A proxy in front of a store.
+
+With `reuses`, it keeps its connection after a timeout, and so takes a late reply for the next one.
+"""
 
 import socket
 import sys
