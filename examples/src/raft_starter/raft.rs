@@ -314,8 +314,10 @@ impl<C: Clone> Raft<C> {
     fn on_rejected(&mut self, follower: Id, next: usize) {
         let Role::Leader { followers } = &mut self.role else { return };
         let Some(progress) = followers.get_mut(&follower) else { return };
+        // The follower skips a whole term, so it may ask for entries that are known to match.
+        let next = next.max(progress.matched + 1);
         // Any other rejection is outdated.
-        if (progress.matched + 1..progress.next).contains(&next) {
+        if next < progress.next {
             progress.next = next;
             self.replicate(follower);
         }

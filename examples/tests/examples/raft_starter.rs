@@ -13,6 +13,14 @@ fn a_sweep_of_the_size_of_its_test_finds_the_bug() {
 }
 
 #[test]
+fn a_follower_catches_up_although_it_asks_for_an_entry_that_matches() {
+    let scenario = fs::canonicalize("scenarios/raft_starter/rejection-below-match.json").unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    fs::copy(scenario, folder.path().join("a.json")).unwrap();
+    run(&folder, PROGRAM, "run a.json --seed 1", 0);
+}
+
+#[test]
 fn a_new_crate_has_the_raft_and_a_scenario_that_shows_its_bug_with_every_seed() {
     let folder = tempfile::tempdir().unwrap();
     assert!(

@@ -106,11 +106,11 @@ impl Raft {
     }
 
     pub(super) fn on_rejected(&mut self, follower: NodeId, next: LogIndex) {
+        let Some(progress) = self.followers.get_mut(&follower) else { return };
+        // The follower may ask for entries that are known to match.
+        let next = next.max(progress.matched.next());
         // Any other rejection is outdated.
-        if let Some(progress) = self.followers.get_mut(&follower)
-            && progress.matched < next
-            && next < progress.next
-        {
+        if next < progress.next {
             progress.next = next;
             self.replicate(follower);
         }
