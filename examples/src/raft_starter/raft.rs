@@ -167,7 +167,7 @@ impl<C: Clone> Raft<C> {
         self.replicate_to_all();
     }
 
-    /// So many further writes are durable.
+    /// Called when the next `writes` writes have become durable.
     pub fn on_durable(&mut self, writes: usize) {
         self.pending_writes -= writes;
         self.advance_commit();

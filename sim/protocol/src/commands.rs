@@ -212,7 +212,7 @@ pub struct Role {
     /// Whether clients send operations to the role's nodes. The default is `true`.
     #[schemars(extend("examples" = [false]))]
     pub clients: Option<bool>,
-    /// Its files and its user.
+    /// The files that the role's processes see, and the user that they run as.
     #[serde(flatten)]
     pub container: Container,
     /// The folder that contains the role's test commands, or "" for none. The default is the top-level `tests`.

@@ -10,7 +10,7 @@ use crate::base::time::Span;
 use crate::scenarios::model::{Action, CommandName, CpuOfNode, Distribution, Link, Workload};
 use crate::scenarios::scalar::Target;
 
-/// So many keys make a state of about a kilobyte.
+/// Enough keys to make the state about a kilobyte in size.
 const KEYS: u32 = 32;
 
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -76,7 +76,7 @@ const BY_TIMEOUT: Layout = Layout { write: 166, read: 196, end: 214 };
 
 struct Quorum {
     leader: u64,
-    /// Its other members.
+    /// The quorum's members, other than the leader.
     partners: Vec<u64>,
     outsiders: Vec<u64>,
 }

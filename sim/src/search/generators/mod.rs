@@ -61,7 +61,7 @@ pub(crate) struct Generator {
     write: fn(&mut Script<'_>),
     /// For a generator such as `windows/catch-up`, the only window that it writes.
     window: Option<&'static Window>,
-    /// Its scenarios for a Raft with all features, in the form that public types have. The table adds this column. It
+    /// Generates a scenario for a Raft with all features, as the public scenario type. The table fills this in. The function
     /// panics for a generator with an [added field](Self::added_field).
     pub(crate) for_full_raft: fn(u64) -> frozen::Scenario,
 }
@@ -350,7 +350,7 @@ impl Generator {
         }
     }
 
-    /// Its runs per seed of the mix. With two versions, each generator keeps a quarter, and `upgrades` has the rest.
+    /// How many of a seed's runs this generator gets. With two versions, each generator keeps a quarter, and `upgrades` takes the rest.
     pub(crate) fn share(&self, system: &SystemDescription) -> u64 {
         let quarter = |generator: &Self| generator.shares.of(system).div_ceil(4);
         if !system.declaration.design.upgrades {
@@ -428,7 +428,7 @@ impl Generator {
 }
 
 impl Shares {
-    /// Those of a generator that runs only where it is named.
+    /// The shares of a generator that only runs when the user names it.
     const NONE: Self = Self { raft: 0, other: 0, server: 0, surveyed: 0 };
 
     fn of(self, system: &SystemDescription) -> u64 {

@@ -16,7 +16,7 @@ use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 /// The counters of a function are adjacent, so a new branch of the system is mostly within so many words of a known one.
 const NEAR_WORDS: usize = 8;
 
-/// So many unknown branches are worth a watch, wherever they are.
+/// A run that takes this many unknown branches is worth watching, even if none is near a known one.
 const MANY_UNKNOWN: usize = 64;
 
 /// The most steps that a watch notes for a branch.
@@ -35,7 +35,7 @@ pub(super) struct Branches {
 /// Finds the steps in which the system takes some branches.
 pub(super) struct Watch {
     counters: &'static [AtomicU64],
-    /// Those that no other code has taken so far.
+    /// The watched branches that only the system's code has taken so far.
     branches: Mutex<Vec<(usize, Steps)>>,
 }
 
@@ -103,7 +103,7 @@ impl Branches {
         }
     }
 
-    /// Those of the `taken` branches that are unknown, if some of them may be the system's.
+    /// Returns the unknown branches among `taken`, if some of them may belong to the system.
     pub(super) fn worth_watching(&mut self, taken: &[usize]) -> Option<Vec<usize>> {
         if !taken.is_empty() && !std::mem::replace(&mut self.knows_store, true) {
             use_store();

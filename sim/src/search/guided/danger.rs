@@ -10,7 +10,7 @@ use seaworthy_core::types::{EntryId, NodeId};
 
 #[derive(Clone, Debug)]
 pub(crate) struct Danger {
-    /// Its node is the one that has broken a rule, was elected or has reached a goal.
+    /// Targets the node that broke a rule, was elected or reached a goal.
     pub(crate) aim: Aim,
     /// The nodes that take themselves for leaders or candidates.
     pub(crate) contenders: Vec<u64>,

@@ -44,7 +44,7 @@ const STEPS_PER_INPUT: u64 = 100;
 const PLAIN_STEPS: u64 = 2_500_000;
 const PLAIN_STEPS_PER_STEP: u64 = 12;
 
-/// So many steps of new scenarios teach goals before the first mutant.
+/// How many steps of new scenarios we learn goals from before making the first mutant.
 const FIRST_STEPS: u64 = 100_000;
 
 /// The steps of mutants per step of new scenarios rise from none to this number, by one in [`STEPS_PER_RISE`].

@@ -25,7 +25,7 @@ const RELEASES: [(&str, usize); 4] = [("d74d3336", 13), ("280ac651", 15), ("22c8
 const INPUT: &str = ">";
 const OUTPUT: &str = "<";
 
-/// Its lines, each as its first word and the rest.
+/// The lines of a transcript, each split into its first word and the rest.
 #[derive(Clone, PartialEq)]
 struct Transcript(Vec<(String, String)>);
 

@@ -23,7 +23,7 @@ const SIXTH: &str = "280ac651";
 const SEVENTH: &str = "22c8f7f2";
 const EIGHTH: &str = "6dab60a3";
 
-/// Its bug shows only if a snapshot is half sent at a fixed time, and snapshots are sent faster than it assumes.
+/// This scenario's bug shows only if a snapshot is half sent at a fixed time, and snapshots are sent faster than it assumes.
 const OUTDATED: &str = "scenarios/planted/snapshots-mixed.json";
 
 /// The stored commands that have another result, each after its release and archive. Each needs a line in the changelog.
@@ -133,7 +133,7 @@ fn assert_stored_results(directory: &TestDirectory, release: &str, name: &str) {
     assert!(changes.is_empty(), "{release} {name}: {changes:#?}");
 }
 
-/// Their fingerprints depend on the compiler, the machine's libraries and our version.
+/// Fingerprints are not compared, because they depend on the compiler, the machine's libraries and our version.
 #[test]
 fn linux_programs_give_their_stored_exit_codes_and_causes() {
     require!(linux_host);

@@ -71,10 +71,10 @@ macro_rules! fuzz_message_orders {
     };
 }
 
-/// So many invalid inputs are not from a corpus.
+/// After this many invalid inputs in a row, we conclude that the fuzzer is not using our mutator.
 const INVALID_INPUTS_MAX: u32 = 2_000;
 
-/// Of so many inputs, the first is run again, and must have the same run.
+/// One input in this many is run twice, to check that the system is deterministic.
 const INPUTS_PER_REPETITION: u64 = 200;
 
 /// The state of the target.

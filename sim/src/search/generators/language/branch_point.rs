@@ -7,9 +7,9 @@ use std::str::FromStr;
 /// Where a branch leaves its parent. Its text is like `17,n2,2345678us`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct BranchPoint {
-    /// It is the seed of the new moves. Those of one moment have consecutive ones.
+    /// The seed of the new moves. Branches from the same moment have consecutive numbers.
     pub(crate) number: u64,
-    /// The node at which these mostly aim.
+    /// The node that most of the new moves target.
     pub(crate) node: u64,
     /// Whole microseconds since the start of the run. All that happens until then is the same as in the parent.
     pub(crate) at: Span,

@@ -330,7 +330,7 @@ impl<'a> Schedule<'a> {
             .for_each(|period| period.end = Some(Span(period.start.0 + length.0)));
     }
 
-    /// These nodes hear no other node, and none hears them.
+    /// Isolates each of `nodes`, so that it neither sends nor receives messages.
     pub(crate) fn cut_off(&mut self, nodes: &[u64]) {
         for node in nodes {
             self.impair(&[Impairment::Drop(Messages::to(*node)), Impairment::Down(*node)]);

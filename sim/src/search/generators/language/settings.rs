@@ -44,7 +44,7 @@ pub(crate) enum Setting<'a> {
     SnapshotInterval(Weighted<'a, u64>),
     TrailingEntries(Weighted<'a, u64>),
     ChunkBytes(Weighted<'a, u32>),
-    /// They always are ordered if the system assumes it.
+    /// Whether links deliver messages in order. They always do if the system assumes it.
     OrderedLinks(Odds),
     Files(Odds),
     /// Whether only a quorum is repaired when the faults end.

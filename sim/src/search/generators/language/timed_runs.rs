@@ -21,7 +21,7 @@ pub(crate) enum Operations {
     Few,
     /// A cluster that stands still is noticed only if each voter gets a request.
     ForEachVoter,
-    /// So many that they overlap.
+    /// Enough that they overlap.
     Many,
 }
 

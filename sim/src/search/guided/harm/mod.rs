@@ -24,7 +24,7 @@ use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
 use std::sync::atomic::AtomicBool;
 
-/// So many runs begin from the same leads, and can be made in parallel.
+/// How many runs start from the same leads, and can therefore run in parallel.
 const RUNS_PER_ROUND: u64 = 32;
 
 /// The most steps by which a continuation without a liveness phase is longer than the given run.
@@ -51,7 +51,7 @@ const PANICS_AND_STANDSTILLS: [Property; 8] = [
 
 /// Why a run cannot be followed.
 pub(crate) enum NoBrokenRule {
-    /// It has no violation.
+    /// The run does not violate anything.
     Passes(Verdict),
     IsHarm(WithEvidence<FoundViolation>),
     /// No run can go on after this rule is broken.

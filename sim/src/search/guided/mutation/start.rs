@@ -7,7 +7,7 @@ use crate::engine::trace::{Record, RecordExt};
 use crate::interface::replica::{MessageFacts, MessageKind};
 use crate::scenarios::Scenario;
 
-/// So many records before and after the moment are near it.
+/// How many records before and after the moment count as near it.
 const NEAR: usize = 150;
 
 /// The most earlier messages that are kept.
@@ -21,7 +21,7 @@ pub(crate) struct Start {
     pub(super) steps: Vec<(Span, u64)>,
     /// The messages of those steps.
     pub(super) messages: Vec<Sent>,
-    /// Those from the start of the run on.
+    /// The messages that were sent earlier in the run.
     pub(super) earlier_messages: Vec<Sent>,
 }
 
