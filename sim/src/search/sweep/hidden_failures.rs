@@ -1,7 +1,7 @@
-//! Looks behind a false assertion of an SDK of Antithesis.
+//! Looks past a false assertion from one of Antithesis's SDKs.
 //!
-//! A suite may have one that fails in every run, because it ends no run of the hosted service. Here it does. So a sweep repeats such a
-//! run without that assertion, and lists what fails then.
+//! In Antithesis's hosted service, a false assertion does not end the run, so a suite may contain one that always fails. Here it does
+//! end the run. A sweep therefore repeats such a run without that assertion, and lists what fails next.
 
 use super::known_runs::listed_id;
 use super::{Failure, Outcome, Source, Summary, catch_panic};
@@ -12,7 +12,7 @@ use crate::engine::report::{HiddenFailure, Reached, ReachedExt, RunReportExt};
 use crate::simulator::Simulator;
 use std::collections::BTreeMap;
 
-/// Of one run.
+/// How often one run is repeated at most.
 const REPETITIONS_MAX: usize = 16;
 
 /// What a run reaches and violates only after its false assertion; `None` if it has not ended with one of an SDK.
@@ -23,7 +23,8 @@ pub(crate) fn behind_assertion(simulator: &Simulator, source: &Source, first: &O
     let (mut simulator, seed) = (simulator.clone(), report.seed);
     let mut command = format!("{} run {} --seed {seed}", program(), path_argument(source.argument()));
     let (mut failures, mut further, mut last) = (BTreeMap::new(), Reached::default(), report.reached.clone());
-    for _ in 0..REPETITIONS_MAX {
+    let mut is_unfinished = false;
+    for repetition in 1..=REPETITIONS_MAX {
         simulator = simulator.without(Property::custom(&violated));
         command += &format!(" --without assertion={}", shell_quoted(&violated));
         let again = catch_panic(|| simulator.simulate(&source.scenario(seed), seed));
@@ -54,8 +55,11 @@ pub(crate) fn behind_assertion(simulator: &Simulator, source: &Source, first: &O
         }
         let Some(next) = false_assertion(&outcome) else { break };
         violated = next;
+        is_unfinished = repetition == REPETITIONS_MAX;
     }
-    further.internal_mut().sdk.get_or_insert_default().hidden_failures = failures;
+    let sdk = further.internal_mut().sdk.get_or_insert_default();
+    sdk.hidden_failures = failures;
+    sdk.unfinished_runs = u64::from(is_unfinished);
     Some(further)
 }
 

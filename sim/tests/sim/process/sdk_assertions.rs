@@ -65,3 +65,17 @@ fn an_assertion_that_always_fails_hides_no_other() {
     list_known("").expect(1, "a known cause hides a new one");
     list_known(" *").expect(0, "");
 }
+
+#[test]
+fn a_sweep_says_when_it_stops_looking_past_false_assertions() {
+    require!(linux_host);
+    let gaps = |false_assertions: u32| {
+        let directory =
+            suite(&format!("for n in $(seq {false_assertions}); do say always true true false a$n; done"));
+        json(&directory.run("sweep x.json --seeds 1 --format json").expect(1, "").stdout)["not_tested"]
+            .to_string()
+    };
+    let gap = "too many assertions were false to look past all of them in 1 of the runs";
+    assert!(gaps(20).contains(gap));
+    assert!(!gaps(16).contains(gap));
+}

@@ -34,7 +34,7 @@ pub struct NotJudged {
     pub passed: Vec<&'static str>,
 }
 
-fn is_zero(count: &u64) -> bool {
+pub(super) fn is_zero(count: &u64) -> bool {
     *count == 0
 }
 

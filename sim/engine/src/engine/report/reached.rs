@@ -121,7 +121,7 @@ pub impl Reached {
         let mut gaps = Vec::from_iter(self.internal.two_leaders.map(|leaders| leaders.gap(runs)));
         gaps.extend(self.internal.not_judged.gaps(runs));
         gaps.extend(self.internal.suspects.gap());
-        gaps.extend(self.internal.sdk.as_ref().and_then(|sdk| sdk.gap()));
+        gaps.extend(self.internal.sdk.iter().flat_map(|sdk| sdk.gaps()));
         gaps.extend(self.internal.activity.iter().flat_map(|activity| activity.gaps(runs, choice)));
         gaps.extend(self.internal.dropped_lines.gap());
         gaps

@@ -1,8 +1,8 @@
 //! What programs have declared through the SDKs of Antithesis. Unlike the names of a system file, these are known only from runs.
 
-use super::not_judged::Gap;
+use super::not_judged::{Gap, is_zero};
 use crate::base::excuse::Excuse;
-use crate::base::short_text::{first_items, printable};
+use crate::base::short_text::{first_items, grouped, printable};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,6 +22,9 @@ pub struct SdkUse {
     /// By the ids of their causes. Empty for a run.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub hidden_failures: BTreeMap<String, HiddenFailure>,
+    /// How many runs still ended at a false assertion when the sweep stopped repeating them.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub unfinished_runs: u64,
 }
 
 /// A failure that a run shows only if it goes on after a false assertion.
@@ -50,6 +53,7 @@ impl SdkUse {
             let sum = self.assertions.entry(name.clone()).or_default();
             *sum = sum.saturating_add(*runs);
         }
+        self.unfinished_runs = self.unfinished_runs.saturating_add(other.unfinished_runs);
         for (cause, failure) in &other.hidden_failures {
             let sum = self.hidden_failures.get(cause).map_or_else(
                 || failure.clone(),
@@ -67,7 +71,21 @@ impl SdkUse {
         self.required.iter().filter(|name| self.assertions.get(*name) == Some(&0))
     }
 
-    pub(super) fn gap(&self) -> Option<Gap> {
+    pub(super) fn gaps(&self) -> impl Iterator<Item = Gap> {
+        self.gap_of_unreached().into_iter().chain(self.gap_of_unfinished())
+    }
+
+    fn gap_of_unfinished(&self) -> Option<Gap> {
+        (0 < self.unfinished_runs).then(|| Gap {
+            what: format!(
+                "too many assertions were false to look past all of them in {} of the runs",
+                grouped(self.unfinished_runs)
+            ),
+            remedy: "Fix some of them, or disable them with --without assertion='MESSAGE'.".to_owned(),
+        })
+    }
+
+    fn gap_of_unreached(&self) -> Option<Gap> {
         let names = Vec::from_iter(self.unreached().map(|name| printable(name, 60)));
         (!names.is_empty()).then(|| Gap {
             what: format!("assertions never reached: {}", first_items(&names, 400, "--format json")),
