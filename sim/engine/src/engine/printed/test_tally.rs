@@ -19,6 +19,11 @@ struct Pending {
     go_passed: u64,
     go_skipped: u64,
     unittest_ran: Option<u64>,
+    /// The passes that unittest has shown one by one.
+    unittest_passed: u64,
+    tap_passed: u64,
+    /// Playwright prints its skipped tests before its passed ones, so their line follows no summary.
+    is_playwright: bool,
 }
 
 /// The lines that end a run without any test, by their start.
@@ -43,12 +48,13 @@ impl TestTally {
         for line in without_colors(output).lines() {
             let event = text_of_go_event(line);
             let line = event.as_deref().unwrap_or(line).trim().trim_matches('=').trim();
+            pending.is_playwright |= matches!(words(line)[..], ["Running", _, "test" | "tests", "using", ..]);
             let found = go(line, &mut pending)
                 .or_else(|| unittest(line, &mut pending))
-                .or_else(|| tap(line))
+                .or_else(|| tap(line, &mut pending))
                 .or_else(|| build_tool(line))
                 .or_else(|| with_labels_first(line))
-                .or_else(|| with_numbers_first(line, tally.has_summary))
+                .or_else(|| with_numbers_first(line, tally.has_summary || pending.is_playwright))
                 .or_else(|| NO_TESTS.iter().any(|start| line.starts_with(start)).then(|| Self::of(0, 0)));
             found.into_iter().for_each(|found| tally.add(found));
         }
@@ -56,6 +62,7 @@ impl TestTally {
         if 0 < pending.go_passed + pending.go_skipped {
             tally.add(Self::of(pending.go_passed, pending.go_skipped));
         }
+        tally.passed += pending.tap_passed;
         tally
     }
 
@@ -101,22 +108,38 @@ fn go(line: &str, pending: &mut Pending) -> Option<TestTally> {
 
 /// `Ran 3 tests in 0.1s`, and then `OK (skipped=2)`.
 fn unittest(line: &str, pending: &mut Pending) -> Option<TestTally> {
+    pending.unittest_passed += u64::from(line.ends_with(" ... ok"));
+    if line.contains('s') && line.chars().all(|mark| ".sx".contains(mark)) {
+        pending.unittest_passed = line.matches('.').count() as u64;
+    }
     if let ["Ran", count, "test" | "tests", "in", _] = words(line)[..] {
         pending.unittest_ran = count.parse().ok();
         return None;
     }
     let ran = pending.unittest_ran.take_if(|_| line.starts_with("OK") || line.starts_with("NO TESTS RAN"))?;
     let skipped = number_after(&words(line), "skipped").unwrap_or(0);
-    Some(TestTally::of(ran.saturating_sub(skipped), skipped))
+    // A class or module that skips itself counts as skipped, but not as run.
+    let shown = std::mem::take(&mut pending.unittest_passed).min(ran);
+    Some(TestTally::of(ran.saturating_sub(skipped).max(shown), skipped))
 }
 
 /// TAP, which bats and `node --test` print too, and the summaries of `prove` and of Node's other reporter.
-fn tap(line: &str) -> Option<TestTally> {
+fn tap(line: &str, pending: &mut Pending) -> Option<TestTally> {
     match words(line)[..] {
         ["1..0", ..] => Some(TestTally::of(0, line.to_lowercase().contains("# skip").into())),
         ["ok", number, ..] if number.parse::<u64>().is_ok() => {
             let is_skipped = line.to_lowercase().contains(" # skip");
-            Some(TestTally::of((!is_skipped).into(), is_skipped.into()))
+            pending.tap_passed += u64::from(!is_skipped);
+            Some(TestTally::of(0, is_skipped.into()))
+        }
+        ["TAP", "version", _] if 0 < pending.tap_passed => {
+            Some(TestTally::of(std::mem::take(&mut pending.tap_passed), 0))
+        }
+        // Node also prints `ok` for a group whose tests were all skipped, so its own total is the one that counts.
+        ["#", "pass", count] => {
+            let passed = count.parse().ok()?;
+            pending.tap_passed = 0;
+            Some(TestTally::of(passed, 0))
         }
         ["ℹ", "pass", count] => Some(TestTally::of(count.parse().ok()?, 0)),
         ["ℹ", "skipped", count] => Some(TestTally::of(0, count.parse().ok()?)),
@@ -133,7 +156,9 @@ fn build_tool(line: &str) -> Option<TestTally> {
     }
     let mut rest = line.strip_prefix("> Task :")?.split(' ');
     let task = rest.next()?.rsplit(':').next()?;
-    (task == "test" || task.ends_with("Test")).then(|| match rest.next() {
+    (["test", "e2e"].contains(&task) || task.ends_with("Test") || task.ends_with("Tests")).then(|| match rest
+        .next()
+    {
         Some("UP-TO-DATE" | "FROM-CACHE") => TestTally::of_cache(),
         Some("SKIPPED") => TestTally::of(0, 1),
         Some("NO-SOURCE") => TestTally::of(0, 0),
@@ -173,12 +198,17 @@ fn with_numbers_first(line: &str, follows_summary: bool) -> Option<TestTally> {
     let is_count = |label: &str| {
         PASSED.contains(&label) || SKIPPED.contains(&label) || ["total", "deselected"].contains(&label)
     };
+    let has_time = |pair: &[&str]| pair[0] == "in" && pair[1].starts_with(|it: char| it.is_ascii_digit());
+    let is_from_runner = follows_summary
+        || words[0] == "Tests"
+        || counts.iter().any(|word| PASSED.contains(word))
+        || counts.windows(2).any(has_time);
     match counts[1..] {
         ["example" | "examples" | "runs" | "test" | "tests", _, "failures" | "assertions", ..] => {
             Some(TestTally::of(first.saturating_sub(skipped + sum(&["excluded"])), skipped))
         }
         // Any script may print `0 pending` or `12 total`, so such a line counts only as a part of a runner's summary.
-        [label] if !PASSED.contains(&label) && !follows_summary && words[0] != "Tests" => None,
+        _ if !is_from_runner => None,
         // A line of a log such as `3 pending orders` goes on with other words.
         [label] | [label, "in", _] | [label, "in", _, _, _, _] if is_count(label) => {
             Some(TestTally::of(sum(&PASSED), skipped))
@@ -214,6 +244,12 @@ mod tests {
             ("4 deselected in 0.01s", [0, 0, 0]),
             ("Ran 2 tests in 0.001s\n\nOK (skipped=2)", [0, 2, 0]),
             ("Ran 1 test in 0.001s\n\nOK", [1, 0, 0]),
+            (".s\n------\nRan 1 test in 0.001s\n\nOK (skipped=1)", [1, 1, 0]),
+            (
+                "a (t.A.a) ... ok\nsetUpClass (t.B) ... skipped 'x'\nRan 1 test in 0.001s\nOK (skipped=1)",
+                [1, 1, 0],
+            ),
+            ("...\nss\nRan 2 tests in 0.001s\n\nOK (skipped=2)", [0, 2, 0]),
             ("Ran 0 tests in 0.000s\n\nOK", [0, 0, 0]),
             ("ok  \tshop\t(cached)\n?   \tshop/cmd\t[no test files]", [0, 0, 1]),
             ("--- PASS: TestA (0.00s)\nPASS\nok  \tshop\t(cached)\nok  \tshop/db\t0.01s", [1, 0, 1]),
@@ -223,6 +259,10 @@ mod tests {
             (r#"{"Action":"output","Package":"shop","Output":"ok  \tshop\t(cached)\n"}"#, [0, 0, 1]),
             ("test result: ok. 0 passed; 0 failed; 2 ignored; 0 measured; 0 filtered out", [0, 2, 0]),
             ("1..2\nok 1 - order # SKIP no host\nok 2 stock", [1, 1, 0]),
+            ("TAP version 13\n    ok 1 - a # SKIP\nok 1 - shop\n# tests 1\n# pass 0\n# skipped 1", [0, 1, 0]),
+            ("ok 1 order\nTAP version 13\n    ok 1 - a\nok 1 - shop\n# pass 1", [2, 0, 0]),
+            ("Running 3 tests using 1 worker\n  1 skipped\n  2 passed (3s)", [2, 1, 0]),
+            ("> Task :test UP-TO-DATE\n> Task :e2e", [1, 0, 1]),
             ("1..0 # Skipped: no host", [0, 1, 0]),
             ("ℹ tests 2\nℹ pass 0\nℹ fail 0\nℹ skipped 2", [0, 2, 0]),
             ("Test Suites: 1 passed, 1 total\nTests:       1 skipped, 2 passed, 3 total", [2, 1, 0]),
@@ -253,7 +293,7 @@ mod tests {
 
     #[test]
     fn the_lines_of_a_log_count_no_test() {
-        let output = "ok\nOK\n200 OK\n3 pending orders\n0 pending\n 12 total\nskipped 2 rows\n0 failed\nthe page was (cached)\n{\"ok\":1}";
+        let output = "ok\nOK\n200 OK\n3 pending orders\n0 pending\n0 pending, 5 done\n0 pending in queue\n5 total, 5 ok\n 12 total\nskipped 2 rows\n0 failed\nthe page was (cached)\n{\"ok\":1}";
         assert_eq!(TestTally::in_output(output), TestTally::default());
     }
 }
