@@ -18,8 +18,8 @@ const DATA_NAMES: &str = "body payload request req response params args argument
 const ECHOES: &str = "stored storing saved saving received echo created added inserted posted submitted wrote said says set put \
     body payload comment title search query";
 
-/// PostgreSQL repeats the failed statement and its values after these labels, and Python's warnings talk about future errors.
-const QUOTING_LABELS: [&str; 5] = ["STATEMENT:", "statement:", "DETAIL:", "CONTEXT:", "Warning: "];
+/// PostgreSQL repeats the failed statement and its values after these labels.
+const QUOTING_LABELS: [&str; 4] = ["STATEMENT:", "statement:", "DETAIL:", "CONTEXT:"];
 
 /// What the name of a field says about its value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -100,6 +100,11 @@ pub(super) fn quotes(line: &str) -> Vec<Quote> {
         }
         at += 1;
     }
+    // Some loggers, such as go-zero's, call their message `content`.
+    if line.contains("\"level\":") && quotes.iter().all(|quote| quote.content != Content::Message) {
+        let is_content = |quote: &&mut Quote| field_before(&line[..quote.range.start - 1]) == "content";
+        quotes.iter_mut().filter(is_content).for_each(|quote| quote.content = Content::Message);
+    }
     quotes
 }
 
@@ -128,17 +133,34 @@ fn closing_mark(line: &[u8], start: usize) -> usize {
 
 /// What the words `before` a phrase say about it. The first word that announces an error or an echo decides.
 pub(super) fn content_after(before: &str) -> Content {
-    if QUOTING_LABELS.iter().any(|label| before.contains(label)) {
+    // Python's warnings, such as a `DeprecationWarning`, talk about future errors.
+    let is_warning =
+        before.match_indices("Warning: ").any(|(at, _)| before[..at].ends_with(char::is_alphabetic));
+    if is_warning || QUOTING_LABELS.iter().any(|label| before.contains(label)) {
         return Content::Data;
     }
-    let decide = |word: &str| {
-        if is_among(word, ECHOES) {
+    let words = words_outside_places(before);
+    if words.iter().any(|word| is_among(word, "recovered panicked")) {
+        return Content::Error;
+    }
+    let decide = |(at, &word): (usize, &&str)| {
+        if is_among(word, ECHOES) && words.get(at + 1) != Some(&"failed") {
             Some(Content::Data)
         } else {
             (reports_catching(word) || reports_trouble(word)).then_some(Content::Error)
         }
     };
-    before.split(|c: char| !c.is_alphabetic()).find_map(decide).unwrap_or(Content::Unknown)
+    words.iter().enumerate().find_map(decide).unwrap_or(Content::Unknown)
+}
+
+/// Skips routes such as `PUT /search`, and source positions such as `query.go:42`. Their words say nothing about what follows.
+fn words_outside_places(text: &str) -> Vec<&str> {
+    let parts = Vec::from_iter(text.split_whitespace());
+    let is_route = |at: usize| parts.get(at).is_some_and(|part| part.starts_with('/') && !part.contains('?'));
+    let is_place =
+        |at: usize| is_route(at) || parts[at] == "PUT" && is_route(at + 1) || parts[at].contains(".go:");
+    let others = (0..parts.len()).filter(|at| !is_place(*at)).map(|at| parts[at]);
+    others.flat_map(|part| part.split(|c: char| !c.is_alphabetic())).filter(|word| !word.is_empty()).collect()
 }
 
 /// Whether the text says that a panic or an exception was caught.

@@ -78,7 +78,11 @@ impl Search<'_> {
             let words = own_words(line, offset, phrase);
             let is_data =
                 quotes(line).iter().any(|it| it.range.contains(&offset) && it.content == Content::Data);
-            let site = if is_data { None } else { self.site_of_crash(at, offset, words.is_some()) };
+            let site = if is_data {
+                site_of_logged_panic(line)
+            } else {
+                self.site_of_crash(at, offset, words.is_some())
+            };
             let needs_site = AMBIGUOUS_MESSAGES.contains(&phrase) || phrase.contains("signed integer");
             if site.is_some() || words.is_some() && !needs_site {
                 let words = words.unwrap_or_else(|| line.to_owned());
@@ -150,6 +154,12 @@ impl Search<'_> {
             Some(Mistake { line: at, phrase, message: message.trim().to_owned(), site: site.take() })
         })
     }
+}
+
+/// The site of a Go panic whose stack is in one of the line's fields. Such a stack proves the crash, whatever field holds its message.
+fn site_of_logged_panic(line: &str) -> Option<Site> {
+    let stack = inner_texts(line).into_iter().find(|text| text.contains("runtime/panic.go:"))?;
+    go::site(&Vec::from_iter(stack.lines()))
 }
 
 /// The values of a line's fields that span several lines, unless they are data.

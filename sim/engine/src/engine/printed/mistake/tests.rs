@@ -10,6 +10,12 @@ const REPORTS: &[&str] = &[
     "2030/01/02 10:11:12 INFO recovered from a panic: {}",
     "2030/01/02 10:11:12 ERROR the job can't finish job=3 err=\"{}\"",
     "recovered: \"{}\"",
+    "2030/01/02 10:11:12 PUT /orders/7: {}",
+    "2030/01/02 10:11:12 search.go:42: {}",
+    "saving order 7: recovered from panic: {}",
+    "Warning: caught {}",
+    r#"{"level":"error","msg":"query failed: {}"}"#,
+    r#"{"level":"error","content":"{}"}"#,
     "ERROR:root:cannot store the note: {}",
     r#"level=info msg="request done" path=/a error="{}""#,
     r#"level=error msg="handler: {}""#,
@@ -24,6 +30,10 @@ const ECHOES: &[&str] = &[
     "INFO ticket 7: {}",
     "INFO ticket 7: panic: {}",
     "stored crash report: panic: {}",
+    "PUT ticket7 {}",
+    "GET /search?q={}",
+    r#"{"id":7,"content":"{}"}"#,
+    r#"{"level":"error","msg":"rejected","content":"{}"}"#,
     "2030/01/02 10:11:12 received message: {}",
     "ERROR the quota is exceeded value={}",
     r#"10.0.0.1 - - "GET /search?q={} HTTP/1.1" 200"#,
@@ -103,6 +113,7 @@ fn the_site_of_a_crash_is_found_in_other_layouts() {
         (format!("{stack}\nrecovered: {CRASH}"), "main.get+0x4"),
         (format!("INFO {CRASH}\n{stack}"), "main.get+0x4"),
         (format!("{CRASH}\n{of_gin}"), "a.go:7"),
+        (format!("ERROR handler value={CRASH:?} stack={stack:?}"), "main.get+0x4"),
     ] {
         assert_eq!(mistakes_in(&log), format!("runtime error: index out of range at {origin}"));
     }
