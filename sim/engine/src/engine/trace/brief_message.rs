@@ -24,10 +24,7 @@ pub fn brief_message(message: &MessageFacts, text: &str) -> Option<String> {
         Some(split_type(group.before)).filter(|(before, name)| before.is_empty() && !name.is_empty())?.1;
     let inner = wrapped_kind(outer, text);
     let mut fields = Vec::new();
-    add_fields(&mut fields, group.inside, inner.as_deref());
-    fields.retain(|item| {
-        !is_address(item, &SENDER_FIELDS, message.from) && !is_address(item, &RECEIVER_FIELDS, message.to)
-    });
+    add_fields(&mut fields, message, group.inside, inner.as_deref());
 
     let (open, close) =
         if fields.iter().any(|item| field(item).is_some()) { (" { ", " }") } else { ("(", ")") };
@@ -42,9 +39,10 @@ pub fn brief_message(message: &MessageFacts, text: &str) -> Option<String> {
     Some(printable(&format!("{described}{outer}{inner}{}", line.strip_prefix("Flat")?), usize::MAX))
 }
 
-/// Adds the items of an envelope, with the fields of the `inner` kind in place of that message.
-fn add_fields(fields: &mut Vec<String>, items: Part<'_>, mut inner: Option<&str>) {
-    for item in items.items() {
+/// Adds the items of an envelope, with the fields of the `inner` kind in place of that message. Addresses are left out.
+fn add_fields(fields: &mut Vec<String>, message: &MessageFacts, items: Part<'_>, mut inner: Option<&str>) {
+    let is_envelope = inner.is_some();
+    for item in items.items().into_iter().filter(|item| !is_address(item.text, message, is_envelope)) {
         let group = item.first_group();
         let (before, name) = split_type(group.map_or(item.text, |group| group.before));
         let is_wrapped = (before.is_empty() || is_body(before))
@@ -53,15 +51,18 @@ fn add_fields(fields: &mut Vec<String>, items: Part<'_>, mut inner: Option<&str>
         if !is_wrapped {
             fields.push(item.text.to_owned());
         } else if let (Some(group), wanted) = (group, inner.take()) {
-            add_fields(fields, group.inside, wanted.filter(|wanted| *wanted != name));
+            add_fields(fields, message, group.inside, wanted.filter(|wanted| *wanted != name));
         }
     }
 }
 
-fn is_address(item: &str, names: &[&str], node: NodeId) -> bool {
-    field(item).is_some_and(|(name, value)| {
-        names.contains(&name) && value.trim_matches(|c: char| !c.is_ascii_digit()).parse() == Ok(node.get())
-    })
+/// Whether a field repeats the sender or the receiver. Outside an envelope, a bare number may just as well be a log index.
+fn is_address(item: &str, message: &MessageFacts, is_in_envelope: bool) -> bool {
+    let Some((name, value)) = field(item) else { return false };
+    let number = value.trim_matches(|c: char| !c.is_ascii_digit());
+    let repeats = |names: &[&str], node: NodeId| names.contains(&name) && number.parse() == Ok(node.get());
+    (is_in_envelope || number != value.trim())
+        && (repeats(&SENDER_FIELDS, message.from) || repeats(&RECEIVER_FIELDS, message.to))
 }
 
 #[cfg(test)]
@@ -84,6 +85,10 @@ mod tests {
             ("Ping", "Message { from: 1, term: 3, body: Probe }", "Ping Message(Probe) { term: 3 }"),
             // These are not the nodes of the link.
             ("Copy", "Copy { from: 4, to: 9 }", "Copy { from: 4, to: 9 }"),
+            // These only happen to equal them.
+            ("Fetch", "Fetch { from: 1, to: 2 }", "Fetch { from: 1, to: 2 }"),
+            ("Message", "Message { from: 1, body: Fetch { from: 1 } }", "Message(Fetch) { from: 1 }"),
+            ("Ping", "Ping { from: n1, round: 2 }", "Ping { round: 2 }"),
         ] {
             assert_eq!(brief(kind, text).as_deref(), Some(expected));
         }
