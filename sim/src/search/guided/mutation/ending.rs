@@ -5,6 +5,7 @@ use super::super::danger::Danger;
 use super::super::splits::splits;
 use super::{Aim, Moves, Mutation, times};
 use crate::base::time::Span;
+use crate::scenarios::model::{RuleExt, Verdict};
 use crate::search::generators::language::late_arrivals::LateMessages;
 use crate::search::generators::language::schedule::Messages;
 
@@ -49,12 +50,16 @@ impl Mutation<'_> {
         let messages = Messages { from, kind: Some(first.kind), ..Messages::to(first.to) };
         let are_copies = self.may_duplicate() && !first.is_lost && !self.draw.one_in(4);
         let late = LateMessages { messages, sent: first.at..end, are_copies };
-        let mut differs_from = aim.at;
+        let (mut differs_from, mut copies) = (aim.at, Vec::new());
         self.end_with(aim.at, true, |mutation, seed| {
-            let moves = late_across_change(seed, mutation.system, &mutation.scenario, aim, late);
+            let mut moves = late_across_change(seed, mutation.system, &mutation.scenario, aim, late);
             differs_from = moves.rules.iter().filter_map(|rule| rule.after).fold(aim.at, Span::min);
+            copies.extend(moves.rules.extract_if(.., |rule| matches!(rule.verdict, Verdict::Duplicate(_))));
             moves
         });
+        // The first rule that matches decides, and a message that the parent drops or delays must not arrive on time now.
+        copies.retain(|copy| !self.scenario.rules.iter().any(|earlier| earlier.covers(copy)));
+        self.scenario.rules.extend(copies);
         Some(differs_from)
     }
 
