@@ -140,3 +140,16 @@ fn a_test_names_the_run_that_crashed() {
     assert!(note.starts_with("note: crashing: checks that this system does not get:"), "{text}");
     assert!(note.contains("\n  - election_safety: ") && rest.contains("\nnever judged: "), "{text}");
 }
+
+#[test]
+fn a_crash_while_a_generator_observes_the_system_can_be_replayed() {
+    if lacks("sh") {
+        return;
+    }
+    let folder = folder();
+    let (code, text) = shell(&folder, r#""$0" sweep late-messages --seeds 1 -q --jobs 1"#);
+    assert_eq!(code, Some(1), "{text}");
+    let replay = text.lines().find_map(|line| line.strip_prefix("Replay:")).expect(&text);
+    let (code, again) = shell(&folder, replay);
+    assert!(code == Some(1) && again.contains("CRASH"), "{text}{again}");
+}

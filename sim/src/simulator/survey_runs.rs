@@ -9,10 +9,15 @@ use crate::engine::run::{ProcessUse, Settings};
 use crate::engine::trace::{Record, RecordingExt};
 use crate::engine::world::Options;
 use crate::scenarios::Scenario;
+use crate::scenarios::journal::{self, NotedRun};
 use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use crate::scenarios::surveyor::{SurveyRun, Surveyor};
 use seaworthy_core::role::Role;
+use std::borrow::Cow;
 use std::sync::Arc;
+
+/// A survey keeps a record of every step, so a protocol that floods the network has to be stopped early.
+const PROTOCOL_STEPS_MAX: u64 = 300_000;
 
 impl Simulator {
     pub(crate) fn with_survey(mut self) -> Self {
@@ -22,18 +27,22 @@ impl Simulator {
     }
 
     fn survey(&self, scenario: &Scenario) -> SurveyRun {
+        let is_protocol = self.system.declaration.server.is_none();
+        let usual = Options::default();
+        let max_steps = if is_protocol { PROTOCOL_STEPS_MAX } else { usual.max_steps };
         let settings = Settings {
             keeps_records: true,
             // So its time counts as that of the search.
             process_use: ProcessUse::KeepOutputs { seed: 0 },
-            ..self.settings(Options { check: false, ..Options::default() })
+            ..self.settings(Options { check: false, max_steps, ..usual })
         };
+        // If the system ends our process, the user needs this scenario to repeat the crash.
+        let _noted = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), 0));
         let breakpoint = Handover::take();
         // Other tasks of this thread may be waiting for the survey, so it must not yield to them.
         let (report, mut recording) = alone(|| (self.run)(scenario, &mut Randomness::seeded(0), settings));
         breakpoint.put();
         let mut events = std::mem::take(&mut recording.internal_mut().survey_events);
-        let is_protocol = self.system.declaration.server.is_none();
         let mut messages = Vec::new();
         for (at, record) in &recording.internal().records {
             let (node, kind) = match *record {

@@ -26,6 +26,14 @@ const SAMPLES: u64 = 4;
 /// For each kind of message, the situations in which the system has sent it.
 type Kinds = BTreeMap<MessageKind, BTreeSet<Sighting>>;
 
+/// What the generator has learned from its own runs of the system.
+#[derive(Default)]
+struct Survey {
+    kinds: Kinds,
+    /// Whether a panic, a hang or a flood of messages ended one of the runs early.
+    is_incomplete: bool,
+}
+
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 struct Sighting {
     episode: Episode,
@@ -49,13 +57,11 @@ struct Played {
 }
 
 pub(super) fn write(script: &mut Script<'_>) {
-    let (episodes, kinds) = (Episode::all_for(script.system), kinds_of(script.system));
-    script.draw.take_turn(script.seed);
-    let change = script.draw.in_turn(&episodes);
-    let names = Vec::from_iter(kinds.keys().copied());
-    let kind = (!names.is_empty()).then(|| script.draw.in_turn(&names));
+    let (episodes, survey) = (Episode::all_for(script.system), survey_of(script.system));
+    let names = Vec::from_iter(survey.kinds.keys().copied());
+    let (change, kind) = script.pair_in_turn(&episodes, &names);
     let sighting = match kind {
-        Some(kind) => script.draw.any_of(&Vec::from_iter(kinds[&kind].iter().copied())),
+        Some(kind) => script.draw.any_of(&Vec::from_iter(survey.kinds[&kind].iter().copied())),
         // Nothing is known about the system's messages, so all of a link are late.
         None => {
             let parties = [Party::Leader, Party::Victim];
@@ -79,10 +85,21 @@ pub(super) fn write(script: &mut Script<'_>) {
 
 /// How many seeds it takes to try each kind of message across each change.
 pub(crate) fn pairs(system: &SystemDescription) -> u64 {
-    (Episode::all_for(system).len() * kinds_of(system).len().max(1)) as u64
+    (Episode::all_for(system).len() * survey_of(system).kinds.len().max(1)) as u64
+}
+
+/// Whether the system may send kinds of messages that the generator could not learn.
+pub(crate) fn may_miss_kinds(system: &SystemDescription) -> bool {
+    survey_of(system).is_incomplete
 }
 
 impl Script<'_> {
+    /// The change and the kind of message whose turn it is with this seed.
+    fn pair_in_turn(&mut self, changes: &[Episode], kinds: &[MessageKind]) -> (Episode, Option<MessageKind>) {
+        self.draw.take_turn(self.seed);
+        (self.draw.in_turn(changes), (!kinds.is_empty()).then(|| self.draw.in_turn(kinds)))
+    }
+
     /// A cluster whose timeouts are so long that its leader changes only when the schedule says so.
     fn begin_episodes(&mut self) {
         let nodes = self.draw.of(&[(3, 4), (4, 2), (5, 2)]);
@@ -136,14 +153,18 @@ impl Played {
 }
 
 /// Empty if the system cannot be run from here. The first call makes the runs of the survey.
-fn kinds_of(system: &SystemDescription) -> Arc<Kinds> {
+fn survey_of(system: &SystemDescription) -> Arc<Survey> {
     let Some(surveyor) = system.surveyor.as_ref().filter(|_| !system.is_file()) else {
         return Arc::default();
     };
     surveyor.once(("kinds of messages", 0), || {
-        let mut kinds = Kinds::new();
+        let (mut survey, mut any_is_whole) = (Survey::default(), false);
         let samples = Episode::all_for(system).into_iter().flat_map(|it| [it; SAMPLES as usize]);
         for (seed, episode) in (0..).zip(samples) {
+            // A system that hangs in every run would cost a timeout each time, before the sweep could report anything.
+            if seed == SAMPLES && !any_is_whole {
+                break;
+            }
             let mut script = Script::new(seed, system);
             script.begin_episodes();
             let played = script.play(episode);
@@ -153,13 +174,15 @@ fn kinds_of(system: &SystemDescription) -> Arc<Kinds> {
             // A design with other timeouts stretches the whole scenario.
             let stretched = u128::from(scenario.cluster.election_timeout_min.0);
             let start = u128::from(played.period.start.0) * stretched / u128::from(timeout.0);
-            let sent = surveyor.run(&scenario).messages;
-            for (_, message) in sent.iter().filter(|(at, _)| start <= u128::from(at.0)) {
+            let run = surveyor.run(&scenario);
+            any_is_whole |= run.is_whole;
+            survey.is_incomplete |= !run.is_whole;
+            for (_, message) in run.messages.iter().filter(|(at, _)| start <= u128::from(at.0)) {
                 let (from, to) = (played.party(message.from.get()), played.party(message.to.get()));
-                kinds.entry(message.kind).or_default().insert(Sighting { episode, from, to });
+                survey.kinds.entry(message.kind).or_default().insert(Sighting { episode, from, to });
             }
         }
-        Arc::new(kinds)
+        Arc::new(survey)
     })
 }
 

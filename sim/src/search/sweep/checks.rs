@@ -27,6 +27,9 @@ pub(crate) struct Checks {
     /// The runs that `late-messages` needs to try all its pairs; `None` if the sweep does not use that generator.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) late_message_pairs: Option<u64>,
+    /// Whether a run in which `late-messages` learns the kinds of messages ended early.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) may_miss_message_kinds: bool,
     /// Whether the system shows the state of a Raft.
     pub(crate) is_raft: bool,
     /// What the commands begin with that repeat the runs.
@@ -64,6 +67,7 @@ impl Checks {
             missing,
             ruled_out: RuledOutFaults::of(&system.declaration),
             late_message_pairs: None,
+            may_miss_message_kinds: false,
             is_raft,
             program,
             files: BTreeSet::new(),

@@ -62,6 +62,7 @@ impl Summary {
         gaps.extend(self.without_faults());
         gaps.extend(self.spared_nodes());
         gaps.extend(self.untested_faults(lists));
+        gaps.extend(self.unlearned_messages());
         gaps.extend(self.untried_late_messages());
         gaps.extend(self.unreached_code(lists));
         gaps.extend(self.features.as_ref().and_then(|features| features.gap_of_code()));
@@ -140,6 +141,17 @@ impl Summary {
         let has_fired = self.reached.fault_points_fired.values().any(|count| 0 < *count);
         (is_server && injected_faults(&self.tally.faults) == 0 && !has_fired).then(|| {
             gap("no run had a fault".to_owned(), "Sweep without naming a scenario to get random faults.")
+        })
+    }
+
+    fn unlearned_messages(&self) -> Option<Gap> {
+        self.checks.as_ref()?.may_miss_message_kinds.then(|| {
+            gap(
+                "late-messages may not know every kind of message, because the system panicked, hung or flooded the network while \
+                 being observed"
+                    .to_owned(),
+                "Run `sweep late-messages` to find that failure, fix it, and sweep again.",
+            )
         })
     }
 

@@ -15,7 +15,8 @@ impl Summary {
         self.reached.add(&Reached::declared(system.marks, system.fault_points));
         let has_late_messages = self.scenarios.iter().any(|figures| figures.scenario == LATE_MESSAGES.name);
         let late_message_pairs = has_late_messages.then(|| late_messages::pairs(system));
-        self.checks = Some(Checks { late_message_pairs, ..Checks::of(system) });
+        let may_miss_message_kinds = has_late_messages && late_messages::may_miss_kinds(system);
+        self.checks = Some(Checks { late_message_pairs, may_miss_message_kinds, ..Checks::of(system) });
     }
 
     /// The checks that the system does not get.

@@ -4,6 +4,7 @@ use crate::engine::report::{ReachedExt, RunReport, Verdict};
 use crate::engine::trace::{Record, RecordingExt};
 use crate::prelude::*;
 use crate::scenarios::{Scenario, warnings_about};
+use crate::search::generators::{LATE_MESSAGES, late_messages};
 use crate::search::shrink::{Options, shrink};
 use crate::simulator::Simulator;
 use std::collections::BTreeSet;
@@ -187,6 +188,15 @@ fn the_fuzzer_gets_the_inner_kinds_and_a_recording_has_that_of_the_system() {
         let trace = run.simulator.simulate_recorded(&run.scenario, 0).1.trace;
         assert_eq!(Vec::from_iter(kinds(trace.iter().filter_map(|line| line.record))), ["Message"]);
     }
+}
+
+#[test]
+fn late_messages_learns_the_kinds_inside_an_envelope() {
+    let simulator = System::<Sender>::new().simulator();
+    let rules = (0..40).flat_map(|seed| LATE_MESSAGES.scenario(seed, simulator.system()).rules);
+    let kinds = BTreeSet::from_iter(rules.filter_map(|rule| Some(rule.kind?.to_string())));
+    assert!(kinds.contains("Message(Vote)") && kinds.contains("Message(Append)"), "{kinds:?}");
+    assert!(!late_messages::may_miss_kinds(simulator.system()));
 }
 
 #[test]

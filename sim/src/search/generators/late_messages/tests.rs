@@ -36,7 +36,8 @@ fn the_node_that_an_episode_means_to_lead_usually_does() {
 
 #[test]
 fn the_survey_learns_the_kinds_that_only_some_episodes_cause() {
-    let kinds = kinds_of(&SystemDescription::default());
+    let Survey { kinds, is_incomplete } = &*survey_of(&SystemDescription::default());
+    assert!(!is_incomplete);
     for (kind, episode) in [
         (MessageKind::InstallSnapshot, Episode::Compaction),
         (MessageKind::TimeoutNow, Episode::Handover),
@@ -49,13 +50,33 @@ fn the_survey_learns_the_kinds_that_only_some_episodes_cause() {
 }
 
 #[test]
-fn one_round_of_seeds_makes_every_kind_late() {
+fn any_round_of_seeds_pairs_every_kind_with_every_change() {
     let system = SystemDescription::default();
-    let rules = (0..pairs(&system)).flat_map(|seed| LATE_MESSAGES.scenario(seed, &system).rules);
-    let late = rules.filter(|rule| matches!(rule.verdict, Verdict::Delay(_) | Verdict::Duplicate(_)));
-    let late = BTreeSet::from_iter(late.filter_map(|rule| rule.kind));
-    let missing = Vec::from_iter(kinds_of(&system).keys().copied().filter(|kind| !late.contains(kind)));
-    assert_eq!(missing, []);
+    let (changes, kinds) =
+        (Episode::all_for(&system), Vec::from_iter(survey_of(&system).kinds.keys().copied()));
+    for first in [0, 1_234] {
+        let seeds = first..first + pairs(&system);
+        let tried =
+            BTreeSet::from_iter(seeds.map(|seed| Script::new(seed, &system).pair_in_turn(&changes, &kinds)));
+        assert_eq!(tried.len(), changes.len() * kinds.len());
+    }
+}
+
+#[test]
+fn the_kind_whose_turn_it_is_usually_arrives_late() {
+    let system = SystemDescription::default();
+    let (changes, kinds) =
+        (Episode::all_for(&system), Vec::from_iter(survey_of(&system).kinds.keys().copied()));
+    let is_late = |seed: &u64| {
+        let kind = Script::new(*seed, &system).pair_in_turn(&changes, &kinds).1;
+        let rules = LATE_MESSAGES.scenario(*seed, &system).rules;
+        rules.iter().any(|rule| {
+            rule.kind == kind && matches!(rule.verdict, Verdict::Delay(_) | Verdict::Duplicate(_))
+        })
+    };
+    // A run may happen to cut the link, or to delay all kinds on it.
+    let (late, all) = ((0..pairs(&system)).filter(is_late).count() as u64, pairs(&system));
+    assert!(all * 3 < late * 4, "{late} of {all}");
 }
 
 #[test]
