@@ -7,7 +7,10 @@
 //! `samples` holds the real output that the tests use.
 //!
 //! Users commit ids that are made from these results, so a change to how existing output is parsed needs an upgrade step.
-#![cfg_attr(not(feature = "process"), allow(dead_code))]
+#![cfg_attr(
+    not(feature = "process"),
+    allow(dead_code, unused_imports, reason = "only processes print panics")
+)]
 
 mod record;
 mod panic;
