@@ -131,7 +131,8 @@ fn closing_mark(line: &[u8], start: usize) -> usize {
     at.min(line.len())
 }
 
-/// What the words `before` a phrase say about it. The first word that announces an error or an echo decides.
+/// What the words `before` a phrase say about it. The first word that announces an error or an echo decides, unless the
+/// program says that it recovered or panicked.
 pub(super) fn content_after(before: &str) -> Content {
     // Python's warnings, such as a `DeprecationWarning`, talk about future errors.
     let is_warning =

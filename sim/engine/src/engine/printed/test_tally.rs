@@ -156,9 +156,8 @@ fn build_tool(line: &str) -> Option<TestTally> {
     }
     let mut rest = line.strip_prefix("> Task :")?.split(' ');
     let task = rest.next()?.rsplit(':').next()?;
-    (["test", "e2e"].contains(&task) || task.ends_with("Test") || task.ends_with("Tests")).then(|| match rest
-        .next()
-    {
+    let runs_tests = ["test", "e2e"].contains(&task) || task.ends_with("Test") || task.ends_with("Tests");
+    runs_tests.then(|| match rest.next() {
         Some("UP-TO-DATE" | "FROM-CACHE") => TestTally::of_cache(),
         Some("SKIPPED") => TestTally::of(0, 1),
         Some("NO-SOURCE") => TestTally::of(0, 0),
