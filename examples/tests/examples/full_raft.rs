@@ -8,7 +8,8 @@ use seaworthy_sim::prelude::*;
 const PROGRAM: &str = env!("CARGO_BIN_EXE_full_raft");
 
 fn report(scenario: &str, bug: &str) -> String {
-    run(folder_with(&format!("full_raft/{scenario}")), PROGRAM, &format!("run a.json --inject {bug}"), 1)
+    let folder = folder_with(&format!("full_raft/{scenario}"));
+    run(&folder, PROGRAM, &format!("run a.json --inject {bug}"), 1)
 }
 
 #[test]

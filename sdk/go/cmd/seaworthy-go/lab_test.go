@@ -32,7 +32,7 @@ func TestLabWithShim(t *testing.T) {
 		return tool(t, folder, append([]string{"lab", shim}, arguments...)...)
 	}
 	t.Run("correct", func(t *testing.T) {
-		lab(t, "sweep", scenario, "--seeds", "4", "--verify-determinism").
+		lab(t, "sweep", scenario, "--seeds", "4", "--verify-determinism", "--all-rows").
 			expect(0, `up to part D: heartbeats every 100ms, elections after (350|400)ms to 7\d0ms`, `snapshot installed \(\d`)
 		for _, part := range []string{"A", "B", "C"} {
 			lab(t, "--part", part, "--like-course", "sweep", "leader-changes", "--seeds", "4").expect(0, "ok: 4 runs")
