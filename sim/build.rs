@@ -52,7 +52,9 @@ fn main() -> io::Result<()> {
 fn guides(included: &Path) -> io::Result<String> {
     let contents = included.join("docs/SUMMARY.md");
     println!("cargo::rerun-if-changed={}", contents.display());
-    let (contents, mut part, mut list) = (fs::read_to_string(contents)?, "", String::new());
+    let contents = fs::read_to_string(contents)?;
+    let mut part = "";
+    let mut list = String::new();
     for line in contents.lines() {
         part = line.strip_prefix("# ").unwrap_or(part);
         let entry = line.trim().strip_prefix("- [").and_then(|rest| rest.strip_suffix(')')?.split_once("]("));

@@ -1,4 +1,4 @@
-//! Keeps previously released APIs working where the simulator itself has moved on to something else.
+//! Implements the released APIs that the simulator does not use itself.
 //!
 //! Nothing here has behaviour of its own. Former names point to the current ones, and a function that takes a released
 //! `Scenario` converts it to the private form, which covers the whole language, before calling the real implementation.

@@ -20,7 +20,8 @@ impl Selection<'_> {
     pub(super) fn add_late_messages(&mut self, read: OperationId) -> Option<String> {
         let run = self.run;
         let (arrived, replied) = run.operations.get(&read)?.served?;
-        let (node, steps) = (run.steps[replied].node?, &run.steps);
+        let steps = &run.steps;
+        let node = steps[replied].node?;
         if !matches!(steps[arrived].input, Input::Request(Some((_, RequestKind::Read(_))))) {
             return None;
         }

@@ -143,7 +143,8 @@ fn explanation<'a>(all: &'a [(String, String)], given: &str) -> Option<&'a (Stri
 
 /// The text to print. A guide never hides another name, not even one of the user's properties or bugs.
 fn find(system: &SystemDescription, given: &str) -> Result<String, Error> {
-    let (all, program) = (explanations(system), program());
+    let all = explanations(system);
+    let program = program();
     match (explanation(&all, given), Guide::find(given)) {
         (Some((name, text)), None) => Ok(format!("{name}: {text}")),
         (Some((name, text)), Some(guide)) => Ok(format!(

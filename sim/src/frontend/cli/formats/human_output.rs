@@ -112,7 +112,8 @@ pub(crate) fn branches(output: &mut Output, summary: &Summary) -> io::Result<()>
 /// Prints the runs that exceeded a limit, so that their verdict is unknown.
 pub(crate) fn undecided(output: &mut Output, summary: &Summary) -> io::Result<()> {
     for run in &summary.undecided {
-        let (reason, command) = (summary.why_undecided(run), run.replay_command());
+        let reason = summary.why_undecided(run);
+        let command = run.replay_command();
         match reason.split_once('\n') {
             Some((headline, details)) => {
                 output.line(format_args!("{UNSURE}undecided, {headline}{UNSURE:#}"))?;

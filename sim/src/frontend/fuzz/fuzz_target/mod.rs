@@ -133,8 +133,9 @@ impl MessageOrders {
     /// Runs an input, and returns whether it may enter the corpus. `reach` gets the number of each of its facets.
     ///
     /// # Panics
-    /// If a property is violated, unless `SEAWORTHY_KNOWN` lists the cause. The failure is saved first. Also if a run does not repeat, or if the fuzzer makes its inputs without
-    /// [`Self::mutate`], so that none is valid.
+    /// If a property is violated, unless `SEAWORTHY_KNOWN` lists the cause. The failure is saved first.
+    ///
+    /// It also panics if a run does not repeat, or if no input is valid because the fuzzer never calls [`Self::mutate`].
     pub fn run(&mut self, bytes: &InputBytes, reach: &mut dyn FnMut(usize)) -> bool {
         self.try_run(bytes, reach).unwrap_or_else(|failure| panic!("{failure}"))
     }
@@ -311,7 +312,8 @@ mod tests {
 
     #[test]
     fn inputs_that_fail_for_a_known_cause_are_counted_and_do_not_end_the_search() {
-        let (folder, simulator) = (tempfile::tempdir().unwrap(), Simulator::default());
+        let folder = tempfile::tempdir().unwrap();
+        let simulator = Simulator::default();
         let bytes_of = |name: &str| {
             InputBytes(
                 crate::scenarios::bundled().iter().find(|entry| entry.stem() == name).unwrap().text.into(),

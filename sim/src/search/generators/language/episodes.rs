@@ -199,7 +199,8 @@ impl Script<'_> {
     }
 
     fn leader_returns(&mut self) {
-        let (first, victim) = (self.leader, self.victim);
+        let first = self.leader;
+        let victim = self.victim;
         if self.draw.one_in(2) {
             self.stale_tail();
             self.wait_for_catch_up();
@@ -366,7 +367,8 @@ impl Script<'_> {
             self.compact();
         }
         let node = self.draw.any_of(&newcomers);
-        let (newcomer, asked) = (vec![Target::Node(node)], Some(Target::Leader));
+        let newcomer = vec![Target::Node(node)];
+        let asked = Some(Target::Leader);
         if self.system.has(Feature::Learners) && !self.scenario.cluster.learners.contains(&node) {
             let (add, learn, remove) = (Vec::new(), newcomer.clone(), Vec::new());
             self.schedule.act(Action::ChangeMembership { add, learn, remove, node: asked });
