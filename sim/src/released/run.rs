@@ -7,6 +7,7 @@ use crate::injected_bug_search::BugSearch;
 use crate::protocol_coverage::Coverage;
 use crate::randomness::Randomness;
 use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 
 impl Simulator {
@@ -18,7 +19,7 @@ impl Simulator {
     /// Repeats a run in order to verify determinism. For a system in another process, the repeat uses a separate
     /// process for each node.
     pub fn run_again(&self, scenario: &Scenario, seed: u64) -> RunReport {
-        self.simulate_again(&scenario.current(), seed)
+        self.execute(RunRequest::new(&scenario.current(), seed).repeated()).0
     }
 
     /// Sends a run's inputs again to a system in another process, and describes the first output that differs, along
@@ -30,7 +31,7 @@ impl Simulator {
     /// Like [`run`](Self::run), but also returns the complete trace, history and actions, whose memory use grows with
     /// the length of the run.
     pub fn run_recorded(&self, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
-        self.simulate_recorded(&scenario.current(), seed)
+        self.execute(RunRequest::new(&scenario.current(), seed).recorded())
     }
 
     /// Runs `scenario` with random numbers from any source, such as a fuzzer's input. `seed` is only copied into the
@@ -42,7 +43,7 @@ impl Simulator {
         seed: u64,
         options: Options,
     ) -> (RunReport, Recording) {
-        self.simulate_with(&scenario.current(), random, seed, options)
+        self.execute(RunRequest::new(&scenario.current(), seed).with_random(random).with_options(options))
     }
 }
 

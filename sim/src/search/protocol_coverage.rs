@@ -1,13 +1,13 @@
 //! Protocol coverage: which messages arrived at nodes in which role, which changes of role happened, and how far terms
 //! and replicas were apart. It shows what a sweep has tested, and what it never reached.
 
-use crate::base::randomness::Randomness;
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Record, Recording};
 use crate::engine::world::Options;
 use crate::interface::replica::{MessageFacts, MessageKind};
 use crate::scenarios::Scenario;
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
@@ -54,7 +54,7 @@ impl Coverage {
     /// Makes a run, and records only what its coverage needs.
     pub(crate) fn of_new_run(simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Self) {
         let options = Options { record: true, details: false, ..Options::default() };
-        let (report, recording) = simulator.simulate_with(scenario, Randomness::seeded(seed), seed, options);
+        let (report, recording) = simulator.execute(RunRequest::new(scenario, seed).with_options(options));
         let coverage = Self::of(&report, &recording);
         (report, coverage)
     }

@@ -6,13 +6,16 @@ use super::Simulator;
 use crate::engine::report::{ReachedExt, RunReport, RunReportExt};
 use crate::engine::world::Options;
 use crate::scenarios::Scenario;
+use crate::simulator::RunRequest;
 
 impl Simulator {
     /// `report` is that of a run of `scenario` that was not recorded.
     pub(super) fn with_evidence_from_logs(&self, scenario: &Scenario, mut report: RunReport) -> RunReport {
         if report.fails() && report.evidence().depends_on_logs {
             let options = Options { details: false, ..Options::default() };
-            let (recorded, _) = self.run_recorded_in_any_process(scenario, report.seed, options);
+            let (recorded, _) = self.execute(
+                RunRequest::new(scenario, report.seed).with_options(options).recorded_in_any_process(),
+            );
             if recorded == report {
                 report.reached.internal_mut().evidence = Some(Box::new(recorded.evidence().clone()));
             }

@@ -1,6 +1,7 @@
 //! Runs one scenario with one seed, on any system.
 
 pub(crate) mod cpu_part;
+mod request;
 mod second_run;
 mod standbys;
 mod one_shots;
@@ -9,16 +10,15 @@ mod suite_controls;
 mod survey_runs;
 pub(crate) mod skipped_starts;
 
+pub(crate) use request::RunRequest;
+
 #[cfg(feature = "system-cli")]
 use crate::base::property::{Property, broken_rules::BrokenRules};
 use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
-use crate::engine::call_watcher::CallWatcher;
-#[cfg(feature = "system-cli")]
-use crate::engine::features::CollectedFeatures;
 use crate::engine::report::RunReport;
-use crate::engine::run::{ProcessUse, Settings};
-use crate::engine::trace::{Recording, RecordingLimit};
+use crate::engine::run::Settings;
+use crate::engine::trace::Recording;
 use crate::engine::world::Options;
 use crate::scenarios::journal::{self, NotedRun};
 use crate::scenarios::{Scenario, SystemDescription};
@@ -133,143 +133,37 @@ impl Simulator {
         &self.system
     }
 
-    /// Runs `scenario`, which must be valid for the system, with the random numbers of `seed`.
+    /// The report of a plain run of `scenario`, which must be valid for the system, with the evidence for its cause.
     pub(crate) fn simulate(&self, scenario: &Scenario, seed: u64) -> RunReport {
-        self.with_evidence_from_logs(scenario, self.simulate_for_verdict(scenario, seed))
+        self.execute(RunRequest::new(scenario, seed).with_cause()).0
     }
 
-    /// Like `simulate`, for a caller that needs no cause id, so a failed run isn't repeated to collect its logs.
-    pub(crate) fn simulate_for_verdict(&self, scenario: &Scenario, seed: u64) -> RunReport {
-        self.simulate_with(scenario, Randomness::seeded(seed), seed, Options::default()).0
-    }
-
-    /// Like `simulate_for_verdict`, with [`Settings::hides_refusals`] enabled.
-    pub(crate) fn simulate_hiding_refusals(&self, scenario: &Scenario, seed: u64) -> RunReport {
-        let settings = Settings { hides_refusals: true, ..self.settings(Options::default()) };
-        self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings).0
-    }
-
-    /// Executes a run so that it can be recorded with [`ProcessUse::KeptOutputs`] if it fails. The returned recording
-    /// contains only the run's coverage, and its records if `keeps_records` is set.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn run_for_sweep(
-        &self,
-        scenario: &Scenario,
-        seed: u64,
-        features: CollectedFeatures,
-        keeps_records: bool,
-    ) -> (RunReport, Recording) {
-        let settings = Settings {
-            process_use: ProcessUse::KeepOutputs { seed },
-            features: Some(features),
-            keeps_records,
-            ..self.settings(Options::default())
-        };
-        let (report, recording) = self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings);
-        (self.with_evidence_from_logs(scenario, report), recording)
-    }
-
-    /// Repeats a run in order to verify determinism. For a system in another process, the repeat uses a separate
-    /// process for each node.
-    pub(crate) fn simulate_again(&self, scenario: &Scenario, seed: u64) -> RunReport {
-        let Some(check) = self.determinism_check.clone() else { return self.simulate(scenario, seed) };
-        // Only the processes differ. This run must skip the same starts as the first, and make the same assumptions.
-        let run: Arc<Run> =
-            Arc::new(move |scenario, random, settings| check.run_again(scenario, random, settings));
-        Self { run, ..self.clone() }
-            .simulate_with(scenario, Randomness::seeded(seed), seed, Options::default())
-            .0
+    /// Makes a run. Every judged run goes through here, so that all of them make the same assumptions and control runs.
+    pub(crate) fn execute(&self, request: RunRequest<'_>) -> (RunReport, Recording) {
+        if request.is_repeat {
+            let request = RunRequest { is_repeat: false, ..request };
+            let Some(check) = self.determinism_check.clone() else {
+                return self.execute(request.with_cause());
+            };
+            let run: Arc<Run> =
+                Arc::new(move |scenario, random, settings| check.run_again(scenario, random, settings));
+            return Self { run, ..self.clone() }.execute(request);
+        }
+        let settings = request.settings(self.settings(request.options));
+        let RunRequest { scenario, seed, needs_cause, .. } = request;
+        let random = request.random.unwrap_or_else(|| Randomness::seeded(seed));
+        let noted = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), seed));
+        let (report, recording) = self.run_knowing_one_shots(scenario, &random, settings);
+        let report = self.with_suite_controls(scenario, &random, settings.declaration, report);
+        drop(noted);
+        let report = RunReport { seed, system: self.system.name.clone(), ..report };
+        (if needs_cause { self.with_evidence_from_logs(scenario, report) } else { report }, recording)
     }
 
     /// For a system in another process, the first output that differs when the inputs of this run are sent again, with the
     /// likely cause.
     pub(crate) fn find_difference(&self, scenario: &Scenario, seed: u64) -> Option<String> {
         self.determinism_check.as_ref()?.first_difference(scenario, seed, self.settings(Options::default()))
-    }
-
-    /// Like `simulate`, but also returns the complete trace, history and actions, whose memory use grows with the
-    /// length of the run.
-    pub(crate) fn simulate_recorded(&self, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
-        self.simulate_with(
-            scenario,
-            Randomness::seeded(seed),
-            seed,
-            Options { record: true, ..Options::default() },
-        )
-    }
-
-    /// As [`Simulator::simulate_recorded`], but of a long run only the end is kept.
-    pub(crate) fn run_recorded_within(
-        &self,
-        limit: RecordingLimit,
-        scenario: &Scenario,
-        seed: u64,
-    ) -> (RunReport, Recording) {
-        self.run_recorded_using(ProcessUse::NewToRecord, limit, scenario, seed)
-    }
-
-    pub(crate) fn run_recorded_using(
-        &self,
-        process_use: ProcessUse,
-        limit: RecordingLimit,
-        scenario: &Scenario,
-        seed: u64,
-    ) -> (RunReport, Recording) {
-        let settings = Settings {
-            process_use,
-            limit: Some(limit),
-            ..self.settings(Options { record: true, ..Options::default() })
-        };
-        self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings)
-    }
-
-    /// A recorded run of which only the end may be kept. A system in another process uses one that has started already.
-    pub(crate) fn run_recorded_in_any_process(
-        &self,
-        scenario: &Scenario,
-        seed: u64,
-        options: Options,
-    ) -> (RunReport, Recording) {
-        let (process_use, limit) = (ProcessUse::Any, Some(RecordingLimit::END_ONLY));
-        let settings = Settings { process_use, limit, ..self.settings(Options { record: true, ..options }) };
-        self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings)
-    }
-
-    /// The first steps of the same run, with the records of its trace and no text.
-    pub(crate) fn run_with_records(
-        &self,
-        scenario: &Scenario,
-        seed: u64,
-        max_steps: u64,
-        watcher: Option<&dyn CallWatcher>,
-    ) -> (RunReport, Recording) {
-        let options = Options { max_steps, ..Options::default() };
-        let settings = Settings { keeps_records: true, watcher, ..self.settings(options) };
-        self.run_with_settings(scenario, Randomness::seeded(seed), seed, settings)
-    }
-
-    /// Runs `scenario` with random numbers of any source, such as a fuzzer's input. `seed` is only copied into the report.
-    pub(crate) fn simulate_with(
-        &self,
-        scenario: &Scenario,
-        random: Randomness,
-        seed: u64,
-        options: Options,
-    ) -> (RunReport, Recording) {
-        self.run_with_settings(scenario, random, seed, self.settings(options))
-    }
-
-    fn run_with_settings(
-        &self,
-        scenario: &Scenario,
-        random: Randomness,
-        seed: u64,
-        settings: Settings<'_>,
-    ) -> (RunReport, Recording) {
-        let _noted = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), seed));
-        let (report, recording) = self.run_knowing_one_shots(scenario, &random, settings);
-        let report = self.with_suite_controls(scenario, &random, settings.declaration, report);
-        (RunReport { seed, system: self.system.name.clone(), ..report }, recording)
     }
 }
 

@@ -11,6 +11,7 @@ use crate::engine::report::{ReachedExt, RunReport, RunReportExt};
 use crate::engine::run::Settings;
 use crate::engine::world::Options;
 use crate::scenarios::Scenario;
+use crate::scenarios::model::Purpose;
 
 /// The longer wait lasts an hour, or so many times the time to recover.
 const LONGER_WAIT: Span = Span::seconds(3_600);
@@ -71,7 +72,7 @@ impl Simulator {
             }
             Ok(report.reached.internal().suite_course.as_deref().cloned().unwrap_or_default())
         };
-        let without_faults = run(&scenario.clone().without_faults(), without_faults)?;
+        let without_faults = run(&scenario.clone().without_faults(&[Purpose::Load]), without_faults)?;
         // A suite that hangs has had ten minutes already.
         let has_hung = failed.evidence().rule.is_some();
         if has_hung || without_faults.failure_without_faults.is_some() {

@@ -1,5 +1,6 @@
 //! What a system under test shows to the checkers, assumes of its links, and supports.
 
+use super::fault::ProtocolNeeds;
 use crate::base::fault::{FaultKind, frozen};
 use crate::base::property::Property;
 
@@ -163,19 +164,19 @@ pub impl Capabilities {
     /// Whether scenarios may include this kind of fault, for a system that isn't a server. Use `Declaration::supports`
     /// to cover every system.
     fn allows(&self, fault: FaultKind) -> bool {
-        let is_possible = match fault {
-            FaultKind::ChangeMembership => self.has(Feature::MembershipChanges),
-            FaultKind::TransferLeadership => self.has(Feature::LeadershipTransfer),
-            FaultKind::StepDown => self.has(Feature::StepDown),
-            FaultKind::TakeSnapshot => self.has(Feature::Snapshots),
-            FaultKind::Wipe | FaultKind::RestoreBackup => self.has(Feature::LostDisks),
-            FaultKind::CrashAt
-            | FaultKind::KillAt
-            | FaultKind::FailSync
-            | FaultKind::FillDisk
-            | FaultKind::CorruptDisk => self.has(Feature::Files),
-            FaultKind::Duplicate | FaultKind::Duplication => !self.assumes_no_duplicates,
-            _ => !fault.needs_server(),
+        let is_possible = match fault.facts().of_protocol {
+            // The design decides about versions.
+            ProtocolNeeds::Nothing | ProtocolNeeds::Upgrades | ProtocolNeeds::Downgrades => {
+                !fault.facts().needs_server()
+            }
+            ProtocolNeeds::Members => self.has(Feature::MembershipChanges),
+            ProtocolNeeds::Transfers => self.has(Feature::LeadershipTransfer),
+            ProtocolNeeds::StepDown => self.has(Feature::StepDown),
+            ProtocolNeeds::Snapshots => self.has(Feature::Snapshots),
+            ProtocolNeeds::LostDisks => self.has(Feature::LostDisks),
+            ProtocolNeeds::Files => self.has(Feature::Files),
+            ProtocolNeeds::Duplicates => !self.assumes_no_duplicates,
+            ProtocolNeeds::Never => false,
         };
         is_possible && !self.rules_out(fault)
     }

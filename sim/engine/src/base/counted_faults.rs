@@ -1,41 +1,15 @@
 //! The faults that a sum counts. Reports count other things under the same names.
 
-use crate::base::fault::FaultKind;
-use crate::base::host_fault::HostFault;
+pub use crate::base::fault::CountedAs;
+use crate::base::fault::FAULT_KINDS;
 use std::collections::BTreeMap;
-
-/// What a kind in the counts of faults is.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CountedAs {
-    /// The simulator has injected it.
-    Fault,
-    /// An injected fault has caused it.
-    Effect,
-    /// The end of a fault, rather than a new one.
-    Repair,
-    /// A behaviour that hosts have for a whole run. A run may meet one at thousands of calls.
-    Setting,
-}
 
 impl CountedAs {
     pub fn of(name: &str) -> Self {
-        use FaultKind::{
-            ClockDrift, Heal, LostName, LostWrites, RefusedDisk, RenameBeforeData, Restart, TornWrite,
-            ZeroTail,
-        };
-        let is = |kind: FaultKind| kind.name() == name;
-        if is(Heal) || is(Restart) {
-            Self::Repair
-        } else if [LostWrites, TornWrite, LostName, RenameBeforeData, ZeroTail, RefusedDisk]
-            .into_iter()
-            .any(is)
-        {
-            Self::Effect
-        } else if is(ClockDrift) || HostFault::ALL.iter().any(|fault| is(fault.kind())) {
-            Self::Setting
-        } else {
-            Self::Fault
-        }
+        FAULT_KINDS
+            .iter()
+            .find(|kind| kind.name() == name)
+            .map_or(Self::Fault, |kind| kind.facts().counted_as)
     }
 
     /// The counts that are of this sort.

@@ -1,11 +1,12 @@
 //! The one record of what a system shows, assumes, supports and promises.
 
+use super::fault::{MACHINE_REVISION, ProtocolNeeds, ServerNeeds};
 use super::invalid_field::InvalidField;
 use crate::base::capabilities::{Capabilities, CapabilitiesExt, Feature, Shows};
 use crate::base::design::DeclaredDesign;
 use crate::base::excuse::Excuse;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
-use crate::base::host_fault::{HostFault, MACHINE_REVISION};
+use crate::base::host_fault::HostFault;
 use crate::base::node_role::{FIXED_NODES_MAX, NodeRoles, name_of_node};
 use crate::base::property::{Need, Property, PropertyExt, Unchecked};
 use crate::base::server_design::DeclaredServer;
@@ -179,40 +180,23 @@ impl Declaration {
 
     /// Whether scenarios for the system may have this kind of fault.
     pub fn supports(&self, fault: FaultKind) -> bool {
-        if let FaultKind::Upgrade | FaultKind::Downgrade = fault {
+        let facts = fault.facts();
+        if let ProtocolNeeds::Upgrades | ProtocolNeeds::Downgrades = facts.of_protocol {
             let is_declared = self.design.upgrades && (fault == FaultKind::Upgrade || self.design.downgrades);
             return is_declared && self.gentlest_stop().is_some();
         }
         let Some(server) = &self.server else { return self.capabilities.allows(fault) };
-        let is_possible = match fault {
-            FaultKind::Kill | FaultKind::Stop | FaultKind::ResetConnections => true,
-            FaultKind::CutClient => self.has_clients,
-            FaultKind::Operate => !server.operator_commands.is_empty(),
-            // These are the same loss of power or of the process, at a chosen moment.
-            FaultKind::CrashAt | FaultKind::CrashMidStep => self.supports(FaultKind::Crash),
-            FaultKind::KillAt => self.supports(FaultKind::Kill),
-            FaultKind::TearWrite => self.supports(FaultKind::CrashAt) && self.supports(FaultKind::TornWrite),
-            FaultKind::InterruptStart | FaultKind::InterruptExchange => self.has_machine(),
-            FaultKind::HangSync => self.supports(FaultKind::SlowDisk),
-            FaultKind::ResetConnection => self.supports(FaultKind::ResetConnections),
-            // A large write arrives late, and in parts.
-            FaultKind::LimitBandwidth => {
-                self.supports(FaultKind::Latency) && self.supports(FaultKind::SplitRead)
-            }
-            // Every server has files.
-            FaultKind::FailSync | FaultKind::FillDisk | FaultKind::CorruptDisk => true,
-            FaultKind::Wipe => server.survives_lost_disk || server.changes_members,
-            FaultKind::ChangeMembership => server.changes_members,
-            FaultKind::WallClockForward | FaultKind::WallClockBack
-                if !self.supports(FaultKind::ClockJump) =>
-            {
-                false
-            }
-            _ => fault
-                .first_revision()
-                .map_or_else(|| self.capabilities.allows(fault), |first| first <= server.revision),
+        let is_possible = match facts.of_server {
+            ServerNeeds::AsProtocol => facts.first_revision.is_some() || self.capabilities.allows(fault),
+            ServerNeeds::Faults(others) => others.iter().all(|other| self.supports(*other)),
+            ServerNeeds::Clients => self.has_clients,
+            ServerNeeds::Commands => !server.operator_commands.is_empty(),
+            ServerNeeds::Machine => self.has_machine(),
+            ServerNeeds::Members => server.changes_members,
+            ServerNeeds::LostDisks => server.survives_lost_disk || server.changes_members,
         };
         is_possible
+            && facts.first_revision <= Some(server.revision)
             && !self.capabilities.rules_out(fault)
             && !server.unsupported_faults.iter().any(|name| name == fault.name())
     }
@@ -232,7 +216,7 @@ impl Declaration {
     pub fn has_wall_clock(&self) -> bool {
         self.server
             .as_ref()
-            .is_some_and(|server| FaultKind::WallClockBack.first_revision() <= Some(server.revision))
+            .is_some_and(|server| FaultKind::WallClockBack.facts().first_revision <= Some(server.revision))
     }
 
     /// Whether the system is a server whose hosts simulate a whole machine, as a system file's do.

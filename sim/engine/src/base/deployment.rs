@@ -1,6 +1,6 @@
 //! What a system file says about the nodes of one role: their supervisor, their faults, and their place in the order of starts.
 
-use super::fault::FaultKind;
+use super::fault::{FaultKind, Scope};
 use seaworthy_protocol::commands::RestartPolicy;
 use seaworthy_protocol::commands::services::Milestone;
 use serde::{Deserialize, Serialize};
@@ -52,50 +52,12 @@ impl Deployment {
     /// Whether the role's nodes are exempt from this fault, because the fault or one of its parts is listed as
     /// unsupported.
     pub fn rules_out(&self, fault: FaultKind) -> bool {
-        let is_named = |name: &String| name == fault.name() || name == NETWORK && fault.is_of_links();
-        self.unsupported_faults.iter().any(is_named) || fault.parts().iter().any(|part| self.rules_out(*part))
-    }
-}
-
-impl FaultKind {
-    /// The faults that it cannot happen without.
-    const fn parts(self) -> &'static [Self] {
-        match self {
-            Self::CrashAt | Self::CrashMidStep | Self::Wipe | Self::RestoreBackup | Self::CorruptDisk => {
-                &[Self::Crash]
+        let is_named = |wanted: &str| self.unsupported_faults.iter().any(|name| name == wanted);
+        is_named(fault.name())
+            || match fault.facts().scope {
+                Scope::Run => false,
+                Scope::Links => is_named(NETWORK),
+                Scope::Node(parts) => parts.iter().any(|part| self.rules_out(*part)),
             }
-            Self::KillAt => &[Self::Kill],
-            Self::TearWrite => &[Self::CrashAt, Self::LostWrites],
-            Self::UnorderedNames => &[Self::SyncWithoutNames],
-            Self::HangSync => &[Self::SlowDisk],
-            Self::ResetConnection => &[Self::ResetConnections],
-            Self::LimitBandwidth => &[Self::Latency],
-            Self::WallClockForward | Self::WallClockBack => &[Self::ClockJump],
-            _ => &[],
-        }
-    }
-
-    const fn is_of_links(self) -> bool {
-        use FaultKind::*;
-        matches!(self, Partition | Cut | Sever | Isolate | Clog | CutClient | ResetConnections)
-            || matches!(self, Loss | Duplication | Latency | Drop | Duplicate)
-    }
-
-    /// Whether individual nodes can be exempted from this kind. The remaining kinds are repairs, consequences of
-    /// another fault, or settings for a whole run.
-    pub const fn can_spare_a_role(self) -> bool {
-        use FaultKind::*;
-        self.is_of_links()
-            || !self.parts().is_empty()
-            || matches!(self, Crash | Kill | Stop | Pause | InterruptStart | Operate | ClockJump | ClockDrift)
-            || matches!(
-                self,
-                SlowDisk | FailSync | FillDisk | RenameBeforeData | SyncWithoutNames | RangeSync | ZeroTail
-            )
-            || matches!(self, LostWrites | InterruptExchange)
-            || matches!(
-                self,
-                Leftovers | UptimeReset | DistinctHosts | SmallBuffers | CoarseFileTimes | ReusedInodes
-            )
     }
 }

@@ -9,13 +9,41 @@
 //! rows before `added:` are also those of the [`frozen`] enums, which are released. `CONTRIBUTING.md` in the repository says how to
 //! add a fault.
 
+/// Declares the conversions between an enum without data and its frozen form.
+macro_rules! conversions {
+    ($name:ident: $($variant:ident)*) => {
+        impl $name {
+            pub(crate) const fn of_frozen(frozen: frozen::$name) -> Self {
+                match frozen {
+                    $(frozen::$name::$variant => Self::$variant,)*
+                }
+            }
+
+            /// `None` for an added row.
+            pub(crate) const fn frozen(self) -> Option<frozen::$name> {
+                match self {
+                    $(Self::$variant => Some(frozen::$name::$variant),)*
+                    _ => None,
+                }
+            }
+        }
+    };
+}
+
+mod kinds;
+mod kind_facts;
+
+pub use kind_facts::CountedAs;
+pub(crate) use kind_facts::{MACHINE_REVISION, ProtocolNeeds, Scope, ServerNeeds};
+pub use kinds::{FAULT_KINDS, FaultKind};
+
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The released forms of the types of this module.
 pub mod frozen {
     pub use super::frozen_faults::{FAULTS, Fault};
-    pub use super::frozen_kinds::{FAULT_KINDS, FaultKind};
+    pub use super::kinds::frozen_kinds::{FAULT_KINDS, FaultKind};
 
     /// The properties of a fault, which are the columns of its table.
     #[derive(Clone, Copy, Debug)]
@@ -39,27 +67,6 @@ pub struct FaultProperties {
     pub needs_files: bool,
     pub swarm_weight: u32,
     pub(crate) counted_as: &'static [FaultKind],
-}
-
-/// Declares the conversions between an enum without data and its frozen form.
-macro_rules! conversions {
-    ($name:ident: $($variant:ident)*) => {
-        impl $name {
-            pub(crate) const fn of_frozen(frozen: frozen::$name) -> Self {
-                match frozen {
-                    $(frozen::$name::$variant => Self::$variant,)*
-                }
-            }
-
-            /// `None` for an added row.
-            pub(crate) const fn frozen(self) -> Option<frozen::$name> {
-                match self {
-                    $(Self::$variant => Some(frozen::$name::$variant),)*
-                    _ => None,
-                }
-            }
-        }
-    };
 }
 
 /// Declares both forms of [`Fault`] from its table. A row may leave out the columns that have their default.
@@ -198,214 +205,6 @@ faults! {
     CutClient { counted_as: &[FaultKind::CutClient] },
     /// Runs one of the server's operator commands, chosen at random, against a random node.
     Operate { counted_as: &[FaultKind::Operate] },
-}
-
-/// Declares both forms of [`FaultKind`] from its table of variants and names.
-macro_rules! fault_kinds {
-    (frozen: $($(#[doc = $about:literal])+ $kind:ident = $name:literal,)* ; added: $($added:tt)*) => {
-        fault_kinds!(declare: $($(#[doc = $about])+ $kind = $name,)* $($added)*);
-        fault_kinds!(describe: $($(#[doc = $about])+ $kind = $name,)* $($added)*);
-        conversions!(FaultKind: $($kind)*);
-
-        mod frozen_kinds {
-            fault_kinds!(declare: $($(#[doc = $about])+ $kind = $name,)*);
-        }
-    };
-    (describe: $($(#[doc = $about:literal])+ $kind:ident = $name:literal,)*) => {
-        impl FaultKind {
-            /// The comment of its row, for `docs/faults.md`.
-            pub fn description(self) -> &'static str {
-                match self {
-                    $(Self::$kind => concat!($($about),+).trim_start(),)*
-                }
-            }
-        }
-    };
-    (declare: $($(#[$about:meta])* $kind:ident = $name:literal,)*) => {
-        /// A kind of fault or repair, as reports count it.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-        pub enum FaultKind {
-            $($(#[$about])* $kind,)*
-        }
-
-        /// All kinds, in the order of the table.
-        pub const FAULT_KINDS: &[FaultKind] = &[$(FaultKind::$kind),*];
-
-        impl FaultKind {
-            /// The name in reports. It must not change its meaning.
-            pub const fn name(self) -> &'static str {
-                match self {
-                    $(Self::$kind => $name,)*
-                }
-            }
-        }
-    };
-}
-
-fault_kinds! {
-    frozen:
-    /// The nodes are split into groups that cannot reach each other.
-    Partition = "partition",
-    /// Links are cut in one direction. TCP connections stall in both directions.
-    Cut = "cut",
-    /// The links between two sets of nodes are cut while all others stay up, which creates a partial partition.
-    Sever = "sever",
-    /// All of a node's links are cut.
-    Isolate = "isolate",
-    /// All messages to and from a node are held back, and delivered later.
-    Clog = "clog",
-    /// Cut links are restored.
-    Heal = "heal",
-    /// A node loses power. Its unsynced writes may be lost.
-    Crash = "crash",
-    /// A node loses power partway through a step, after only some of the step's writes and messages have gone out.
-    CrashMidStep = "crash_mid_step",
-    /// A node loses power at a chosen disk operation.
-    CrashAt = "crash_at",
-    /// A node's process is killed at a chosen disk operation. Its unsynced writes survive.
-    KillAt = "kill_at",
-    /// A power loss destroys unsynced writes.
-    LostWrites = "lost_writes",
-    /// Only part of a write survives a power loss.
-    TornWrite = "torn_write",
-    /// A power loss undoes the creation, renaming or deletion of a file.
-    LostName = "lost_name",
-    /// A node that is down starts again.
-    Restart = "restart",
-    /// A node is frozen, and later resumes. Its messages and timers wait.
-    Pause = "pause",
-    /// A node's syncs take longer.
-    SlowDisk = "slow_disk",
-    /// A sync fails with an I/O error.
-    FailSync = "fail_sync",
-    /// A disk is full, so writes that need more space fail.
-    FillDisk = "fill_disk",
-    /// Durable data is damaged: a bit is flipped, a sector is zeroed, or a file is truncated or deleted.
-    CorruptDisk = "corrupt_disk",
-    /// A node refuses to start from its damaged disk, and stays down.
-    RefusedDisk = "refused_disk",
-    /// A node's clock jumps forward. On a server's host, the monotonic clock jumps too.
-    ClockJump = "clock_jump",
-    /// A node's election timeout expires immediately.
-    Campaign = "campaign",
-    /// The operator adds or removes a member.
-    ChangeMembership = "change_membership",
-    /// The operator tells the leader to hand over to another node.
-    TransferLeadership = "transfer_leadership",
-    /// The operator tells the leader to step down.
-    StepDown = "step_down",
-    /// The operator tells a node to take a snapshot.
-    TakeSnapshot = "take_snapshot",
-    /// A node's disk is erased.
-    Wipe = "wipe",
-    /// A node's disk is replaced with an older copy.
-    RestoreBackup = "restore_backup",
-    /// The probability of message loss changes during the run.
-    Loss = "loss",
-    /// The probability of message duplication changes during the run.
-    Duplication = "duplication",
-    /// Message latency changes during the run.
-    Latency = "latency",
-    /// A message between nodes is lost at random.
-    Drop = "drop",
-    /// A message between nodes arrives twice. For servers, this applies only to UDP.
-    Duplicate = "duplicate",
-    /// A message between nodes is lost because its link is full.
-    Overflow = "overflow",
-    /// A message between a client and a node is lost at random.
-    ClientDrop = "client_drop",
-    /// One of the scenario's rules drops, delays or duplicates a message.
-    Rule = "rule",
-    ;
-    added:
-    /// A node's process is killed, as with `kill -9`. Its unsynced writes survive.
-    Kill = "kill",
-    /// A node receives SIGTERM.
-    Stop = "stop",
-    /// All of a node's TCP connections are reset.
-    ResetConnections = "reset_connections",
-    /// A client is cut off from some or all nodes.
-    CutClient = "cut_client",
-    /// The operator runs one of the server's operator commands.
-    Operate = "operate",
-    /// A node restarts on the new version.
-    Upgrade = "upgrade",
-    /// A node restarts on the old version.
-    Downgrade = "downgrade",
-    /// A host's wall clock moves forward.
-    WallClockForward = "wall_clock_forward",
-    /// A host's wall clock moves back.
-    WallClockBack = "wall_clock_back",
-    /// A host's clocks run too fast or too slow.
-    ClockDrift = "clock_drift",
-    /// A file was renamed over another, and the new name survived a power loss, but the data did not.
-    RenameBeforeData = "rename_before_data",
-    /// A sync did not make earlier changes to file names durable.
-    SyncWithoutNames = "sync_without_names",
-    /// A sync of a range did not make the file's other pages durable.
-    RangeSync = "range_sync",
-    /// A power loss left a file ending in zeros.
-    ZeroTail = "zero_tail",
-    /// A write to a stream was sent in two parts.
-    SplitRead = "split_read",
-    /// A write to a stream filled the socket's buffer.
-    ShortWrite = "short_write",
-    /// A closed connection is still holding its port.
-    TimeWait = "time_wait",
-    /// A datagram was refused.
-    RefusedDatagram = "refused_datagram",
-    /// A keep-alive probe went unanswered.
-    KeepAliveProbes = "keep_alive_probes",
-    /// A process handled events before its overdue timers.
-    LateTimers = "late_timers",
-    /// A program started on a machine that preserves process ids and file times.
-    RealMachine = "real_machine",
-    /// A program started with in-memory files that an earlier program left behind.
-    Leftovers = "leftovers",
-    /// A host's monotonic clock was reset.
-    UptimeReset = "uptime_reset",
-    /// A program started on a host with its own uptime and its own order of directory entries.
-    DistinctHosts = "distinct_hosts",
-    /// A writer filled a TCP connection's small buffer.
-    SmallBuffers = "small_buffers",
-    /// A file's timestamp was rounded down.
-    CoarseFileTimes = "coarse_file_times",
-    /// A new file reused the inode number of a deleted one.
-    ReusedInodes = "reused_inodes",
-    /// A sync hangs for a given time, and then succeeds.
-    HangSync = "hang_sync",
-    /// A node loses power during a write, which survives only up to a sector boundary.
-    TearWrite = "tear_write",
-    /// The TCP connections between a node and its peers are throttled.
-    LimitBandwidth = "limit_bandwidth",
-    /// One TCP connection between two nodes is reset.
-    ResetConnection = "reset_connection",
-    /// A node is stopped, killed or paused, or loses power, at a chosen system call while it starts up.
-    InterruptStart = "interrupt_start",
-    /// A sync did not make other files' earlier names durable, or a power loss undid a name that ext4 would have kept.
-    UnorderedNames = "unordered_names",
-    /// A DNS answer left out a node that is not running.
-    ContainerDns = "container_dns",
-    /// A chosen request between two nodes is interrupted: the request is lost, its reply is lost or late, or the caller is killed
-    /// before the reply arrives.
-    InterruptExchange = "interrupt_exchange",
-}
-
-impl FaultKind {
-    /// Whether this fault needs a process with its own sockets, and so applies only to servers.
-    pub const fn needs_server(self) -> bool {
-        matches!(self, Self::Kill | Self::Stop | Self::ResetConnections | Self::CutClient | Self::Operate)
-            || matches!(
-                self,
-                Self::HangSync
-                    | Self::TearWrite
-                    | Self::LimitBandwidth
-                    | Self::ResetConnection
-                    | Self::InterruptStart
-                    | Self::InterruptExchange
-            )
-            || self.first_revision().is_some()
-    }
 }
 
 #[cfg(test)]

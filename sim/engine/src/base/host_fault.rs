@@ -1,5 +1,6 @@
 //! The ways in which Linux is harder than the default host of a server. A scenario switches each on for a whole run.
 
+use super::fault::MACHINE_REVISION;
 use crate::base::fault::FaultKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -57,13 +58,10 @@ host_faults! {
     ContainerDns: "As with Docker, the names of an application's service resolve only to the nodes that are running.",
 }
 
-/// The revision of the protocol of servers that adds the machine of a host. Only Linux programs have one.
-pub(crate) const MACHINE_REVISION: u32 = 4;
-
 impl HostFault {
     /// Whether only a host with a machine has it.
     pub const fn needs_machine(self) -> bool {
-        matches!(self.kind().first_revision(), Some(MACHINE_REVISION))
+        matches!(self.kind().facts().first_revision, Some(MACHINE_REVISION))
     }
 
     /// Whether a host without it can fail a correct program. Then no search for a simpler scenario takes it away.
@@ -85,38 +83,6 @@ impl HostFault {
     }
 }
 
-impl FaultKind {
-    /// The first revision of the server protocol that can simulate this fault. Returns `None` unless it is a host fault
-    /// or a wall clock fault.
-    pub const fn first_revision(self) -> Option<u32> {
-        match self {
-            Self::RenameBeforeData
-            | Self::SyncWithoutNames
-            | Self::ZeroTail
-            | Self::SplitRead
-            | Self::ClockDrift => Some(1),
-            Self::RangeSync
-            | Self::ShortWrite
-            | Self::TimeWait
-            | Self::RefusedDatagram
-            | Self::KeepAliveProbes
-            | Self::LateTimers
-            | Self::WallClockForward
-            | Self::WallClockBack => Some(2),
-            Self::RealMachine
-            | Self::Leftovers
-            | Self::UptimeReset
-            | Self::DistinctHosts
-            | Self::SmallBuffers
-            | Self::CoarseFileTimes
-            | Self::ReusedInodes
-            | Self::UnorderedNames
-            | Self::ContainerDns => Some(MACHINE_REVISION),
-            _ => None,
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -126,7 +92,7 @@ mod tests {
     fn a_host_fault_has_the_same_name_in_scenarios_and_in_declarations() {
         for fault in HostFault::ALL {
             assert_eq!(serialized_name(fault), fault.kind().name());
-            assert!(fault.kind().needs_server(), "{fault:?}");
+            assert!(fault.kind().facts().needs_server(), "{fault:?}");
         }
     }
 }

@@ -4,6 +4,7 @@ use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::scenarios::Scenario;
 use crate::search::generators::{FULL_RAFT, SWARM};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 
 pub(crate) fn run(scenario: &Scenario, seed: u64) -> RunReport {
@@ -11,7 +12,7 @@ pub(crate) fn run(scenario: &Scenario, seed: u64) -> RunReport {
 }
 
 pub(crate) fn run_recorded(scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
-    Simulator::default().simulate_recorded(scenario, seed)
+    Simulator::default().execute(RunRequest::new(scenario, seed).recorded())
 }
 
 /// The scenario of the swarm.

@@ -11,6 +11,7 @@ use crate::output::viewer;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::shrink;
 use crate::search::sweep::{ExaminedRun, Failure, Outcome, Source, compare_with_controls, explanation};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::fs;
 use std::num::NonZeroUsize;
@@ -109,8 +110,8 @@ fn save_shrunk(
     };
     let shrunk = shrink::shrink(scenario, seed, &options).ok()?;
     let regression = shrunk.regression(simulator, &|| 2 * SHRINK_TIME <= started.elapsed());
-    let (report, mut recording) =
-        simulator.run_recorded_within(RecordingLimit::END_ONLY, &regression, shrunk.seed);
+    let (report, mut recording) = simulator
+        .execute(RunRequest::new(&regression, shrunk.seed).recorded_within(RecordingLimit::END_ONLY));
     // This stays if shrinking has removed the old version.
     recording.internal_mut().with_one_version.clone_from(&whole.internal().with_one_version);
     compare_with_controls(simulator, &regression, &report, &mut recording);

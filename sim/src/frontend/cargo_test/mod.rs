@@ -41,6 +41,7 @@ use crate::output::outline::outline;
 use crate::scenarios::model::frozen::{Scenario, ScenarioExt};
 use crate::search::generators::{MESSAGE_ORDERS, SWARM, TRANSITIONS};
 use crate::search::sweep::{Batch, KnownFile};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use assertions::{Demands, check, find_violation};
 use demanded_marks::DemandedMarks;
@@ -411,7 +412,7 @@ impl Runs {
         match batches.as_deref() {
             Ok([batch, others @ ..]) if others.iter().all(is_control) => {
                 let scenario = batch.source.scenario(seed);
-                let (report, recording) = simulator.simulate_recorded(&scenario, seed);
+                let (report, recording) = simulator.execute(RunRequest::new(&scenario, seed).recorded());
                 outline(&scenario, &report, &recording)
             }
             Ok(all) => panic!("an outline needs one scenario or generator, but this sweep has {}", all.len()),

@@ -61,7 +61,7 @@ mod tests {
     use crate::scenarios::model::frozen::ScenarioExt;
     use crate::scenarios::parse;
     use crate::search::shrink::Size;
-    use crate::simulator::Simulator;
+    use crate::simulator::{RunRequest, Simulator};
 
     fn history_and_trace(recording: &Recording) -> Vec<u8> {
         let mut bytes = Vec::new();
@@ -77,8 +77,8 @@ mod tests {
             .map(|seed| crate::swarm::random_message_order::generate(seed).current());
         let long = (0..).map(generate).filter(|scenario| scenario.duration < Span::seconds(5));
         for scenario in short.chain(long.take(plain_or_gate(1, 3))) {
-            let (report, whole) = simulator.simulate_recorded(&scenario, 0);
-            let (again, end) = simulator.run_recorded_within(limit, &scenario, 0);
+            let (report, whole) = simulator.execute(RunRequest::new(&scenario, 0).recorded());
+            let (again, end) = simulator.execute(RunRequest::new(&scenario, 0).recorded_within(limit));
             assert_eq!(report, again);
             assert!(end.trace.len() < 1000 && end.internal().details.len() < 1000, "{}", scenario.name);
             assert!(history_and_trace(&whole) == history_and_trace(&end), "{}", scenario.name);
@@ -105,9 +105,10 @@ mod tests {
                 {"at": "899s", "do": {"invoke": {"client": 2, "command": "GET a", "node": 1}}}]}"#;
         let (simulator, scenario) = (Simulator::default(), parse("a.json", text).unwrap());
         let limit = RecordingLimit { lines: 1000, ..RecordingLimit::END_ONLY };
-        let (report, end) = simulator.run_recorded_within(limit, &scenario, 0);
+        let (report, end) = simulator.execute(RunRequest::new(&scenario, 0).recorded_within(limit));
         let explanation = Explanation::new(&report, &end).text_lines().join("\n");
-        let page = viewer::page(&scenario, &report, &simulator.simulate_recorded(&scenario, 0).1);
+        let page =
+            viewer::page(&scenario, &report, &simulator.execute(RunRequest::new(&scenario, 0).recorded()).1);
         for part in ["cut off from n2, n3 since 1.000000s", "n1 isolated", "asks SET a v", "The run is long"]
         {
             assert!(explanation.contains(part) && page.contains(part), "no {part:?} in {explanation}");

@@ -6,7 +6,7 @@ use crate::interface::replica::{MessageKind, MessageKindExt};
 use crate::scenarios::diagnostic::LIMIT;
 use crate::scenarios::diagnostic::json_path;
 use crate::scenarios::message_wording::{alternatives, quoted};
-use crate::scenarios::model::{Action, Predicate, Scenario};
+use crate::scenarios::model::{Predicate, Scenario};
 use crate::scenarios::{Diagnostics, Problem, Unused, UnusedPart};
 
 /// The warnings about `scenario`, which was read from the text of `file`; `None` if there are none.
@@ -73,7 +73,7 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
         },
         UnusedPart::NoTarget(position) => action(position, "no running node had this role at that time"),
         UnusedPart::NoChange(position) => {
-            action(position, why_no_change(&scenario.timeline[position].action))
+            action(position, scenario.timeline[position].action.facts().why_no_change)
         }
         UnusedPart::TooEarly(position) if scenario.shared_start.is_some() => {
             action(position, "the `shared_start` had not ended, which left it out")
@@ -141,35 +141,4 @@ fn short_kind_problem(unused: &Unused, kind: MessageKind, path: String) -> Probl
     };
     let message = format!("{} also stands for {names}", quoted(&kind.to_string()));
     Problem { code: "W0001", message, path, help: help.into() }
-}
-
-fn why_no_change(action: &Action) -> &'static str {
-    match action {
-        Action::Partition { .. }
-        | Action::CutClient { .. }
-        | Action::Cut { .. }
-        | Action::Sever { .. }
-        | Action::Isolate(_) => "these links were cut already",
-        Action::Heal {} => "no link was cut; `restart`, `resume` and `unclog` end other faults",
-        Action::Clog(_) => "its messages were held back already",
-        Action::Unclog {} => "no node was clogged",
-        Action::Restart(_) => "the node was running, or was shut down permanently; `crash` stops a node",
-        Action::Upgrade(_) | Action::Downgrade(_) => "the node was shut down permanently",
-        Action::Pause(_) | Action::PauseFor { .. } => "the node was down, or paused already",
-        Action::Resume(_) => "the node was not paused; a role can stand for another node than at the `pause`",
-        Action::ResetConnections(_) => "the node had no connection",
-        Action::ResetConnection { .. } => "the node had no connection with these peers",
-        Action::FillDisk(_) => "the disk was full already",
-        Action::FreeDisk(_) => "the disk was not full",
-        Action::Wipe(_) => "the node was shut down, or the cluster could not spare it for a replacement",
-        Action::RestoreBackup(_) => "the node had no backup; `back_up` makes one",
-        Action::TransferLeadership(_) | Action::StepDown {} => "there was no leader at that time",
-        Action::ChangeMembership { .. } => "the node was down, or had nothing to change",
-        Action::Crash(_)
-        | Action::Kill(_)
-        | Action::Operate { .. }
-        | Action::Campaign(_)
-        | Action::TakeSnapshot(_) => "the node was down",
-        _ => "the node was down, or had this fault already",
-    }
 }

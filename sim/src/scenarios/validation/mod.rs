@@ -173,7 +173,7 @@ impl Validator<'_> {
                 "remove this, or let the new version declare `downgrades`",
             ),
             Need::OldVersion => unreachable!("a system with upgrades has an old version"),
-            Need::Fault(kind) if kind.needs_server() && !is_server => {
+            Need::Fault(kind) if kind.facts().needs_server() && !is_server => {
                 let help = match kind {
                     FaultKind::Kill | FaultKind::Stop => r#"`{ "crash": 1 }` stops a node of any system"#,
                     _ => "remove this; only a server has its own host, connections and operator commands",
@@ -189,7 +189,7 @@ impl Validator<'_> {
             {
                 (format!("the fault `{}`, which is only for a system file", kind.name()), "remove this")
             }
-            Need::Fault(kind) if kind.first_revision() > server.map(|server| server.revision) => (
+            Need::Fault(kind) if kind.facts().first_revision > server.map(|server| server.revision) => (
                 format!("the fault `{}`, which its SDK lacks", kind.name()),
                 "remove this, or build the server with the SDK of this version",
             ),

@@ -7,12 +7,13 @@
 
 use super::language::draw::Odds::{AllButOneIn, OneIn};
 use super::language::lasting_faults::LastingFault;
-use super::language::schedule::{millis, repair_of, rule_for_all};
+use super::language::schedule::{millis, rule_for_all};
 use super::language::script::Script;
 use super::language::settings::Setting::*;
 use super::language::timed_runs::Operations;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
+use crate::scenarios::model::Lasting;
 use crate::scenarios::model::{Action, Distribution, Rule, Verdict};
 use crate::scenarios::scalar::Target;
 
@@ -171,7 +172,7 @@ impl Script<'_> {
 
     /// A fault, and at a later moment its repair, if it has one.
     fn fault_for_a_while(&mut self, moments: &mut Moments, fault: Action) {
-        let repair = repair_of(&fault);
+        let repair = fault.facts().begins.and_then(Lasting::repair);
         self.schedule.act(fault);
         if let Some(repair) = repair {
             let end = self.any_moment(moments).max(millis(self.schedule.now));

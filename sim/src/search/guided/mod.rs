@@ -28,6 +28,7 @@ use crate::scenarios::Diagnostics;
 use crate::search::generators::language::draw::Draw;
 use crate::search::injected_bug_search::{MAX_STEPS, run_within_limit};
 use crate::search::sweep::Mix;
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use branches::Branches;
 use continuation::calm;
@@ -216,6 +217,7 @@ fn run_with_records(
     FuzzInput { scenario, seed }: &FuzzInput,
     watcher: Option<&dyn CallWatcher>,
 ) -> (RunReport, Vec<(Time, Record)>) {
-    let (report, mut recording) = simulator.run_with_records(scenario, *seed, MAX_STEPS, watcher);
+    let (report, mut recording) =
+        simulator.execute(RunRequest::new(scenario, *seed).with_records(MAX_STEPS, watcher));
     (report, std::mem::take(&mut recording.internal_mut().records))
 }

@@ -6,13 +6,13 @@ pub mod detection_study;
 
 use crate::base::interleaving::{Need, run_tasks};
 use crate::base::property::Property;
-use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
 use crate::engine::report::{FoundViolation, RunReport};
 use crate::engine::world::Options;
 use crate::interface::replica::{InjectedBug, InjectedBugExt};
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Mix, Panic, SWARM, Source, SourceError, catch_panic};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::collections::BTreeSet;
 use std::fmt;
@@ -286,7 +286,7 @@ impl SearchResult {
 /// Runs `scenario` for at most [`MAX_STEPS`].
 pub(crate) fn run_within_limit(simulator: &Simulator, scenario: &Scenario, seed: u64) -> RunReport {
     let options = Options { max_steps: MAX_STEPS, ..Options::default() };
-    simulator.simulate_with(scenario, Randomness::seeded(seed), seed, options).0
+    simulator.execute(RunRequest::new(scenario, seed).with_options(options)).0
 }
 
 #[cfg(test)]

@@ -2,12 +2,12 @@
 
 use super::effort::STEPS_PER_START;
 use crate::base::property::Property;
-use crate::base::randomness::Randomness;
 use crate::base::time::{Span, Time};
 use crate::engine::report::{Cutoff, RunReport};
 use crate::engine::trace::Recording;
 use crate::engine::world::Options as WorldOptions;
 use crate::scenarios::model::Scenario;
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -93,11 +93,13 @@ impl CandidateRuns<'_> {
             let options = WorldOptions { max_steps: max_steps + 1, ..WorldOptions::default() };
             let report = if records {
                 self.recorded
-                    .insert(self.simulator.run_recorded_in_any_process(scenario, seed, options))
+                    .insert(self.simulator.execute(
+                        RunRequest::new(scenario, seed).with_options(options).recorded_in_any_process(),
+                    ))
                     .0
                     .clone()
             } else {
-                self.simulator.simulate_with(scenario, Randomness::seeded(seed), seed, options).0
+                self.simulator.execute(RunRequest::new(scenario, seed).with_options(options)).0
             };
             recent().0.insert(key, Box::new(report.clone()));
             Box::new(report)

@@ -4,10 +4,8 @@
 //! So a candidate keeps its cluster and its speeds, and must *meet* the expectation under the change that lets the
 //! original meet it.
 
-use super::size::is_repair;
 use crate::engine::report::{RunReport, Verdict};
-use crate::scenarios::model::{Action, Scenario};
-use crate::scenarios::scalar::Ppm;
+use crate::scenarios::model::{Purpose, Scenario};
 
 /// The number of seeds among which one is looked for that meets the expectation.
 const SEEDS: u64 = 16;
@@ -34,7 +32,7 @@ impl Control {
         let holds = |scenario: &Scenario, seed| run(scenario, seed).verdict == Verdict::Ok;
         match self {
             Self::WithoutBugs => holds(&scenario.without_bugs(), seed),
-            Self::WithoutFaults => holds(&without_faults(scenario), seed),
+            Self::WithoutFaults => holds(&with_requests_only(scenario), seed),
             Self::OtherSeed => (0..SEEDS).any(|seed| holds(scenario, seed)),
         }
     }
@@ -70,33 +68,20 @@ pub(super) fn misses_alike(
         Some(control) => control.holds(candidate, report.seed, run),
         // The expectation is missed without any faults, too. Whatever else goes must leave the result as it is.
         None => {
-            Scenario { duration: best.duration, ..without_faults(candidate) } == without_faults(best)
+            Scenario { duration: best.duration, ..with_requests_only(candidate) } == with_requests_only(best)
                 || run(best, report.seed).missed == report.missed
         }
     }
 }
 
 fn repairs(scenario: &Scenario) -> usize {
-    scenario.timeline.iter().filter(|event| is_repair(&event.action, scenario)).count()
+    scenario.timeline.iter().filter(|event| event.action.is_repair(scenario)).count()
 }
 
 /// The scenario with only the requests of clients and operators.
-fn without_faults(scenario: &Scenario) -> Scenario {
-    let mut calm =
-        Scenario { nemesis: Vec::new(), rules: Vec::new(), fault_points: Vec::new(), ..scenario.clone() };
-    calm.timeline.retain(|event| {
-        matches!(
-            event.action,
-            Action::Invoke { .. }
-                | Action::Campaign(_)
-                | Action::ChangeMembership { .. }
-                | Action::TransferLeadership(_)
-                | Action::TakeSnapshot(_)
-                | Action::Test { .. }
-                | Action::Operate { .. }
-        )
-    });
-    (calm.network.loss, calm.network.client_loss) = (Ppm::ZERO, Ppm::ZERO);
+fn with_requests_only(scenario: &Scenario) -> Scenario {
+    let mut calm = scenario.clone().without_faults(&[Purpose::Load, Purpose::Request]);
+    calm.expect.clone_from(&scenario.expect);
     calm.network.links.clear();
     calm
 }

@@ -6,7 +6,7 @@ use crate::base::time::{Span, Time};
 use crate::engine::network::{LossCause, Owner};
 use crate::engine::trace::{AppliedAction, Detail, MessageLabel, Record, Recording, RecordingExt};
 use crate::interface::replica::{MessageFacts, MessageKind, MessageKindExt};
-use crate::scenarios::model::{Action, FileFault, ReadModeName, Rule, Scenario, TimelineEvent, Verdict};
+use crate::scenarios::model::{Action, Lasting, ReadModeName, Rule, Scenario, TimelineEvent, Verdict};
 use crate::scenarios::scalar::Target;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
@@ -20,17 +20,8 @@ pub(super) fn timeline_of(actions: &[AppliedAction], recovery_check: bool) -> Ve
     let mut in_force: Vec<&AppliedAction> = Vec::new();
     for applied in actions.iter().filter(|applied| recovery_check || applied.owner != Owner::RecoveryCheck) {
         events.push(TimelineEvent { at: applied.at - Time::ZERO, action: applied.action.clone() });
-        let cuts = |action: &Action| {
-            matches!(
-                action,
-                Action::Partition { .. }
-                    | Action::Cut { .. }
-                    | Action::Sever { .. }
-                    | Action::Isolate(_)
-                    | Action::CutClient { .. }
-            )
-        };
-        let clogs = |action: &Action| matches!(action, Action::Clog(_));
+        let cuts = |action: &Action| action.facts().begins == Some(Lasting::Cut);
+        let clogs = |action: &Action| action.facts().begins == Some(Lasting::Clogged);
         let undone: Option<&dyn Fn(&Action) -> bool> = match applied.action {
             Action::Heal {} => Some(&cuts),
             Action::Unclog {} => Some(&clogs),
@@ -58,13 +49,10 @@ pub(super) fn timeline_of(actions: &[AppliedAction], recovery_check: bool) -> Ve
 pub(super) fn healing(recording: &Recording) -> Vec<TimelineEvent> {
     let healed = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)));
     let Some(at) = healed.map(|line| line.at - Time::ZERO) else { return Vec::new() };
-    let undone = recording.internal().applied.iter().filter_map(|applied| match &applied.action {
-        Action::Pause(node) => Some(Action::Resume(*node)),
-        Action::FillDisk(node) | Action::FileFault { node, fault: FileFault::FillDisk, .. } => {
-            Some(Action::FreeDisk(*node))
-        }
-        _ => None,
-    });
+    let begun = recording.internal().applied.iter().filter_map(|applied| applied.action.facts().begins);
+    let undone = begun
+        .filter(|it| matches!(it, Lasting::Paused(_) | Lasting::FullDisk(_)))
+        .filter_map(Lasting::repair);
     let mut actions: Vec<Action> = Vec::new();
     for action in undone.chain([Action::Heal {}, Action::Unclog {}, Action::Restart(vec![Target::All])]) {
         if !actions.contains(&action) {

@@ -13,6 +13,7 @@ use crate::scenarios::Scenario;
 use crate::scenarios::model::Expectation;
 use crate::scenarios::scalar::MAX_SPAN;
 use crate::search::similar_runs::with_places;
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use seaworthy_protocol::commands::STALL_POINTS;
 
@@ -32,8 +33,10 @@ impl ShrunkScenario {
         if !scenario.expect.iter().any(Expectation::is_violation) {
             return None;
         }
-        let (report, recording) =
-            catch_panic(|| simulator.run_recorded_within(RecordingLimit::END_ONLY, scenario, seed)).ok()?;
+        let (report, recording) = catch_panic(|| {
+            simulator.execute(RunRequest::new(scenario, seed).recorded_within(RecordingLimit::END_ONLY))
+        })
+        .ok()?;
         let property = report.violated().filter(|property| scenario.expects_violation_of(*property))?;
         let size = Size::of_run(scenario, &report, &recording);
         (labelled(simulator.system(), scenario.clone(), property, &report).claim == scenario.claim).then(
@@ -97,8 +100,8 @@ impl ShrunkScenario {
         }
         // The place of a stall outlasts a change of the program, which the choice of a seed does not.
         if scenario.fault_points.iter().any(|rule| STALL_POINTS.contains(&&*rule.name)) {
-            let (_, recording) =
-                simulator.run_recorded_within(RecordingLimit::END_ONLY, &scenario, self.seed);
+            let (_, recording) = simulator
+                .execute(RunRequest::new(&scenario, self.seed).recorded_within(RecordingLimit::END_ONLY));
             let placed = with_places(&scenario, &recording.internal().stalls);
             if placed != scenario {
                 let seeds = [self.seed].into_iter().chain(self.other_seeds(stop));

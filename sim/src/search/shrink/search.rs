@@ -15,14 +15,13 @@ use super::trials::{Failing, Outcome, Trial, outcomes};
 use super::{Failure, Options, Premise, Progress, ShrinkError};
 use crate::base::interruption::has_ended_a_run;
 use crate::base::property::Property;
-use crate::base::randomness::Randomness;
 use crate::base::time::{Span, Time};
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Recording, RecordingExt};
-use crate::engine::world::Options as WorldOptions;
 use crate::interface::custom_property::When;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::sweep::catch_panic;
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
@@ -83,7 +82,7 @@ impl<'a> Search<'a> {
         let (simulator, panics) = (options.simulator, |panic| ShrinkError::Panics { seed, panic });
         let run = |scenario: &Scenario, seed| {
             let scenario = ending_at_first_violation(scenario);
-            simulator.simulate_with(&scenario, Randomness::seeded(seed), seed, WorldOptions::default())
+            simulator.execute(RunRequest::new(&scenario, seed))
         };
         let first_run = || match has_slow_runs {
             true => record(simulator, &ending_at_first_violation(scenario), seed),
@@ -474,5 +473,5 @@ impl<'a> Search<'a> {
 }
 
 fn record(simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
-    simulator.run_recorded_in_any_process(scenario, seed, WorldOptions::default())
+    simulator.execute(RunRequest::new(scenario, seed).recorded_in_any_process())
 }

@@ -64,29 +64,10 @@ impl Size {
     }
 }
 
-/// Whether an action ends a fault of this scenario.
-pub(super) fn is_repair(action: &Action, scenario: &Scenario) -> bool {
-    match action {
-        Action::Heal {}
-        | Action::Unclog {}
-        | Action::Restart(_)
-        | Action::Resume(_)
-        | Action::FreeDisk(_) => true,
-        Action::Loss(loss) => *loss <= scenario.network.loss,
-        Action::Latency(latency) => *latency == scenario.network.latency,
-        Action::SlowDisk { sync, .. } => *sync == scenario.disk.sync,
-        _ => false,
-    }
-}
-
 /// How many of the [`Size::faults`] of a run are repairs.
 pub(super) fn repairs_of_run(scenario: &Scenario, recording: &Recording) -> u64 {
-    let ends_fault = |action: &Action| match action {
-        Action::Duplicate(share) => *share <= scenario.network.duplicate,
-        _ => is_repair(action, scenario),
-    };
     let applied = recording.internal().applied.iter();
-    applied.filter(|it| it.owner != Owner::RecoveryCheck && ends_fault(&it.action)).count() as u64
+    applied.filter(|it| it.owner != Owner::RecoveryCheck && it.action.is_repair(scenario)).count() as u64
 }
 
 /// The steps of a run after its faults have ended.

@@ -6,6 +6,7 @@ use crate::base::randomness::Stream;
 use crate::base::time::Span;
 use crate::engine::report::{ReachedExt, RunReport};
 use crate::scenarios::{Scenario, parse};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
@@ -34,7 +35,9 @@ fn shrunk(
     let simulator = Simulator::new(system, move |scenario, random, settings| {
         let with_bug =
             Scenario { injected: Vec::from_iter(bug(scenario).map(Into::into)), ..scenario.clone() };
-        let (mut report, recording) = raft.simulate_with(&with_bug, random.clone(), 0, settings.options);
+        let (mut report, recording) = raft.execute(
+            RunRequest::new(&with_bug, 0).with_random(random.clone()).with_options(settings.options),
+        );
         change(scenario, &mut report);
         if !settings.options.record {
             noted.lock().unwrap().push((scenario.clone(), random.word(Stream::Swarm), report.clone()));

@@ -7,6 +7,7 @@ use crate::engine::trace::RecordingExt;
 use crate::scenarios::SystemDescription;
 use crate::scenarios::model::{Action, FileFault, TimelineEvent};
 use crate::scenarios::scalar::Target;
+use crate::simulator::RunRequest;
 
 /// After the name of a scenario file, and before a number, this selects the scenario with a crash at that point.
 pub(crate) const CRASH_POINT: &str = "#crash=";
@@ -60,7 +61,8 @@ impl Source {
     ) -> Result<u32, String> {
         let never = self.with_crash_point(u32::MAX, simulator.system())?;
         let random = crate::base::randomness::Randomness::seeded(seed);
-        let (_, recording) = simulator.simulate_with(&never.scenario(seed), random, seed, Default::default());
+        let (_, recording) =
+            simulator.execute(RunRequest::new(&never.scenario(seed), seed).with_random(random));
         Ok(recording.internal().file_operations)
     }
 }

@@ -18,6 +18,7 @@ use crate::output::explanation::Explanation;
 use crate::output::explanation::explanation_text;
 use crate::scenarios::journal;
 use crate::search::generators::has_fault_in_first_start;
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::borrow::Cow;
 use std::path::{Path, PathBuf};
@@ -95,7 +96,11 @@ impl<'a> ExaminedRun<'a> {
         let Outcome::Finished(report) = &self.outcome else { return };
         let _noted = journal::begin_named(self.source.argument(), self.seed);
         match catch_panic(|| {
-            self.simulator.run_recorded_using(process_use, limit, &self.source.scenario(self.seed), self.seed)
+            self.simulator.execute(
+                RunRequest::new(&self.source.scenario(self.seed), self.seed)
+                    .recorded_within(limit)
+                    .using(process_use),
+            )
         }) {
             Ok((second, recording))
                 if second == *report || report.fails() && is_repetition(report, &second) =>
@@ -312,8 +317,9 @@ fn not_deterministic(
     }
     let scenario = source.scenario(seed);
     let compare = || {
-        let [one, other] =
-            [(); 2].map(|()| simulator.run_recorded_within(RecordingLimit::END_ONLY, &scenario, seed).1);
+        let [one, other] = [(); 2].map(|()| {
+            simulator.execute(RunRequest::new(&scenario, seed).recorded_within(RecordingLimit::END_ONLY)).1
+        });
         match compare_traces(&one.trace, &other.trace) {
             _ if one.internal().omitted.until.or(other.internal().omitted.until).is_some() => {
                 "the run is too long to compare its traces: give it a shorter duration".into()

@@ -7,11 +7,8 @@ use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::engine::report::{RunReport, RunReportExt, Verdict};
 use crate::scenarios::Scenario;
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
-
-/// The least likely causes of a failure, because they mostly just shift a run's later events.
-const SHIFTING: [FaultKind; 4] =
-    [FaultKind::ClockDrift, FaultKind::SplitRead, FaultKind::ShortWrite, FaultKind::RefusedDatagram];
 
 /// The faults of hosts and clocks that a program can have met in a run with a violation.
 pub(super) fn suspects(failed: &RunReport) -> Vec<FaultKind> {
@@ -27,7 +24,7 @@ pub(super) fn suspects(failed: &RunReport) -> Vec<FaultKind> {
     };
     let is_suspect = |kind: &FaultKind| {
         failed.violation.is_some()
-            && kind.first_revision().is_some()
+            && kind.facts().first_revision.is_some()
             && has_happened(*kind)
             && has_shown(*kind)
     };
@@ -45,7 +42,7 @@ pub(super) fn needed_faults(simulator: &Simulator, scenario: &Scenario, failed: 
         return Vec::new();
     }
     let mut in_order = needed.clone();
-    in_order.sort_shared_by_key(|kind| !SHIFTING.contains(kind));
+    in_order.sort_shared_by_key(|kind| !kind.facts().mostly_shifts_events);
     for suspect in in_order {
         let others = Vec::from_iter(needed.iter().copied().filter(|kind| *kind != suspect));
         if passes(&others) {
@@ -74,7 +71,7 @@ pub(super) fn missing_fault(
 ) -> Option<String> {
     let mut changed = lacks_real_machine(simulator, scenario, failed).then(|| scenario.clone())?;
     changed.host_faults.push(HostFault::RealMachine);
-    let report = catch_panic(|| simulator.simulate_for_verdict(&changed, failed.seed)).ok()?;
+    let report = catch_panic(|| simulator.execute(RunRequest::new(&changed, failed.seed)).0).ok()?;
     has_passed(&report).then(|| {
         format!(
             "With `real_machine` among the `host_faults` of the scenario, this seed does not fail. {} If the server relies on that, \
@@ -98,8 +95,8 @@ fn run_without(simulator: &Simulator, scenario: &Scenario, kinds: &[FaultKind], 
         kinder.clocks.iter_mut().for_each(|clock| clock.drift_ppm = 0);
     }
     match kinds.contains(&FaultKind::RefusedDatagram) {
-        true => simulator.simulate_hiding_refusals(&kinder, seed),
-        false => simulator.simulate_for_verdict(&kinder, seed),
+        true => simulator.execute(RunRequest::new(&kinder, seed).hiding_refusals()).0,
+        false => simulator.execute(RunRequest::new(&kinder, seed)).0,
     }
 }
 

@@ -5,7 +5,6 @@
 
 use super::needed_faults::has_passed;
 use crate::base::catch_panic::catch_panic;
-use crate::base::fault::FaultKind;
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Recording, RecordingExt};
@@ -13,6 +12,7 @@ use crate::output::explanation::{TOLD_INTERRUPTIONS_MAX, interruptions};
 use crate::scenarios::Scenario;
 use crate::scenarios::exchange::Exchange;
 use crate::scenarios::model::Action;
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 
 /// The note about that interruption, if the report does not tell all of them.
@@ -27,7 +27,7 @@ pub(super) fn needed_interruption(
     }
     let passing = all.partition_point(|interruption| {
         let calmer = without_faults_from(interruption.at, scenario, &recording.internal().exchanges);
-        catch_panic(|| simulator.simulate_for_verdict(&calmer, failed.seed))
+        catch_panic(|| simulator.execute(RunRequest::new(&calmer, failed.seed)).0)
             .is_ok_and(|report| has_passed(&report))
     });
     // The faults of a nemesis cannot be left out.
@@ -43,19 +43,14 @@ pub(super) fn needed_interruption(
 
 /// An `interrupt_exchange` waits for its exchange, so it stays only if it has struck before that time.
 fn without_faults_from(time: Time, scenario: &Scenario, exchanges: &[Exchange]) -> Scenario {
-    let mut calmer = scenario.clone();
-    calmer.timeline.retain(|event| {
+    scenario.with_faults_where(|event| {
         let begin = Time::ZERO + event.at;
         match &event.action {
             Action::InterruptExchange { fault, request, previous, text, .. } => exchanges.iter().any(|it| {
                 it.interruption.is_some_and(|(at, own)| own == *fault && begin <= at && at < time)
                     && it.has_words(request, previous, text)
             }),
-            action => {
-                begin < time
-                    || matches!(action.fault_kind(), None | Some(FaultKind::Restart | FaultKind::Heal))
-            }
+            _ => begin < time,
         }
-    });
-    calmer
+    })
 }

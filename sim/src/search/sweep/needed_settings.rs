@@ -5,6 +5,7 @@ use crate::base::catch_panic::catch_panic;
 use crate::base::short_text::listed;
 use crate::engine::report::RunReport;
 use crate::scenarios::Scenario;
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::collections::BTreeMap;
 
@@ -33,7 +34,7 @@ pub(super) fn needed_settings(
     for [name, used, other] in alternatives(simulator, scenario) {
         let mut changed = scenario.clone();
         changed.settings.insert(name.clone(), other.clone());
-        if catch_panic(|| simulator.simulate_for_verdict(&changed, failed.seed))
+        if catch_panic(|| simulator.execute(RunRequest::new(&changed, failed.seed)).0)
             .is_ok_and(|report| has_passed(&report))
         {
             needed.insert(name.clone(), used.clone());

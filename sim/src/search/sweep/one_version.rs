@@ -6,6 +6,7 @@ use crate::base::version::Version;
 use crate::engine::report::{ReachedExt, RunReport, property_name};
 use crate::engine::trace::{Recording, RecordingExt};
 use crate::scenarios::Scenario;
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 
 /// Runs a failing scenario with each version alone, and adds the results to its recording. Does nothing unless the old version has
@@ -41,7 +42,7 @@ fn seeds_to_try(system: &Declaration) -> u64 {
 fn result_of(simulator: &Simulator, scenario: &Scenario, failed: &RunReport) -> String {
     let (count, mut other) = (seeds_to_try(&simulator.system().declaration), None);
     for seed in (0..count).map(|offset| failed.seed.wrapping_add(offset)) {
-        let report = match catch_panic(|| simulator.simulate_for_verdict(scenario, seed)) {
+        let report = match catch_panic(|| simulator.execute(RunRequest::new(scenario, seed)).0) {
             Ok(report) => report,
             Err(panic) => return format!("seed {seed} panics: {panic}"),
         };

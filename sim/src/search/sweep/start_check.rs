@@ -6,6 +6,7 @@ use crate::engine::report::{RunReport, RunReportExt};
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent};
 use crate::scenarios::scalar::Target;
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 
 /// Whether a run has gone on after a shared start.
@@ -17,11 +18,12 @@ pub(crate) fn has_left_shared_start(scenario: &Scenario, report: &RunReport) -> 
 /// Runs that start and a restart twice: from its copies, and from nothing. Returns how the two differ.
 pub(crate) fn difference_after_start(simulator: &Simulator, scenario: &Scenario) -> Option<String> {
     let sample = with_one_restart(simulator, scenario);
-    let (first, second) =
-        match catch_panic(|| (simulator.simulate(&sample, 0), simulator.simulate_again(&sample, 0))) {
-            Ok(reports) => reports,
-            Err(panic) => return Some(format!("a repetition of a shared start has panicked: {panic}")),
-        };
+    let (first, second) = match catch_panic(|| {
+        (simulator.simulate(&sample, 0), simulator.execute(RunRequest::new(&sample, 0).repeated()).0)
+    }) {
+        Ok(reports) => reports,
+        Err(panic) => return Some(format!("a repetition of a shared start has panicked: {panic}")),
+    };
     let is_cut_short =
         first.is_interrupted() || second.is_interrupted() || first.settled_with(&second).is_some();
     (first != second && !is_cut_short)

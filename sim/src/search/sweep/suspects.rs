@@ -12,6 +12,7 @@ use crate::engine::report::{ReachedExt, RunReport, Suspect};
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::artifact::{SUSPECTS, write_sparing};
 use crate::scenarios::journal;
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -122,7 +123,8 @@ impl SuspectSources {
         let mut scenario = source.scenario(seed).into_owned();
         scenario.fail_on_suspects.push(suspect.id.clone());
         let save = || {
-            let (report, recording) = simulator.run_recorded_within(WHOLE_HISTORY, &scenario, seed);
+            let (report, recording) =
+                simulator.execute(RunRequest::new(&scenario, seed).recorded_within(WHOLE_HISTORY));
             if report.violated() != Some(Property::SUSPECT) {
                 return Err("repeating the run did not show it again".to_owned());
             }

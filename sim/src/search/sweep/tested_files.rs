@@ -4,6 +4,7 @@ use super::{Batch, Summary, TestedFile, catch_panic};
 use crate::engine::trace::RecordingExt;
 use crate::engine::world::Options;
 use crate::output::artifact::hash_of_input;
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::fs;
 use std::path::Path;
@@ -26,9 +27,10 @@ impl Summary {
             firsts.min_by_key(|(scenario, _)| (!scenario.has_old_version(), scenario.workload.is_none()));
         let Some((scenario, seed)) = with_most else { return };
         let options = Options { max_steps: STEPS, ..Options::default() };
-        if let Ok((_, recording)) =
-            catch_panic(|| simulator.run_recorded_in_any_process(&scenario, seed, options))
-        {
+        if let Ok((_, recording)) = catch_panic(|| {
+            simulator
+                .execute(RunRequest::new(&scenario, seed).with_options(options).recorded_in_any_process())
+        }) {
             checks.files.extend(recording.internal().inputs.iter().filter_map(|path| TestedFile::at(path)));
         }
     }

@@ -13,6 +13,7 @@ use crate::engine::world::Options;
 use crate::frontend::system::System;
 use crate::output::explanation::explain;
 use crate::search::sweep::compare_with_controls;
+use crate::simulator::RunRequest;
 use seaworthy_core::kv::Store;
 use std::collections::BTreeSet;
 
@@ -89,7 +90,10 @@ fn a_run_that_hides_the_refusals_of_datagrams_has_the_same_packets() {
     let text = r#"{"name": "x", "claim": "A test.", "duration": "1s", "injected": ["short-backlog"], "workload": {},
         "liveness": {"check": false}, "host_faults": ["refused_datagram"], "timeline": [{"at": "50ms", "do": {"kill": [1]}}]}"#;
     let (scenario, _) = simulator.system().parse_scenario("x.json", text).unwrap();
-    let (told, hidden) = (simulator.simulate(&scenario, 0), simulator.simulate_hiding_refusals(&scenario, 0));
+    let (told, hidden) = (
+        simulator.simulate(&scenario, 0),
+        simulator.execute(RunRequest::new(&scenario, 0).hiding_refusals()).0,
+    );
     assert!(told.faults.contains_key("refused_datagram") && hidden.steps < told.steps);
     assert_eq!((told.messages, told.operations), (hidden.messages, hidden.operations));
 }
@@ -140,7 +144,7 @@ fn a_report_names_the_host_fault_that_the_failure_needs_and_no_other() {
         ];
         let (scenario, _) =
             simulator.system().parse_scenario("toy.json", &text(&more, &events)).expect("it is valid");
-        let runs = (0..20).map(|seed| simulator.simulate_recorded(&scenario, seed));
+        let runs = (0..20).map(|seed| simulator.execute(RunRequest::new(&scenario, seed).recorded()));
         let (report, mut recording) =
             runs.into_iter().find(|(report, _)| report.violation.is_some()).expect("a run fails");
         compare_with_controls(&simulator, &scenario, &report, &mut recording);

@@ -1,9 +1,9 @@
 //! The limits at which a run ends.
 
-use crate::base::randomness::Randomness;
 use crate::engine::report::headline;
 use crate::engine::world::Options;
 use crate::prelude::*;
+use crate::simulator::RunRequest;
 
 #[derive(Clone, Debug)]
 struct Ping;
@@ -49,7 +49,7 @@ fn a_run_that_exceeds_a_limit_names_the_messages_that_multiply() {
     let (_, text) = headline(&simulator.simulate(&scenario, 0));
     assert!(text.ends_with("messages in flight are 100 % Gossip(Ping)"), "{text}");
     let options = Options { max_steps: 20, record: true, ..Options::default() };
-    let (report, recording) = simulator.simulate_with(&scenario, Randomness::seeded(0), 0, options);
+    let (report, recording) = simulator.execute(RunRequest::new(&scenario, 0).with_options(options));
     assert!(headline(&report).1.ends_with("too many steps; the last inputs are 100 % Gossip"));
     assert!(recording.trace.iter().any(|line| line.text == "n1 → n2 Gossip(Ping)"));
 }

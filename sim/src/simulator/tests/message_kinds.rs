@@ -6,6 +6,7 @@ use crate::prelude::*;
 use crate::scenarios::{Scenario, warnings_about};
 use crate::search::generators::{LATE_MESSAGES, late_messages};
 use crate::search::shrink::{Options, shrink};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
@@ -105,7 +106,7 @@ fn dropping(kind: &str) -> Run {
 impl Run {
     /// The kinds in the trace's lines of lost messages.
     fn lost(&self) -> Vec<String> {
-        let (report, recording) = self.simulator.simulate_recorded(&self.scenario, 0);
+        let (report, recording) = self.simulator.execute(RunRequest::new(&self.scenario, 0).recorded());
         assert_eq!(report.fingerprint, self.report.fingerprint);
         let lost = recording.trace.iter().filter(|line| matches!(line.record, Some(Record::Lost { .. })));
         let kinds = BTreeSet::from_iter(lost.map(|line| line.text.split(' ').nth(3).unwrap().to_owned()));
@@ -181,11 +182,12 @@ fn the_fuzzer_gets_the_inner_kinds_and_a_recording_has_that_of_the_system() {
         records.filter_map(kind).collect()
     }
     for run in [run(r#""rules": []"#), dropping("Message(Vote)")] {
-        let (report, recording) = run.simulator.run_with_records(&run.scenario, 0, 10_000, None);
+        let (report, recording) =
+            run.simulator.execute(RunRequest::new(&run.scenario, 0).with_records(10_000, None));
         assert_eq!(report.fingerprint, run.report.fingerprint);
         let seen = kinds(recording.internal().records.iter().map(|(_, record)| *record));
         assert!(seen.contains("Message(Append)") && !seen.contains("Message"), "{seen:?}");
-        let trace = run.simulator.simulate_recorded(&run.scenario, 0).1.trace;
+        let trace = run.simulator.execute(RunRequest::new(&run.scenario, 0).recorded()).1.trace;
         assert_eq!(Vec::from_iter(kinds(trace.iter().filter_map(|line| line.record))), ["Message"]);
     }
 }

@@ -3,6 +3,7 @@
 use crate::engine::trace::{Detail, Recording, RecordingExt, RecordingLimit};
 use crate::output::explanation::Explanation;
 use crate::prelude::*;
+use crate::simulator::RunRequest;
 use std::time::Duration;
 
 /// Writes a number every millisecond. Its disk has their sum.
@@ -45,9 +46,9 @@ fn the_disks_of_any_system_include_the_writes_that_are_left_out() {
         "timeline": [{"at": "50ms", "do": {"crash": [1, 2]}}, {"at": "90ms", "do": {"restart": 1}}]}"#;
     let simulator = System::<Adder>::new().simulator();
     let (scenario, _) = simulator.system().parse_scenario("a.json", text).unwrap();
-    let (report, whole) = simulator.simulate_recorded(&scenario, 0);
+    let (report, whole) = simulator.execute(RunRequest::new(&scenario, 0).recorded());
     let limit = RecordingLimit { lines: 200, ..RecordingLimit::END_ONLY };
-    let (_, end) = simulator.run_recorded_within(limit, &scenario, 0);
+    let (_, end) = simulator.execute(RunRequest::new(&scenario, 0).recorded_within(limit));
     let disks = |recording: &Recording| {
         Vec::from_iter(recording.internal().details.iter().filter_map(|placed| match &placed.detail {
             Detail::Disk { node, text, .. } => Some((placed.at, *node, text.clone().unwrap())),

@@ -144,7 +144,7 @@ fn a_missing_sync_is_found_and_the_faults_that_it_does_not_need_are_shrunk_away(
     let fails = |(scenario, seed): &(Scenario, u64)| simulator.simulate(scenario, *seed).violation.is_some();
     // With held messages, the loss may show only at exactly the times of the random clients, which then stay.
     let is_mixed = |(scenario, _): &(Scenario, u64)| {
-        scenario.rules.is_empty() && scenario.enabled_faults().iter().any(|kind| kind.needs_server())
+        scenario.rules.is_empty() && scenario.enabled_faults().iter().any(|kind| kind.facts().needs_server())
     };
     let (scenario, seed) =
         runs(&simulator).take(200).filter(is_mixed).map(with_bug).find(fails).expect("a run fails");
@@ -158,7 +158,7 @@ fn a_missing_sync_is_found_and_the_faults_that_it_does_not_need_are_shrunk_away(
     let ShrunkScenario { scenario: shrunk, size, .. } = shrink(&scenario, seed, &options).unwrap();
     assert!(shrunk.workload.is_none() && size.operations <= 3, "{size}\n{shrunk}");
     assert_eq!(simulator.system().validate_scenario(&shrunk), Ok(()));
-    assert!(!shrunk.enabled_faults().iter().any(|kind| kind.needs_server()), "{shrunk}");
+    assert!(!shrunk.enabled_faults().iter().any(|kind| kind.facts().needs_server()), "{shrunk}");
 }
 
 #[test]

@@ -2,23 +2,17 @@ use super::toy_server::ToyServer;
 use crate::amount::plain_or_gate;
 use crate::base::catch_panic::catch_panic;
 use crate::base::property::Property;
-use crate::base::randomness::Randomness;
 use crate::engine::report::{ReachedExt, RunReport, Verdict, headline};
 use crate::engine::trace::Recording;
-use crate::engine::world::Options;
 use crate::frontend::system::System;
 use crate::output::explanation::explain;
+use crate::simulator::RunRequest;
 
 fn run(fields: &str, seed: u64) -> (RunReport, Recording) {
     let simulator = System::<ToyServer>::new().simulator();
     let text = format!(r#"{{"name": "toy", "claim": "A test.", "liveness": {{"within": "60s"}}, {fields}}}"#);
     let (scenario, _) = simulator.system().parse_scenario("toy.json", &text).expect("it is valid");
-    simulator.simulate_with(
-        &scenario,
-        Randomness::seeded(seed),
-        seed,
-        Options { record: true, ..Options::default() },
-    )
+    simulator.execute(RunRequest::new(&scenario, seed).recorded())
 }
 
 /// A run of two busy clients with these events, each a time and an action.

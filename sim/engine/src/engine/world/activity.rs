@@ -1,7 +1,7 @@
 //! Collects what the clients, the operator and the faults of a server have achieved in a run.
 
 use super::{Stop, World};
-use crate::base::fault::FaultKind;
+use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::host_fault::HostFault;
 use crate::base::service::FinalAnswers;
 use crate::base::shared_sort::tree_of;
@@ -10,25 +10,6 @@ use crate::engine::report::{Activity, TriedSettings};
 use crate::interface::replica::Replica;
 use seaworthy_protocol::commands::services::Milestone;
 use std::collections::BTreeMap;
-
-/// The faults that a user would look for, each with the smallest cluster in which it has an effect. Their variants, such as
-/// `crash_at` or `isolate`, would only make the list longer.
-const MAIN_FAULTS: [(FaultKind, u64); 14] = [
-    (FaultKind::Crash, 1),
-    (FaultKind::Kill, 1),
-    (FaultKind::Stop, 1),
-    (FaultKind::Pause, 1),
-    (FaultKind::SlowDisk, 1),
-    (FaultKind::FailSync, 1),
-    (FaultKind::FillDisk, 1),
-    (FaultKind::CorruptDisk, 1),
-    (FaultKind::Wipe, 2),
-    (FaultKind::Partition, 2),
-    (FaultKind::ResetConnections, 1),
-    (FaultKind::CutClient, 1),
-    (FaultKind::Operate, 1),
-    (FaultKind::ChangeMembership, 1),
-];
 
 impl<R: Replica> World<'_, R> {
     /// `None` unless the system is a server.
@@ -43,7 +24,8 @@ impl<R: Replica> World<'_, R> {
                 && !counts.faults.contains_key(kind)
         };
         let of_hosts = HostFault::ALL.iter().filter(|fault| !self.scenario.host_faults.contains(fault));
-        let faults = MAIN_FAULTS.into_iter().chain(of_hosts.map(|fault| (fault.kind(), 1)));
+        let main = FAULT_KINDS.iter().filter_map(|kind| Some((*kind, kind.facts().main_from_nodes?)));
+        let faults = main.chain(of_hosts.map(|fault| (fault.kind(), 1)));
         let unplanned = faults.filter(is_unplanned).map(|(kind, _)| kind.name().to_owned());
         let unready = self.hosts.iter().filter(|host| host.milestone < Some(Milestone::Ready));
         let unready = unready.filter_map(|host| Some((host.id.to_string(), host.failure_of_check()?)));

@@ -4,7 +4,9 @@
 mod scenario;
 mod actions;
 pub mod frozen;
+mod action_facts;
 mod retarget_action;
+mod without_faults;
 mod possible_faults;
 mod versions;
 mod scale;
@@ -21,6 +23,7 @@ mod operations;
 mod shared_start;
 mod setup;
 
+pub use action_facts::{Lasting, Purpose};
 pub use actions::Action;
 pub use actions_and_faults::{Nemesis, Rule, RuleExt, TimelineEvent, Verdict};
 pub use disk_crash_point::{CRASH_POINTS, CrashPoint};

@@ -11,7 +11,7 @@ use crate::base::safe_text::Shell;
 use crate::base::service::CalmCluster;
 use crate::base::short_text::printable;
 use crate::base::time::Span;
-use crate::scenarios::scalar::{MAX_SPAN, Ppm, Target};
+use crate::scenarios::scalar::{MAX_SPAN, Target};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -256,25 +256,6 @@ impl Scenario {
     /// The cluster whose run without faults shows what the nodes of this one serve. A node that joins needs another to compare with.
     pub fn calm_cluster(&self) -> CalmCluster {
         (self.cluster.nodes.max(2), self.injected.clone())
-    }
-
-    /// Removes all faults, and keeps the operations and test commands.
-    #[must_use]
-    pub fn without_faults(mut self) -> Self {
-        // A node that is down at the beginning needs its `restart`.
-        self.timeline.retain(|event| {
-            matches!(event.action, Action::Invoke { .. } | Action::Test { .. })
-                || matches!(event.action, Action::Restart(_)) && !self.late_nodes.is_empty()
-        });
-        self.nemesis.clear();
-        self.rules.clear();
-        self.fault_points.clear();
-        self.expect.clear();
-        let network = &mut self.network;
-        (network.loss, network.duplicate, network.client_loss) = (Ppm::ZERO, Ppm::ZERO, Ppm::ZERO);
-        network.capacity = None;
-        network.links.iter_mut().for_each(|link| (link.loss, link.duplicate) = (None, None));
-        self
     }
 
     /// Whether the scenario has the expectation and the claim that shrinking adds for a violation.

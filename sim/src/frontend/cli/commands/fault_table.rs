@@ -42,7 +42,7 @@ pub(super) fn rows() -> impl Iterator<Item = FaultRow> {
         effect: effect(kind),
         state_machines: state_machines(kind),
         servers: servers(kind),
-        in_default_sweep: in_default_sweep(kind),
+        in_default_sweep: kind.facts().in_default_sweep,
     })
 }
 
@@ -92,18 +92,6 @@ fn servers(kind: FaultKind) -> String {
 fn server_has(server: ServerDesign, kind: FaultKind) -> bool {
     let system = Declaration::new(Capabilities::BASIC).with_design(Design::new().server(server));
     system.expect("the design is valid").supports(kind)
-}
-
-/// The generators have no table of their faults, so this lists the exceptions.
-fn in_default_sweep(kind: FaultKind) -> &'static str {
-    use FaultKind::*;
-    match kind {
-        RestoreBackup => "no",
-        Campaign | ClientDrop | ClockJump | CrashMidStep | Overflow => "not for servers",
-        LostName | LostWrites | RefusedDisk | TornWrite => "as a consequence",
-        Heal | Restart => "as a repair",
-        _ => "yes",
-    }
 }
 
 fn alternatives<'a>(names: impl Iterator<Item = &'a str>) -> String {

@@ -18,6 +18,7 @@ use crate::output::viewer;
 use crate::search::sweep::{
     self, Failure, Plan, ShardResult, Source, Summary, catch_panic, compare_with_controls,
 };
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use serde_json::Value;
 use std::io::BufReader;
@@ -118,7 +119,7 @@ fn repeated(simulator: &Simulator, failure: &Failure) -> Option<String> {
         None if failure.argument.split('#').next() == Some("-") => return None,
         None => Source::find(&failure.argument, system).ok()?.scenario(seed).into_owned(),
     };
-    let run = || simulator.run_recorded_within(WHOLE_HISTORY, &scenario, seed);
+    let run = || simulator.execute(RunRequest::new(&scenario, seed).recorded_within(WHOLE_HISTORY));
     let (report, mut recording) = catch_panic(run).ok()?;
     (report.fingerprint == fingerprint.0 && report.fails()).then(|| {
         compare_with_controls(simulator, &scenario, &report, &mut recording);

@@ -13,6 +13,7 @@ use crate::frontend::cli::pack::{Collection, EXTENSION, Unpacked};
 use crate::frontend::cli::terminal::output::{GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::artifact::{self, Artifact, long_runs::WHOLE_HISTORY};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::fs::{self, File};
 
@@ -36,7 +37,8 @@ pub(super) fn pack(
     }
     let (NamedRun { scenario, seed }, saved) =
         find_failure_and_artifact(simulator, "pack", &arguments.failure)?;
-    let (report, recording) = simulator.run_recorded_within(WHOLE_HISTORY, &scenario, seed);
+    let (report, recording) =
+        simulator.execute(RunRequest::new(&scenario, seed).recorded_within(WHOLE_HISTORY));
     saved.map_or(Ok(()), |saved| warn_of_other_run(&saved, &report, &recording))?;
     if report.violation.is_none() && report.missed.is_none() {
         return Err(Error::Input(format!(

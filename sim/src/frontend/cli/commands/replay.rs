@@ -25,6 +25,7 @@ use crate::output::explanation::explanation_text;
 use crate::scenarios::Scenario;
 use crate::scenarios::journal;
 use crate::search::sweep::{Source, catch_panic, compare_with_controls};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::ops::ControlFlow::{Break, Continue};
 use std::path::{Path, PathBuf};
@@ -222,7 +223,7 @@ fn show_similar(
     output: &mut Output,
 ) -> Result<Exit, Error> {
     let limit = recording_limit(&arguments.trace);
-    let (report, mut recording) = simulator.run_recorded_within(limit, scenario, *seed);
+    let (report, mut recording) = simulator.execute(RunRequest::new(scenario, *seed).recorded_within(limit));
     if is_interrupted() {
         return Ok(Exit::Interrupted);
     }

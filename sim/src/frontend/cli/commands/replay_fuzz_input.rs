@@ -11,6 +11,7 @@ use crate::frontend::cli::terminal::output::{BAD, GOOD};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::explanation::explanation_text;
 use crate::search::sweep::{ExaminedRun, Outcome, Source, catch_panic};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::path::Path;
 
@@ -32,7 +33,9 @@ pub(crate) fn replay(
     let source = Source::fixed(&path.to_string_lossy(), (*run.scenario).clone());
     let recorded = if arguments.trace.whole_values && run.random_bytes.is_none() {
         catch_panic(|| {
-            simulator.run_recorded_within(recording_limit(&arguments.trace), &run.scenario, run.seed)
+            simulator.execute(
+                RunRequest::new(&run.scenario, run.seed).recorded_within(recording_limit(&arguments.trace)),
+            )
         })
     } else {
         run.recorded(simulator)

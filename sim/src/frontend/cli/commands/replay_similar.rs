@@ -16,6 +16,7 @@ use crate::scenarios::Scenario;
 use crate::search::moved_times::with_varied_times;
 use crate::search::similar_runs::similar_run;
 use crate::search::sweep::{Failure, Outcome, catch_panic, run_parallel_ordered};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use serde::Serialize;
 use std::io;
@@ -140,9 +141,9 @@ impl SimilarRuns {
     fn save_others(&mut self, simulator: &Simulator, out: &Path) {
         for cause in self.other_causes.iter_mut().take_while(|_| !interrupt::is_interrupted()) {
             let (scenario, seed) = &cause.run;
-            let Ok((report, recording)) =
-                catch_panic(|| simulator.run_recorded_within(RecordingLimit::END_ONLY, scenario, *seed))
-            else {
+            let Ok((report, recording)) = catch_panic(|| {
+                simulator.execute(RunRequest::new(scenario, *seed).recorded_within(RecordingLimit::END_ONLY))
+            }) else {
                 continue;
             };
             cause.artifact = write(out, scenario, &report, &recording)

@@ -9,6 +9,7 @@ use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::explanation::Explanation;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Failure, Outcome, Panic, Source};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::ops::ControlFlow;
 
@@ -23,7 +24,9 @@ pub(super) fn repeat(
     (scenario, seed): (&Scenario, u64),
     saved: Option<u64>,
 ) -> ControlFlow<Result<Exit, Error>, (RunReport, Recording)> {
-    let run = || simulator.run_recorded_within(recording_limit(&arguments.trace), scenario, seed);
+    let run = || {
+        simulator.execute(RunRequest::new(scenario, seed).recorded_within(recording_limit(&arguments.trace)))
+    };
     #[cfg(all(unix, feature = "process"))]
     if arguments.inspection.has_tool() {
         let roles = (simulator.system().declaration.roles, scenario.cluster.servers());

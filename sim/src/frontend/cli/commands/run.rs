@@ -17,6 +17,7 @@ use crate::output::artifact::long_runs::{WHOLE_HISTORY, WHOLE_TRACE, for_each_li
 use crate::output::viewer;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, run_seed};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::borrow::Cow;
 use std::path::Path;
@@ -90,7 +91,8 @@ fn run_one(
 ) -> Result<(), Error> {
     let (seed, format) = (seeds.at(0), arguments.outcome.format);
     let started = Instant::now();
-    let run_again = |scenario: &Scenario, seed| simulator.simulate_again(scenario, seed);
+    let run_again =
+        |scenario: &Scenario, seed| simulator.execute(RunRequest::new(scenario, seed).repeated()).0;
     let outcome = run_seed(
         source,
         seed,
@@ -121,8 +123,11 @@ fn run_one(
     if run.recording.is_none() && interrupt::is_terminated() {
         run = ExaminedRun::unrecorded(simulator, (Cow::Borrowed(source), seed), outcome);
     }
-    let whole = (is_shown && limit.has_whole_values && run.recording.is_some())
-        .then(|| sparing_runs(|| simulator.run_recorded_within(limit, &source.scenario(seed), seed).1));
+    let whole = (is_shown && limit.has_whole_values && run.recording.is_some()).then(|| {
+        sparing_runs(|| {
+            simulator.execute(RunRequest::new(&source.scenario(seed), seed).recorded_within(limit)).1
+        })
+    });
     if let Some(recording) = whole.as_ref().or(run.recording.as_ref()).filter(|_| is_traced) {
         print_trace(&arguments.trace, format, recording, output)?;
         output.flush()?;

@@ -24,6 +24,7 @@ use crate::output::explanation::Explanation;
 use crate::scenarios::Scenario;
 use crate::search::shrink::{Options, Premise, Progress, ShrinkError, ShrunkScenario, shrink_with_premise};
 use crate::search::sweep::{compare_with_controls, has_slow_runs};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::fs;
 use std::io;
@@ -215,8 +216,9 @@ impl<'a> ShrunkRun<'a> {
     /// A signal does not end it: the report and the page would be those of a part of the run.
     pub(super) fn of(simulator: &Simulator, shrunk: &'a ShrunkScenario) -> Self {
         let (report, recording) = sparing_runs(|| {
-            let (report, mut recording) =
-                simulator.run_recorded_within(RecordingLimit::END_ONLY, &shrunk.scenario, shrunk.seed);
+            let (report, mut recording) = simulator.execute(
+                RunRequest::new(&shrunk.scenario, shrunk.seed).recorded_within(RecordingLimit::END_ONLY),
+            );
             recording.internal_mut().is_shrunk = true;
             // They would take several further runs beyond the budget.
             if !(shrunk.stopped && has_slow_runs(simulator)) {

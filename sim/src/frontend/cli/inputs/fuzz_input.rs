@@ -11,6 +11,7 @@ use crate::frontend::cli::terminal::output::note;
 use crate::output::artifact::FuzzInput;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Panic, SourceError, catch_panic};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::fs::File;
 use std::io::Read;
@@ -82,7 +83,10 @@ impl Run {
             .as_deref()
             .map_or_else(|| Randomness::seeded(self.seed), Randomness::from_bytes);
         let options = Options { record: true, ..Options::default() };
-        catch_panic(|| simulator.simulate_with(&self.scenario, random, self.seed, options))
+        catch_panic(|| {
+            simulator
+                .execute(RunRequest::new(&self.scenario, self.seed).with_random(random).with_options(options))
+        })
     }
 
     /// A seed with which the scenario violates the property of `report`.

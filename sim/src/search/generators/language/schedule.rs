@@ -8,9 +8,9 @@ use crate::base::fault::FaultKind;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{Action, ReadModeName, Rule, RuleExt, TimelineEvent, Verdict};
+use crate::scenarios::model::{Action, Lasting, ReadModeName, Rule, RuleExt, TimelineEvent, Verdict};
 use crate::scenarios::random_operations::COLD_KEY;
-use crate::scenarios::scalar::{Ppm, Target};
+use crate::scenarios::scalar::Target;
 use period::Period;
 use std::collections::BTreeSet;
 
@@ -234,7 +234,11 @@ impl<'a> Schedule<'a> {
 
     /// Adds a fault, goes to a later time, and adds its repair.
     pub(crate) fn act_until(&mut self, fault: Action, millis: u64) {
-        let repair = repair_of(&fault).expect("only a fault with a repair is given an end");
+        let repair = fault
+            .facts()
+            .begins
+            .and_then(Lasting::repair)
+            .expect("only a fault with a repair is given an end");
         self.act(fault);
         self.at(millis).act(repair);
     }
@@ -416,20 +420,6 @@ pub(crate) fn rule_for_all(before: Span, verdict: Verdict) -> Rule {
         before,
         verdict,
     }
-}
-
-/// The action that ends a fault, and others of its kind. `None` if it needs no repair, or lasts until all faults end.
-pub(crate) fn repair_of(fault: &Action) -> Option<Action> {
-    Some(match fault {
-        Action::Crash(_) | Action::CrashMidStep(_) | Action::CrashAt { .. } => {
-            Action::Restart(vec![Target::All])
-        }
-        Action::Isolate(_) | Action::Sever { .. } | Action::Cut { .. } => Action::Heal {},
-        Action::Clog(_) => Action::Unclog {},
-        Action::Pause(node) => Action::Resume(*node),
-        Action::Loss(_) => Action::Loss(Ppm::ZERO),
-        _ => return None,
-    })
 }
 
 /// The whole milliseconds of `span`.

@@ -4,12 +4,13 @@ use crate::engine::trace::{Record, RecordingExt};
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Verdict;
 use crate::search::generators::LATE_MESSAGES;
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use seaworthy_core::role::Role;
 
 fn records(simulator: &Simulator, mut scenario: Scenario, seed: u64) -> Vec<Record> {
     scenario.liveness.check = false;
-    let recording = simulator.run_with_records(&scenario, seed, u64::MAX, None).1;
+    let recording = simulator.execute(RunRequest::new(&scenario, seed).with_records(u64::MAX, None)).1;
     recording.internal().records.iter().map(|(_, record)| *record).collect()
 }
 

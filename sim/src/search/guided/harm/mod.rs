@@ -18,6 +18,7 @@ use crate::scenarios::scalar::MAX_SPAN;
 use crate::search::generators::language::draw::Draw;
 use crate::search::injected_bug_search::MAX_STEPS;
 use crate::search::sweep::{Panic, run_parallel_ordered};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use leads::{Lead, Leads};
 use std::num::NonZeroUsize;
@@ -186,7 +187,8 @@ impl<'a> HarmSearch<'a> {
     }
 
     fn first_lead(&self) -> Lead {
-        let (_, recording) = self.simulator.run_with_records(&self.scenario, self.seed, u64::MAX, None);
+        let (_, recording) =
+            self.simulator.execute(RunRequest::new(&self.scenario, self.seed).with_records(u64::MAX, None));
         Lead::first(&self.scenario, self.rule.name, &self.broken, &recording.internal().records)
     }
 
@@ -201,8 +203,8 @@ impl<'a> HarmSearch<'a> {
     fn examine(&self, mut scenario: Scenario, leads: &Leads, has_harm: bool) -> Outcome {
         let (simulator, broken_rules) = self.simulator.noting_broken_rules();
         let further = if scenario.liveness.check { MAX_STEPS } else { FURTHER_STEPS_MAX };
-        let (report, mut recording) =
-            simulator.run_with_records(&scenario, self.seed, self.broken.step + further, None);
+        let (report, mut recording) = simulator
+            .execute(RunRequest::new(&scenario, self.seed).with_records(self.broken.step + further, None));
         let mut notes = std::mem::take(&mut *broken_rules.notes());
         let avoided = notes.iter().position(|note| self.avoided.contains(&note.rule.name));
         if let Some(end) = avoided.and_then(|position| notes.drain(position..).next()?.at) {

@@ -129,13 +129,10 @@ impl WrittenRun {
 
     /// The positions of the faults that are in force between two times. Those with one repair are together.
     fn episodes(&self, from: Span, until: Span) -> Vec<Vec<usize>> {
-        use Action::{FreeDisk, Heal, Invoke, Restart, Resume, Unclog};
         let (entries, mut episodes) = (&self.timeline.0, Vec::<Vec<usize>>::new());
         for ((position, entry), is_repair) in entries.iter().enumerate().zip(self.timeline.repairs()) {
-            let is_no_fault = matches!(
-                entry.event.action,
-                Invoke { .. } | Restart(_) | Resume(_) | FreeDisk(_) | Heal {} | Unclog {}
-            );
+            let action = &entry.event.action;
+            let is_no_fault = matches!(action, Action::Invoke { .. }) || action.is_repair(&self.scenario);
             if is_repair
                 || is_no_fault
                 || until <= entry.event.at

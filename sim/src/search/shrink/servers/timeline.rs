@@ -7,8 +7,7 @@ use crate::base::time::{Span, Time};
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Recording, RecordingExt, TraceEvent};
 use crate::output::explanation::Explanation;
-use crate::scenarios::model::{self, Action, Scenario, TimelineEvent};
-use crate::scenarios::scalar::Target;
+use crate::scenarios::model::{Action, Lasting, Scenario, TimelineEvent};
 use seaworthy_core::types::NodeId;
 use std::collections::VecDeque;
 
@@ -121,7 +120,7 @@ impl Timeline {
 
     fn with_repairs(mut self, scenario: &Scenario) -> Self {
         for position in 0..self.0.len() {
-            let begun = Lasting::begun_by(&self.0[position].event.action, scenario);
+            let begun = self.0[position].event.action.begins(scenario);
             let ends = |fault: Lasting| {
                 (position + 1..self.0.len())
                     .find(|later| fault.is_ended_by(&self.0[*later].event.action, scenario))
@@ -143,7 +142,7 @@ impl Timeline {
         let Entry { event, repair, .. } = &self.0[position];
         match repair {
             Some(repair) => self.0[*repair].event.at < at,
-            None => event.at < at && Lasting::begun_by(&event.action, scenario).is_none(),
+            None => event.at < at && event.action.begins(scenario).is_none(),
         }
     }
 
@@ -153,7 +152,7 @@ impl Timeline {
         for (position, Entry { event, .. }) in self.0.iter().enumerate() {
             let ended = in_force.extract_if(.., |fault| fault.is_ended_by(&event.action, scenario)).count();
             if chosen.contains(&position) {
-                match Lasting::begun_by(&event.action, scenario) {
+                match event.action.begins(scenario) {
                     Some(Lasting::Down(nodes)) => in_force.extend(nodes.chunks(1).map(Lasting::Down)),
                     other => in_force.extend(other),
                 }
@@ -173,75 +172,6 @@ impl Timeline {
         }
         let kept = (0..self.0.len()).filter(|position| !is_removed[*position] && !is_idle[*position]);
         kept.map(|position| self.0[position].event.clone()).collect()
-    }
-}
-
-/// A change that stays in force after its action.
-#[derive(Clone, Copy)]
-enum Lasting<'a> {
-    Down(&'a [Target]),
-    Paused(Target),
-    FullDisk(Target),
-    SlowDisk(Target),
-    Cut,
-    Clogged,
-    Latency,
-    Loss,
-    Duplication,
-    /// The change ends on its own, without another action.
-    Timed,
-    /// Nothing undoes it.
-    Permanent,
-}
-
-impl<'a> Lasting<'a> {
-    fn begun_by(action: &'a Action, scenario: &Scenario) -> Option<Self> {
-        use Action::*;
-        Some(match action {
-            Crash(nodes) | Kill(nodes) => Self::Down(nodes),
-            Stop(node) | CrashMidStep(node) | CrashAt { node, .. } | KillAt { node, .. } | FailSync(node) => {
-                Self::Down(std::slice::from_ref(node))
-            }
-            Pause(node) => Self::Paused(*node),
-            FillDisk(node) | FileFault { node, fault: model::FileFault::FillDisk, .. } => {
-                Self::FullDisk(*node)
-            }
-            FileFault { node, .. } | TearWrite { node, .. } => Self::Down(std::slice::from_ref(node)),
-            SlowDisk { node, sync } if *sync != scenario.disk.sync => Self::SlowDisk(*node),
-            Partition { .. } | Cut { .. } | Sever { .. } | Isolate(_) | CutClient { .. } => Self::Cut,
-            Clog(_) => Self::Clogged,
-            Latency(latency) if *latency != scenario.network.latency => Self::Latency,
-            Loss(loss) if *loss != scenario.network.loss => Self::Loss,
-            Duplicate(duplicate) if *duplicate != scenario.network.duplicate => Self::Duplication,
-            Upgrade(_) | Downgrade(_) | ChangeMembership { .. } => Self::Permanent,
-            HangSync { .. } | LimitBandwidth { .. } | InterruptStart { .. } | InterruptExchange { .. } => {
-                Self::Timed
-            }
-            _ => return None,
-        })
-    }
-
-    fn is_ended_by(self, action: &Action, scenario: &Scenario) -> bool {
-        // A role may stand for any node.
-        let meet = |one: &Target, other: &Target| {
-            one == other || !matches!((one, other), (Target::Node(_), Target::Node(_)))
-        };
-        match (self, action) {
-            (Self::Down(nodes), Action::Restart(started)) => {
-                nodes.iter().any(|node| started.iter().any(|other| meet(node, other)))
-            }
-            (Self::Paused(node), Action::Resume(other)) | (Self::FullDisk(node), Action::FreeDisk(other)) => {
-                meet(&node, other)
-            }
-            (Self::SlowDisk(node), Action::SlowDisk { node: other, sync }) => {
-                meet(&node, other) && *sync == scenario.disk.sync
-            }
-            (Self::Cut, Action::Heal {}) | (Self::Clogged, Action::Unclog {}) => true,
-            (Self::Latency, Action::Latency(latency)) => *latency == scenario.network.latency,
-            (Self::Loss, Action::Loss(loss)) => *loss == scenario.network.loss,
-            (Self::Duplication, Action::Duplicate(duplicate)) => *duplicate == scenario.network.duplicate,
-            _ => false,
-        }
     }
 }
 

@@ -8,7 +8,9 @@ use crate::base::catch_panic::catch_panic;
 use crate::engine::features::CollectedFeatures;
 use crate::engine::trace::RecordingExt;
 use crate::scenarios::Scenario;
+use crate::scenarios::model::Purpose;
 use crate::search::sweep::{Batch, runs};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 
 /// A sweep gets one for so many of its runs,
@@ -29,7 +31,10 @@ impl CalmRuns<'_> {
             if !features.has_any_under_faults() {
                 return;
             }
-            let run = || self.simulator.run_for_sweep(&scenario, seed, CollectedFeatures::First, false);
+            let run = || {
+                self.simulator
+                    .execute(RunRequest::new(&scenario, seed).for_sweep(CollectedFeatures::First, false))
+            };
             if let Ok((_, recording)) = catch_panic(run) {
                 features.add_calm_run(&recording.internal().features);
             }
@@ -42,7 +47,7 @@ impl CalmRuns<'_> {
         self.batches.iter().filter(|batch| !batch.seeds.is_empty()).take(count).filter_map(|batch| {
             let seed = batch.seeds.at(0);
             let scenario = catch_panic(|| batch.source.scenario(seed).into_owned()).ok()?;
-            Some((scenario.without_faults(), seed))
+            Some((scenario.without_faults(&[Purpose::Load]), seed))
         })
     }
 }

@@ -9,6 +9,7 @@ use crate::engine::report::RunReportExt;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent};
 use crate::scenarios::scalar::Target;
+use crate::simulator::RunRequest;
 use crate::simulator::{CodeObserver, Simulator};
 use seaworthy_protocol::blocks::{Block, DescribeCode, ProgramCode, ProgramId, marked_copy};
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,7 +36,9 @@ impl<'a> MarkedPrograms<'a> {
             CopyFolder::create().map_err(|error| format!("cannot make a temporary folder: {error}"))?;
         let scenario = trial_scenario(simulator);
         let fingerprint = || {
-            let run = || simulator.run_for_sweep(&scenario, 0, CollectedFeatures::First, false);
+            let run = || {
+                simulator.execute(RunRequest::new(&scenario, 0).for_sweep(CollectedFeatures::First, false))
+            };
             let (report, _) = catch_panic(run).ok()?;
             (!report.is_interrupted()).then_some(report.fingerprint)
         };

@@ -10,6 +10,7 @@ use crate::engine::report::{ReachedExt, RunReport};
 use crate::engine::trace::{InstructionName, Record, RecordingExt};
 use crate::scenarios::Scenario;
 use crate::search::sweep::Mix;
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::collections::BTreeSet;
 
@@ -121,7 +122,8 @@ fn the_records_of_random_runs_show_what_their_excuses_name() {
     for number in 0..short_or_full(300, 4_000) {
         let (source, seed) = mix.locate(0, number);
         let scenario = &*source.scenario(seed);
-        let (report, recording) = &simulator.run_with_records(scenario, seed, u64::MAX, None);
+        let (report, recording) =
+            &simulator.execute(RunRequest::new(scenario, seed).with_records(u64::MAX, None));
         let records =
             recording.internal().records.split(|(_, record)| *record == Record::Healed).next().unwrap();
         for (name, excuses) in &report.reached.internal().not_judged.excuses {

@@ -1,14 +1,13 @@
 //! Tries each test command of a system file in a run without faults.
 
 use super::CheckResult;
-use crate::base::randomness::Randomness;
 use crate::base::short_text::printable;
 use crate::base::time::Span;
 use crate::engine::report::{Reached, ReachedExt};
-use crate::engine::world::Options;
 use crate::scenarios::model::SharedStart;
 use crate::scenarios::suite::{Suite, TestCommand, as_on_one_machine};
 use crate::scenarios::{Scenario, SystemDescription};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use seaworthy_protocol::test_commands::{TestKind, template_of};
 use std::collections::BTreeSet;
@@ -44,7 +43,7 @@ pub(super) fn check(
             );
             continue;
         };
-        let (run, _) = simulator.simulate_with(&scenario, Randomness::seeded(0), 0, Options::default());
+        let (run, _) = simulator.execute(RunRequest::new(&scenario, 0));
         reached.add(&run.reached);
         let counts =
             run.reached.internal().activity.as_ref().and_then(|it| it.tests.clone()).unwrap_or_default();

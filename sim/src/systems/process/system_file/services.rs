@@ -155,7 +155,7 @@ impl RoleRules<'_> {
     }
 
     fn faults(&mut self) {
-        let kinds = FAULT_KINDS.iter().filter(|kind| kind.can_spare_a_role()).map(|kind| kind.name());
+        let kinds = FAULT_KINDS.iter().filter(|kind| kind.facts().can_spare_a_role()).map(|kind| kind.name());
         let known = Vec::from_iter(kinds.chain(STALL_POINTS).chain([NETWORK]));
         for (position, name) in self.role.service.unsupported_faults.iter().enumerate() {
             let path = ["unsupported_faults", &position.to_string()];

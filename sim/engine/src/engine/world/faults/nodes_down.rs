@@ -58,7 +58,9 @@ impl<R: Replica> World<'_, R> {
         aimed
             .into_iter()
             .flat_map(
-                |action| if can_end_process(&action) { action.map_targets(admit) } else { vec![action] },
+                |action| {
+                    if action.facts().can_end_process { action.map_targets(admit) } else { vec![action] }
+                },
             )
             .collect()
     }
@@ -67,8 +69,9 @@ impl<R: Replica> World<'_, R> {
     fn sparing_test_commands(&self, aimed: Vec<Action>) -> Vec<Action> {
         let Some(servers) = self.servers.as_ref().filter(|it| it.tests.exist()) else { return aimed };
         let admit = &mut |target| Vec::from_iter((!servers.tests.are_at(target)).then_some(target));
-        let spare =
-            |action: Action| if can_end_process(&action) { action.map_targets(admit) } else { vec![action] };
+        let spare = |action: Action| {
+            if action.facts().can_end_process { action.map_targets(admit) } else { vec![action] }
+        };
         aimed.into_iter().flat_map(spare).collect()
     }
 
@@ -88,27 +91,5 @@ impl<R: Replica> World<'_, R> {
             Standing::Changing => true,
             Standing::Outside => false,
         }
-    }
-}
-
-fn can_end_process(action: &Action) -> bool {
-    match action {
-        Action::FileFault { fault, .. } => *fault != FileFault::HangSync,
-        Action::InterruptStart { fault, .. } => *fault != StartFault::Pause,
-        Action::Crash(_)
-        | Action::CrashMidStep(_)
-        | Action::CrashAt { .. }
-        | Action::TearWrite { .. }
-        | Action::Kill(_)
-        | Action::KillAt { .. }
-        | Action::Stop(_)
-        | Action::FailSync(_)
-        | Action::FillDisk(_)
-        | Action::CorruptDisk(_)
-        | Action::Wipe(_)
-        | Action::RestoreBackup(_)
-        | Action::Upgrade(_)
-        | Action::Downgrade(_) => true,
-        _ => false,
     }
 }

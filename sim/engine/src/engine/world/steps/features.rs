@@ -48,7 +48,7 @@ impl<R: Replica> World<'_, R> {
 
     /// A fault point that has fired counts too.
     pub(super) fn is_after_fault(&self) -> bool {
-        self.counts.faults.iter().any(|(kind, _)| CountedAs::of(kind.name()) == CountedAs::Fault)
+        self.counts.faults.iter().any(|(kind, _)| kind.facts().counted_as == CountedAs::Fault)
             || self.effects.fault_points.points.iter().any(|point| 0 < point.fired)
     }
 }

@@ -25,6 +25,7 @@ use crate::search::sweep::{
     Outcome, PlannedRun, RUNS_AHEAD, Runner, RunsInTurns, Summary, SuspectSources, behind_assertion,
     branches_until, has_slow_runs, run_seed, runs,
 };
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::borrow::Cow;
 use std::io;
@@ -176,7 +177,8 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
             covered.get_or_init(|| (coverage, features, until));
             report
         };
-        let run_again: Runner<'_> = &|scenario, seed| self.simulator.simulate_again(scenario, seed);
+        let run_again: Runner<'_> =
+            &|scenario, seed| self.simulator.execute(RunRequest::new(scenario, seed).repeated()).0;
         let second_run = self.arguments.outcome.verify_determinism.then_some(run_again);
         let (source, seed) = (&*planned.source, planned.seed);
         let outcome = self.known.restore_listed_failure(run_seed(source, seed, second_run, &run));
@@ -224,7 +226,8 @@ impl<'a> RunningSweep<'a> {
         }
         let collected =
             if self.arguments.branch { CollectedFeatures::AlsoAfterFault } else { CollectedFeatures::First };
-        let (report, mut recording) = self.simulator.run_for_sweep(scenario, seed, collected, is_covered);
+        let (report, mut recording) =
+            self.simulator.execute(RunRequest::new(scenario, seed).for_sweep(collected, is_covered));
         let InternalRecording { records, features, .. } = recording.internal_mut();
         let records = &mut records.iter().map(|(_, record)| record);
         let coverage = is_covered.then(|| Coverage::of_records(&report, records));

@@ -16,6 +16,7 @@ use crate::interface::replica::InjectedBugExt;
 use crate::scenarios::Scenario;
 use crate::search::guided::harm::HarmSearch;
 use crate::search::sweep::{Mix, Source};
+use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use crate::systems::builtin::bug_catalogue::{self, InjectedBug};
 use seaworthy_core::types::NodeId;
@@ -117,7 +118,7 @@ fn every_harm_has_a_row() {
 
 /// Whether the records of the run show what its violation claims.
 fn is_real(by_harms: &Simulator, scenario: &Scenario, seed: u64, found: &FoundViolation) -> bool {
-    let (report, recording) = &by_harms.simulate_recorded(scenario, seed);
+    let (report, recording) = &by_harms.execute(RunRequest::new(scenario, seed).recorded());
     assert_eq!(report.violation.as_ref(), Some(found));
     let (_, evidence) = HARMS.iter().find(|row| row.0 == found.rule()).expect("only a harm ends the run");
     evidence(&Run { scenario, recording, end: found.at, last_step: found.step, node: found.node })
@@ -142,7 +143,10 @@ fn violations(
     all.filter_map(|(scenario, seed)| {
         let scenario = Scenario { expect: Vec::new(), ..scenario };
         let random = crate::base::randomness::Randomness::seeded(seed);
-        let found = simulator.simulate_with(&scenario, random, seed, OPTIONS).0.violation?;
+        let found = simulator
+            .execute(RunRequest::new(&scenario, seed).with_random(random).with_options(OPTIONS))
+            .0
+            .violation?;
         Some((scenario, seed, found))
     })
 }
@@ -196,7 +200,7 @@ fn a_run_without_a_bug_shows_no_harm() {
         "timeline": [{"at": "1s", "do": {"crash": [3]}}, {"at": "3s", "do": {"crash": "all"}},
             {"at": "3.1s", "do": {"restart": "all"}}]"#;
     let scenario = &scenario_for(&simulator, fields);
-    let (report, recording) = &simulator.simulate_recorded(scenario, 0);
+    let (report, recording) = &simulator.execute(RunRequest::new(scenario, 0).recorded());
     assert_eq!(report.verdict, Verdict::Ok);
     let (end, last_step) = (Time::ZERO + report.virtual_time, report.steps);
     for node in (1..=3).map(NodeId::new) {
