@@ -6,6 +6,8 @@
 //! A cluster hides most mistakes of one node. So the moves of a step mostly aim at the same node, which then often restarts. In most
 //! runs a minority is out all the time, and a step ends with a new quorum that depends on that node.
 
+mod odds;
+
 use super::audit::audit_quorums;
 use super::parts::load::Load;
 use super::parts::load::Request::{self, *};
@@ -17,6 +19,7 @@ use crate::base::time::Span;
 use crate::scenarios::model::Action;
 use crate::scenarios::scalar::{Ppm, Target};
 use Move::*;
+use odds::WalkOdds;
 
 #[derive(Clone, Copy, PartialEq)]
 enum Move {
@@ -82,6 +85,7 @@ const UPDATES: [&[Request]; 5] =
 const EARLY_UPDATES: usize = 18;
 
 struct Walk {
+    odds: WalkOdds,
     kinds: Vec<(Move, u32)>,
     /// How the node of a step restarts.
     endings: Vec<&'static Outage>,
@@ -103,6 +107,7 @@ struct Walk {
 /// The moves of a short run.
 pub(super) fn write(run: &mut ServerRun<'_>) {
     let (has_clients, is_slow) = (run.system.declaration.has_clients, run.survey.calibration.starts_slowly());
+    let odds = WalkOdds::of(run);
     run.scenario.operations.fresh_keys = Ppm::ZERO;
     match run.draw.below(6) {
         0 => run.use_growing_state(),
@@ -110,7 +115,7 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
         _ => {}
     }
     // A power loss can tear such a value. The longer one has a page that no later update writes again.
-    if run.scenario.operations.value_size == 0 && !run.draw.one_in(3) {
+    if run.scenario.operations.value_size == 0 && run.draw.happens(odds.long_values) {
         let bytes = run.draw.any_of(&[1_500, 9_000]);
         run.use_values_of(bytes);
     }
@@ -125,9 +130,9 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
     let most = if has_clients { of_server } else { 3 };
     let (start, steps) = (run.schedule.now, run.draw.between(most / 2, most));
     make_steps(run, steps);
-    if run.can_change_members() && run.draw.one_in(4) {
+    if run.can_change_members() && run.draw.happens(odds.changes_members) {
         run.starting_at(start, ServerRun::change_members);
-    } else if has_clients && run.draw.one_in(if is_slow { 6 } else { 3 }) {
+    } else if has_clients && run.draw.happens(odds.audit) {
         audit_quorums(run, usize::MAX);
     }
 }
@@ -135,6 +140,7 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
 /// The system has had some work, and then gets none while a node or a service is out, often with one more node. Such runs go through
 /// all of these in turn.
 fn long_outage_of_idle_system(run: &mut ServerRun<'_>) {
+    let odds = WalkOdds::of(run);
     run.is_idle = true;
     run.load(Load::writes(4).over(run.updates(4)));
     run.wait_between(Span::ZERO, run.election_timeouts(2));
@@ -145,8 +151,8 @@ fn long_outage_of_idle_system(run: &mut ServerRun<'_>) {
     let mut nodes = run.all_nodes();
     nodes.retain(|node| !run.has_test_commands_at(*node) || run.services().len() == 1);
     let node = if nodes.is_empty() { run.leader } else { run.draw.in_turn(&nodes) };
-    let (absence, length) = (run.draw.in_turn(&absences), long_length(run));
-    let mut out = if run.draw.one_in(3) { run.service_of(node) } else { vec![node] };
+    let (absence, length) = (run.draw.in_turn(&absences), run.long_length());
+    let mut out = if run.draw.happens(odds.idle_service_out) { run.service_of(node) } else { vec![node] };
     nodes.retain(|other| !out.contains(other));
     if run.draw.in_turn(&[false, true]) && !nodes.is_empty() {
         out.push(run.draw.any_of(&nodes));
@@ -185,12 +191,14 @@ pub(super) fn go_on(run: &mut ServerRun<'_>, node: Target, outages: Vec<PeriodId
         (run.draw.in_turn(&INTERRUPTIONS), run.draw.in_turn(&[false, true]));
     let steps = if has_further_faults { run.draw.of(&[(0, 1), (1, 3), (2, 2), (3, 1)]) } else { 0 };
     let mut walk = Walk { awaits_long_outage: false, ..Walk::new(run, steps) };
+    let odds = walk.odds;
     let present = run.nodes_but(&run.nodes_with(&MINORITIES));
     walk.quorum = if present.is_empty() { run.all_nodes() } else { present };
-    walk.focus = if run.draw.one_in(5) { run.draw.any_of(&walk.quorum) } else { node };
+    walk.focus =
+        if run.draw.happens(odds.branch_at_other_node) { run.draw.any_of(&walk.quorum) } else { node };
     // A feature is mostly the beginning of some work that takes several steps.
-    if !run.draw.one_in(3) {
-        let gap = moment(run);
+    if run.draw.happens(odds.branch_waits) {
+        let gap = run.moment();
         run.wait(gap);
     }
     match run.any_allowed(interruptions) {
@@ -208,7 +216,7 @@ pub(super) fn go_on(run: &mut ServerRun<'_>, node: Target, outages: Vec<PeriodId
     if 0 < steps {
         walk.change_quorum(run);
     }
-    let length = failover(run) + run.survey.calibration.restart;
+    let length = run.failover() + run.survey.calibration.restart;
     walk.update(run, &walk.quorum.clone(), 1, length);
     Walk::read(run, &walk.quorum, 2);
     (0..steps).for_each(|_| walk.step(run));
@@ -246,11 +254,11 @@ fn allows(run: &ServerRun<'_>, kind: Move) -> bool {
 
 impl Walk {
     fn new(run: &mut ServerRun<'_>, steps: u64) -> Self {
-        let has_clients = run.system.declaration.has_clients;
-        // A restart can also hide a bug, such as a node that is stuck. That of a slow server costs as much as a whole run.
-        let restarts = !run.draw.one_in(if run.survey.calibration.starts_slowly() { 2 } else { 5 });
-        let has_minority = 2 < run.replicas().len() && run.draw.one_in(4) != has_clients;
+        let odds = WalkOdds::of(run);
+        let restarts = run.draw.happens(odds.restarts);
+        let has_minority = 2 < run.replicas().len() && run.draw.happens(odds.minority_out);
         Self {
+            odds,
             kinds: choose_kinds(run),
             endings: (0..if restarts { 2 } else { 0 }).filter_map(|_| run.any_allowed(&ENDINGS)).collect(),
             absence: run.any_allowed(&MINORITIES).filter(|_| has_minority),
@@ -260,52 +268,55 @@ impl Walk {
             quorum: run.all_nodes(),
             minority: None,
             steps_left: steps,
-            awaits_long_outage: run.draw.one_in(if has_clients { 12 } else { 4 }),
+            awaits_long_outage: run.draw.happens(odds.long_outage),
         }
     }
 
     /// Up to two moves, often a restart, often another quorum, and then reads.
     fn step(&mut self, run: &mut ServerRun<'_>) {
-        if !run.draw.one_in(3) {
+        if run.draw.happens(self.odds.new_focus) {
             self.focus = run.draw.any_of(&self.quorum);
         }
         for _ in 0..run.draw.of(&[(1, 3), (2, 2)]).min(self.kinds.len()) {
             let kind = run.draw.of(&self.kinds);
             self.make(run, kind);
-            if run.draw.one_in(3) {
-                run.wait(time_to_rejoin(run));
+            if run.draw.happens(self.odds.rejoins_between_moves) {
+                run.wait(run.time_to_rejoin());
             }
-            // A command also makes other nodes work.
-            if run.draw.one_in(if kind == Command { 2 } else { 6 }) {
+            if run.draw.happens(if kind == Command {
+                self.odds.new_focus_after_command
+            } else {
+                self.odds.new_focus_after_move
+            }) {
                 self.focus = run.any_node();
             }
         }
-        if !self.endings.is_empty() && !run.draw.one_in(3) {
+        if !self.endings.is_empty() && run.draw.happens(self.odds.round_restarts) {
             let ending = run.draw.any_of(&self.endings);
             self.make(run, Out(ending));
         }
-        if run.draw.one_in(4) {
-            run.wait(time_to_rejoin(run));
+        if run.draw.happens(self.odds.reads_focus) {
+            run.wait(run.time_to_rejoin());
             Self::read(run, &[self.focus], 1);
         }
-        if !run.draw.one_in(5) {
+        if run.draw.happens(self.odds.changes_quorum) {
             self.change_quorum(run);
         }
         // Otherwise the next step meets the election or the recovery.
-        if run.draw.one_in(4) {
+        if run.draw.happens(self.odds.skips_recovery) {
             return run.wait(run.survey.calibration.restart);
         }
         // A read during an election is retried, and so is among the first that a new leader gets.
         let count = if run.is_leaderless() { 0 } else { run.draw.below(3) };
-        let length = failover(run) + run.survey.calibration.restart;
+        let length = run.failover() + run.survey.calibration.restart;
         run.load(Load::reads(count).at(&self.quorum).over(length));
         Self::read(run, &self.quorum, 2);
-        self.update(run, &self.quorum.clone(), 1, update_time(run));
+        self.update(run, &self.quorum.clone(), 1, run.update_time());
     }
 
     fn make(&mut self, run: &mut ServerRun<'_>, kind: Move) {
         // Updates are in progress when the move comes, or have just ended.
-        let (count, moment) = (run.draw.of(&[(0, 2), (1, 4), (2, 2)]), moment(run));
+        let (count, moment) = (run.draw.of(&[(0, 2), (1, 4), (2, 2)]), run.moment());
         let nodes = run.draw.of(&[(&[self.focus][..], 2), (&self.quorum, 1), (&[], 2)]).to_vec();
         self.update(run, &nodes, count, moment / 4);
         run.wait(moment);
@@ -315,7 +326,11 @@ impl Walk {
     fn make_at_once(&mut self, run: &mut ServerRun<'_>, kind: Move) {
         let has_restarts = !self.endings.is_empty() && run.allows(&POWER_LOSS);
         match kind {
-            Out(outage) if has_restarts && UNSYNCED.contains(&outage) && !run.draw.one_in(3) => {
+            Out(outage)
+                if has_restarts
+                    && UNSYNCED.contains(&outage)
+                    && run.draw.happens(self.odds.power_loss_after_bad_sync) =>
+            {
                 self.lose_unsynced_updates(run, outage)
             }
             Out(outage) => {
@@ -348,7 +363,7 @@ impl Walk {
 
     /// The power fails when updates have met the `outage`, and before that ends.
     fn lose_unsynced_updates(&mut self, run: &mut ServerRun<'_>, outage: &'static Outage) {
-        let (node, update) = ([self.node_for(run, &POWER_LOSS)], update_time(run));
+        let (node, update) = ([self.node_for(run, &POWER_LOSS)], run.update_time());
         run.begin_for(outage, &node, update * 4);
         self.update(run, &self.quorum.clone(), 1, Span::ZERO);
         run.wait(update * 3);
@@ -358,23 +373,27 @@ impl Walk {
     fn take_out(&mut self, run: &mut ServerRun<'_>, outage: &'static Outage, nodes: &[Target]) {
         let has_clients = run.system.declaration.has_clients;
         let is_long = self.awaits_long_outage && outage != &RESET && run.draw.one_in(self.steps_left);
-        // With clients, most outages are brief. A test has more to do than one operation, so it gets longer ones.
-        let odds = if outage.process == Process::Ends { 6 } else { 3 };
+        let outlasts_failover = match outage.process {
+            Process::Ends => self.odds.ending_outlasts_failover,
+            Process::GoesOn | Process::MayEnd => self.odds.outage_outlasts_failover,
+        };
         let length = if is_long {
-            long_length(run)
+            run.long_length()
         } else if outage.process == Process::MayEnd && has_clients {
             // The fault needs updates to meet.
-            update_time(run) * 4
-        } else if run.draw.one_in(odds) == has_clients {
-            failover(run)
+            run.update_time() * 4
+        } else if run.draw.happens(outlasts_failover) {
+            run.failover()
         } else {
-            moment(run)
+            run.moment()
         };
         self.awaits_long_outage &= !is_long;
         run.begin_for(outage, nodes, length);
-        let overlaps = nodes.len() == 1 && outage.process != Process::MayEnd && run.draw.one_in(3);
+        let overlaps = nodes.len() == 1
+            && outage.process != Process::MayEnd
+            && run.draw.happens(self.odds.outages_overlap);
         if is_long || !overlaps {
-            let count = if length < update_time(run) * 3 { 0 } else { run.draw.between(1, 3) };
+            let count = if length < run.update_time() * 3 { 0 } else { run.draw.between(1, 3) };
             self.update(run, &self.quorum.clone(), count, length / 2);
             run.wait(length / 2);
             if run.time_to_elect() <= length {
@@ -391,7 +410,10 @@ impl Walk {
             run.end(period);
         }
         // TCP would wait for about as long as the link was cut.
-        if run.survey.start.lacks_datagrams && absence == &PARTITION && !run.draw.one_in(4) {
+        if run.survey.start.lacks_datagrams
+            && absence == &PARTITION
+            && run.draw.happens(self.odds.resets_on_return)
+        {
             was_out.iter().for_each(|node| run.act(Action::ResetConnections(*node)));
         }
         let mut nodes = run.shuffled(run.replicas());
@@ -399,13 +421,12 @@ impl Walk {
             (self.focus, self.minority) = (nodes[0], Some(run.begin(absence, &nodes[..1])));
             return;
         }
-        let stays = Some(self.focus).filter(|_| !run.draw.one_in(4));
+        let stays = Some(self.focus).filter(|_| run.draw.happens(self.odds.focus_stays_in_quorum));
         nodes.sort_shared_by_key(|node| (was_out.contains(node), Some(*node) == stays));
-        // Now and then all nodes are together, so that each catches up.
-        nodes.truncate(if run.draw.one_in(10) { 0 } else { (nodes.len() - 1) / 2 });
+        nodes.truncate(if run.draw.happens(self.odds.all_together) { 0 } else { (nodes.len() - 1) / 2 });
         (self.quorum, self.minority) = (run.nodes_but(&nodes), Some(run.begin(absence, &nodes)));
         // A node that has left takes updates which reach no quorum.
-        if !nodes.is_empty() && run.draw.one_in(2) {
+        if !nodes.is_empty() && run.draw.happens(self.odds.updates_outside_quorum) {
             let is_one = run.is_leaderless() || run.survey.calibration.starts_slowly();
             let count = if is_one { 1 } else { run.draw.any_of(&[3, 9]) };
             run.load(Load::of(&[Write], count.into()).at(&nodes[..1]).by_clients(count));
@@ -439,8 +460,8 @@ impl Walk {
     }
 
     fn read(run: &mut ServerRun<'_>, nodes: &[Target], count: u64) {
-        run.load(Load::reads(count).at(nodes).over(update_time(run) / 2));
-        run.wait(update_time(run) * 2);
+        run.load(Load::reads(count).at(nodes).over(run.update_time() / 2));
+        run.wait(run.update_time() * 2);
     }
 
     /// Lets `length` pass, in which so many updates begin.
@@ -455,37 +476,4 @@ impl Walk {
         }
         run.wait(length);
     }
-}
-
-/// The time of one update, with the links and disks as they are.
-fn update_time(run: &ServerRun<'_>) -> Span {
-    let if_in_force = |outage, time| if run.nodes_with(&[outage]).is_empty() { Span::ZERO } else { time };
-    run.updates(1)
-        + if_in_force(&SLOW_LINKS, run.slow_packet_time() * 3)
-        + if_in_force(&SLOW_DISK, run.updates(4))
-}
-
-/// From the time of a packet to that of a few updates.
-fn moment(run: &mut ServerRun<'_>) -> Span {
-    let (update, most) = (update_time(run), run.draw.of(&[(2, 3), (16, 1)]));
-    run.span_of_any_magnitude(update / 8, update * most)
-}
-
-/// Longer than most timeouts. TCP and clients back off for about as long as an outage has lasted, so the time to recover grows too.
-fn long_length(run: &mut ServerRun<'_>) -> Span {
-    let length = run.span_of_any_magnitude(run.long_time(), run.long_time() * 8);
-    run.scenario.liveness.within += length;
-    length
-}
-
-/// The time in which a node starts, and the others hear of it.
-fn time_to_rejoin(run: &ServerRun<'_>) -> Span {
-    let heartbeat = if run.is_leaderless() { Span::ZERO } else { run.scenario.cluster.heartbeat_interval };
-    run.survey.calibration.restart + heartbeat + update_time(run) * 2
-}
-
-/// About the time in which the cluster goes on without a node.
-fn failover(run: &mut ServerRun<'_>) -> Span {
-    let time = if run.has_peers() { run.time_to_elect() } else { run.time_to_return() };
-    run.any_span(time * 2 / 3, time * 4 / 3) + update_time(run) * 2
 }

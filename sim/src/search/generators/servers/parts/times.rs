@@ -1,6 +1,7 @@
 //! Lengths of time at the pace of the server, and the gaps between the other parts.
 
 use super::ServerRun;
+use super::outages::{SLOW_DISK, SLOW_LINKS};
 use crate::base::time::Span;
 use crate::search::generators::language::draw::whole_micros;
 
@@ -97,5 +98,41 @@ impl ServerRun<'_> {
         let now = std::mem::replace(&mut self.schedule.now, time);
         parts(self);
         self.schedule.now = now;
+    }
+
+    /// The time of one update, with the links and disks as they are.
+    pub(crate) fn update_time(&self) -> Span {
+        let if_in_force =
+            |outage, time| if self.nodes_with(&[outage]).is_empty() { Span::ZERO } else { time };
+        self.updates(1)
+            + if_in_force(&SLOW_LINKS, self.slow_packet_time() * 3)
+            + if_in_force(&SLOW_DISK, self.updates(4))
+    }
+
+    /// From the time of a packet to that of a few updates.
+    pub(crate) fn moment(&mut self) -> Span {
+        let update = self.update_time();
+        let most = self.draw.of(&[(2, 3), (16, 1)]);
+        self.span_of_any_magnitude(update / 8, update * most)
+    }
+
+    /// Longer than most timeouts. TCP and clients back off for about as long as an outage has lasted, so the time to recover grows too.
+    pub(crate) fn long_length(&mut self) -> Span {
+        let length = self.span_of_any_magnitude(self.long_time(), self.long_time() * 8);
+        self.scenario.liveness.within += length;
+        length
+    }
+
+    /// The time in which a node starts, and the others hear of it.
+    pub(crate) fn time_to_rejoin(&self) -> Span {
+        let heartbeat =
+            if self.is_leaderless() { Span::ZERO } else { self.scenario.cluster.heartbeat_interval };
+        self.survey.calibration.restart + heartbeat + self.update_time() * 2
+    }
+
+    /// About the time in which the cluster goes on without a node.
+    pub(crate) fn failover(&mut self) -> Span {
+        let time = if self.has_peers() { self.time_to_elect() } else { self.time_to_return() };
+        self.any_span(time * 2 / 3, time * 4 / 3) + self.update_time() * 2
     }
 }
