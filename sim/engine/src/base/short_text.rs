@@ -84,7 +84,7 @@ pub fn printable(text: &str, length_max: usize) -> String {
 }
 
 /// Whether a text can be the name of a system, a bug, a mark, an assertion or a fault point.
-pub(crate) fn is_name(name: &str) -> bool {
+pub fn is_name(name: &str) -> bool {
     (1..=100).contains(&name.len()) && !name.contains(char::is_control)
 }
 

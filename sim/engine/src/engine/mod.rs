@@ -7,6 +7,7 @@ mod agenda;
 pub mod world;
 pub mod judging;
 mod counts;
+mod node_situations;
 pub mod host;
 mod requests;
 pub mod network;

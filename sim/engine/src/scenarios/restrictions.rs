@@ -134,6 +134,9 @@ fn action_needs(system: &Declaration, action: &Action) -> Option<Need> {
     if matches!(action, Action::Test { .. }) && !system.has_machine() {
         return Some(Need::Other("`test`, which is only for system files".into()));
     }
+    if matches!(action, Action::WaitUntil(wait) if wait.situation.needs_server()) && system.server.is_none() {
+        return Some(Need::Other("this situation, which is only for servers".into()));
+    }
     fault_needs(system, action.fault_kind()?).or_else(|| match action {
         Action::ChangeMembership { learn, node, .. }
             if system.server.is_some() && (!learn.is_empty() || node.is_some()) =>

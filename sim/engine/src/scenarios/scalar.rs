@@ -1,7 +1,12 @@
 //! The scalar values of scenario files: durations, probabilities, and targets by number or role.
 
+mod node_names;
+
+pub use node_names::{NODE_NAME_RULE, is_named, name_of_target, named_target};
+
 use super::duration_spelling::right_spelling;
 use crate::base::time::Span;
+use node_names::NODE_NAME_PATTERN;
 use schemars::JsonSchema;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
@@ -194,6 +199,9 @@ const ROLES: [(&str, Target); 7] = [
 
 impl Serialize for Target {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        if let Some(name) = name_of_target(*self) {
+            return serializer.serialize_str(&name);
+        }
         match self {
             Self::Node(number) => serializer.serialize_u64(*number),
             role => {
@@ -227,6 +235,7 @@ impl<'de> Deserialize<'de> for Target {
             fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<Target, E> {
                 let role = ROLES.iter().find(|(name, _)| *name == text);
                 role.map(|(_, target)| *target)
+                    .or_else(|| named_target(text))
                     .ok_or_else(|| E::invalid_value(serde::de::Unexpected::Str(text), &self))
             }
         }
@@ -243,8 +252,8 @@ impl JsonSchema for Target {
     fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
         let roles = ROLES.map(|(name, _)| name);
         schemars::json_schema!({
-            "description": "A node's number, or a role that is resolved when the action runs.",
-            "anyOf": [{ "type": "integer", "minimum": 1 }, { "enum": roles }],
+            "description": "A node's number, a role that is resolved when the action runs, or a name that `wait_until` gave to a node.",
+            "anyOf": [{ "type": "integer", "minimum": 1 }, { "enum": roles }, { "type": "string", "pattern": NODE_NAME_PATTERN }],
         })
     }
 }

@@ -83,6 +83,7 @@ pub(super) fn action_text(action: &Action) -> Option<String> {
         | Action::RestoreBackup(_)
         | Action::InterruptExchange { .. }
         | Action::Test { .. }
+        | Action::WaitUntil(_)
         | Action::Invoke { .. } => return None,
     })
 }

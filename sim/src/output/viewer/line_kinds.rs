@@ -45,6 +45,7 @@ pub(super) fn kind_of_event(event: &TraceEvent) -> Kind {
         | TraceEvent::Statement { .. }
         | TraceEvent::Note(_)
         | TraceEvent::Test(_)
+        | TraceEvent::WaitEnded { .. }
         | TraceEvent::Mark(_)
         | TraceEvent::Firing(_) => Kind::Message,
     }

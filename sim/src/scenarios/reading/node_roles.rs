@@ -124,7 +124,7 @@ fn built_in(form: &SchemaNode) -> impl Iterator<Item = &str> + Clone {
 fn role_name<'v>(value: &'v Value<'_>, form: &SchemaNode, key: &str) -> Option<&'v str> {
     let text = &*value.as_string_lit()?.value;
     let is_node = match form.kind {
-        Kind::Target { .. } => built_in(form).all(|name| name != text),
+        Kind::Target { .. } => !text.starts_with('$') && built_in(form).all(|name| name != text),
         Kind::Integer { .. } => NODE_FIELDS.contains(&key),
         _ => false,
     };

@@ -7,6 +7,7 @@ use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::{count, quoted, shown};
 use crate::scenarios::model::{Action, Fault, Nemesis, ReadModeName};
 use crate::scenarios::scalar::Target;
+use crate::scenarios::scalar::is_named;
 use seaworthy_protocol::test_commands::{TestKind, template_of};
 
 impl Validator<'_> {
@@ -19,6 +20,7 @@ impl Validator<'_> {
             self.within_run(&path.key("at"), event.at, "make `duration` longer, or `at` earlier");
             self.action(&path.key("do"), &event.action);
         }
+        self.names_of_nodes();
     }
 
     fn action(&mut self, path: &Path<'_>, action: &Action) {
@@ -97,6 +99,7 @@ impl Validator<'_> {
             Action::CutClient { client, from } => self.cut_client(&path.key("cut_client"), *client, from),
             Action::Test { command, node } => self.test(&path.key("test"), command, *node),
             Action::Operate { command, node } => self.operate(&path.key("operate"), command, *node),
+            Action::WaitUntil(wait) => self.wait(&path.key("wait_until"), wait),
             Action::Upgrade(targets) => self.targets(&path.key("upgrade"), targets),
             Action::Downgrade(targets) => self.targets(&path.key("downgrade"), targets),
         }
@@ -247,7 +250,7 @@ impl Validator<'_> {
     }
 
     /// Refuses a role that no node can have in a cluster of this size.
-    fn target(&mut self, path: &Path<'_>, target: Target) {
+    pub(super) fn target(&mut self, path: &Path<'_>, target: Target) {
         let nodes = self.scenario.cluster.servers();
         let mut needs = |what: &str, least: u64| {
             if nodes < least {
@@ -261,6 +264,7 @@ impl Validator<'_> {
             }
         };
         match target {
+            Target::Node(_) if is_named(target) => {}
             Target::Node(number) => self.node(path, number),
             Target::AFollower | Target::Followers => needs("followers", 2),
             Target::AMinority => needs("minority", 3),
@@ -394,7 +398,7 @@ fn same(left: Target, right: Target) -> bool {
 
 fn name(target: Target) -> String {
     match target {
-        Target::Node(number) => format!("node {number}"),
+        Target::Node(number) if !is_named(target) => format!("node {number}"),
         role => serde_json::to_string(&role).expect("a role is plain text"),
     }
 }

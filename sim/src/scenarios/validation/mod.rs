@@ -4,6 +4,7 @@
 mod cluster;
 mod expectations;
 mod actions_and_faults;
+mod waits;
 mod workload;
 mod environment;
 mod fault_points;

@@ -38,9 +38,10 @@ use language::script::Script;
 use language::timed_runs;
 use seaworthy_core::kv::Store;
 pub(crate) use servers::each_exchange;
+pub(crate) use servers::situations::SituationTable;
 pub(crate) use servers::starts::has_fault_in_first_start;
 use servers::windows::Window;
-use servers::{long_runs, short_runs};
+use servers::{long_runs, short_runs, situations};
 use std::sync::{Arc, LazyLock};
 use swarm::fault_classes;
 
@@ -77,8 +78,10 @@ pub(crate) struct Shares {
     other: u64,
     /// For a server, whatever it shows.
     server: u64,
-    /// For the server of a system file, at which a survey can look.
+    /// For a system file, which a survey can observe, if it is an application or a single node.
     surveyed: u64,
+    /// For a system file that is a cluster of replicas with clients.
+    cluster: u64,
 }
 
 /// Declares a constant for each row, and the list of all.
@@ -180,21 +183,21 @@ generators! {
     SERVERS {
         name: "servers",
         description: "Random scenarios for a real server: busy clients, and a few kinds of faults once it answers.",
-        shares: Shares { server: 60, surveyed: 3, ..Shares::NONE },
+        shares: Shares { server: 60, surveyed: 3, cluster: 3, ..Shares::NONE },
         applies_to: |_| true,
         write: long_runs::write_servers,
     }
     FILE_FAULTS {
         name: "file-faults",
         description: "Random scenarios for a real server, with faults at each kind of operation on each kind of file.",
-        shares: Shares { server: 20, surveyed: 5, ..Shares::NONE },
+        shares: Shares { server: 20, surveyed: 5, cluster: 5, ..Shares::NONE },
         applies_to: |_| true,
         write: long_runs::write_file_faults,
     }
     RETURNS {
         name: "returns",
         description: "Random scenarios for a real server, with commands and faults just as a node returns, often from far behind.",
-        shares: Shares { server: 20, surveyed: 2, ..Shares::NONE },
+        shares: Shares { server: 20, surveyed: 2, cluster: 2, ..Shares::NONE },
         applies_to: |_| true,
         write: long_runs::write_returns,
     }
@@ -208,16 +211,23 @@ generators! {
     WINDOWS {
         name: "windows",
         description: "Short random scenarios for a real server: a few faults in one window, such as a catch-up or a file operation.",
-        shares: Shares { surveyed: short_runs::RUNS_PER_ROUND, ..Shares::NONE },
+        shares: Shares { surveyed: 45, cluster: 20, ..Shares::NONE },
         applies_to: |_| true,
         write: short_runs::write_any_window,
     }
     WALK {
         name: "walk",
         description: "Short random scenarios for a real server: a series of outages, commands and requests at its own pace.",
-        shares: Shares { surveyed: short_runs::RUNS_PER_ROUND, ..Shares::NONE },
+        shares: Shares { surveyed: 45, cluster: 30, ..Shares::NONE },
         applies_to: |_| true,
         write: short_runs::write_walk,
+    }
+    SITUATIONS {
+        name: "situations",
+        description: "Short random scenarios for a real cluster: each move in each situation, such as a kill during a transfer.",
+        shares: Shares { cluster: 40, ..Shares::NONE },
+        applies_to: |_| true,
+        write: short_runs::write_situations,
     }
     LOSS {
         name: "crash-test/loss",
@@ -335,11 +345,12 @@ impl Generator {
 
     /// Whether a file of its name is meant instead. Such a file could be named before the generator existed.
     pub(crate) fn yields_to_file(&self) -> bool {
-        [WALK.name, EACH_EXCHANGE.name, LATE_MESSAGES.name].contains(&self.name) || self.window.is_some()
+        [WALK.name, EACH_EXCHANGE.name, LATE_MESSAGES.name, SITUATIONS.name].contains(&self.name)
+            || self.window.is_some()
     }
 
     fn is_for_servers(&self) -> bool {
-        0 < self.shares.surveyed
+        0 < self.shares.surveyed + self.shares.cluster
     }
 
     /// The field of its scenarios that the released `Scenario` cannot express, if any. Only some systems have such a generator.
@@ -373,6 +384,7 @@ impl Generator {
             LATE_MESSAGES,
             WINDOWS,
             WALK,
+            SITUATIONS,
             UPGRADES,
         ];
         self.window.is_some() || short.iter().any(|short| short.name == self.name)
@@ -387,6 +399,7 @@ impl Generator {
                 || self.is_for_servers()
                 || self.name == UPGRADES.name)
             && (declaration.design.upgrades || self.name != UPGRADES.name)
+            && (self.name != SITUATIONS.name || situations::is_cluster(system))
             && self.window.is_none_or(|window| short_runs::has_window(system, window))
     }
 
@@ -413,8 +426,24 @@ impl Generator {
         self.is_for_servers().then(|| self.script(seed, system, &[]).window).flatten()
     }
 
+    /// The situations and moves that the run of `seed` could choose from.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn situation_table(seed: u64, system: &SystemDescription) -> SituationTable {
+        short_runs::situation_table(system, seed / SITUATIONS.runs_per_round(system))
+    }
+
+    fn runs_per_round(&self, system: &SystemDescription) -> u64 {
+        let Shares { surveyed, cluster, .. } = self.shares;
+        if system.is_file() && situations::is_cluster(system) || surveyed == 0 {
+            cluster.max(1)
+        } else {
+            surveyed
+        }
+    }
+
     fn script<'a>(&self, seed: u64, system: &'a SystemDescription, points: &'a [BranchPoint]) -> Script<'a> {
-        let mut script = Script { branch_points: points, ..Script::new(seed, system) };
+        let runs_per_round = self.runs_per_round(system);
+        let mut script = Script { branch_points: points, runs_per_round, ..Script::new(seed, system) };
         // The swarm draws all these dimensions itself, and a class of the crash test must keep to its faults.
         if 0 < self.shares.raft && self.name != SWARM.name {
             script.variations = Some(Draw::seeded(!seed));
@@ -429,12 +458,13 @@ impl Generator {
 
 impl Shares {
     /// The shares of a generator that only runs when the user names it.
-    const NONE: Self = Self { raft: 0, other: 0, server: 0, surveyed: 0 };
+    const NONE: Self = Self { raft: 0, other: 0, server: 0, surveyed: 0, cluster: 0 };
 
     fn of(self, system: &SystemDescription) -> u64 {
         match SystemKind::of(&system.declaration) {
             SystemKind::Raft => self.raft,
             SystemKind::Protocol => self.other,
+            SystemKind::Server if system.is_file() && situations::is_cluster(system) => self.cluster,
             SystemKind::Server if system.is_file() => self.surveyed,
             SystemKind::Server => self.server,
         }

@@ -2,7 +2,8 @@
 //!
 //! A server obeys no setting of a Raft, and nothing tells when it will elect which leader. So no generator fixes an order of messages.
 //! A [`survey`] measures the pace of the server, and all runs are written from the same [`parts`]: outages, load and gaps. The [`walk`]
-//! is a random series of them, and each of the [`windows`] is a fixed one.
+//! is a random series of them, and each of the [`windows`] is a fixed one. The runs of [`situations`] wait for a state
+//! of the cluster, and then make a move.
 
 pub(super) mod parts;
 pub(super) mod cluster;
@@ -16,6 +17,7 @@ mod drivers;
 pub(super) mod starts;
 mod audit;
 mod walk;
+pub(crate) mod situations;
 mod branches;
 pub(super) mod windows;
 pub(super) mod short_runs;

@@ -30,6 +30,7 @@
 mod name_and_claim;
 mod raft_settings;
 mod regression;
+mod resolved_waits;
 mod explicit_timeline;
 mod versions;
 mod recording_to_scenario;
@@ -244,7 +245,12 @@ pub(crate) fn shrink_with_premise(
         .validate_scenario(scenario)
         .map_err(|problems| ShrinkError::Invalid(problems[0].message.clone()))?;
     let shrinker = Shrinker::of(SystemKind::of(&options.simulator.system().declaration));
+    let resolved = resolved_waits::same_failure_without_waits(options.simulator, scenario, seed);
+    let scenario = resolved.as_ref().map_or(scenario, |resolved| &resolved.scenario);
     let mut search = Search::begin(scenario, seed, options, premise, shrinker.has_slow_runs)?;
+    if let Some(resolved) = &resolved {
+        search.given_fingerprint = resolved.given_fingerprint;
+    }
     if let Failure::Misses(_) = search.failure() {
         search.effort.set_optional(true);
         simplify_scenario::drop_features(&mut search);

@@ -50,7 +50,7 @@ pub(super) struct Search<'a> {
     run: RecordedRun,
     /// The search may pass through larger scenarios. This is the smallest whose run is no longer than the given one.
     smallest: Candidate,
-    given_fingerprint: u64,
+    pub(super) given_fingerprint: u64,
     given_cost: u64,
     /// The step limit for a result.
     given: StepLimit,

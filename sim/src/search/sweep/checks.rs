@@ -9,6 +9,7 @@ use crate::base::ruled_out_faults::RuledOutFaults;
 use crate::base::workloads::promises;
 use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict};
 use crate::scenarios::{SystemDescription, UsedImage};
+use crate::search::generators::SituationTable;
 use seaworthy_history::workloads::Rule;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -30,6 +31,9 @@ pub(crate) struct Checks {
     /// Whether a run in which `late-messages` learns the kinds of messages ended early.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) may_miss_message_kinds: bool,
+    /// The pairs that `situations` goes through; `None` if the sweep made no run of that generator.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) situations: Option<SituationTable>,
     /// Whether the system shows the state of a Raft.
     pub(crate) is_raft: bool,
     /// What the commands begin with that repeat the runs.
@@ -68,6 +72,7 @@ impl Checks {
             ruled_out: RuledOutFaults::of(&system.declaration),
             late_message_pairs: None,
             may_miss_message_kinds: false,
+            situations: None,
             is_raft,
             program,
             files: BTreeSet::new(),
@@ -90,6 +95,7 @@ impl Checks {
         let mut whole = shards.next()??.clone();
         for shard in shards {
             whole.files.extend(shard?.files.iter().cloned());
+            whole.situations = whole.situations.or(shard?.situations.clone());
             whole.images.extend(shard?.images.iter().cloned());
             for (name, runs) in &shard?.expected_violations {
                 let sum = whole.expected_violations.entry(name.clone()).or_default();

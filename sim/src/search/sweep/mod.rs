@@ -42,6 +42,8 @@ mod suspects;
 mod not_tested;
 #[cfg(feature = "system-cli")]
 mod spared_nodes;
+#[cfg(feature = "system-cli")]
+mod situation_pairs;
 mod failure_record;
 mod summary_record;
 mod speed;

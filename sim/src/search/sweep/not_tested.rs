@@ -34,7 +34,7 @@ pub(crate) enum Lists {
 }
 
 impl Lists {
-    fn of(self, names: impl Iterator<Item = String>) -> Option<String> {
+    pub(super) fn of(self, names: impl Iterator<Item = String>) -> Option<String> {
         let names = Vec::from_iter(names);
         match self {
             _ if names.is_empty() => None,
@@ -64,6 +64,7 @@ impl Summary {
         gaps.extend(self.untested_faults(lists));
         gaps.extend(self.unlearned_messages());
         gaps.extend(self.untried_late_messages());
+        gaps.extend(self.unreached_situations(lists));
         gaps.extend(self.unreached_code(lists));
         gaps.extend(self.features.as_ref().and_then(|features| features.gap_of_code()));
         gaps.extend(self.scenarios_left_out(lists));

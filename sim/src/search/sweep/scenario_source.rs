@@ -107,6 +107,11 @@ impl Source {
         matches!(self, Self::Generated(RandomSelection { origin: Origin::Generator(it), .. }) if it.can_branch())
     }
 
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn is_of_generator(&self, generator: &Generator) -> bool {
+        matches!(self, Self::Generated(RandomSelection { origin: Origin::Generator(it), .. }) if it.name == generator.name)
+    }
+
     /// Makes the scenarios branch off at `point`, if the source [can branch](Self::can_branch).
     #[must_use]
     pub(crate) fn with_branch(mut self, point: BranchPoint) -> Self {

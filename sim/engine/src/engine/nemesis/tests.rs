@@ -160,6 +160,7 @@ impl World {
             | Action::TearWrite { .. }
             | Action::Test { .. }
             | Action::InterruptExchange { .. }
+            | Action::WaitUntil(_)
             | Action::InterruptStart { .. } => panic!("only a timeline has this fault"),
             Action::FileFault { .. } => panic!("a nemesis aims at no file"),
             Action::Invoke { .. } => panic!("a nemesis sends no requests"),

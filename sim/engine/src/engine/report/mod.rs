@@ -17,6 +17,7 @@ mod exchange_counts;
 mod dropped_lines;
 mod tried_settings;
 mod unclear_checks;
+mod wait_counts;
 mod text;
 
 #[cfg(test)]
@@ -52,6 +53,7 @@ pub use test_counts::TestCounts;
 pub use text::{headline, property_name, run_identity};
 pub(crate) use tried_settings::TriedSettings;
 pub use two_leaders::TwoLeaders;
+pub use wait_counts::WaitCounts;
 
 /// How a run ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,13 +2,16 @@
 
 use super::dropped_lines::DroppedLines;
 use super::excused_ends::ExcusedEnds;
-use super::{Activity, Cutoff, ExchangeChoice, Gap, NotJudged, RunReport, SdkUse, Suspects, TwoLeaders};
+use super::{
+    Activity, Cutoff, ExchangeChoice, Gap, NotJudged, RunReport, SdkUse, Suspects, TwoLeaders, WaitCounts,
+};
 use crate::base::fault::FaultKind;
 use crate::base::property::Evidence;
 use crate::base::service::FinalAnswers;
 use crate::base::shared_sort::tree_of;
 use crate::base::suite_control::SuiteCourse;
 use crate::scenarios::Unused;
+use crate::scenarios::model::EndedWait;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -64,6 +67,11 @@ pub struct InternalReached {
     /// `None` unless the system is a server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub activity: Option<Box<Activity>>,
+    #[serde(default, skip_serializing_if = "WaitCounts::is_empty")]
+    pub waits: WaitCounts,
+    /// How each wait of a run ended, in order. Empty for a sweep.
+    #[serde(skip)]
+    pub ended_waits: Vec<EndedWait>,
     /// Empty for a sweep.
     #[serde(skip)]
     pub final_answers: FinalAnswers,
@@ -123,6 +131,7 @@ pub impl Reached {
         gaps.extend(self.internal.suspects.gap());
         gaps.extend(self.internal.sdk.iter().flat_map(|sdk| sdk.gaps()));
         gaps.extend(self.internal.activity.iter().flat_map(|activity| activity.gaps(runs, choice)));
+        gaps.extend(self.internal.waits.gap());
         gaps.extend(self.internal.dropped_lines.gap());
         gaps
     }
@@ -141,6 +150,7 @@ pub impl Reached {
         self.internal.not_judged.add(&other.internal.not_judged);
         self.internal.dropped_lines.add(&other.internal.dropped_lines);
         self.internal.excused_ends.add(&other.internal.excused_ends);
+        self.internal.waits.add(&other.internal.waits);
         self.internal.suspects.add(&other.internal.suspects);
         let two_leaders = self.internal.two_leaders.into_iter().chain(other.internal.two_leaders);
         self.internal.two_leaders = two_leaders.reduce(TwoLeaders::add);

@@ -6,6 +6,7 @@
 mod setup;
 mod steps;
 mod faults;
+mod waits;
 mod operators;
 mod test_commands;
 mod liveness_phase;
@@ -58,6 +59,7 @@ use std::any::Any;
 use std::borrow::Cow;
 use std::rc::Rc;
 use steps::calls::ServersIfAny;
+use waits::{Scheduled, Waits};
 
 /// Options of a run.
 #[derive(Clone, Copy, Debug)]
@@ -96,6 +98,8 @@ pub struct World<'a, R: Replica> {
     nemeses: Nemeses,
     operators: Operators,
     recovery_check: RecoveryCheck,
+    /// `None` unless the timeline waits for situations.
+    waits: Option<Box<Waits>>,
     observers: Observers<R>,
     /// `None` unless the run is recorded with its details.
     descriptions: Option<Descriptions<R>>,
@@ -243,6 +247,9 @@ impl<'a, R: Replica> World<'a, R> {
             AnyEvent::Common(event) => self.handle(event)?,
             AnyEvent::Server(event) => self.handle_server_event(*event)?,
         }
+        if self.waits.is_some() {
+            self.follow_waits();
+        }
         self.let_judge_look(steps < self.observers.steps)?;
         if self.options.max_steps <= self.observers.steps + limits::LAST_STEPS {
             self.near_limit_of_steps()?;
@@ -277,6 +284,10 @@ impl<'a, R: Replica> World<'a, R> {
             {
                 self.perform(client, node, token, request)
             }
+            Event::Request { node, ref request, .. } if self.waits.is_some() => {
+                self.show_request_to_waits(node, request);
+                self.handle_node_event(node, event)
+            }
             Event::Request { node, .. }
             | Event::Instruct { node, .. }
             | Event::Timeout { node, .. }
@@ -291,8 +302,10 @@ impl<'a, R: Replica> World<'a, R> {
             Event::OperatorWake { number } => self.wake_operator(number),
             Event::NemesisWake { position } => self.wake_nemesis(position),
             Event::TimelineEvent { position } => self.apply_timeline_action(position),
+            Event::Expect { position } if self.postpones(Scheduled::Expectation(position)) => Ok(()),
             Event::Expect { position } => self.check_expectation(position),
             Event::Start => self.start(),
+            Event::DurationElapsed if self.postpones(Scheduled::EndOfFaults) => Ok(()),
             Event::DurationElapsed => self.end_fault_phase(),
             Event::LivenessDeadline => self.on_liveness_deadline(),
         }
@@ -444,6 +457,7 @@ pub impl<'a, R: Replica> World<'a, R> {
                 .for_system(&declaration, scenario),
             nemeses: Nemeses::of(scenario).with_operator_commands(declaration.operator_commands()),
             operators: Operators::default(),
+            waits: Waits::of(scenario),
             recovery_check: RecoveryCheck::new(
                 scenario.liveness.recovery_check && !scenario.liveness.surviving_quorum,
             ),
@@ -477,6 +491,7 @@ pub impl<'a, R: Replica> World<'a, R> {
         world.begin_shared_start();
         world.begin_descriptions();
         world.schedule_scenario();
+        world.make_room_for_waits();
         world
     }
 }

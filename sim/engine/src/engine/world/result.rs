@@ -21,7 +21,7 @@ impl<R: Replica> World<'_, R> {
     /// [`World::step`].
     pub fn run(mut self) -> (RunReport, Recording) {
         let start = self.start.take().filter(|_| self.steps() == 0);
-        let start = start.map(|start| (start, self.scenario.clone()));
+        let start = start.map(|start| (start, self.written_scenario()));
         let (replica_type, context, options) = (self.replica_type, self.context, self.options);
         let first = self.run_to_first_stop();
         start
@@ -120,6 +120,10 @@ impl<R: Replica> World<'_, R> {
             doubts_skipped_starts: self.hosts.iter().any(|host| host.supervisor.skips.are_in_doubt()),
             ..reached.internal
         };
+        if let Some(waits) = self.waits.take() {
+            reached.internal.waits = waits.counts;
+            reached.internal.ended_waits = waits.ended;
+        }
         let report = RunReport {
             system: self.replica_type.system.to_owned(),
             scenario: self.scenario.name.clone(),

@@ -26,6 +26,7 @@ pub enum Purpose {
     Repair,
     /// Sets the speed or the reliability of links or disks. This is a repair if it restores the scenario's own setting.
     Setting,
+    Wait,
 }
 
 /// A change that stays in force after its action.
@@ -77,6 +78,9 @@ impl Action {
         let timed = fault.lasting(Lasting::Timed);
         match self {
             Self::Invoke { .. } | Self::Test { .. } => load,
+            Self::WaitUntil(_) => {
+                ActionFacts::of(Purpose::Wait).unless("no node was in this situation before `within` ran out")
+            }
             Self::Campaign(_) | Self::TakeSnapshot(_) | Self::Operate { .. } => request.unless(WAS_DOWN),
             Self::TransferLeadership(_) | Self::StepDown {} => {
                 request.unless("there was no leader at that time")

@@ -1,6 +1,6 @@
 //! The table of actions. The rows before `added:` are also the variants of the [`frozen::Action`], which is released.
 
-use super::{CrashPoint, Distribution, ExchangeFault, FileFault, ReadModeName, StartFault};
+use super::{CrashPoint, Distribution, ExchangeFault, FileFault, ReadModeName, StartFault, Wait};
 use crate::base::time::Span;
 use crate::scenarios::scalar::{Ppm, Target};
 use schemars::JsonSchema;
@@ -367,4 +367,7 @@ actions! {
         #[serde(rename = "for")]
         duration: Span,
     },
+    /// Holds the timeline until a node is in a situation, and can give that node a name. Later events, expectations and the end
+    /// of `duration` all move back by the length of the wait.
+    WaitUntil(Box<Wait>),
 }

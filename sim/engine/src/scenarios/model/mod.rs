@@ -22,6 +22,7 @@ mod exchange_fault;
 mod operations;
 mod shared_start;
 mod setup;
+mod waits;
 
 pub use action_facts::{Lasting, Purpose};
 pub use actions::Action;
@@ -37,6 +38,8 @@ pub use scenario::Scenario;
 pub use setup::Setup;
 pub use shared_start::SharedStart;
 pub use start_fault::StartFault;
+pub(crate) use waits::NodeNames;
+pub use waits::{EndedWait, NodeSituation, Wait};
 
 use super::scalar::Ppm;
 pub use crate::base::fault::Fault;

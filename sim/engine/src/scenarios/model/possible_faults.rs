@@ -84,7 +84,7 @@ impl Action {
             Self::ResetConnection { .. } => FaultKind::ResetConnection,
             Self::InterruptStart { .. } => FaultKind::InterruptStart,
             Self::InterruptExchange { .. } => FaultKind::InterruptExchange,
-            Self::Test { .. } => return None,
+            Self::Test { .. } | Self::WaitUntil(_) => return None,
         }
     }
 }

@@ -27,6 +27,10 @@ impl Action {
             Self::ChangeMembership { add, learn, remove, .. } => {
                 !(add.is_empty() && learn.is_empty() && remove.is_empty())
             }
+            // An empty `among` stands for all nodes.
+            Self::WaitUntil(wait) => {
+                !wait.among.is_empty() || matches!(self, Self::WaitUntil(it) if it.among.is_empty())
+            }
             other => other.target_fields().lists.iter().all(|list| !list.is_empty()),
         };
         if !has_targets {
@@ -97,6 +101,7 @@ impl Action {
             | Self::CutClient { from: nodes, .. } => (vec![nodes], None),
             Self::ResetConnection { node, peers, .. } => (vec![peers], Some(node)),
             Self::InterruptExchange { callers, callees, .. } => (vec![callers, callees], None),
+            Self::WaitUntil(wait) => (vec![&mut wait.among, &mut wait.except], None),
             Self::Cut { from, to } => (vec![from, to], None),
             Self::Sever { between, and } => (vec![between, and], None),
             Self::Partition { groups } => (groups.iter_mut().collect(), None),

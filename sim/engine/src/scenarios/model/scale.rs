@@ -52,6 +52,7 @@ impl Scenario {
                 | Action::InterruptStart { duration: span, .. }
                 | Action::InterruptExchange { duration: span, .. }
                 | Action::PauseFor { duration: span, .. } => spans.push(span),
+                Action::WaitUntil(wait) => spans.push(&mut wait.within),
                 Action::SlowDisk { sync: time, .. } | Action::Latency(time) => random.push(time),
                 _ => {}
             }

@@ -32,7 +32,9 @@ impl Scenario {
     #[must_use]
     pub fn with_faults_where(&self, stays: impl Fn(&TimelineEvent) -> bool) -> Self {
         let is_kept = |event: &&TimelineEvent| {
-            event.action.facts().purpose == Purpose::Load || event.action.is_repair(self) || stays(event)
+            matches!(event.action.facts().purpose, Purpose::Load | Purpose::Wait)
+                || event.action.is_repair(self)
+                || stays(event)
         };
         Self { timeline: self.timeline.iter().filter(is_kept).cloned().collect(), ..self.clone() }
     }

@@ -8,7 +8,9 @@ use crate::base::fault::FaultKind;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{Action, Lasting, ReadModeName, Rule, RuleExt, TimelineEvent, Verdict};
+use crate::scenarios::model::{
+    Action, Lasting, Purpose, ReadModeName, Rule, RuleExt, TimelineEvent, Verdict,
+};
 use crate::scenarios::random_operations::COLD_KEY;
 use crate::scenarios::scalar::Target;
 use period::Period;
@@ -177,7 +179,7 @@ impl<'a> Schedule<'a> {
     pub(crate) fn faults_and_repairs(&self) -> impl Iterator<Item = &TimelineEvent> {
         self.events
             .iter()
-            .filter(|event| !matches!(event.action, Action::Invoke { .. } | Action::Test { .. }))
+            .filter(|event| !matches!(event.action.facts().purpose, Purpose::Load | Purpose::Wait))
     }
 
     /// The clients that have an operation.

@@ -38,6 +38,8 @@ pub(crate) struct Script<'a> {
     pub(crate) delay: Span,
     /// The name of the window, for a short run of a server.
     pub(crate) window: Option<&'static str>,
+    /// How many seeds in a row share the starts of such runs. This is the generator's share, so that generators share them too.
+    pub(crate) runs_per_round: u64,
     /// Where such a run leaves the one of its seed.
     pub(crate) branch_points: &'a [BranchPoint],
 }
@@ -83,6 +85,7 @@ impl<'a> Script<'a> {
             wanted: Wanted::default(),
             delay: Span::ZERO,
             window: None,
+            runs_per_round: 1,
             branch_points: &[],
         }
     }

@@ -1,6 +1,6 @@
-//! The short runs of a server: a walk or a window, which goes on from a shared start.
+//! The short runs of a server: a walk, a window or some situations, which goes on from a shared start.
 //!
-//! The runs of one seed of the mix are a round. A round has one calibration and a few starts, which walks and windows share.
+//! The runs of one seed of the mix are a round. A round has one calibration and a few starts, which these generators share.
 
 use super::branches::branch;
 use super::clients::{
@@ -12,6 +12,7 @@ use super::hosts::{choose_fault_points, choose_host_faults};
 use super::parts::ServerRun;
 use super::self_tests::many_stalls_without_clients;
 use super::settings::{START_ORDER, start_for_early_run};
+use super::situations::{self, SituationTable};
 use super::starts::after_start;
 use super::survey::calibration::calibrate;
 use super::survey::suites::time_of_first_fault;
@@ -26,23 +27,31 @@ use crate::scenarios::scalar::Target;
 use crate::search::generators::language::script::Script;
 use seaworthy_protocol::commands::STALL;
 
-/// The walks of a round, and also its windows.
-pub(crate) const RUNS_PER_ROUND: u64 = 45;
-
 /// A server that starts slowly has only every second one.
 const STARTS_PER_ROUND: u64 = START_ORDER.len() as u64;
 
 /// The starts in each round that use a different cluster size, if the server supports one.
 const UNUSUAL_STARTS: [u64; 2] = [1, 4];
 
-/// The walk and the window at this place of a round have a fault during their first start.
-const OWN_START: u64 = 24;
-
 pub(crate) fn write_walk(script: &mut Script<'_>) {
     write(script, |run| {
         choose_leader_and_follower(run);
         walk::write(run);
     });
+}
+
+pub(crate) fn write_situations(script: &mut Script<'_>) {
+    write(script, |run| {
+        choose_leader_and_follower(run);
+        situations::write(run);
+    });
+}
+
+/// The situations and moves of a system's usual cluster, according to the survey of one round.
+pub(crate) fn situation_table(system: &SystemDescription, round: u64) -> SituationTable {
+    let mut start = start_of_short_runs(system, round * STARTS_PER_ROUND);
+    start.survey.calibration = calibrate(&start);
+    situations::table(&start)
 }
 
 pub(crate) fn write_any_window(script: &mut Script<'_>) {
@@ -82,21 +91,23 @@ fn window_in_turn(run: &ServerRun<'_>) -> (&'static Window, u64) {
 }
 
 fn write(script: &mut Script<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
-    let points = script.branch_points;
+    let Script { branch_points: points, runs_per_round, .. } = *script;
     ServerRun::continuing(script, |run| {
-        let (first_start, place) = (run.seed / RUNS_PER_ROUND * STARTS_PER_ROUND, run.seed % RUNS_PER_ROUND);
+        let first_start = run.seed / runs_per_round * STARTS_PER_ROUND;
+        let place = run.seed % runs_per_round;
         let calibrated = start_of_short_runs(run.system, first_start);
         run.survey.calibration = calibrate(&calibrated);
         let step = if run.survey.calibration.starts_slowly() { 2 } else { 1 };
         let server = run.system.declaration.server.as_ref();
         let early = server.and_then(|server| start_for_early_run(&server.settings, place));
-        let number = early.unwrap_or(place * STARTS_PER_ROUND / RUNS_PER_ROUND / step * step);
+        let number = early.unwrap_or(place * STARTS_PER_ROUND / runs_per_round / step * step);
         let start = start_of_short_runs(run.system, first_start + number);
         if let Some(update) = &mut run.survey.calibration.update {
             *update = (*update + time_in_transit(&start) - time_in_transit(&calibrated))
                 .max(time_in_transit(&start));
         }
-        after_start(run, &start, place != OWN_START, |run| short_run(run, faults));
+        // One run just after the middle of a round has a fault during its first start.
+        after_start(run, &start, place != runs_per_round * 8 / 15, |run| short_run(run, faults));
         points.iter().for_each(|point| branch(run, *point));
     });
 }

@@ -245,10 +245,7 @@ fn allows(run: &ServerRun<'_>, kind: Move) -> bool {
         Command => system.supports(FaultKind::Operate),
         Backlog => system.has_clients,
         WallClock => system.supports(FaultKind::WallClockBack),
-        LostDisk => {
-            let is_supported = system.server.is_some() && system.supports(FaultKind::Wipe);
-            is_supported && run.tolerates_disk_loss() && !run.has_changed_members()
-        }
+        LostDisk => run.can_lose_disk(),
     }
 }
 

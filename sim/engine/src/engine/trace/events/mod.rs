@@ -79,6 +79,12 @@ pub enum TraceEvent {
     /// A change that the power loss before it has undone.
     Loss(Loss),
     Test(TestEvent),
+    /// A `wait_until` ends. If it reached its situation, this is the node that it chose.
+    WaitEnded {
+        situation: String,
+        is_reached: bool,
+        name: Option<String>,
+    },
 }
 
 impl TraceEvent {
@@ -113,6 +119,13 @@ impl TraceEvent {
             Self::Ended(ending) => format!("{node} host: {ending}"),
             Self::Damage(damage) => format!("{node} host: {damage}"),
             Self::Test(event) => format!("{node} test: {event}"),
+            Self::WaitEnded { situation, is_reached: false, .. } => {
+                format!("{node} wait: times out without `{situation}`")
+            }
+            Self::WaitEnded { situation, name: None, .. } => format!("{node} wait: reaches `{situation}`"),
+            Self::WaitEnded { situation, name: Some(name), .. } => {
+                format!("{node} wait: reaches `{situation}`, and becomes {name}")
+            }
             Self::Loss(loss) => format!("{node} loses {loss}"),
         }
     }

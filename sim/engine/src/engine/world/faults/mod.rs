@@ -15,6 +15,7 @@ mod exempt_nodes;
 mod shared_start;
 mod repair;
 
+use super::waits::{self, Scheduled};
 use super::{Phase, Stop, World};
 use crate::base::capabilities::Activation;
 use crate::base::fault::FaultKind;
@@ -43,10 +44,12 @@ use std::rc::Rc;
 impl<R: Replica> World<'_, R> {
     /// Applies an action of the timeline, unless all faults have ended.
     pub(super) fn apply_timeline_action(&mut self, position: usize) -> Result<(), Stop> {
-        if self.phase == Phase::Healed {
+        // The world looks at a wait after every event, so its timeout needs no handling.
+        if self.phase == Phase::Healed || position == waits::TIMEOUT {
             return Ok(());
         }
         match position.checked_sub(self.scenario.timeline.len()) {
+            None if self.postpones(Scheduled::Action(position)) => Ok(()),
             None => self.apply_watched_action(position),
             Some(later) => self.end_pause(self.ending_pauses[later]),
         }
@@ -56,6 +59,10 @@ impl<R: Replica> World<'_, R> {
     fn apply_watched_action(&mut self, position: usize) -> Result<(), Stop> {
         let scenario = Rc::clone(&self.scenario);
         let action = &scenario.timeline[position].action;
+        if let Action::WaitUntil(wait) = action {
+            self.begin_wait(position, wait);
+            return Ok(());
+        }
         if self.leaves_out(action) {
             let part =
                 if self.tests_hold_faults_back() { UnusedPart::HeldByTests } else { UnusedPart::TooEarly };
@@ -259,6 +266,7 @@ impl<R: Replica> World<'_, R> {
             | Action::Unclog {}
             | Action::Heal {} => self.apply_link_action(owner, action),
             Action::PauseFor { .. } => unreachable!("it was split into a pause and its end"),
+            Action::WaitUntil(_) => unreachable!("only the timeline waits, and it does so without aiming"),
             Action::Loss(_) | Action::Duplicate(_) | Action::Latency(_) => self.change_network(action),
             Action::ChangeMembership { .. }
             | Action::TransferLeadership(_)
@@ -399,6 +407,8 @@ impl<R: Replica> World<'_, R> {
 
     /// The nodes that a target stands for now.
     pub(super) fn resolve_target(&mut self, owner: Owner, target: Target) -> Vec<NodeId> {
+        let resolved = self.waits.as_ref().map_or(Some(target), |waits| waits.names.resolve(target));
+        let Some(target) = resolved else { return Vec::new() };
         // Most targets are numbers, which need no status of the cluster.
         if let Target::Node(number) = target {
             return self.hosts.iter().map(|host| host.id).filter(|id| id.get() == number).collect();

@@ -28,6 +28,12 @@ pub(crate) struct ClientHost<R: Replica> {
     requests: SortedMap<Token, (NodeId, PendingRequest)>,
 }
 
+impl<R: Replica> ClientHost<R> {
+    pub(crate) fn has_open_update(&self) -> bool {
+        self.requests.values().any(|(_, request)| request.is_write)
+    }
+}
+
 impl<R: Replica> World<'_, R> {
     /// Lets the host of a client perform a request at `node`.
     #[inline(never)]

@@ -37,6 +37,9 @@ impl<R: Replica> World<'_, R> {
         self.observers.note_detail(|| Detail::ReplyArrived(token));
         if let (Some((session, sequence)), Ok(Outcome::Answer(_))) = (writes, result) {
             self.observers.observe(&Fact::Acknowledged { session, sequence })?;
+            if let Some(waits) = &mut self.waits {
+                waits.situations.on_acknowledgement(position(from));
+            }
         }
         let answer = if let Ok(Outcome::Answer(answer)) = result { Some(answer) } else { None };
         self.observers.judge.operations.on_reply(token, from, now, answer);

@@ -152,6 +152,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn schedule_arrival(&mut self, packet: Packet, earliest: Time) -> Time {
+        self.show_departure_to_waits(&packet);
         let arrival = self.servers().streams.in_order(&packet, earliest);
         self.queue.schedule_for_server(arrival, ServerEvent::Arrival(packet));
         arrival
@@ -191,6 +192,7 @@ impl<R: Replica> World<'_, R> {
         self.follow_packet(&packet, true);
         self.show_arrival(&packet);
         self.show_arrival_to_suite(&packet);
+        self.show_arrival_to_waits(&packet);
         if let (Some(node), Some(client)) = (from.node(), self.servers().clients.get_mut(&to)) {
             client.peer = node;
         }

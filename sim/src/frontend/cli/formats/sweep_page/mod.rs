@@ -8,6 +8,7 @@ mod causes;
 mod caveats;
 mod plot;
 mod application;
+mod situations;
 mod checks;
 mod lists;
 mod features;
@@ -55,6 +56,7 @@ impl SweepPage<'_> {
             features::log_lines(self),
             features::code(self),
             application::faults_of_services(self),
+            situations::section(self),
             lists::scenarios(self.summary),
             lists::programs(self),
             lists::faults(self),

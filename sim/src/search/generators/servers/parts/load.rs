@@ -108,7 +108,8 @@ impl ServerRun<'_> {
     fn next_client(&mut self, node: Target, clients: Option<u32>) -> u32 {
         let (nodes, number) = (self.scenario.cluster.nodes as u32, number_of(node));
         let turn = *self.requests.entry(number).and_modify(|count| *count += 1).or_default();
-        let Some(number) = number else { return turn % clients.unwrap_or(STARTED_CLIENTS) };
+        let first = if self.node_with_own_clients == Some(node) { STARTED_CLIENTS } else { 0 };
+        let Some(number) = number else { return first + turn % clients.unwrap_or(STARTED_CLIENTS) };
         // A long run has busy clients too, so the ones of its shared start are enough.
         let is_long = self.schedule.end.is_some() && self.scenario.shared_start.is_some();
         let in_all = if is_long || self.survey.calibration.starts_slowly() {

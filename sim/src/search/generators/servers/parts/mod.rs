@@ -42,6 +42,8 @@ pub(crate) struct ServerRun<'a> {
     pub(crate) starts_own_drivers: bool,
     /// The name of the window, if the run has one.
     pub(crate) window: Option<&'static str>,
+    /// A named node whose requests may hang, so that they must not hold up the clients of other nodes.
+    pub(crate) node_with_own_clients: Option<Target>,
     periods: Vec<periods::Period>,
     /// The periods that have already been turned into actions.
     written_periods: Vec<periods::Period>,
@@ -66,6 +68,7 @@ impl<'a> ServerRun<'a> {
             is_idle: false,
             starts_own_drivers: false,
             window: None,
+            node_with_own_clients: None,
             periods,
             written_periods: Vec::new(),
             requests: BTreeMap::new(),

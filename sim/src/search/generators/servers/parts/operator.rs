@@ -69,6 +69,11 @@ impl ServerRun<'_> {
             && !has_lost_disk
     }
 
+    pub(crate) fn can_lose_disk(&self) -> bool {
+        let is_supported = self.system.declaration.server.is_some() && self.system.supports(FaultKind::Wipe);
+        is_supported && self.tolerates_disk_loss() && !self.has_changed_members()
+    }
+
     pub(crate) fn has_changed_members(&self) -> bool {
         self.schedule
             .faults_and_repairs()

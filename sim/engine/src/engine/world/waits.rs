@@ -1,0 +1,250 @@
+//! Carries out `wait_until`. While a wait lasts, the scenario's own clock stands still, so its later events happen that much later.
+
+use super::{Phase, World};
+use crate::base::serialized_name::serialized_name;
+use crate::base::time::{Span, Time};
+use crate::engine::event::Event;
+use crate::engine::host::connections::packet::Packet;
+use crate::engine::host::{Standing, position};
+use crate::engine::network::Owner;
+use crate::engine::node_situations::{NodeSituations, NodeState};
+use crate::engine::report::WaitCounts;
+use crate::engine::trace::TraceEvent;
+use crate::interface::host::HostId;
+use crate::interface::replica::Replica;
+use crate::scenarios::UnusedPart;
+use crate::scenarios::model::{EndedWait, NodeNames, Scenario, Wait};
+use crate::scenarios::scalar::Target;
+use seaworthy_core::Application;
+use seaworthy_core::state_machine::{Operation, Request};
+use seaworthy_core::types::NodeId;
+use std::borrow::Cow;
+use std::rc::Rc;
+
+/// The position of the timeline event that stands for the end of a wait's time.
+pub(super) const TIMEOUT: usize = usize::MAX;
+
+/// Something that a scenario schedules for a given time.
+#[derive(Clone, Copy)]
+pub(super) enum Scheduled {
+    Action(usize),
+    Expectation(usize),
+    EndOfFaults,
+}
+
+pub(super) struct Waits {
+    pub(super) situations: NodeSituations,
+    pub(super) names: NodeNames,
+    pub(super) ended: Vec<EndedWait>,
+    pub(super) counts: WaitCounts,
+    current: Option<CurrentWait>,
+    /// The total length of the waits that have ended.
+    delay: Span,
+    written_duration: Span,
+}
+
+struct CurrentWait {
+    wait: Wait,
+    /// The wait's position in the timeline.
+    place: usize,
+    candidates: Vec<NodeId>,
+    began: Time,
+    /// What came due during the wait.
+    held: Vec<Scheduled>,
+}
+
+impl Waits {
+    /// `None` unless the scenario waits.
+    pub(super) fn of(scenario: &Scenario) -> Option<Box<Self>> {
+        scenario.waits().next()?;
+        Some(Box::new(Self {
+            situations: NodeSituations::new(&scenario.cluster),
+            names: NodeNames::default(),
+            ended: Vec::new(),
+            counts: WaitCounts::default(),
+            current: None,
+            delay: Span::ZERO,
+            written_duration: scenario.duration,
+        }))
+    }
+}
+
+impl<'a, R: Replica> World<'a, R> {
+    fn waits(&mut self) -> &mut Waits {
+        self.waits.as_mut().expect("the scenario waits")
+    }
+
+    /// Checkers take the scenario's `duration` for the end of the faults. Until a wait has ended, we assume that it times out.
+    pub(super) fn make_room_for_waits(&mut self) {
+        if self.waits.is_some() {
+            let longest = Span(self.scenario.waits().map(|wait| wait.within.0).sum());
+            Rc::make_mut(&mut self.scenario).to_mut().duration += longest;
+        }
+    }
+
+    /// The scenario without the room for its waits.
+    pub(super) fn written_scenario(&self) -> Rc<Cow<'a, Scenario>> {
+        let mut scenario = Rc::clone(&self.scenario);
+        if let Some(waits) = &self.waits {
+            Rc::make_mut(&mut scenario).to_mut().duration = waits.written_duration;
+        }
+        scenario
+    }
+
+    /// Whether a wait keeps this from happening now. If so, it comes due again later.
+    #[inline(always)]
+    pub(super) fn postpones(&mut self, scheduled: Scheduled) -> bool {
+        self.waits.is_some() && self.postpone_if_early(scheduled)
+    }
+
+    #[cold]
+    fn postpone_if_early(&mut self, scheduled: Scheduled) -> bool {
+        if let Some(current) = &mut self.waits().current {
+            current.held.push(scheduled);
+            return true;
+        }
+        let is_early = self.now < self.due_time(scheduled);
+        if is_early {
+            self.schedule_again(scheduled);
+        }
+        is_early
+    }
+
+    fn due_time(&self, scheduled: Scheduled) -> Time {
+        let waits = self.waits.as_ref().expect("the scenario waits");
+        let written = match scheduled {
+            Scheduled::Action(place) => self.scenario.timeline[place].at,
+            Scheduled::Expectation(place) => {
+                self.scenario.expect[place].at.expect("it was scheduled for this time")
+            }
+            Scheduled::EndOfFaults => waits.written_duration,
+        };
+        Time::ZERO + written + waits.delay
+    }
+
+    fn schedule_again(&mut self, scheduled: Scheduled) {
+        let due = self.due_time(scheduled);
+        match scheduled {
+            Scheduled::Action(position) => self.queue.schedule(due, Event::TimelineEvent { position }),
+            Scheduled::Expectation(position) => self.queue.schedule_last(due, Event::Expect { position }),
+            Scheduled::EndOfFaults => self.queue.schedule_last(due, Event::DurationElapsed),
+        }
+    }
+
+    pub(super) fn begin_wait(&mut self, place: usize, wait: &Wait) {
+        let among = if wait.among.is_empty() { &[Target::All][..] } else { &wait.among };
+        let ignored = self.resolve_targets(Owner::Timeline, &wait.except);
+        let mut candidates = self.resolve_targets(Owner::Timeline, among);
+        candidates.retain(|node| !ignored.contains(node));
+        let began = self.now;
+        self.waits().situations.begin_wait();
+        self.waits().current =
+            Some(CurrentWait { wait: wait.clone(), place, candidates, began, held: Vec::new() });
+        self.queue.schedule(began + wait.within, Event::TimelineEvent { position: TIMEOUT });
+    }
+
+    /// Updates the situations after an event, and ends the current wait if it is over.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn follow_waits(&mut self) {
+        let now = self.now;
+        let states = self.node_states();
+        let guesses_leader = self.servers.is_some() && self.counts.elections == 0;
+        let has_healed = self.phase == Phase::Healed;
+        let Waits { situations, current, .. } = self.waits();
+        situations.update(now, states, guesses_leader);
+        let Some(CurrentWait { wait, candidates, began, .. }) = current else { return };
+        let amount = wait.at_least.or(wait.situation.default_amount()).unwrap_or(0);
+        let holds = |node: &NodeId| situations.holds(now, position(*node), wait.situation, amount);
+        let chosen = candidates.iter().copied().find(holds);
+        if chosen.is_some() || *began + wait.within <= now || has_healed {
+            self.end_wait(chosen);
+        }
+    }
+
+    fn end_wait(&mut self, node: Option<NodeId>) {
+        let CurrentWait { wait, place, candidates, began, held } =
+            self.waits().current.take().expect("a wait has begun");
+        // Scenarios have whole microseconds, so that a shrunk one can give the same times as plain numbers.
+        let length = Span((self.now - began).0.next_multiple_of(Span::micros(1).0)).min(wait.within);
+        let waits = self.waits();
+        waits.delay += length;
+        waits.names.note(&wait, node);
+        waits.ended.push(EndedWait { length, node });
+        waits.counts.count(&wait, node.is_some());
+        Rc::make_mut(&mut self.scenario).to_mut().duration.0 -= wait.within.0 - length.0;
+        held.into_iter().for_each(|scheduled| self.schedule_again(scheduled));
+        if node.is_none() {
+            self.observers.judge.scenario_use.note_unused(UnusedPart::NoChange(place));
+        }
+        let situation = serialized_name(&wait.situation);
+        let line_node = node.or(candidates.first().copied()).unwrap_or(self.hosts[0].id);
+        self.note_host(line_node, |_| TraceEvent::WaitEnded {
+            situation,
+            is_reached: node.is_some(),
+            name: wait.name,
+        });
+    }
+
+    fn node_states(&self) -> Vec<NodeState> {
+        let status = self.status();
+        let leader = status.leader();
+        let runs = |node: NodeId| status.nodes[position(node)].up && !status.nodes[position(node)].paused;
+        let is_member = |node: NodeId| match self.servers.is_some() {
+            true => self.hosts[position(node)].standing != Standing::Outside,
+            false => status.membership.voters.contains(node),
+        };
+        let is_open = |from, to| !self.network.is_cut(from, to) && !self.network.is_clogged(from, to);
+        let role = |node| self.declaration.roles.of(node).name;
+        let state = |node: NodeId| {
+            let peers = self
+                .hosts
+                .iter()
+                .map(|host| host.id)
+                .filter(|peer| is_member(*peer) && role(*peer) == role(node));
+            let is_reached =
+                |peer: &NodeId| *peer == node || runs(*peer) && is_open(node, *peer) && is_open(*peer, node);
+            NodeState {
+                runs: runs(node),
+                is_connected: runs(node) && peers.clone().count() < 2 * peers.filter(is_reached).count(),
+                leads: leader == Some(node),
+                incarnation: if self.is_up(node) { self.hosts[position(node)].incarnation } else { 0 },
+            }
+        };
+        self.hosts.iter().map(|host| state(host.id)).collect()
+    }
+
+    /// A request reaches a node that isn't a server.
+    pub(super) fn show_request_to_waits(
+        &mut self,
+        node: NodeId,
+        request: &Request<<R::Application as Application>::Command>,
+    ) {
+        if matches!(&request.operation, Operation::Command(command) if !R::Application::is_read(command)) {
+            self.waits().situations.on_update(position(node));
+        }
+    }
+
+    pub(super) fn show_departure_to_waits(&mut self, packet: &Packet) {
+        if let (Some(waits), Some(from), 1..) = (&mut self.waits, packet.from.0.node(), packet.bytes) {
+            waits.situations.on_data(
+                self.now,
+                position(from),
+                packet.to.0.node().map(position),
+                packet.bytes,
+            );
+        }
+    }
+
+    pub(super) fn show_arrival_to_waits(&mut self, packet: &Packet) {
+        let (Some(waits), Some(node), 1..) = (&mut self.waits, packet.to.0.node(), packet.bytes) else {
+            return;
+        };
+        let client = self.servers.as_ref().and_then(|servers| servers.clients.get(&packet.from.0));
+        if packet.from.0 == HostId::OPERATOR {
+            waits.situations.on_command(self.now, position(node));
+        } else if client.is_some_and(|client| client.has_open_update()) {
+            waits.situations.on_update(position(node));
+        }
+    }
+}

@@ -1,0 +1,171 @@
+//! The situations that a timeline can wait for, and what its waits came to in one run.
+
+use super::{Action, Scenario, TimelineEvent};
+use crate::base::shared_sort::SharedSort;
+use crate::base::time::Span;
+use crate::scenarios::scalar::{Target, is_named, named_target};
+use schemars::JsonSchema;
+use seaworthy_core::types::NodeId;
+use serde::{Deserialize, Serialize};
+
+/// A situation that a node can be in. A node is connected if it runs, and has working links to enough running nodes of its role
+/// to form a majority.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum NodeSituation {
+    /// The node is the leader, and is connected. If a server never says who leads, this is its connected node with the most
+    /// packets.
+    Leader,
+    /// The node is connected, and another connected node is the leader.
+    Follower,
+    /// The node runs, but is not connected.
+    CutOff,
+    /// The node was the leader when it was cut off, and has since received `at_least` updates from clients. The default is 1.
+    CutOffLeader,
+    /// The node runs, and missed `at_least` acknowledged updates while it was down, paused or cut off. The default is 10. This
+    /// holds until the node has been connected again for one heartbeat interval.
+    Behind,
+    /// A peer is sending the node a transfer. Since the wait began, the peer has sent it `at_least` bytes more than it got back,
+    /// and more than it sent to any other node. The default is 1000. Servers only.
+    ReceivingTransfer,
+    /// The node is the sender of such a transfer. Servers only.
+    SendingTransfer,
+    /// The node has restarted. This holds until one heartbeat interval after it first sends data. Servers only.
+    Starting,
+    /// An operator command reached the node less than `election_timeout_min` ago. Servers only.
+    RunningCommand,
+    /// The node has just acknowledged an update, and clients have received `at_least` acknowledgements since the wait began. The
+    /// default is 1.
+    Acknowledging,
+}
+
+impl NodeSituation {
+    /// Whether it can only be seen in the packets of a server.
+    pub const fn needs_server(self) -> bool {
+        matches!(
+            self,
+            Self::ReceivingTransfer | Self::SendingTransfer | Self::Starting | Self::RunningCommand
+        )
+    }
+
+    /// The default of `at_least`, or `None` if the situation counts nothing.
+    pub const fn default_amount(self) -> Option<u64> {
+        match self {
+            Self::CutOffLeader | Self::Acknowledging => Some(1),
+            Self::Behind => Some(10),
+            Self::ReceivingTransfer | Self::SendingTransfer => Some(1_000),
+            Self::Leader | Self::Follower | Self::CutOff | Self::Starting | Self::RunningCommand => None,
+        }
+    }
+}
+
+/// Holds the timeline until a node is in a situation.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct Wait {
+    /// The situation to wait for.
+    pub situation: NodeSituation,
+    /// The nodes to watch. If several are in the situation, the first one in this list is chosen. The default is all nodes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub among: Vec<Target>,
+    /// The nodes to ignore.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub except: Vec<Target>,
+    /// How many updates or bytes the situation requires. Each situation describes its unit and its default.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 1))]
+    pub at_least: Option<u64>,
+    /// A name such as `"$old_leader"`, by which later actions can target the chosen node. If the wait times out, the name keeps
+    /// its earlier node, or stands for none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
+    /// How long to wait before the timeline continues anyway.
+    pub within: Span,
+    /// A label for what the timeline does next. A sweep counts how often it reached each pair of a situation and a label.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub next_move: Option<String>,
+}
+
+impl Wait {
+    pub const fn new(situation: NodeSituation, within: Span) -> Self {
+        Self {
+            situation,
+            among: Vec::new(),
+            except: Vec::new(),
+            at_least: None,
+            name: None,
+            within,
+            next_move: None,
+        }
+    }
+
+    /// The target that its `name` stands for.
+    pub fn named(&self) -> Option<Target> {
+        named_target(self.name.as_deref()?)
+    }
+}
+
+/// How one wait ended.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct EndedWait {
+    pub(crate) length: Span,
+    /// `None` if the situation never arose.
+    pub(crate) node: Option<NodeId>,
+}
+
+impl Scenario {
+    pub fn waits(&self) -> impl Iterator<Item = &Wait> {
+        self.timeline.iter().filter_map(|event| match &event.action {
+            Action::WaitUntil(wait) => Some(&**wait),
+            _ => None,
+        })
+    }
+
+    /// The same run with fixed times and numbered nodes, given how its waits `ended`. If the run stopped before the end of a wait,
+    /// the timeline stops there too.
+    #[must_use]
+    pub fn with_waits_resolved(&self, ended: &[EndedWait]) -> Self {
+        let mut events = self.timeline.clone();
+        events.sort_shared_by_key(|event| event.at);
+        let mut resolved = Self { timeline: Vec::new(), ..self.clone() };
+        let mut ended = ended.iter();
+        let mut names = NodeNames::default();
+        let mut delay = Span::ZERO;
+        for mut event in events {
+            event.at += delay;
+            let Action::WaitUntil(wait) = &event.action else {
+                for action in event.action.map_targets(&mut |target| Vec::from_iter(names.resolve(target))) {
+                    resolved.timeline.push(TimelineEvent { at: event.at, action });
+                }
+                continue;
+            };
+            let end = ended.next();
+            let length = end.map_or(wait.within, |end| end.length);
+            let later = resolved.expect.iter_mut().filter_map(|expectation| expectation.at.as_mut());
+            later.filter(|at| event.at <= **at).for_each(|at| *at += length);
+            delay += length;
+            let Some(end) = end else { break };
+            names.note(wait, end.node);
+        }
+        resolved.duration += delay;
+        resolved
+    }
+}
+
+/// The node that each name stands for.
+#[derive(Default)]
+pub(crate) struct NodeNames(Vec<(Target, NodeId)>);
+
+impl NodeNames {
+    pub(crate) fn note(&mut self, wait: &Wait, chosen: Option<NodeId>) {
+        self.0.extend(wait.named().zip(chosen));
+    }
+
+    /// Replaces a name with its node, and leaves other targets alone. Returns `None` for a name without a node.
+    pub(crate) fn resolve(&self, target: Target) -> Option<Target> {
+        if !is_named(target) {
+            return Some(target);
+        }
+        self.0.iter().rfind(|(name, _)| *name == target).map(|(_, node)| Target::from(*node))
+    }
+}

@@ -1,0 +1,74 @@
+//! Checks `wait_until`, and the names that it gives to nodes.
+
+use super::Validator;
+use crate::base::serialized_name::serialized_name;
+use crate::base::shared_sort::SharedSort;
+use crate::base::short_text::is_name;
+use crate::scenarios::diagnostic::json_path::Path;
+use crate::scenarios::message_wording::quoted;
+use crate::scenarios::model::{Action, Wait};
+use crate::scenarios::scalar::{NODE_NAME_RULE, name_of_target};
+
+impl Validator<'_> {
+    pub(super) fn wait(&mut self, path: &Path<'_>, wait: &Wait) {
+        for (key, targets) in [("among", &wait.among), ("except", &wait.except)] {
+            let path = path.key(key);
+            targets
+                .iter()
+                .enumerate()
+                .for_each(|(position, target)| self.target(&path.index(position), *target));
+        }
+        self.positive(&path.key("within"), wait.within);
+        if let Some(name) = wait.name.as_ref().filter(|_| wait.named().is_none()) {
+            self.report(
+                "E0106",
+                &path.key("name"),
+                format!("{} is not a valid name", quoted(name)),
+                NODE_NAME_RULE,
+            );
+        }
+        match (wait.at_least, wait.situation.default_amount()) {
+            (Some(amount), Some(_)) => self.range(&path.key("at_least"), amount, 1, u32::MAX.into()),
+            (Some(_), None) => {
+                let message = format!("the situation `{}` counts nothing", serialized_name(&wait.situation));
+                self.report("E0216", &path.key("at_least"), message, "remove `at_least`");
+            }
+            (None, _) => {}
+        }
+        if wait.next_move.as_ref().is_some_and(|label| !is_name(label)) {
+            self.report(
+                "E0208",
+                &path.key("next_move"),
+                "this label is not valid",
+                "use one line of 1 to 100 bytes",
+            );
+        }
+    }
+
+    /// An action with a misspelled name would silently do nothing.
+    pub(super) fn names_of_nodes(&mut self) {
+        let root = Path::ROOT.key("timeline");
+        let mut events = Vec::from_iter(self.scenario.timeline.iter().enumerate());
+        events.sort_shared_by_key(|(_, event)| event.at);
+        let mut given = Vec::new();
+        for (position, event) in events {
+            let mut unknown = None;
+            event.action.map_targets(&mut |target| {
+                unknown = unknown.take().or(name_of_target(target).filter(|name| !given.contains(name)));
+                vec![target]
+            });
+            if let Some(name) = unknown {
+                let help = format!("add an earlier `wait_until` with `\"name\": \"{name}\"`");
+                self.report(
+                    "E0201",
+                    &root.index(position).key("do"),
+                    format!("no node is called {name} yet"),
+                    help,
+                );
+            }
+            if let Action::WaitUntil(wait) = &event.action {
+                given.extend(wait.name.clone());
+            }
+        }
+    }
+}

@@ -1,0 +1,209 @@
+//! One episode: the way into a situation, the moves, and the requests that would expose their damage.
+
+use super::moves::{self, Move};
+use super::odds;
+use crate::base::time::Span;
+use crate::scenarios::model::{Action, NodeSituation, Wait};
+use crate::scenarios::scalar::{Target, name_of_target, named_target};
+use crate::search::generators::servers::parts::load::Load;
+use crate::search::generators::servers::parts::load::Request::{self, Delete, Write, WriteNewKey};
+use crate::search::generators::servers::parts::outages::*;
+use crate::search::generators::servers::parts::{PeriodId, ServerRun};
+
+/// The final reads ask each node for each key, so only this many updates of a run can add one.
+const KEYS_MAX: u64 = 20;
+
+/// Separates a wait from the outages around it, whose actions come first at any given time.
+const INSTANT: Span = Span::micros(1);
+
+pub(super) struct Episode<'r, 'a> {
+    pub(super) run: &'r mut ServerRun<'a>,
+    /// Roughly how long an update takes with this run's links and disks.
+    pub(super) pace: Span,
+    /// The node that the episode is about.
+    pub(super) node: Target,
+    /// Another node, which stays connected. It is the leader at first, unless `node` is.
+    pub(super) other: Target,
+    /// A third node, which is out if the quorum is bare.
+    pub(super) third: Target,
+    /// The outages that make up the situation. They end after the moves.
+    pub(super) outages: Vec<(PeriodId, Target)>,
+    pub(super) has_quorum_without_node: bool,
+    /// How long the node may take to finish what it is doing in this situation, such as receiving a transfer.
+    pub(super) work_left: Span,
+    pub(super) has_lost_disk: bool,
+    pub(super) has_had_long_outage: bool,
+    updates_made: u64,
+}
+
+impl<'r, 'a> Episode<'r, 'a> {
+    pub(super) fn new(run: &'r mut ServerRun<'a>, pace: Span) -> Self {
+        let [node, other, third] =
+            ["$node", "$other", "$third"].map(|name| named_target(name).expect("the name is valid"));
+        run.node_with_own_clients = Some(node);
+        Self {
+            run,
+            pace,
+            node,
+            other,
+            third,
+            outages: Vec::new(),
+            has_quorum_without_node: true,
+            work_left: Span::ZERO,
+            has_lost_disk: false,
+            has_had_long_outage: false,
+            updates_made: 0,
+        }
+    }
+
+    pub(super) fn write(&mut self, (situation, first): (NodeSituation, Move)) {
+        self.has_quorum_without_node = self.run.tolerates_node_loss() || 2 < self.run.replicas().len();
+        self.work_left = Span::ZERO;
+        // A second lost disk could destroy the last copy, so that pair has to wait for another turn.
+        let is_lost_disk = |chosen| matches!(chosen, Move::LostDisk);
+        if is_lost_disk(first) && self.has_lost_disk {
+            return;
+        }
+        self.has_lost_disk |= is_lost_disk(first);
+        let (mut wait, target) = self.enter(situation);
+        wait.next_move = Some(first.name(self.run));
+        self.wait_until(wait);
+        self.make(first, target);
+        if self.run.draw.happens(odds::SECOND_MOVE) {
+            let second = self.run.draw.any_of(&moves::allowed(self.run));
+            self.wait_a_moment();
+            if !(is_lost_disk(second) && self.has_lost_disk) {
+                let target = self.run.draw.of(&[(target, 3), (self.node, 1), (self.other, 1)]);
+                self.make(second, target);
+            }
+        }
+        self.leave();
+    }
+
+    /// Ends the situation, and asks the nodes what they now believe.
+    fn leave(&mut self) {
+        let has_bare_quorum = self.outages.iter().any(|(_, node)| *node == self.third);
+        if has_bare_quorum {
+            return self.depend_on_node();
+        }
+        self.end_outages();
+        self.run.load(Load::reads(2).at(&[self.node]));
+        self.run.wait(self.work_left);
+        self.settle();
+        if let Some(ending) =
+            self.run.any_allowed(&ENDINGS).filter(|_| self.run.draw.happens(odds::RESTARTS_AGAIN))
+        {
+            self.run.during(ending, &[self.node], |_| {});
+            self.settle();
+        }
+        if self.has_quorum_without_node && self.run.draw.happens(odds::QUORUM_NEEDS_NODE) {
+            self.depend_on_node();
+        }
+    }
+
+    /// Swaps the minority, so that what the node has lost or misses decides what the cluster answers.
+    fn depend_on_node(&mut self) {
+        self.end_outages();
+        self.begin_absence(self.other, true);
+        self.run.load(Load::reads(2).at(&[self.node, self.third]));
+        let length = self.run.time_to_return();
+        self.run.load(Load::reads(3).at(&[self.node, self.third]).over(length));
+        self.run.load(Load::reads(2).at(&[self.node]));
+        self.update(self.node, 1);
+        self.run.wait(self.pace * 4);
+        self.end_outages();
+    }
+
+    /// Waits until the node takes part again, and gives it a few requests.
+    fn settle(&mut self) {
+        let length = self.run.time_to_rejoin();
+        self.run.wait(length);
+        self.update(self.node, 2);
+        let wait =
+            Wait { at_least: Some(2), ..Wait::new(NodeSituation::Acknowledging, self.run.time_to_return()) };
+        self.wait_until(wait);
+        self.run.load(Load::reads(3).at(&[self.node, self.other]));
+        self.run.wait(self.pace * 4);
+    }
+
+    pub(super) fn wait_until(&mut self, wait: Wait) {
+        self.run.wait(INSTANT);
+        self.run.act(Action::WaitUntil(Box::new(wait)));
+        self.run.wait(INSTANT);
+    }
+
+    /// A wait that gives `name` to any replica in the situation, apart from those in `except`.
+    pub(super) fn naming(&mut self, situation: NodeSituation, name: Target, except: &[Target]) -> Wait {
+        let among = self.run.shuffled(self.run.replicas());
+        let within = self.run.time_to_return() * 2;
+        Wait { among, except: except.to_vec(), name: name_of_target(name), ..Wait::new(situation, within) }
+    }
+
+    /// Takes a node out until [`Self::end_outages`], mostly by cutting it off. With `may_end_process`, it may be down instead.
+    pub(super) fn begin_absence(&mut self, node: Target, may_end_process: bool) {
+        let is_cheap = may_end_process && !self.run.survey.calibration.starts_slowly();
+        let choices: &[&Outage] =
+            if is_cheap { &[&ISOLATION, &ISOLATION, &KILL, &STOP, &POWER_LOSS] } else { &[&ISOLATION] };
+        if let Some(outage) = self.run.any_allowed(choices).or_else(|| self.run.any_allowed(&ABSENCES)) {
+            self.outages.push((self.run.begin(outage, &[node]), node));
+        }
+    }
+
+    pub(super) fn end_outages(&mut self) {
+        for (period, node) in std::mem::take(&mut self.outages) {
+            self.run.end(period);
+            if self.run.survey.start.lacks_datagrams && self.run.draw.happens(odds::RESETS_ON_RETURN) {
+                self.run.act(Action::ResetConnections(node));
+            }
+        }
+        self.run.wait(INSTANT);
+    }
+
+    /// Waits until the rest of the cluster works without `node`, and has acknowledged `count` updates.
+    pub(super) fn go_on_without(&mut self, node: Target, count: u64) {
+        let peer = if node == self.other { self.third } else { self.other };
+        if !self.run.is_leaderless() {
+            let wait =
+                Wait { except: vec![node], ..Wait::new(NodeSituation::Leader, self.run.time_to_elect() * 2) };
+            self.wait_until(wait);
+        }
+        // A leader that we could only guess may still need its election.
+        if !self.run.survey.start.has_leader {
+            let length = self.run.time_to_elect();
+            self.run.wait(length);
+        }
+        self.update(peer, count);
+        let within = self.run.time_to_elect() + (self.pace + self.run.updates(1)) * count;
+        self.wait_until(Wait { at_least: Some(count), ..Wait::new(NodeSituation::Acknowledging, within) });
+    }
+
+    /// Begins `count` updates at once. They queue up behind a few clients.
+    pub(super) fn update(&mut self, node: Target, count: u64) {
+        const MIXED: &[Request] = &[Write, WriteNewKey, WriteNewKey, Write, Delete, WriteNewKey];
+        for _ in 0..count {
+            let requests = if self.updates_made < 2 * KEYS_MAX {
+                &MIXED[self.updates_made as usize % MIXED.len()..]
+            } else {
+                &[Write]
+            };
+            self.run.load(Load::of(requests, 1).at(&[node]));
+            self.updates_made += 1;
+        }
+    }
+
+    pub(super) fn update_anywhere(&mut self, count: u64) {
+        let node = self.run.draw.any_of(&[self.node, self.other]);
+        self.update(node, count);
+    }
+
+    /// From a fraction of an update to several of them.
+    pub(super) fn moment(&mut self) -> Span {
+        let most = self.run.draw.of(&[(self.pace * 2, 3), (self.run.updates(16).max(self.pace * 4), 1)]);
+        self.run.span_of_any_magnitude(self.pace / 8, most)
+    }
+
+    pub(super) fn wait_a_moment(&mut self) {
+        let gap = self.moment();
+        self.run.wait(gap);
+    }
+}

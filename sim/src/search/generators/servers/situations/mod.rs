@@ -1,0 +1,112 @@
+//! Tries every move in every situation, and then leaves the cluster alone.
+//!
+//! A run has one or two **episodes**. Each brings a node into a situation, waits until that really holds, and makes a move at that
+//! node. The seeds go through all pairs of a situation and a move in turn, and everything else is random. The walk mostly targets
+//! nodes inside the quorum, and its later restarts free the nodes that it left stuck, so the two find different bugs.
+
+mod odds;
+mod moves;
+mod entries;
+mod episode;
+
+use super::parts::ServerRun;
+use super::parts::outages::{SLOW_DISK, SLOW_LINKS};
+use crate::base::time::Span;
+use crate::scenarios::SystemDescription;
+use crate::scenarios::model::{Action, Distribution, NodeSituation};
+use crate::scenarios::scalar::{Ppm, Target};
+use crate::search::generators::language::draw::whole_micros;
+use episode::Episode;
+use moves::Move;
+
+/// The fastest links and disks, such as loopback and a disk with a battery.
+const FASTEST: Span = Span::micros(10);
+
+/// The situations and moves that a system allows, by the names under which a sweep counts them.
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub(crate) struct SituationTable {
+    pub(crate) situations: Vec<NodeSituation>,
+    pub(crate) moves: Vec<String>,
+}
+
+/// Whether the system is a cluster that clients can put into situations. Applications and single nodes keep all of their windows.
+pub(crate) fn is_cluster(system: &SystemDescription) -> bool {
+    let declaration = &system.declaration;
+    let nodes = declaration.voters_near(3);
+    let replicas = declaration.roles.with_numbers(nodes).map(|(_, numbers)| numbers.count() as u64).max();
+    declaration.has_clients && 1 < replicas.unwrap_or(nodes)
+}
+
+pub(super) fn table(run: &ServerRun<'_>) -> SituationTable {
+    let mut table = SituationTable { situations: Vec::new(), moves: Vec::new() };
+    for situation in entries::allowed(run) {
+        table.situations.extend((!table.situations.contains(&situation)).then_some(situation));
+    }
+    for name in moves::allowed(run).into_iter().map(|it| it.name(run)) {
+        table.moves.extend((!table.moves.contains(&name)).then_some(name));
+    }
+    table
+}
+
+pub(super) fn write(run: &mut ServerRun<'_>) {
+    let situations = entries::allowed(run);
+    let moves = moves::allowed(run);
+    if moves.is_empty() {
+        return;
+    }
+    let first = pair_in_turn(run, run.seed * 2, &situations, &moves);
+    let second = pair_in_turn(run, run.seed * 2 + 1, &situations, &moves);
+    choose_values(run, [first.0, second.0].into_iter().any(entries::needs_large_state));
+    let pace = choose_speeds(run);
+    let mut episode = Episode::new(run, pace);
+    episode.write(first);
+    if !episode.run.survey.calibration.starts_slowly()
+        || episode.run.draw.happens(odds::SECOND_EPISODE_IF_SLOW)
+    {
+        episode.write(second);
+    }
+}
+
+/// Neighbouring turns differ in both parts, so even a short sweep has each situation and each move.
+fn pair_in_turn(
+    run: &mut ServerRun<'_>,
+    turn: u64,
+    situations: &[NodeSituation],
+    moves: &[Move],
+) -> (NodeSituation, Move) {
+    run.draw.take_turn(turn);
+    let chosen = run.draw.in_turn(moves);
+    (run.draw.in_turn(situations), chosen)
+}
+
+fn choose_values(run: &mut ServerRun<'_>, needs_large_state: bool) {
+    run.scenario.operations.fresh_keys = Ppm::ZERO;
+    if run.draw.happens(if needs_large_state {
+        odds::GROWING_STATE_FOR_TRANSFER
+    } else {
+        odds::GROWING_STATE
+    }) {
+        run.use_growing_state();
+    } else if run.draw.happens(odds::ONE_KEY) {
+        run.use_one_key();
+    }
+    if run.scenario.operations.value_size == 0 && (needs_large_state || run.draw.happens(odds::LONG_VALUES)) {
+        let bytes = run.draw.any_of(&[1_500, 9_000]);
+        run.use_values_of(bytes);
+    }
+}
+
+/// Gives the links and the disks any speed at which a healthy cluster keeps its leader. Returns roughly how long an update takes.
+fn choose_speeds(run: &mut ServerRun<'_>) -> Span {
+    let slowest = (run.scenario.cluster.heartbeat_interval / 4).max(FASTEST);
+    let up_to = |max: Span| Distribution::Uniform { min: whole_micros(max / 4), max };
+    let latency = run.span_of_any_magnitude(FASTEST, slowest);
+    let sync = run.span_of_any_magnitude(FASTEST, slowest);
+    if run.allows(&SLOW_LINKS) {
+        run.act(Action::Latency(up_to(latency)));
+    }
+    if run.allows(&SLOW_DISK) {
+        run.act(Action::SlowDisk { node: Target::All, sync: up_to(sync) });
+    }
+    (latency + sync) * 2 + Span::millis(1)
+}

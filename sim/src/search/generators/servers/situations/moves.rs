@@ -1,0 +1,156 @@
+//! The moves that an episode can make at a node.
+
+use super::episode::Episode;
+use super::odds;
+use crate::base::fault::FaultKind;
+use crate::base::time::Span;
+use crate::scenarios::model::Action;
+use crate::scenarios::scalar::Target;
+use crate::search::generators::servers::parts::ServerRun;
+use crate::search::generators::servers::parts::load::Load;
+use crate::search::generators::servers::parts::load::Request::{Read, Write};
+use crate::search::generators::servers::parts::outages::*;
+
+#[derive(Clone, Copy)]
+pub(super) enum Move {
+    Out(&'static str, &'static Outage),
+    /// The operator command at this position.
+    Command(usize),
+    Burst,
+    WallClock,
+    LostDisk,
+}
+
+/// Outages that are written as rules are missing, because a rule can't follow a named node or a wait. Those that are listed twice
+/// get twice as many turns.
+static OUTAGES: [(&str, &Outage); 19] = [
+    ("kill", &KILL),
+    ("hung sync", &HUNG_SYNC),
+    ("isolation", &ISOLATION),
+    ("power loss at a file", &POWER_LOSS_AT_FILE),
+    ("stop", &STOP),
+    ("reset", &RESET),
+    ("power loss", &POWER_LOSS),
+    ("pause", &PAUSE),
+    ("kill at a file", &KILL_AT_FILE),
+    ("failed sync", &FAILED_SYNC),
+    ("outgoing cut", &MUTE),
+    ("kill", &KILL),
+    ("torn write", &TORN_WRITE),
+    ("held packets", &CLOG),
+    ("power loss", &POWER_LOSS),
+    ("full disk", &FULL_DISK),
+    ("incoming cut", &DEAF),
+    ("kill at a file", &KILL_AT_FILE),
+    ("power loss at a file", &POWER_LOSS_AT_FILE),
+];
+
+/// The turns that the operator's commands get together, unless there are more commands than that.
+const COMMAND_TURNS: usize = 4;
+
+/// The moves in the order of their turns.
+pub(super) fn allowed(run: &ServerRun<'_>) -> Vec<Move> {
+    let system = &run.system.declaration;
+    let outages = OUTAGES.iter().filter(|(_, outage)| run.allows(outage));
+    let mut moves = Vec::from_iter(outages.map(|(name, outage)| Move::Out(name, outage)));
+    let commands = if system.supports(FaultKind::Operate) { system.operator_commands().len() } else { 0 };
+    let mut others =
+        Vec::from_iter((0..commands).cycle().take(commands.max(COMMAND_TURNS)).map(Move::Command));
+    others.extend(system.has_clients.then_some(Move::Burst));
+    others.extend(system.supports(FaultKind::WallClockBack).then_some(Move::WallClock));
+    others.extend(run.can_lose_disk().then_some(Move::LostDisk));
+    for (number, other) in others.into_iter().enumerate() {
+        moves.insert((4 * number).min(moves.len()), other);
+    }
+    moves
+}
+
+impl Move {
+    pub(super) fn name(self, run: &ServerRun<'_>) -> String {
+        match self {
+            Self::Out(name, _) => name.into(),
+            Self::Command(position) => {
+                format!("command {}", run.system.declaration.operator_commands()[position])
+            }
+            Self::Burst => "burst of writes".into(),
+            Self::WallClock => "wall clock".into(),
+            Self::LostDisk => "lost disk".into(),
+        }
+    }
+}
+
+impl Episode<'_, '_> {
+    pub(super) fn make(&mut self, chosen: Move, node: Target) {
+        match chosen {
+            Move::Out(_, outage) => self.take_out(outage, node),
+            Move::Command(position) => {
+                self.run.give_command(position, &[node]);
+                self.update(node, 2);
+            }
+            Move::Burst => {
+                let count = self.run.draw.any_of(&[12, 40]);
+                let count = self.run.affordable(count);
+                let length = self.pace * count / self.run.draw.any_of(&[2, 16]);
+                self.run.load(
+                    Load::of(&[Write, Write, Write, Read], count).at(&[node]).by_clients(5).over(length),
+                );
+            }
+            Move::WallClock => {
+                self.run.set_wall_clock(node);
+                self.update(node, 2);
+            }
+            Move::LostDisk => self.lose_disk(node),
+        }
+    }
+
+    pub(super) fn lose_disk(&mut self, node: Target) {
+        self.has_lost_disk = true;
+        self.run.act(Action::Wipe(node));
+    }
+
+    fn take_out(&mut self, outage: &'static Outage, node: Target) {
+        if outage.process == Process::MayEnd || outage == &HUNG_SYNC {
+            return self.break_disk(outage, node);
+        }
+        let period = self.run.begin(outage, &[node]);
+        if outage.process == Process::Ends && self.run.draw.happens(odds::INTERRUPTED_RESTART) {
+            let length = self.moment();
+            self.run.starting_at(self.run.schedule.now + Span::micros(1), |run| {
+                run.begin_for(&INTERRUPTED_START, &[node], length)
+            });
+        }
+        if outage != &RESET && !self.has_had_long_outage && self.run.draw.happens(odds::LONG_OUTAGE) {
+            self.has_had_long_outage = true;
+            self.go_on_without(node, 2);
+            let length = self.run.long_length();
+            self.run.wait(length);
+        } else if outage != &RESET
+            && self.has_quorum_without_node
+            && self.run.draw.happens(odds::OUTLASTS_FAILOVER)
+        {
+            self.go_on_without(node, 2);
+            self.run.load(Load::reads(2).at(&[node]));
+        }
+        self.wait_a_moment();
+        self.run.end(period);
+    }
+
+    /// A fault of a disk only shows if the node has something to write.
+    fn break_disk(&mut self, outage: &'static Outage, node: Target) {
+        let length = self.pace * 8 + self.run.updates(4);
+        let is_unsynced = outage == &HUNG_SYNC || outage == &FAILED_SYNC;
+        if is_unsynced
+            && self.run.allows(&POWER_LOSS)
+            && self.run.draw.happens(odds::POWER_LOSS_AFTER_BAD_SYNC)
+        {
+            self.run.begin_for(outage, &[node], length * 2);
+            self.update_anywhere(2);
+            self.run.wait(length);
+            return self.run.during(&POWER_LOSS, &[node], |run| run.wait(length));
+        }
+        let period = self.run.begin(outage, &[node]);
+        self.update_anywhere(3);
+        self.run.wait(length + self.work_left);
+        self.run.end(period);
+    }
+}

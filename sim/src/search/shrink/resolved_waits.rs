@@ -1,0 +1,28 @@
+//! Replaces a timeline's waits and names with the times and nodes of one run, because the passes move and remove single events.
+
+use crate::base::catch_panic::catch_panic;
+use crate::engine::report::{ReachedExt, RunReportExt};
+use crate::scenarios::Scenario;
+use crate::simulator::Simulator;
+
+pub(super) struct ResolvedRun {
+    pub(super) scenario: Scenario,
+    /// The fingerprint of the run with the waits.
+    pub(super) given_fingerprint: u64,
+}
+
+/// `None` if the scenario doesn't wait, or if its failure needs the waits. They are then shrunk like any other action.
+pub(super) fn same_failure_without_waits(
+    simulator: &Simulator,
+    scenario: &Scenario,
+    seed: u64,
+) -> Option<ResolvedRun> {
+    scenario.waits().next()?;
+    let run = |scenario: &Scenario| catch_panic(|| simulator.simulate(scenario, seed)).ok();
+    let given = run(scenario)?;
+    let resolved = scenario.with_waits_resolved(&given.reached.internal().ended_waits);
+    simulator.system().validate_scenario(&resolved).ok()?;
+    let again = run(&resolved)?;
+    (again.verdict == given.verdict && again.cause() == given.cause())
+        .then_some(ResolvedRun { scenario: resolved, given_fingerprint: given.fingerprint })
+}

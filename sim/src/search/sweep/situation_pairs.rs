@@ -1,0 +1,73 @@
+//! Which pairs of a situation and a move a sweep reached. A pair only counts if the wait for its situation succeeded.
+
+use super::{Batch, Lists, Summary};
+use crate::base::serialized_name::serialized_name;
+use crate::base::short_text::printable;
+use crate::engine::report::{Gap, ReachedExt};
+use crate::scenarios::SystemDescription;
+use crate::search::generators::{Generator, SITUATIONS, SituationTable};
+
+/// The most characters of a move's label.
+const LABEL_MAX: usize = 60;
+
+impl Summary {
+    /// Notes the pairs that the generator could have tried. Its first run has already made the survey that this needs.
+    pub(crate) fn note_situation_table(&mut self, system: &SystemDescription, batches: &[Batch]) {
+        let mut with_runs = batches.iter().zip(&self.scenarios).filter(|(_, figures)| 0 < figures.tally.runs);
+        let batch = with_runs.find(|(batch, _)| batch.source.is_of_generator(&SITUATIONS));
+        if let (Some((batch, _)), Some(checks)) = (batch, &mut self.checks) {
+            checks.situations = Some(Generator::situation_table(batch.seeds.at(0), system));
+        }
+    }
+
+    /// The generator's table, along with the labels that written scenarios use. `None` if there is neither.
+    pub(crate) fn situation_table(&self) -> Option<SituationTable> {
+        let of_generator = self.checks.as_ref().and_then(|checks| checks.situations.clone());
+        let mut table = of_generator.unwrap_or(SituationTable { situations: Vec::new(), moves: Vec::new() });
+        for (situation, moves) in &self.reached.internal().waits.moves {
+            table.situations.extend((!table.situations.contains(situation)).then_some(*situation));
+            for label in moves.keys() {
+                table.moves.extend((!table.moves.contains(label)).then(|| label.clone()));
+            }
+        }
+        table.situations.sort();
+        (!table.moves.is_empty()).then_some(table)
+    }
+
+    /// Other shards reach what this one leaves out, so only the whole sweep reports this.
+    pub(super) fn unreached_situations(&self, lists: Lists) -> Option<Gap> {
+        let table = self.situation_table().filter(|_| self.shard.is_none())?;
+        let planned = self.checks.as_ref().and_then(|checks| checks.situations.as_ref());
+        let waits = &self.reached.internal().waits;
+        let mut pairs = 0;
+        let mut missing = Vec::new();
+        let mut never_reached = Vec::new();
+        for situation in table.situations {
+            let name = serialized_name(&situation);
+            for label in &table.moves {
+                let tries = waits.of_pair(situation, label);
+                let is_planned =
+                    planned.is_some_and(|it| it.situations.contains(&situation) && it.moves.contains(label));
+                if is_planned || 0 < tries.tried {
+                    pairs += 1;
+                    missing.extend(
+                        (tries.succeeded == 0).then(|| format!("{} at {name}", printable(label, LABEL_MAX))),
+                    );
+                }
+            }
+            let tries = waits.situations.get(&situation);
+            never_reached.extend(tries.is_some_and(|it| it.succeeded == 0).then(|| format!("`{name}`")));
+        }
+        let count = missing.len();
+        let what =
+            format!("{count} of {pairs} pairs of a move and a situation: {}", lists.of(missing.into_iter())?);
+        let mut remedy = "Make more runs. The page that --html writes shows the whole table.".to_owned();
+        if !never_reached.is_empty() {
+            remedy += &format!(
+                " No wait for {} succeeded, so that may need a written scenario.",
+                never_reached.join(" or ")
+            );
+        }
+        Some(Gap { what, remedy })
+    }
+}
