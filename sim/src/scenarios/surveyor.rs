@@ -3,6 +3,7 @@
 use super::Scenario;
 use super::survey_event::SurveyEvent;
 use crate::base::time::Time;
+use crate::engine::report::WaitCounts;
 use crate::interface::replica::MessageFacts;
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -21,6 +22,7 @@ pub(crate) struct SurveyRun {
     pub(crate) events: Vec<SurveyEvent>,
     /// The messages that the nodes of a protocol have sent. Empty for a server.
     pub(crate) messages: Vec<(Time, MessageFacts)>,
+    pub(crate) waits: WaitCounts,
     /// Whether the run reached its end, rather than being cut short by a server crash or a limit.
     pub(crate) is_whole: bool,
 }

@@ -5,6 +5,7 @@ use crate::base::interleaving::alone;
 use crate::base::randomness::Randomness;
 use crate::base::shared_sort::SharedSort;
 use crate::engine::breakpoint::Handover;
+use crate::engine::report::ReachedExt;
 use crate::engine::run::{ProcessUse, Settings};
 use crate::engine::trace::{Record, RecordingExt};
 use crate::engine::world::Options;
@@ -60,6 +61,7 @@ impl Simulator {
             SurveyEvent { at: it.at, node: it.caller, kind: SurveyEventKind::Exchange(Box::new(it)) }
         }));
         events.sort_shared_by_key(|event| event.at);
-        SurveyRun { events, messages, is_whole: scenario.duration <= report.virtual_time }
+        let waits = report.reached.internal().waits.clone();
+        SurveyRun { events, messages, waits, is_whole: scenario.duration <= report.virtual_time }
     }
 }

@@ -25,6 +25,8 @@ struct FollowedNode {
     was_out_at: Time,
     first_sent_at: Option<Time>,
     commanded_at: Option<Time>,
+    /// Whether the node has answered a read since the wait began.
+    has_answered: bool,
     /// The node's packets with other nodes, in the current period and in the one before.
     packets: [u64; 2],
     /// The bytes that it has sent to each node since the wait began.
@@ -82,7 +84,10 @@ impl NodeSituations {
     }
 
     pub(crate) fn begin_wait(&mut self) {
-        self.nodes.iter_mut().for_each(|node| node.sent.fill(0));
+        for node in &mut self.nodes {
+            node.sent.fill(0);
+            node.has_answered = false;
+        }
         self.acknowledged = 0;
     }
 
@@ -108,7 +113,11 @@ impl NodeSituations {
         self.nodes[node].commanded_at = Some(now);
     }
 
-    pub(crate) fn on_acknowledgement(&mut self, from: usize) {
+    pub(crate) fn on_answer(&mut self, from: usize, is_update: bool) {
+        if !is_update {
+            self.nodes[from].has_answered = true;
+            return;
+        }
         self.acknowledged += 1;
         self.last_acknowledging = Some(from);
         for (position, node) in self.nodes.iter_mut().enumerate() {
@@ -137,6 +146,7 @@ impl NodeSituations {
                 1 < incarnation && node.first_sent_at.is_none_or(|at| now < at + self.heartbeat)
             }
             NodeSituation::RunningCommand => node.commanded_at.is_some_and(|at| now < at + self.period),
+            NodeSituation::Answering => node.has_answered,
             NodeSituation::Acknowledging => {
                 amount <= self.acknowledged && self.last_acknowledging == Some(position)
             }
@@ -188,7 +198,7 @@ mod tests {
         all.update(Time::ZERO, vec![CUT_OFF, CONNECTED, CONNECTED], false);
         assert!(nodes_in(&all, Time::ZERO, CutOffLeader).is_empty());
         all.on_update(0);
-        (0..10).for_each(|_| all.on_acknowledgement(1));
+        (0..10).for_each(|_| all.on_answer(1, true));
         assert_eq!(
             [CutOffLeader, Behind, Acknowledging].map(|it| nodes_in(&all, Time::ZERO, it)),
             [[0], [0], [1]]

@@ -248,7 +248,7 @@ impl<'a, R: Replica> World<'a, R> {
             AnyEvent::Server(event) => self.handle_server_event(*event)?,
         }
         if self.waits.is_some() {
-            self.follow_waits();
+            self.follow_waits()?;
         }
         self.let_judge_look(steps < self.observers.steps)?;
         if self.options.max_steps <= self.observers.steps + limits::LAST_STEPS {

@@ -1,6 +1,6 @@
 //! Carries out `wait_until`. While a wait lasts, the scenario's own clock stands still, so its later events happen that much later.
 
-use super::{Phase, World};
+use super::{Phase, Stop, World};
 use crate::base::serialized_name::serialized_name;
 use crate::base::time::{Span, Time};
 use crate::engine::event::Event;
@@ -146,20 +146,27 @@ impl<'a, R: Replica> World<'a, R> {
     /// Updates the situations after an event, and ends the current wait if it is over.
     #[cold]
     #[inline(never)]
-    pub(super) fn follow_waits(&mut self) {
+    pub(super) fn follow_waits(&mut self) -> Result<(), Stop> {
         let now = self.now;
         let states = self.node_states();
         let guesses_leader = self.servers.is_some() && self.counts.elections == 0;
         let has_healed = self.phase == Phase::Healed;
         let Waits { situations, current, .. } = self.waits();
         situations.update(now, states, guesses_leader);
-        let Some(CurrentWait { wait, candidates, began, .. }) = current else { return };
+        let Some(CurrentWait { wait, candidates, began, .. }) = current else { return Ok(()) };
         let amount = wait.at_least.or(wait.situation.default_amount()).unwrap_or(0);
         let holds = |node: &NodeId| situations.holds(now, position(*node), wait.situation, amount);
         let chosen = candidates.iter().copied().find(holds);
-        if chosen.is_some() || *began + wait.within <= now || has_healed {
-            self.end_wait(chosen);
+        if chosen.is_none() && now < *began + wait.within && !has_healed {
+            return Ok(());
         }
+        let ends_faults = wait.or_end_faults && chosen.is_none() && !has_healed;
+        self.end_wait(chosen);
+        if !ends_faults {
+            return Ok(());
+        }
+        Rc::make_mut(&mut self.scenario).to_mut().duration = now.since_start();
+        self.end_fault_phase()
     }
 
     fn end_wait(&mut self, node: Option<NodeId>) {

@@ -37,6 +37,8 @@ pub enum NodeSituation {
     /// The node has just acknowledged an update, and clients have received `at_least` acknowledgements since the wait began. The
     /// default is 1.
     Acknowledging,
+    /// The node has answered a read since the wait began.
+    Answering,
 }
 
 impl NodeSituation {
@@ -54,7 +56,12 @@ impl NodeSituation {
             Self::CutOffLeader | Self::Acknowledging => Some(1),
             Self::Behind => Some(10),
             Self::ReceivingTransfer | Self::SendingTransfer => Some(1_000),
-            Self::Leader | Self::Follower | Self::CutOff | Self::Starting | Self::RunningCommand => None,
+            Self::Leader
+            | Self::Follower
+            | Self::CutOff
+            | Self::Starting
+            | Self::RunningCommand
+            | Self::Answering => None,
         }
     }
 }
@@ -81,6 +88,10 @@ pub struct Wait {
     pub name: Option<String>,
     /// How long to wait before the timeline continues anyway.
     pub within: Span,
+    /// Whether a timeout ends the faults and skips the rest of the timeline. Use this if later faults could free a stuck node
+    /// before the liveness checks notice it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub or_end_faults: bool,
     /// A label for what the timeline does next. A sweep counts how often it reached each pair of a situation and a label.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next_move: Option<String>,
@@ -95,6 +106,7 @@ impl Wait {
             at_least: None,
             name: None,
             within,
+            or_end_faults: false,
             next_move: None,
         }
     }
@@ -145,6 +157,9 @@ impl Scenario {
             later.filter(|at| event.at <= **at).for_each(|at| *at += length);
             delay += length;
             let Some(end) = end else { break };
+            if wait.or_end_faults && end.node.is_none() {
+                return Self { duration: event.at + length, ..resolved };
+            }
             names.note(wait, end.node);
         }
         resolved.duration += delay;

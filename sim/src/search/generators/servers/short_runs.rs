@@ -17,6 +17,7 @@ use super::starts::after_start;
 use super::survey::calibration::calibrate;
 use super::survey::suites::time_of_first_fault;
 use super::survey::survey_start;
+use super::survey::transfers::triggers_of_transfers;
 use super::walk;
 use super::windows::{WINDOWS, Window};
 use crate::base::shared_sort::SharedSort;
@@ -33,15 +34,25 @@ const STARTS_PER_ROUND: u64 = START_ORDER.len() as u64;
 /// The starts in each round that use a different cluster size, if the server supports one.
 const UNUSUAL_STARTS: [u64; 2] = [1, 4];
 
+/// The sizes of the clusters that a generator uses.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Sizes {
+    Any,
+    /// For episodes, whose three named nodes should make up the whole cluster.
+    Usual,
+}
+
 pub(crate) fn write_walk(script: &mut Script<'_>) {
-    write(script, |run| {
+    write(script, Sizes::Any, |run| {
         choose_leader_and_follower(run);
         walk::write(run);
     });
 }
 
 pub(crate) fn write_situations(script: &mut Script<'_>) {
-    write(script, |run| {
+    let round = script.seed / script.runs_per_round;
+    write(script, Sizes::Usual, |run| {
+        run.survey.triggers = triggers_of_transfers(&calibrated_start(run.system, round));
         choose_leader_and_follower(run);
         situations::write(run);
     });
@@ -49,9 +60,14 @@ pub(crate) fn write_situations(script: &mut Script<'_>) {
 
 /// The situations and moves of a system's usual cluster, according to the survey of one round.
 pub(crate) fn situation_table(system: &SystemDescription, round: u64) -> SituationTable {
+    situations::table(&calibrated_start(system, round))
+}
+
+/// The first start of a round, which has the usual cluster.
+fn calibrated_start(system: &SystemDescription, round: u64) -> ServerRun<'_> {
     let mut start = start_of_short_runs(system, round * STARTS_PER_ROUND);
     start.survey.calibration = calibrate(&start);
-    situations::table(&start)
+    start
 }
 
 pub(crate) fn write_any_window(script: &mut Script<'_>) {
@@ -60,7 +76,7 @@ pub(crate) fn write_any_window(script: &mut Script<'_>) {
 
 /// A start that lacks the `wanted` window, as one of a single node may, gets the window whose turn it is.
 pub(crate) fn write_window(script: &mut Script<'_>, wanted: Option<&'static Window>) {
-    write(script, |run| {
+    write(script, Sizes::Any, |run| {
         let (window, turn) = match wanted {
             Some(window) if (window.needs)(run) => (window, run.seed),
             _ => window_in_turn(run),
@@ -74,9 +90,7 @@ pub(crate) fn write_window(script: &mut Script<'_>, wanted: Option<&'static Wind
 
 /// Whether the usual cluster of a system has a window. This needs its survey.
 pub(crate) fn has_window(system: &SystemDescription, window: &Window) -> bool {
-    let mut start = start_of_short_runs(system, 0);
-    start.survey.calibration = calibrate(&start);
-    (window.needs)(&start)
+    (window.needs)(&calibrated_start(system, 0))
 }
 
 /// The window of this seed, and how many runs it has had before. The runs of each window are evenly spread.
@@ -90,7 +104,7 @@ fn window_in_turn(run: &ServerRun<'_>) -> (&'static Window, u64) {
     (window, passes * window.weight + number)
 }
 
-fn write(script: &mut Script<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
+fn write(script: &mut Script<'_>, sizes: Sizes, faults: impl FnOnce(&mut ServerRun<'_>)) {
     let Script { branch_points: points, runs_per_round, .. } = *script;
     ServerRun::continuing(script, |run| {
         let first_start = run.seed / runs_per_round * STARTS_PER_ROUND;
@@ -101,7 +115,8 @@ fn write(script: &mut Script<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
         let server = run.system.declaration.server.as_ref();
         let early = server.and_then(|server| start_for_early_run(&server.settings, place));
         let number = early.unwrap_or(place * STARTS_PER_ROUND / runs_per_round / step * step);
-        let start = start_of_short_runs(run.system, first_start + number);
+        let is_avoided = sizes == Sizes::Usual && early.is_none() && UNUSUAL_STARTS.contains(&number);
+        let start = start_of_short_runs(run.system, first_start + number - if is_avoided { step } else { 0 });
         if let Some(update) = &mut run.survey.calibration.update {
             *update = (*update + time_in_transit(&start) - time_in_transit(&calibrated))
                 .max(time_in_transit(&start));

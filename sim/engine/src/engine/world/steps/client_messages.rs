@@ -37,11 +37,11 @@ impl<R: Replica> World<'_, R> {
         self.observers.note_detail(|| Detail::ReplyArrived(token));
         if let (Some((session, sequence)), Ok(Outcome::Answer(_))) = (writes, result) {
             self.observers.observe(&Fact::Acknowledged { session, sequence })?;
-            if let Some(waits) = &mut self.waits {
-                waits.situations.on_acknowledgement(position(from));
-            }
         }
         let answer = if let Ok(Outcome::Answer(answer)) = result { Some(answer) } else { None };
+        if let (Some(waits), Some(_)) = (&mut self.waits, answer) {
+            waits.situations.on_answer(position(from), writes.is_some());
+        }
         self.observers.judge.operations.on_reply(token, from, now, answer);
         self.clients.reply(now, client, from, token, result, self.random, &mut self.client_effects);
         self.apply_client_effects()

@@ -9,6 +9,16 @@ use crate::scenarios::suite::{Suite, TestCommand};
 pub(crate) struct Survey {
     pub(crate) start: ReadyCluster,
     pub(crate) calibration: Calibration,
+    /// Empty unless the generator needs them.
+    pub(crate) triggers: Vec<Trigger>,
+}
+
+/// Something that makes one node transfer data to another, apart from an absence.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Trigger {
+    /// The operator's command at this position.
+    Command(usize),
+    LostDisk,
 }
 
 /// The cluster at the end of one start.

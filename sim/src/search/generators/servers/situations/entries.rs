@@ -4,6 +4,7 @@ use super::episode::Episode;
 use super::odds;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
+use crate::base::workloads::Kind;
 use crate::scenarios::model::NodeSituation::{self, *};
 use crate::scenarios::model::Wait;
 use crate::scenarios::scalar::{Target, name_of_target};
@@ -11,12 +12,11 @@ use crate::search::generators::servers::parts::ServerRun;
 use crate::search::generators::servers::parts::load::Load;
 use crate::search::generators::servers::parts::load::Request::Write;
 use crate::search::generators::servers::parts::outages::*;
+use crate::search::generators::servers::parts::survey_results::Trigger;
+use crate::search::generators::servers::survey::transfers::TRANSFER_MIN;
 
 /// The updates that a node misses before it counts as far behind.
 const MISSED_UPDATES: u64 = 12;
-
-/// The fewest bytes that count as a transfer. Even a dozen small updates take more.
-const TRANSFER_MIN: u64 = 300;
 
 /// The situations in the order of their turns. One that is listed twice gets twice as many.
 pub(super) fn allowed(run: &ServerRun<'_>) -> Vec<NodeSituation> {
@@ -51,15 +51,14 @@ impl Episode<'_, '_> {
             _ => self.run.draw.happens(odds::TARGETS_LEADER),
         };
         self.choose_nodes(targets_leader);
-        self.update_anywhere(3);
-        self.wait_until(Wait { at_least: Some(3), ..Wait::new(Acknowledging, self.run.time_to_elect()) });
+        self.update_and_wait(self.other, 3);
         let mut wait = Wait { among: vec![self.node], ..Wait::new(situation, self.run.time_to_elect()) };
         match situation {
             Leader if self.has_quorum_without_node && self.run.draw.happens(odds::NEW_LEADER) => {
                 self.replace_leader()
             }
             Leader | Follower => self.start_updates(),
-            Acknowledging => {
+            Acknowledging | Answering => {
                 self.start_updates();
                 self.update(self.node, 1);
             }
@@ -87,17 +86,9 @@ impl Episode<'_, '_> {
         }
     }
 
-    /// Sometimes takes the third node out.
-    fn make_quorum_bare(&mut self) {
-        if self.run.tolerates_node_loss() && self.run.draw.happens(odds::BARE_QUORUM) {
-            self.begin_absence(self.third, false);
-            self.has_quorum_without_node = false;
-        }
-    }
-
     /// The move comes while updates are in progress, or just after them.
     fn start_updates(&mut self) {
-        self.make_quorum_bare();
+        self.make_quorum_bare_sometimes();
         let count = self.run.draw.between(1, 3);
         self.update_anywhere(count);
         self.wait_a_moment();
@@ -122,7 +113,7 @@ impl Episode<'_, '_> {
 
     fn cut_off(&mut self) {
         self.begin_absence(self.node, false);
-        let count = self.run.draw.any_of(&[2, 2, 8]);
+        let count = self.run.draw.any_of(&[2, 8]);
         self.run.wait(Span::micros(1));
         self.run.load(Load::of(&[Write], count).at(&[self.node]).by_clients(count as u32));
         if self.has_quorum_without_node && self.run.draw.happens(odds::MAJORITY_MOVES_ON) {
@@ -159,44 +150,63 @@ impl Episode<'_, '_> {
     }
 
     fn start_transfer(&mut self, situation: NodeSituation) -> (Wait, Target) {
-        let bytes = (self.run.scenario.operations.value_size * 3).max(TRANSFER_MIN * 2);
-        let length = self.run.election_timeouts(1);
-        let command = self.run.any_command().filter(|_| self.run.draw.happens(odds::TRANSFER_BY_COMMAND));
-        let can_lose_disk = self.run.can_lose_disk() && !self.has_lost_disk;
+        let mut triggers = self.run.survey.triggers.clone();
+        triggers.retain(|trigger| {
+            *trigger != Trigger::LostDisk || self.run.can_lose_disk() && !self.has_lost_disk
+        });
+        let is_triggered = !triggers.is_empty() && !self.run.draw.happens(odds::TRANSFER_BY_ABSENCE);
+        let trigger = is_triggered.then(|| self.run.draw.any_of(&triggers));
+        let target = if situation == ReceivingTransfer { self.node } else { self.other };
+        let at_least = Some(self.bytes_before_move());
+        let mut wait = Wait {
+            at_least,
+            name: name_of_target(target),
+            ..Wait::new(situation, self.run.time_to_return() * 2)
+        };
+        match situation {
+            ReceivingTransfer => wait.among = vec![self.node],
+            _ => wait.except = vec![self.node],
+        }
         let mut narrowed = self.node;
-        if command.is_some() || can_lose_disk && self.run.draw.happens(odds::TRANSFER_BY_LOST_DISK) {
-            self.go_on_without(self.third, MISSED_UPDATES);
-            if let Some(position) = command {
-                self.run.give_command(position, &[self.node]);
-                narrowed = Target::All;
-            } else {
-                self.make_quorum_bare_for_a_while();
+        match trigger {
+            None => {
+                self.fall_behind(true);
+                self.end_outages();
+            }
+            Some(Trigger::LostDisk) => {
+                self.update_and_wait(self.other, MISSED_UPDATES);
+                // The latest updates are then on as few nodes as possible.
+                self.begin_absence(self.third, false);
+                self.update_and_wait(self.other, 3);
+                self.end_outages();
                 self.lose_disk(self.node);
             }
-        } else {
-            self.fall_behind(true);
-            self.end_outages();
+            Some(Trigger::Command(position)) => {
+                self.update_and_wait(self.other, MISSED_UPDATES);
+                self.run.give_command(position, &[self.node]);
+                // We can't know between which nodes the command moves data.
+                narrowed = Target::All;
+                wait =
+                    Wait { among: Vec::new(), except: Vec::new(), name: name_of_target(self.node), ..wait };
+                wait.within = self.run.election_timeouts(1);
+            }
         }
-        self.run.begin_for(&NARROW_LINKS, &[narrowed], length + self.run.survey.calibration.restart);
-        self.work_left = length;
-        let target = if situation == ReceivingTransfer { self.node } else { self.other };
-        let at_least = TRANSFER_MIN << self.run.draw.below((bytes / TRANSFER_MIN).ilog2().into());
-        let within = if command.is_some() { length } else { self.run.time_to_return() * 2 };
-        let mut wait =
-            Wait { at_least: Some(at_least), name: name_of_target(target), ..Wait::new(situation, within) };
-        match (command, situation) {
-            (Some(_), _) => wait.among = self.run.replicas(),
-            (None, ReceivingTransfer) => wait.among = vec![self.node],
-            (None, _) => wait.except = vec![self.node],
-        }
+        self.work_left = self.run.election_timeouts(1);
+        self.run.begin_for(&NARROW_LINKS, &[narrowed], self.work_left + self.run.survey.calibration.restart);
+        let target = wait.named().expect("the wait has a name");
         (wait, target)
     }
 
-    /// Leaves the latest updates on as few nodes as possible.
-    fn make_quorum_bare_for_a_while(&mut self) {
-        self.begin_absence(self.third, false);
-        self.go_on_without(self.third, 3);
-        self.end_outages();
+    /// Anything from the first packet to a few long values.
+    fn bytes_before_move(&mut self) -> u64 {
+        let operations = &self.run.scenario.operations;
+        let has_long_values = matches!(operations.workloads[..], [Kind::Register | Kind::Log | Kind::Queue]);
+        let most = if has_long_values { 3 * operations.value_size } else { operations.value_size };
+        if self.run.draw.happens(odds::EARLY_IN_TRANSFER) {
+            TRANSFER_MIN
+        } else {
+            TRANSFER_MIN + self.run.draw.between(0, most)
+        }
     }
 
     fn restart(&mut self) {

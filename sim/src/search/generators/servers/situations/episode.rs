@@ -56,7 +56,7 @@ impl<'r, 'a> Episode<'r, 'a> {
         }
     }
 
-    pub(super) fn write(&mut self, (situation, first): (NodeSituation, Move)) {
+    pub(super) fn write(&mut self, (situation, first): (NodeSituation, Move), is_last: bool) {
         self.has_quorum_without_node = self.run.tolerates_node_loss() || 2 < self.run.replicas().len();
         self.work_left = Span::ZERO;
         // A second lost disk could destroy the last copy, so that pair has to wait for another turn.
@@ -70,35 +70,54 @@ impl<'r, 'a> Episode<'r, 'a> {
         self.wait_until(wait);
         self.make(first, target);
         if self.run.draw.happens(odds::SECOND_MOVE) {
-            let second = self.run.draw.any_of(&moves::allowed(self.run));
+            let ending =
+                self.run.any_allowed(&ENDINGS).filter(|_| self.run.draw.happens(odds::SECOND_MOVE_RESTARTS));
+            let second = ending.map_or_else(|| self.run.draw.any_of(&moves::allowed(self.run)), Move::Out);
             self.wait_a_moment();
+            self.run.wait_between(Span::ZERO, self.work_left / 2);
             if !(is_lost_disk(second) && self.has_lost_disk) {
-                let target = self.run.draw.of(&[(target, 3), (self.node, 1), (self.other, 1)]);
+                let target = self.run.draw.of(&[(target, 4), (self.node, 1), (self.other, 1)]);
                 self.make(second, target);
             }
         }
-        self.leave();
+        // Further faults bring out what the node has lost, but they also free a node that is stuck.
+        if is_last && self.run.draw.happens(odds::ENDS_AFTER_MOVES) {
+            self.end_outages();
+            self.settle();
+        } else {
+            self.expose_damage();
+        }
     }
 
-    /// Ends the situation, and asks the nodes what they now believe.
-    fn leave(&mut self) {
-        let has_bare_quorum = self.outages.iter().any(|(_, node)| *node == self.third);
-        if has_bare_quorum {
+    fn expose_damage(&mut self) {
+        let can_swap = self.run.tolerates_node_loss() || 2 < self.run.replicas().len();
+        if can_swap && self.run.draw.happens(odds::SWAPS_AT_ONCE) {
             return self.depend_on_node();
         }
+        let of_third = Vec::from_iter(self.outages.extract_if(.., |(_, node)| *node == self.third));
         self.end_outages();
-        self.run.load(Load::reads(2).at(&[self.node]));
-        self.run.wait(self.work_left);
+        self.outages = of_third;
+        let was_bare = !self.outages.is_empty();
         self.settle();
+        if !was_bare && self.make_quorum_bare_sometimes() {
+            self.update_and_wait(self.node, 2);
+        }
         if let Some(ending) =
             self.run.any_allowed(&ENDINGS).filter(|_| self.run.draw.happens(odds::RESTARTS_AGAIN))
         {
             self.run.during(ending, &[self.node], |_| {});
-            self.settle();
         }
-        if self.has_quorum_without_node && self.run.draw.happens(odds::QUORUM_NEEDS_NODE) {
-            self.depend_on_node();
+        if self.outages.is_empty() { self.settle() } else { self.depend_on_node() }
+    }
+
+    /// May take the third node out, so that every acknowledgement depends on the other two. Returns whether it did.
+    pub(super) fn make_quorum_bare_sometimes(&mut self) -> bool {
+        let is_bare = self.run.tolerates_node_loss() && self.run.draw.happens(odds::BARE_QUORUM);
+        if is_bare {
+            self.begin_absence(self.third, false);
+            self.has_quorum_without_node = false;
         }
+        is_bare
     }
 
     /// Swaps the minority, so that what the node has lost or misses decides what the cluster answers.
@@ -111,19 +130,36 @@ impl<'r, 'a> Episode<'r, 'a> {
         self.run.load(Load::reads(2).at(&[self.node]));
         self.update(self.node, 1);
         self.run.wait(self.pace * 4);
+        self.end_faults_if_silent(self.node);
         self.end_outages();
     }
 
     /// Waits until the node takes part again, and gives it a few requests.
     fn settle(&mut self) {
-        let length = self.run.time_to_rejoin();
+        self.run.load(Load::reads(2).at(&[self.node]));
+        let length = self.run.time_to_rejoin() + std::mem::take(&mut self.work_left);
         self.run.wait(length);
-        self.update(self.node, 2);
-        let wait =
-            Wait { at_least: Some(2), ..Wait::new(NodeSituation::Acknowledging, self.run.time_to_return()) };
-        self.wait_until(wait);
-        self.run.load(Load::reads(3).at(&[self.node, self.other]));
-        self.run.wait(self.pace * 4);
+        self.update_and_wait(self.node, 2);
+        self.end_faults_if_silent(self.node);
+        self.end_faults_if_silent(self.other);
+    }
+
+    /// A node that doesn't answer may be stuck, and another fault could free it before any checker notices.
+    fn end_faults_if_silent(&mut self, node: Target) {
+        // Some servers have standbys that never answer.
+        let do_all_answer = Span::ZERO < self.run.survey.calibration.recovery;
+        self.run.wait(INSTANT);
+        self.run.load(Load::reads(1).at(&[node]));
+        if !do_all_answer {
+            return self.run.wait(self.pace * 4);
+        }
+        self.run.schedule.insist();
+        let within = self.run.time_to_return() * 2;
+        self.wait_until(Wait {
+            among: vec![node],
+            or_end_faults: true,
+            ..Wait::new(NodeSituation::Answering, within)
+        });
     }
 
     pub(super) fn wait_until(&mut self, wait: Wait) {
@@ -163,23 +199,32 @@ impl<'r, 'a> Episode<'r, 'a> {
     pub(super) fn go_on_without(&mut self, node: Target, count: u64) {
         let peer = if node == self.other { self.third } else { self.other };
         if !self.run.is_leaderless() {
-            let wait =
-                Wait { except: vec![node], ..Wait::new(NodeSituation::Leader, self.run.time_to_elect() * 2) };
+            let mut wait = self.naming(NodeSituation::Leader, peer, &[node]);
+            wait.name.take_if(|_| node != self.node);
             self.wait_until(wait);
+        }
+        if node == self.node && 2 < self.run.replicas().len() {
+            let wait = self.naming(NodeSituation::Follower, self.third, &[self.node, self.other]);
+            self.wait_until(Wait { within: INSTANT, ..wait });
         }
         // A leader that we could only guess may still need its election.
         if !self.run.survey.start.has_leader {
             let length = self.run.time_to_elect();
             self.run.wait(length);
         }
-        self.update(peer, count);
+        self.update_and_wait(peer, count);
+    }
+
+    /// Waits until the updates are acknowledged, or would have been even after an election.
+    pub(super) fn update_and_wait(&mut self, node: Target, count: u64) {
+        self.update(node, count);
         let within = self.run.time_to_elect() + (self.pace + self.run.updates(1)) * count;
         self.wait_until(Wait { at_least: Some(count), ..Wait::new(NodeSituation::Acknowledging, within) });
     }
 
     /// Begins `count` updates at once. They queue up behind a few clients.
     pub(super) fn update(&mut self, node: Target, count: u64) {
-        const MIXED: &[Request] = &[Write, WriteNewKey, WriteNewKey, Write, Delete, WriteNewKey];
+        const MIXED: &[Request] = &[Write, WriteNewKey, WriteNewKey, Write, Delete, WriteNewKey, WriteNewKey];
         for _ in 0..count {
             let requests = if self.updates_made < 2 * KEYS_MAX {
                 &MIXED[self.updates_made as usize % MIXED.len()..]

@@ -58,12 +58,12 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
     let second = pair_in_turn(run, run.seed * 2 + 1, &situations, &moves);
     choose_values(run, [first.0, second.0].into_iter().any(entries::needs_large_state));
     let pace = choose_speeds(run);
+    let has_second =
+        !run.survey.calibration.starts_slowly() || run.draw.happens(odds::SECOND_EPISODE_IF_SLOW);
     let mut episode = Episode::new(run, pace);
-    episode.write(first);
-    if !episode.run.survey.calibration.starts_slowly()
-        || episode.run.draw.happens(odds::SECOND_EPISODE_IF_SLOW)
-    {
-        episode.write(second);
+    episode.write(first, !has_second);
+    if has_second {
+        episode.write(second, true);
     }
 }
 
@@ -87,10 +87,15 @@ fn choose_values(run: &mut ServerRun<'_>, needs_large_state: bool) {
         odds::GROWING_STATE
     }) {
         run.use_growing_state();
+    } else if needs_large_state {
+        run.scenario.operations.workloads.clear();
     } else if run.draw.happens(odds::ONE_KEY) {
         run.use_one_key();
     }
-    if run.scenario.operations.value_size == 0 && (needs_large_state || run.draw.happens(odds::LONG_VALUES)) {
+    if needs_large_state {
+        let bytes = run.draw.any_of(&[9_000, 30_000, 30_000]);
+        run.use_values_of(bytes);
+    } else if run.scenario.operations.value_size == 0 && run.draw.happens(odds::LONG_VALUES) {
         let bytes = run.draw.any_of(&[1_500, 9_000]);
         run.use_values_of(bytes);
     }

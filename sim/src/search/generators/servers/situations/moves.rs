@@ -13,7 +13,7 @@ use crate::search::generators::servers::parts::outages::*;
 
 #[derive(Clone, Copy)]
 pub(super) enum Move {
-    Out(&'static str, &'static Outage),
+    Out(&'static Outage),
     /// The operator command at this position.
     Command(usize),
     Burst,
@@ -52,7 +52,7 @@ const COMMAND_TURNS: usize = 4;
 pub(super) fn allowed(run: &ServerRun<'_>) -> Vec<Move> {
     let system = &run.system.declaration;
     let outages = OUTAGES.iter().filter(|(_, outage)| run.allows(outage));
-    let mut moves = Vec::from_iter(outages.map(|(name, outage)| Move::Out(name, outage)));
+    let mut moves = Vec::from_iter(outages.map(|(_, outage)| Move::Out(outage)));
     let commands = if system.supports(FaultKind::Operate) { system.operator_commands().len() } else { 0 };
     let mut others =
         Vec::from_iter((0..commands).cycle().take(commands.max(COMMAND_TURNS)).map(Move::Command));
@@ -68,7 +68,9 @@ pub(super) fn allowed(run: &ServerRun<'_>) -> Vec<Move> {
 impl Move {
     pub(super) fn name(self, run: &ServerRun<'_>) -> String {
         match self {
-            Self::Out(name, _) => name.into(),
+            Self::Out(outage) => {
+                OUTAGES.iter().find(|(_, it)| *it == outage).expect("each move is listed").0.into()
+            }
             Self::Command(position) => {
                 format!("command {}", run.system.declaration.operator_commands()[position])
             }
@@ -82,7 +84,7 @@ impl Move {
 impl Episode<'_, '_> {
     pub(super) fn make(&mut self, chosen: Move, node: Target) {
         match chosen {
-            Move::Out(_, outage) => self.take_out(outage, node),
+            Move::Out(outage) => self.take_out(outage, node),
             Move::Command(position) => {
                 self.run.give_command(position, &[node]);
                 self.update(node, 2);

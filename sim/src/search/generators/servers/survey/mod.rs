@@ -6,6 +6,7 @@ mod exchanges;
 mod exchange_names;
 pub(super) mod suites;
 pub(super) mod calibration;
+pub(super) mod transfers;
 
 use super::parts::ServerRun;
 use readiness::await_readiness;

@@ -1,0 +1,90 @@
+//! The last part of a cluster's survey: one run that finds out what makes one node send another a lot of data.
+
+use super::start::{ready_time, start_until};
+use crate::base::time::Span;
+use crate::base::workloads::{Kind, WorkloadExt};
+use crate::scenarios::model::{Action, NodeSituation, Operations, Wait};
+use crate::scenarios::scalar::{Ppm, Target};
+use crate::search::generators::language::schedule::Schedule;
+use crate::search::generators::servers::parts::ServerRun;
+use crate::search::generators::servers::parts::load::STARTED_CLIENTS;
+use crate::search::generators::servers::parts::survey_results::Trigger;
+
+const KEYS: u32 = 12;
+const VALUE_SIZE: u64 = 4_000;
+
+/// The fewest bytes that count as a transfer. Even a dozen small updates take more.
+pub(crate) const TRANSFER_MIN: u64 = 300;
+
+/// The triggers that started a transfer in the cluster of `start`. Catching up comes with every cluster, so it isn't tried.
+pub(crate) fn triggers_of_transfers(start: &ServerRun<'_>) -> Vec<Trigger> {
+    let system = &start.system.declaration;
+    let mut candidates = Vec::from_iter((0..system.operator_commands().len()).map(Trigger::Command));
+    candidates.extend((start.can_lose_disk() && system.survives_lost_disk()).then_some(Trigger::LostDisk));
+    let Some(surveyor) = start.system.surveyor.as_ref().filter(|_| !candidates.is_empty()) else {
+        return Vec::new();
+    };
+    surveyor.once(("transfers", start.seed), || {
+        let operations = growing_state(start);
+        let (mut timeline, _, duration) = plan(start, &candidates, operations.value_size).finish();
+        start.system.adapt_commands(&mut timeline, &operations, start.seed);
+        let mut scenario = start_until(start, ready_time(start));
+        scenario.timeline.extend(timeline);
+        scenario.duration = duration;
+        scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(ready_time(start)));
+        let waits = surveyor.run(&scenario).waits;
+        let has_transfer = |trigger: &Trigger| {
+            0 < waits.of_pair(NodeSituation::ReceivingTransfer, &label(*trigger)).succeeded
+        };
+        candidates.iter().copied().filter(has_transfer).collect()
+    })
+}
+
+fn growing_state(start: &ServerRun<'_>) -> Operations {
+    let system = &start.system.declaration;
+    let kinds = system.workloads().iter().map(|workload| workload.kind());
+    let workloads =
+        Vec::from_iter(kinds.filter(|kind| matches!(kind, Kind::Register | Kind::Log | Kind::Queue)).take(1));
+    let largest =
+        system.server.as_ref().filter(|_| !workloads.is_empty()).map_or(0, |server| server.max_value_size);
+    Operations {
+        workloads,
+        fresh_keys: Ppm::ONE,
+        letter_keys: true,
+        value_size: VALUE_SIZE.min(largest),
+        ..Operations::default()
+    }
+}
+
+fn plan<'a>(start: &ServerRun<'a>, candidates: &[Trigger], value_size: u64) -> Schedule<'a> {
+    let timeout = start.election_timeouts(1);
+    let ranking = &start.survey.start.ranking;
+    let nodes = [ranking[ranking.len() - 1], ranking[0]].map(Target::Node);
+    let mut schedule = Schedule::within(&start.system.declaration, &[], ready_time(start));
+    (0..KEYS).for_each(|number| schedule.write_cold_as(number % STARTED_CLIENTS, nodes[1]));
+    schedule.wait(timeout / 2);
+    for trigger in candidates {
+        // A command may only move data if it goes to the right node.
+        for node in &nodes[..if *trigger == Trigger::LostDisk { 1 } else { 2 }] {
+            schedule.act(match trigger {
+                Trigger::Command(position) => Action::Operate {
+                    command: start.system.declaration.operator_commands()[*position].clone(),
+                    node: *node,
+                },
+                Trigger::LostDisk => Action::Wipe(*node),
+            });
+            let within = if *trigger == Trigger::LostDisk { start.time_to_return() * 2 } else { timeout / 2 };
+            schedule.act(Action::WaitUntil(Box::new(Wait {
+                at_least: Some(value_size.max(2 * TRANSFER_MIN)),
+                next_move: Some(label(*trigger)),
+                ..Wait::new(NodeSituation::ReceivingTransfer, within)
+            })));
+            schedule.wait(Span::millis(20));
+        }
+    }
+    schedule
+}
+
+fn label(trigger: Trigger) -> String {
+    format!("{trigger:?}")
+}
