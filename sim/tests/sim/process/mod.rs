@@ -47,6 +47,7 @@ mod services;
 mod settings;
 mod restart_policies;
 mod shared_volumes;
+mod situations;
 mod survey;
 mod requests;
 mod search_first;

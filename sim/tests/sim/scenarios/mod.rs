@@ -5,3 +5,4 @@ mod reference;
 mod mistakes;
 mod spellings;
 mod random_files;
+mod waits;

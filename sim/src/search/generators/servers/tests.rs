@@ -1,5 +1,6 @@
 mod branches;
 mod short_runs;
+mod situations;
 
 use crate::amount::plain_or_gate;
 use crate::base::capabilities::{Capabilities, Feature, Shows};
@@ -17,7 +18,9 @@ use crate::scenarios::scalar::Target;
 use crate::scenarios::{SystemDescription, bundled};
 use crate::search::generators::language::draw::Draw;
 use crate::search::generators::tests::{any_design, systems};
-use crate::search::generators::{FILE_FAULTS, FULL_RAFT, Generator, RETURNS, SERVERS, WALK, WINDOWS};
+use crate::search::generators::{
+    FILE_FAULTS, FULL_RAFT, Generator, RETURNS, SERVERS, SITUATIONS, WALK, WINDOWS,
+};
 use crate::search::sweep::{Mix, built_in_names};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -64,6 +67,7 @@ fn each_scenario_is_valid_for_its_server_and_leaves_it_time_to_recover() {
                 .into_iter()
                 .nth(seed as usize % 10)
                 .unwrap_or(SERVERS);
+            let generator = if seed % 10 == 9 && SITUATIONS.suits(&system) { SITUATIONS } else { generator };
             let scenario = generator.scenario(seed, &system);
             assert_eq!(system.validate_scenario(&scenario), Ok(()), "{scenario}");
             assert_eq!(*system.declaration.design.in_force(&scenario), scenario);

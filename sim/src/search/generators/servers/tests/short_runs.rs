@@ -155,13 +155,13 @@ fn a_service_gets_each_outage_in_turn() {
 }
 
 #[test]
-fn a_round_has_each_window_that_suits_the_system() {
+fn the_first_runs_have_each_window_that_suits_the_system() {
     for sizes in [&[3][..], &[1], &[2], &[4, 5]] {
         let system = system_file(sizes);
         let made = BTreeSet::from_iter((0..45).filter_map(|seed| WINDOWS.window_of(seed, &system)));
         assert_eq!(made, SINGLE_WINDOWS.iter().filter(|it| it.suits(&system)).map(|it| it.name).collect());
         for generator in [WINDOWS, WALK] {
-            let all = valid_scenarios(&generator, &system, 100);
+            let all = valid_scenarios(&generator, &system, 2 * generator.share(&system));
             assert_eq!(all.iter().filter(|scenario| scenario.shared_start.is_none()).count(), 2);
         }
     }

@@ -1,0 +1,43 @@
+//! The generator that makes every move in every situation.
+
+use super::short_runs::system_file;
+use crate::scenarios::model::{Action, Distribution};
+use crate::search::generators::servers::short_runs::situation_table;
+use crate::search::generators::{SITUATIONS, WALK, WINDOWS};
+use std::collections::BTreeSet;
+
+#[test]
+fn the_seeds_go_through_every_pair_with_valid_scenarios() {
+    for sizes in [&[3][..], &[2], &[5]] {
+        let system = system_file(sizes);
+        let mut pairs = BTreeSet::new();
+        for scenario in (0..320).map(|seed| SITUATIONS.scenario(seed, &system)) {
+            assert_eq!(system.validate_scenario(&scenario), Ok(()), "{scenario}");
+            let lost_disks = scenario.timeline.iter().filter(|event| matches!(event.action, Action::Wipe(_)));
+            assert!(lost_disks.count() <= 1, "{scenario}");
+            pairs.extend(scenario.waits().filter_map(|wait| Some((wait.situation, wait.next_move.clone()?))));
+        }
+        let table = situation_table(&system, 0);
+        assert_eq!(pairs.len(), table.situations.len() * table.moves.len(), "{sizes:?}");
+    }
+}
+
+#[test]
+fn disks_are_as_fast_as_microseconds_and_as_slow_as_milliseconds() {
+    let system = system_file(&[3]);
+    let events = (0..40).flat_map(|seed| SITUATIONS.scenario(seed, &system).timeline);
+    let syncs = BTreeSet::from_iter(events.filter_map(|event| match event.action {
+        Action::SlowDisk { sync: Distribution::Uniform { max, .. }, .. } => Some(max.0 / 1_000),
+        _ => None,
+    }));
+    assert!(syncs.first() < Some(&40) && Some(&5_000) < syncs.last(), "{syncs:?}");
+}
+
+#[test]
+fn only_a_cluster_with_clients_gives_runs_to_situations() {
+    let mut application = system_file(&[3]);
+    application.declaration.has_clients = false;
+    let shares = [system_file(&[3]), system_file(&[1]), application]
+        .map(|system| [WALK, WINDOWS, SITUATIONS].map(|generator| generator.share(&system)));
+    assert_eq!(shares, [[40, 15, 35], [45, 45, 0], [45, 45, 0]]);
+}
