@@ -75,7 +75,7 @@ fn a_new_scenario_suits_the_system() {
 fn injected_bugs_are_found_in_another_system() {
     let folder = tempfile::tempdir().unwrap();
     assert!(run(&folder, BANK, "bugs follower_reads_locally --in swarm", 0).contains("linearizability"));
-    assert!(run(&folder, PRIMARY_BACKUP, "bugs votes_twice", 2).contains("primary-backup has none"));
+    assert!(run(&folder, PRIMARY_BACKUP, "bugs votes_twice", 2).contains("primary-backup declares none"));
 }
 
 #[test]

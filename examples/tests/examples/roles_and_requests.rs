@@ -126,7 +126,8 @@ fn a_role_in_a_scenario_stands_for_its_nodes() {
     let rule = |from: &str, to: &str| format!(r#"{{ "from": {from}, "to": {to}, "verdict": "drop" }}"#);
     let numbered = ["2", "3", "4"].map(|from| rule(from, "1")).join(",");
     assert_eq!(with(&[], &rule(r#""storage""#, r#""proxy""#)).unwrap(), with(&[], &numbered).unwrap());
-    for (name, help) in [("proxi", r#"("proxy" or "storage")"#), ("storage 4", r#"the last is "storage 3""#)]
+    for (name, help) in
+        [("proxi", r#"("proxy" or "storage")"#), ("storage 4", r#"the last one is "storage 3""#)]
     {
         let error = with(&[&format!(r#"{{ "crash": "{name}" }}"#)], "").unwrap_err();
         assert!(error.contains("E0106") && error.contains(help), "{error}");

@@ -182,12 +182,12 @@ impl SystemDescription {
         let names: Vec<&str> = self.bugs.iter().map(|bug| bug.name).collect();
         match (names.len(), nearest(name, names.iter().copied())) {
             (0, _) => format!(
-                "{} has none: `Replica::BUGS` declares them, or `bugs` in the `hello` of a process",
+                "{} declares none: add them to `Replica::BUGS`, or to `bugs` in a process's `hello`",
                 self.name
             ),
             (1..=LISTED_BUGS_MAX, _) => format!("{} has: {}", self.name, names.join(", ")),
             (_, Some(near)) => format!("did you mean {}?", quoted(near)),
-            (_, None) => format!("`{} list bugs` shows the names, as in {:?}", program(), names[0]),
+            (_, None) => format!("run `{} list bugs` to see the names, such as {:?}", program(), names[0]),
         }
     }
 

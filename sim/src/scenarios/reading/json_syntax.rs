@@ -50,7 +50,12 @@ pub(super) fn tree<'t>(name: &str, text: &'t str) -> Result<Value<'t>, Diagnosti
 /// The error for a text of `bytes` bytes.
 pub(super) fn too_large(name: &str, bytes: u64) -> Diagnostics {
     let message = format!("the file is too large for a scenario: {}", count(bytes, "byte"));
-    Diagnostics::unread(name, "E0003", message, "a scenario has at most 4 MiB; is this a trace or a history?")
+    Diagnostics::unread(
+        name,
+        "E0003",
+        message,
+        "a scenario can be at most 4 MiB; is this a trace or a history?",
+    )
 }
 
 /// The text with spaces in place of its comments and trailing commas. All other bytes keep their places.
@@ -67,7 +72,7 @@ fn strict(text: &str) -> Result<String, SyntaxError> {
             [b'/', b'*', ..] => {
                 text[at + 2..].find("*/").map(|length| length + 4).ok_or_else(|| SyntaxError {
                     length: 2,
-                    ..SyntaxError::new("E0102", at, "this comment does not end", "close it with `*/`")
+                    ..SyntaxError::new("E0102", at, "unterminated comment", "close it with `*/`")
                 })?
             }
             _ => 0,
@@ -97,7 +102,7 @@ fn quoted_length(bytes: &[u8]) -> usize {
 /// Refuses texts that the parsers would report badly, or not survive.
 fn check_limits(text: &str) -> Result<(), SyntaxError> {
     if text.trim().is_empty() {
-        let help = "`seaworthy new FILE` writes a scenario to start from";
+        let help = "run `seaworthy new FILE` to create a starter scenario";
         return Err(SyntaxError::new("E0005", 0, "the file is empty", help));
     }
     let mut depth = 0_u32;
@@ -113,8 +118,8 @@ fn check_limits(text: &str) -> Result<(), SyntaxError> {
             _ => {}
         }
         if depth > MAX_DEPTH {
-            let message = format!("more than {MAX_DEPTH} brackets are open");
-            let help = "a scenario is never nested deeper than 8; is a bracket not closed?";
+            let message = format!("brackets are nested more than {MAX_DEPTH} levels deep");
+            let help = "a scenario never needs more than 8 levels; is a closing bracket missing?";
             return Err(SyntaxError::new("E0007", offset, &message, help));
         }
     }
@@ -139,7 +144,7 @@ fn parse<'t>(text: &'t str, strict: &str) -> Result<Value<'t>, SyntaxError> {
     let tree = parse_to_ast(text, &CollectOptions::default(), &options).map_err(|error| {
         let range = error.range();
         let message = "this escape is half of a surrogate pair";
-        let help = "such escapes come in pairs, as in `\\ud83d\\ude00`";
+        let help = "surrogate escapes come in pairs, such as `\\ud83d\\ude00`";
         SyntaxError {
             length: range.end - range.start,
             ..SyntaxError::new("E0110", range.start, message, help)
@@ -165,13 +170,13 @@ fn explain(text: &str, error: &serde_json::Error) -> SyntaxError {
         let (what, help) = match message {
             "EOF while parsing an object" => ("an object", "close it with `}`"),
             "EOF while parsing a list" => ("a list", "close it with `]`"),
-            "EOF while parsing a string" => ("a text", "close it with `\"`"),
+            "EOF while parsing a string" => ("a string", "close it with `\"`"),
             _ => ("a value", "is the file cut off?"),
         };
-        return SyntaxError::new("E0101", end, &format!("the file ends within {what}"), help);
+        return SyntaxError::new("E0101", end, &format!("the file ends in the middle of {what}"), help);
     }
     if after.starts_with('\u{feff}') {
-        let message = "a byte order mark stands within the file";
+        let message = "unexpected byte order mark in the middle of the file";
         return SyntaxError {
             length: 3,
             ..SyntaxError::new("E0006", offset, message, "remove this invisible character")
@@ -188,11 +193,11 @@ fn explain(text: &str, error: &serde_json::Error) -> SyntaxError {
         let length = after.lines().next().unwrap_or("").len();
         return SyntaxError {
             length,
-            ..SyntaxError::new("E0102", offset, "a comment does not start with `#`", help)
+            ..SyntaxError::new("E0102", offset, "comments cannot start with `#`", help)
         };
     }
     if next == Some(',') && open.ends_with(['[', '{', ',']) {
-        return SyntaxError::new("E0103", offset, "this comma follows no element", "remove the comma");
+        return SyntaxError::new("E0103", offset, "unexpected comma", "remove the comma");
     }
     match message {
         "expected `,` or `}`" | "expected `,` or `]`"
@@ -202,20 +207,21 @@ fn explain(text: &str, error: &serde_json::Error) -> SyntaxError {
         }
         "expected `:`" => at("a colon is missing before this", "a field is written `\"name\": value`"),
         "key must be a string" => {
-            at("the name of a field is expected here", "write names in double quotes: `\"name\": value`")
+            at("expected a field name", "write names in double quotes: `\"name\": value`")
         }
         "trailing characters" => at(
-            "the file goes on after the end of the scenario",
-            "a file holds one scenario; is a bracket closed too early?",
+            "unexpected text after the end of the scenario",
+            "a file can contain only one scenario; is there an extra closing bracket?",
         ),
-        "invalid escape" => at("this escape does not exist", "write a backslash as `\\\\`"),
+        "invalid escape" => at("unknown escape sequence", "write a backslash as `\\\\`"),
         _ if message.starts_with("control character") && next == Some('\n') => at(
-            "the text has no closing quote on its line",
-            "close it with `\"`; write a line break within a text as `\\n`",
+            "this string has no closing quote on the same line",
+            "close it with `\"`; to put a line break in a string, write `\\n`",
         ),
-        _ if message.starts_with("control character") => {
-            at("a control character within a text", "write it as an escape, as in `\\t` or `\\u001b`")
-        }
+        _ if message.starts_with("control character") => at(
+            "unescaped control character in a string",
+            "use an escape sequence, such as `\\t` or `\\u001b`",
+        ),
         _ => not_a_value(text, offset, message),
     }
 }
@@ -233,19 +239,21 @@ fn not_a_value(text: &str, offset: usize, message: &str) -> SyntaxError {
         ..SyntaxError::new("E0101", offset, message, help)
     };
     match word.trim_start_matches(['+', '-']).to_ascii_lowercase().as_str() {
-        "nan" | "inf" | "infinity" => at("this is no JSON number", "write a number as in 0, 25 or 0.05"),
-        "true" => at("this is no JSON value", "write `true`"),
-        "false" => at("this is no JSON value", "write `false`"),
-        "none" | "nil" | "undefined" => at("this is no JSON value", "leave the field out"),
+        "nan" | "inf" | "infinity" => {
+            at("this is not a valid JSON number", "write a number such as 0, 25 or 0.05")
+        }
+        "true" => at("this is not a valid JSON value", "write `true`"),
+        "false" => at("this is not a valid JSON value", "write `false`"),
+        "none" | "nil" | "undefined" => at("this is not a valid JSON value", "leave the field out"),
         _ if after.starts_with('\'') => {
-            at("JSON has no single quotes", "write texts in double quotes: `\"text\"`")
+            at("JSON does not allow single quotes", "put strings in double quotes: `\"text\"`")
         }
         _ if word.contains(|c: char| c.is_alphabetic() && c != 'e' && c != 'E') => {
-            let message = format!("{} is no JSON value", quoted(word));
-            at(&message, "write texts in double quotes: `\"text\"`")
+            let message = format!("{} is not a valid JSON value", quoted(word));
+            at(&message, "put strings in double quotes: `\"text\"`")
         }
         _ if message == "invalid number" || word.starts_with(['+', '-', '.']) => {
-            at("this is no JSON number", "write a number as in 0, 25 or 0.05")
+            at("this is not a valid JSON number", "write a number such as 0, 25 or 0.05")
         }
         _ if after.starts_with(',') => {
             at("a value is missing before this comma", "add the value, or remove the comma")

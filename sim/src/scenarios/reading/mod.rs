@@ -49,7 +49,8 @@ impl SystemDescription {
                 let (path, span) = (String::new(), json_path::opening(&tree));
                 let message = error.to_string();
                 let message = message.split(" at line ").next().unwrap_or(&message).into();
-                let help = "this should have been found earlier: please report it with the file".into();
+                let help =
+                    "an earlier check should have caught this: please report it, and include the file".into();
                 diagnostics.add(Problem { code: "E0111", message, path, help }, span);
                 return Err(diagnostics);
             }
@@ -75,7 +76,7 @@ impl SystemDescription {
         let unread = |error| unreadable(&name, &error);
         // Windows refuses to open a directory, with an error about permissions.
         if path.is_dir() {
-            let help = "name a file in it";
+            let help = "specify a file inside it";
             return Err(Diagnostics::unread(&name, "E0002", "this is a directory".into(), help));
         }
         let file = File::open(path).map_err(unread)?;
@@ -97,7 +98,7 @@ impl SystemDescription {
             return Err(json_syntax::too_large(name, bytes.len() as u64));
         }
         match seaworthy_history::formats::decode_text(&bytes) {
-            Ok(text) if text.contains('\0') => Err(not_text(name, "the file is not a text".into())),
+            Ok(text) if text.contains('\0') => Err(not_text(name, "this is not a text file".into())),
             Ok(text) => self.parse_scenario(name, &text),
             Err(error) => Err(not_text(name, error.to_string())),
         }

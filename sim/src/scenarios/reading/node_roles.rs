@@ -100,16 +100,17 @@ impl Replacer<'_> {
             let names = alternatives(self.roles.0.iter().map(|role| role.name())).replace('`', "\"");
             let first = self.roles.0[0].name();
             return Err(format!(
-                "use a number, all nodes of a role ({names}), or one of them, as in \"{first} 1\""
+                "use a node number, a role for all of its nodes ({names}), or a single node of a role, such as \"{first} 1\""
             ));
         };
         let size = numbers.end - numbers.start;
         match nth.map(str::parse::<u64>) {
             None => Ok(numbers),
             Some(Ok(nth)) if (1..=size).contains(&nth) => Ok(numbers.start + nth - 1..numbers.start + nth),
-            Some(_) => {
-                Err(format!("this role has {} here; the last is \"{name} {size}\"", count(size, "node")))
-            }
+            Some(_) => Err(format!(
+                "this role has {} in this scenario; the last one is \"{name} {size}\"",
+                count(size, "node")
+            )),
         }
     }
 }

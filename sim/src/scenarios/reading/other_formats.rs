@@ -2,12 +2,12 @@
 
 /// What a text that is not JSON is instead, and what to do about it. `name` is that of its file.
 pub(super) fn recognize(name: &str, text: &str) -> Option<(&'static str, &'static str)> {
-    const CONVERT: &str = "write it as JSON; `seaworthy new FILE` writes a scenario to start from";
+    const CONVERT: &str = "convert it to JSON, or run `seaworthy new FILE` to create a starter scenario";
     const YAML: (&str, &str) = ("this is YAML, but a scenario is JSON", CONVERT);
     const TOML: (&str, &str) = ("this is TOML, but a scenario is JSON", CONVERT);
     let mut lines = text.lines().map(str::trim);
     if lines.clone().any(|line| line.starts_with("```") || line.starts_with("~~~")) {
-        let help = "keep only the JSON between the lines of the fence";
+        let help = "remove everything except the JSON inside the code fence";
         return Some(("this is Markdown with a code fence, but a scenario is JSON", help));
     }
     let first = lines.find(|line| !line.is_empty() && !line.starts_with('#'))?;

@@ -185,7 +185,7 @@ impl Reader<'_> {
                 Some("integer") => ("a whole number", integer(node)),
                 Some("boolean") => ("`true` or `false`", Kind::Boolean),
                 Some("string") if node["enum"].is_array() => ("a name", Kind::Choice(self.variants(node))),
-                Some("string") => ("text in double quotes", Kind::Text),
+                Some("string") => ("a string in double quotes", Kind::Text),
                 None => ("any value", Kind::Any),
                 other => unreachable!("the schema has a value of type {other:?}"),
             }

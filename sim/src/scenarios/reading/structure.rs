@@ -112,7 +112,7 @@ impl Checker<'_> {
     fn twice(&mut self, property: &ObjectProp<'_>, path: &Path<'_>) {
         let name = property.name.as_str();
         let message = format!("the field {} is given twice", quoted(name));
-        let help = "keep one of the two".into();
+        let help = "remove one of them".into();
         self.report("E0104", &path.key(name), key(property), message, help);
     }
 
@@ -146,7 +146,7 @@ impl Checker<'_> {
     fn tagged(&mut self, object: &Object<'_>, form: &SchemaNode, variants: &[Variant], path: &Path<'_>) {
         let Some(property) = object.properties.first() else {
             let message = format!("expected {}, found an empty object", form.noun);
-            let help = format!("as in `{}`", form.example());
+            let help = format!("for example, `{}`", form.example());
             return self.report("E0108", path, bytes_of(object), message, help);
         };
         let name = property.name.as_str();
@@ -167,8 +167,8 @@ impl Checker<'_> {
                 self.value(&property.value, content, None, &path.key(name));
             }
             Some(variant) => {
-                let message = format!("{} has no content", quoted(name));
-                let help = format!("write the name alone: `{}`", variant.example());
+                let message = format!("{} does not take a value", quoted(name));
+                let help = format!("write just the name: `{}`", variant.example());
                 self.report("E0108", path, bytes_of(object), message, help);
             }
         }
@@ -176,7 +176,7 @@ impl Checker<'_> {
             let name = surplus.name.as_str();
             if variants.iter().all(|variant| variant.name != name) {
                 let section = if self.is_trial { None } else { right_section(surplus, path) };
-                let help = followed_by(format!("{} has a single field", form.noun), section);
+                let help = followed_by(format!("{} takes exactly one field", form.noun), section);
                 self.report(
                     "E0105",
                     &path.key(name),
@@ -186,8 +186,8 @@ impl Checker<'_> {
                 );
                 continue;
             }
-            let message = format!("an object holds {}, and this is a second one", form.noun);
-            let help = format!("write {} in an object of its own", quoted(name));
+            let message = format!("expected {}, found more than one in the same object", form.noun);
+            let help = format!("move {} into a separate object", quoted(name));
             self.report("E0108", &path.key(name), key(surplus), message, help);
         }
     }
@@ -206,7 +206,7 @@ impl Checker<'_> {
             Some(Variant { content: None, .. }) => {}
             Some(variant) => {
                 let message = format!("{} needs a value", quoted(name));
-                self.report("E0108", path, span, message, format!("as in `{}`", variant.example()));
+                self.report("E0108", path, span, message, format!("for example, `{}`", variant.example()));
             }
         }
     }
@@ -224,7 +224,7 @@ impl Checker<'_> {
             .iter()
             .find(|variant| variant.content.as_ref().and_then(|content| content.under(name)).is_some());
         let known = if form.schema_name == "Action" { action_for(name) } else { "" };
-        let own_kind = || format!("write one of your own as `{{ \"other\": \"{}\" }}`", shown(name, 200));
+        let own_kind = || format!("write a custom kind as `{{ \"other\": \"{}\" }}`", shown(name, 200));
         let help = match (nearest(name, names()), holder) {
             _ if !known.is_empty() => format!("write `{known}`"),
             (Some(near), _) if form.schema_name == "MessageKind" => {
@@ -233,9 +233,9 @@ impl Checker<'_> {
             (Some(near), _) => format!("did you mean {}?", quoted(near)),
             (None, _) if form.schema_name == "MessageKind" => {
                 let of_raft = alternatives(names().filter(|name| *name != "other"));
-                format!("{}; a message of Raft is {of_raft}", own_kind())
+                format!("{}; for a Raft message, use {of_raft}", own_kind())
             }
-            (None, Some(variant)) => format!("it is a field, as in `{}`", variant.example()),
+            (None, Some(variant)) => format!("it is a field: for example, `{}`", variant.example()),
             (None, None) => {
                 let sections = schema_tree::scenario().sections_with(name, "");
                 followed_by(
@@ -266,8 +266,11 @@ impl Checker<'_> {
         }
         let subject = field.map_or("this number".into(), |field| quoted(&field.name));
         let message = format!("{subject} cannot be {}", shown(digits, 40));
-        let bound =
-            if digits.starts_with('-') { format!("at least {min}") } else { format!("at most {max}") };
+        let bound = if digits.starts_with('-') {
+            format!("use at least {min}")
+        } else {
+            format!("use at most {max}")
+        };
         let help = bound + &field.map(purpose).unwrap_or_default();
         self.report("E0109", path, bytes(value), message, help);
     }
@@ -303,17 +306,17 @@ impl Checker<'_> {
         let help = match target_for(text).filter(|meant| names().any(|role| role == *meant)) {
             _ if text.starts_with('$') => NODE_NAME_RULE.to_owned(),
             _ if number.parse::<u8>().is_ok() => {
-                format!("write the number of a node without quotes: {number}")
+                format!("write the node number without quotes: {number}")
             }
             Some(near) => format!("did you mean \"{near}\"?"),
-            None => format!("use the number of a node, or {}", alternatives(names()).replace('`', "\"")),
+            None => format!("use a node number, or {}", alternatives(names()).replace('`', "\"")),
         };
         self.report("E0106", path, span, format!("{} is neither a node nor a role", quoted(text)), help);
     }
 
     fn wrong_type(&mut self, value: &Value<'_>, form: &SchemaNode, field: Option<&Field>, path: &Path<'_>) {
         let found = match value {
-            Value::StringLit(text) => format!("the text {}", quoted(&text.value)),
+            Value::StringLit(text) => format!("the string {}", quoted(&text.value)),
             Value::NumberLit(number) => format!("the number {}", shown(number.value, 40)),
             Value::BooleanLit(boolean) => format!("`{}`", boolean.value),
             Value::Object(_) => "an object".into(),
@@ -321,7 +324,7 @@ impl Checker<'_> {
             Value::NullKeyword(_) => "`null`".into(),
         };
         let noun = match &form.kind {
-            Kind::List(item) => format!("a list (each element {})", item.noun),
+            Kind::List(item) => format!("a list (where each element is {})", item.noun),
             _ => form.noun.clone(),
         };
         let example = match (&form.kind, value) {
@@ -337,10 +340,10 @@ impl Checker<'_> {
                 format!("use an object in braces with the fields {}", names.replace(" or ", " and "))
             }
             (Kind::Choice(_), _) if form.schema_name == "Distribution" => {
-                r#"as in `"150ms"`, or `{ "uniform": { "min": "100ms", "max": "200ms" } }`"#.into()
+                r#"for example, `"150ms"` or `{ "uniform": { "min": "100ms", "max": "200ms" } }`"#.into()
             }
-            (Kind::Object(_), _) => format!("use an object in braces, as in `{}`", form.example()),
-            _ => format!("as in `{}`", form.example()),
+            (Kind::Object(_), _) => format!("use an object in braces, such as `{}`", form.example()),
+            _ => format!("for example, `{}`", form.example()),
         };
         let help = example + &field.map(purpose).unwrap_or_default();
         self.report("E0108", path, bytes(value), format!("expected {noun}, found {found}"), help);
@@ -363,7 +366,7 @@ fn meant_field<'f>(
     }
     if name == "seed" && path.to_string().is_empty() {
         let help =
-            "the seed of a run is the option `--seed`; `seeds` lists those that every sweep runs first";
+            "use `--seed` to set the seed of a run; `seeds` lists the seeds that every sweep runs first";
         return named("seeds").map(|field| (field, help.into()));
     }
     let takes_value = |name: &str| named(name).is_some_and(|field| fits(&property.value, &field.form));
@@ -375,7 +378,7 @@ fn meant_field<'f>(
         Kind::Choice(variants) => variants.iter().any(|variant| variant.name == name),
         _ => false,
     })?;
-    Some((holder, format!("put it into `{0}`: `\"{0}\": {{ \"{name}\": ... }}`", holder.name)))
+    Some((holder, format!("move it into `{0}`: `\"{0}\": {{ \"{name}\": ... }}`", holder.name)))
 }
 
 /// Lists the fields of this place, and then names any section that would take the unknown one.
@@ -384,7 +387,9 @@ fn help_without_a_field(property: &ObjectProp<'_>, fields: &[Field], path: &Path
     match right_section(property, path) {
         // At the top level, only the section around the field is missing.
         Some(section) if path.to_string().is_empty() => section,
-        section if fields.is_empty() => followed_by("this object has no fields: write `{}`".into(), section),
+        section if fields.is_empty() => {
+            followed_by("this object takes no fields: write `{}`".into(), section)
+        }
         section => followed_by(format!("the fields here are {}", all.replace(" or ", " and ")), section),
     }
 }
@@ -393,7 +398,9 @@ fn help_without_a_field(property: &ObjectProp<'_>, fields: &[Field], path: &Path
 fn right_section(property: &ObjectProp<'_>, path: &Path<'_>) -> Option<String> {
     let (name, path) = (property.name.as_str(), path.to_string());
     if name == "for" {
-        return Some("only `pause` and a nemesis take `for`: end other faults by a later event".into());
+        return Some(
+            "only `pause` and a nemesis take `for`: to end any other fault, add a later event".into(),
+        );
     }
     // A field of a rule or an event is about that element, and would mean something else outside of its list.
     let list = path.split_once('[').map_or("", |(list, _)| list);

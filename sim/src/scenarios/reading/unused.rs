@@ -51,13 +51,13 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
     match part {
         UnusedPart::PlaceGone(position) => place(
             position,
-            "the place of this stall is gone: no program has the function",
-            "if it was renamed, name the function that has its code; until then the seed chooses any place",
+            "the place of this stall no longer exists: no program has the function",
+            "if the function was renamed, use its new name; until then, the seed picks an arbitrary place",
         ),
         UnusedPart::PlaceNotReached(position) => place(
             position,
             "no thread stalled at this place in",
-            "if a sweep says so too, the test does not reach that code any more",
+            "if a sweep reports this too, the test no longer reaches that code",
         ),
         UnusedPart::Rule(position) => rule_problem(unused, position, scenario.rules[position].kind),
         UnusedPart::ShortKindInRule(position) => {
@@ -67,41 +67,41 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
         UnusedPart::ShortKindInExpectation(position) => short_delivery_problem(unused, position, scenario),
         UnusedPart::FaultPoint(position) => Problem {
             code: "W0002",
-            message: "no fault point fired by this rule".into(),
+            message: "this rule triggered no fault point".into(),
             path: format!("fault_points[{position}]"),
-            help: "no node asked often enough under these conditions before the end of `duration`".into(),
+            help: "no node reached it often enough under these conditions within `duration`".into(),
         },
         UnusedPart::NoTarget(position) => action(position, "no running node had this role at that time"),
         UnusedPart::NoChange(position) => {
             action(position, scenario.timeline[position].action.facts().why_no_change)
         }
         UnusedPart::TooEarly(position) if scenario.shared_start.is_some() => {
-            action(position, "the `shared_start` had not ended, which left it out")
+            action(position, "it was skipped because the `shared_start` had not ended yet")
         }
         UnusedPart::TooEarly(position) => {
-            action(position, "no client had had an answer yet, so `faults_after_first_answer` left it out")
+            action(position, "`faults_after_first_answer` skipped it because no client had an answer yet")
         }
         UnusedPart::HeldByTests(position) => action(
             position,
-            "faults are left out during the setup, `first_` and `stop_faults`, and none ends a node with test commands",
+            "faults are skipped during the setup, `first_` and `stop_faults`, and never terminate a node that has test commands",
         ),
         UnusedPart::TooManyDown(position) => {
-            action(position, "other nodes were down or had not recovered, so `limits_nodes_down` left it out")
+            action(position, "`limits_nodes_down` skipped it because other nodes were down or recovering")
         }
         UnusedPart::Exempt(position) => action(
             position,
-            "its nodes have finished their job, or their role has it in `unsupported_faults`",
+            "its target nodes had finished their job, or their role lists it in `unsupported_faults`",
         ),
         UnusedPart::AddsDeadNode(position) => Problem {
             message: "the operator left a node out of this change".into(),
             ..action(position, "a node that was shut down permanently cannot be added again")
         },
         UnusedPart::NeverDue(position) => {
-            action(position, "the node did not get to such a step or disk operation afterwards")
+            action(position, "the node never reached a matching step or disk operation after that")
         }
         UnusedPart::NotShown(position, help) => Problem {
             code: "W0004",
-            message: "the system does not show what this expectation is about".into(),
+            message: "the system does not expose the state that this expectation checks".into(),
             path: format!("expect[{position}].that"),
             help: help.into(),
         },
@@ -109,7 +109,7 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
             code: "W0004",
             message: "only the key-value store reads this field".into(),
             path: format!("workload.{field}"),
-            help: "`System::commands` chooses the commands, or `commands` in the `hello` of a process".into(),
+            help: "commands come from `System::commands`, or `commands` in a process's `hello`".into(),
         },
     }
 }
@@ -117,7 +117,7 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
 fn rule_problem(unused: &Unused, position: usize, kind: Option<MessageKind>) -> Problem {
     let (code, message) = ("W0002", "this rule matched no message".into());
     let Some(MessageKind::Other(name)) = kind.filter(|kind| !unused.was_sent(*kind)) else {
-        let help = "no message that was sent before the end of `duration` met all its conditions".into();
+        let help = "no message sent before `duration` ended met all of its conditions".into();
         return Problem { code, message, path: format!("rules[{position}]"), help };
     };
     let help = format!("no {} was sent; {}", quoted(name.as_str()), unused.instead_of_kind(name));
@@ -136,9 +136,11 @@ fn short_kind_problem(unused: &Unused, kind: MessageKind, path: String) -> Probl
     let names = Vec::from_iter(longer.map(ToString::to_string));
     let names = alternatives(names.iter().map(String::as_str));
     let help = match unused.kinds_sent.contains(&kind) {
-        true => "to keep a rule from those messages, give them an earlier rule with the verdict `deliver`",
-        false => "write the whole name; its beginning still works",
+        true => {
+            "to exclude those messages from a rule, add an earlier rule for them with the verdict `deliver`"
+        }
+        false => "write the full name; the prefix still works",
     };
-    let message = format!("{} also stands for {names}", quoted(&kind.to_string()));
+    let message = format!("{} also matches {names}", quoted(&kind.to_string()));
     Problem { code: "W0001", message, path, help: help.into() }
 }

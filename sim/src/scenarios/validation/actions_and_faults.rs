@@ -17,7 +17,7 @@ impl Validator<'_> {
         self.at_most(&root, events.len(), MAX_TIMELINE_EVENTS);
         for (position, event) in events.iter().enumerate() {
             let path = root.index(position);
-            self.within_run(&path.key("at"), event.at, "make `duration` longer, or `at` earlier");
+            self.within_run(&path.key("at"), event.at, "increase `duration`, or use an earlier `at`");
             self.action(&path.key("do"), &event.action);
         }
         self.names_of_nodes();
@@ -163,7 +163,7 @@ impl Validator<'_> {
 
     fn cut_client(&mut self, path: &Path<'_>, client: u32, from: &[Target]) {
         if !self.scenario.has_client(client) {
-            let help = "name a client of the workload, or one that has an `invoke` on the timeline";
+            let help = "use one of the workload's clients, or a client that has an `invoke` in the timeline";
             self.report("E0202", &path.key("client"), format!("there is no client {client}"), help);
         }
         self.targets(&path.key("from"), from);
@@ -183,11 +183,12 @@ impl Validator<'_> {
     fn test(&mut self, path: &Path<'_>, command: &str, node: Option<Target>) {
         let first = self.scenario.test_commands().next().unwrap_or(command);
         if TestKind::of(command).is_none() {
-            let message = format!("{} is no name of a test command", quoted(command));
+            let message = format!("{} is not a valid name for a test command", quoted(command));
             self.report("E0203", &path.key("command"), message, TestKind::rule());
         } else if template_of(command) != template_of(first) {
-            let message = format!("{} has another template than {}", quoted(command), quoted(first));
-            self.report("E0203", &path.key("command"), message, "a run uses one template");
+            let message =
+                format!("{} belongs to a different template than {}", quoted(command), quoted(first));
+            self.report("E0203", &path.key("command"), message, "a run can use only one template");
         }
         if let Some(node) = node {
             self.target(&path.key("node"), node);
@@ -210,7 +211,7 @@ impl Validator<'_> {
     /// Refuses an empty membership change, and a node that is in two of its lists.
     fn change(&mut self, path: &Path<'_>, lists: [(&str, &Vec<Target>); 3]) {
         if lists.iter().all(|(_, targets)| targets.is_empty()) {
-            let help = "name nodes in `add`, `learn` or `remove`";
+            let help = "list at least one node in `add`, `learn` or `remove`";
             self.report("E0216", path, "this changes nothing", help);
         }
         let mut seen: Vec<Target> = Vec::new();
@@ -221,7 +222,12 @@ impl Validator<'_> {
                 self.target(&path, *target);
                 if seen.iter().any(|other| same(*other, *target)) {
                     let message = format!("{} is listed twice", self::name(*target));
-                    self.report("E0206", &path, message, "name it in one of `add`, `learn` and `remove`");
+                    self.report(
+                        "E0206",
+                        &path,
+                        message,
+                        "list it in only one of `add`, `learn` and `remove`",
+                    );
                 }
                 seen.push(*target);
             }
@@ -278,8 +284,8 @@ impl Validator<'_> {
             self.report(
                 "E0205",
                 path,
-                "this list names no node",
-                "name nodes by number or role, as in `[1]` or `[\"leader\"]`",
+                "this list of nodes is empty",
+                "list nodes by number or role, such as `[1]` or `[\"leader\"]`",
             );
         }
         for (position, target) in targets.iter().enumerate() {
@@ -287,14 +293,14 @@ impl Validator<'_> {
             self.target(&path, *target);
             if targets[..position].iter().any(|earlier| same(*earlier, *target)) {
                 let message = format!("{} is listed twice", name(*target));
-                self.report("E0206", &path, message, "keep one of the two");
+                self.report("E0206", &path, message, "remove one of them");
             }
         }
     }
 
     fn partition(&mut self, path: &Path<'_>, groups: &[Vec<Target>]) {
         if groups.is_empty() {
-            let help = "name at least one group, as in `[[1, 2]]`; all other nodes form a further one";
+            let help = "list at least one group, such as `[[1, 2]]`; the remaining nodes form another group";
             self.report("E0205", path, "a partition needs groups", help);
         }
         for (position, group) in groups.iter().enumerate() {
@@ -303,8 +309,8 @@ impl Validator<'_> {
             for (member, target) in group.iter().enumerate() {
                 let earlier = &groups[..position];
                 if earlier.iter().flatten().any(|other| same(*other, *target) || *other == Target::All) {
-                    let message = format!("{} is in an earlier group", name(*target));
-                    self.report("E0206", &path.index(member), message, "name each node in one group");
+                    let message = format!("{} is already in an earlier group", name(*target));
+                    self.report("E0206", &path.index(member), message, "put each node in only one group");
                 }
             }
         }
@@ -328,7 +334,7 @@ impl Validator<'_> {
             && same(*sender, *receiver)
         {
             let message = format!("{} has no link to itself", name(*sender));
-            self.report("E0216", &path.key("to"), message, "name other nodes in `from` or `to`");
+            self.report("E0216", &path.key("to"), message, "use different nodes in `from` and `to`");
         }
     }
 
@@ -339,7 +345,7 @@ impl Validator<'_> {
         for (position, target) in and.iter().enumerate() {
             if between.iter().any(|other| same(*other, *target)) {
                 let message = format!("{} is on both sides", name(*target));
-                self.report("E0206", &side.index(position), message, "name each node on one side");
+                self.report("E0206", &side.index(position), message, "put each node on only one side");
             }
         }
     }
@@ -358,7 +364,7 @@ impl Validator<'_> {
                 self.report(
                     "E0218",
                     &path.key("every"),
-                    "this fault would repeat without end at one time",
+                    "this fault would repeat forever without time advancing",
                     help,
                 );
             }
@@ -370,7 +376,7 @@ impl Validator<'_> {
                 self.report(
                     "E0216",
                     &path.key("fault"),
-                    "this fault needs the clients of a workload",
+                    "this fault requires a workload with clients",
                     "add `\"workload\": {}`",
                 );
             }

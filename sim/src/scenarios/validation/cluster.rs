@@ -34,12 +34,12 @@ impl Validator<'_> {
         }
         self.range(&root.key("session_lifetime"), cluster.session_lifetime, 1, u64::MAX);
         if cluster.lease_drift.is_some() && !cluster.check_quorum {
-            let help = "leave `check_quorum` on: leases depend on voters that refuse to vote against a leader they hear";
+            let help = "keep `check_quorum` on: leases rely on voters refusing to vote while they can still hear the leader";
             self.report("E0219", &root.key("lease_drift"), "leases need CheckQuorum", help);
         }
         if cluster.lease_drift.is_some_and(|drift| drift >= Ppm::ONE) {
-            let help = "use a fraction, as in 0.01 for 1 %";
-            self.report("E0208", &root.key("lease_drift"), "the drift of clocks must be below 1", help);
+            let help = "use a fraction, such as 0.01 for 1%";
+            self.report("E0208", &root.key("lease_drift"), "clock drift must be less than 1", help);
         }
 
         let root = root.key("initial");
@@ -76,7 +76,12 @@ impl Validator<'_> {
         let Cluster { nodes, spares, .. } = self.scenario.cluster;
         if nodes < number && number - nodes <= spares {
             let help = format!("use a number from 1 to {nodes}");
-            self.report("E0201", path, format!("node {number} is a spare, and no member at the start"), help);
+            self.report(
+                "E0201",
+                path,
+                format!("node {number} is a spare, so it is not an initial member"),
+                help,
+            );
         } else {
             self.node(path, number);
         }
@@ -100,7 +105,8 @@ impl Validator<'_> {
                 "election_timeout_min"
             };
             let message = format!("the shortest election timeout ({min}) is not below the longest ({max})");
-            let help = "set both, as in 150ms and 300ms; a wide range makes split votes rare (Raft §9.3)";
+            let help =
+                "set both, for example to 150ms and 300ms; a wide range makes split votes rare (Raft §9.3)";
             self.report("E0207", &root.key(field), message, help);
         }
         if heartbeat.0 == 0 || heartbeat >= min {
@@ -112,8 +118,7 @@ impl Validator<'_> {
             let message = format!(
                 "the heartbeat interval ({heartbeat}) must be above zero and below the shortest election timeout ({min})"
             );
-            let help =
-                "use a third of the shortest election timeout, so that one lost heartbeat causes no election";
+            let help = "use a third of the shortest election timeout, so that a single lost heartbeat does not trigger an election";
             self.report("E0207", &root.key(field), message, help);
         }
     }
@@ -142,18 +147,17 @@ impl Validator<'_> {
         }
         if let Some(position) = (1..log.len()).find(|position| log[position - 1] > log[*position]) {
             let message = format!(
-                "the term falls from {} to {} at index {}",
+                "the term decreases from {} to {} at index {}",
                 log[position - 1],
                 log[position],
                 position + 1
             );
-            let help =
-                "terms never descend in a log: a leader appends entries of its own term, the highest so far";
+            let help = "terms never decrease within a log: a leader appends entries with its own term, which is the highest so far";
             self.report("E0212", &root.index(position), message, help);
         } else if let Some(last) = log.last().filter(|last| *last > term) {
             let message = format!("the node's term ({term}) is below the term of its last entry ({last})");
             let help =
-                format!("use at least {last}: a node enters a term before it stores entries of the term");
+                format!("use at least {last}: a node enters a term before it stores entries from that term");
             self.report("E0212", &path.key("term"), message, help);
         }
     }
@@ -177,7 +181,7 @@ impl Validator<'_> {
                     other.log[differ],
                     disk.log[differ],
                 );
-                let help = "logs that share an entry are equal before it (Log Matching, Raft §5.3)";
+                let help = "if two logs share an entry, all earlier entries must match too (Log Matching, Raft §5.3)";
                 self.report("E0212", &path.key("log").index(differ), message, help);
             }
         }

@@ -45,7 +45,7 @@ impl Validator<'_> {
         self.node(&path.key("to"), *to);
         if from == to {
             let message = format!("node {from} has no link to itself");
-            self.report("E0216", &path.key("to"), message, "name another node");
+            self.report("E0216", &path.key("to"), message, "use a different node");
         }
         if let Some(latency) = latency {
             self.distribution(&path.key("latency"), latency);
@@ -97,7 +97,7 @@ impl Validator<'_> {
             let (slowest, fastest) = DRIFT;
             if clock.drift_ppm < slowest || clock.drift_ppm > fastest {
                 let message = format!("`drift_ppm` cannot be {}", clock.drift_ppm);
-                let help = format!("from {slowest} (half speed) to {fastest} (double speed)");
+                let help = format!("use a value from {slowest} (half speed) to {fastest} (double speed)");
                 self.report("E0208", &path.key("drift_ppm"), message, help);
             }
         }
@@ -113,7 +113,7 @@ impl Validator<'_> {
             if let Some(earlier) = rules[..position].iter().position(|earlier| earlier.covers(rule)) {
                 let message =
                     format!("this rule never applies: `rules[{earlier}]` matches all of its messages");
-                let help = "the first rule that matches decides: put the more specific one first";
+                let help = "the first matching rule wins, so put the more specific rule first";
                 self.report("E0215", &path, message, help);
             }
         }

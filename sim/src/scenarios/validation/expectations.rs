@@ -57,10 +57,10 @@ impl Validator<'_> {
                 if let Some(position) =
                     (1..terms.len()).find(|position| terms[position - 1] > terms[*position])
                 {
-                    let help = "the terms of a log never descend";
+                    let help = "terms never decrease within a log";
                     self.report("E0211", &terms_path.index(position), "no log can look like this", help);
                 } else if terms.first() == Some(&0) {
-                    let help = "terms of entries count from 1";
+                    let help = "entry terms start at 1";
                     self.report("E0211", &terms_path.index(0), "no log can look like this", help);
                 }
             }
@@ -82,7 +82,7 @@ impl Validator<'_> {
                 self.report("E0211", &that.key("answered_within"), "no operation is issued by then", help);
             }
             Predicate::LeaderlessAtMost(_) if !self.system.shows_raft_state() => {
-                let message = format!("{} does not show which node leads", self.system.name);
+                let message = format!("{} does not report which node is the leader", self.system.name);
                 self.report("E0220", &that.key("leaderless_at_most"), message, "use `answered_within`");
             }
             Predicate::InstalledSnapshot(node) => {
@@ -91,8 +91,9 @@ impl Validator<'_> {
             Predicate::Delivered(kind)
                 if !matches!(kind, MessageKind::Other(_)) && !self.system.shows_raft_state() =>
             {
-                let message = format!("{} does not support Raft's message {kind}", self.system.name);
-                let help = format!("one of its own is written `{{ \"other\": \"{kind}\" }}`");
+                let message = format!("{} does not support the Raft message {kind}", self.system.name);
+                let help =
+                    format!("for one of the system's own message kinds, write `{{ \"other\": \"{kind}\" }}`");
                 self.report("E0220", &that.key("delivered"), message, help);
             }
             Predicate::Marked(_)
@@ -116,7 +117,7 @@ impl Validator<'_> {
         self.node(path, node);
         let capabilities = &self.system.declaration.capabilities;
         if !capabilities.shows_raft_state() || !capabilities.has(Feature::Snapshots) {
-            let message = format!("{} does not show snapshots", self.system.name);
+            let message = format!("{} does not report snapshots", self.system.name);
             self.report("E0220", path, message, "use `marked` with a mark in its code, or `delivered`");
         }
     }
@@ -158,7 +159,7 @@ impl Validator<'_> {
                 "E0211",
                 path,
                 message,
-                "add an `invoke` action of this client earlier in the `timeline`",
+                "add an `invoke` action for this client earlier in the `timeline`",
             );
         }
     }
@@ -203,7 +204,7 @@ impl Validator<'_> {
             self.custom_property(&that, name);
         }
         if again {
-            let help = "expect one violation per scenario: the run ends at the first";
+            let help = "expect only one violation per scenario: a run ends at its first violation";
             self.report("E0211", &that, "a run cannot have two violations", help);
         }
         if property == Property::Liveness && !self.scenario.liveness.check {

@@ -19,8 +19,8 @@ impl Validator<'_> {
                 self.node(&path.key("node"), node);
             }
             if rule.nth == Some(0) {
-                let help = "use 1 for the first question, or leave `nth` out to match all";
-                self.report("E0215", &path.key("nth"), "questions are counted from 1", help);
+                let help = "use 1 for the first time the fault point is reached, or leave `nth` out to match every time";
+                self.report("E0215", &path.key("nth"), "`nth` counts from 1", help);
             }
             if rule.probability == Some(Ppm::ZERO) {
                 let help = "remove it: a fault point without a rule is off";
@@ -30,7 +30,7 @@ impl Validator<'_> {
                 self.report(
                     "E0215",
                     &path.key("place"),
-                    "only `stall` and `short_stall` have a place",
+                    "only `stall` and `short_stall` take a `place`",
                     "remove it",
                 );
             }
@@ -46,7 +46,7 @@ impl Validator<'_> {
         let help = match nearest(name, declared.clone()) {
             Some(near) => format!("did you mean {}?", quoted(near)),
             None if self.system.fault_points.is_empty() => format!(
-                "{} has none: `Replica::FAULT_POINTS` declares them, or `fault_points` in the `hello` of a process",
+                "{} declares none: add them to `Replica::FAULT_POINTS`, or to `fault_points` in a process's `hello`",
                 self.system.name
             ),
             None => format!("use {}", alternatives(declared)),

@@ -112,13 +112,18 @@ impl Validator<'_> {
         let outer = name.starts_with('-') || name.ends_with('-');
         if name.is_empty() || name.len() > MAX_NAME || outer || !name.chars().all(plain) {
             let help = format!(
-                "use lower case letters, digits and dashes between them, at most {MAX_NAME} characters: `split-vote`"
+                "use up to {MAX_NAME} lowercase letters, digits and inner dashes, such as `split-vote`"
             );
-            self.report("E0217", &Path::ROOT.key("name"), format!("{} is no valid name", quoted(name)), help);
+            self.report(
+                "E0217",
+                &Path::ROOT.key("name"),
+                format!("{} is not a valid name", quoted(name)),
+                help,
+            );
         }
         let printable = |c: char| !c.is_control() || c == '\n';
         if claim.trim().is_empty() || claim.chars().count() > MAX_CLAIM || !claim.chars().all(printable) {
-            let message = "the claim is empty, too long or has control characters";
+            let message = "the claim is empty, is too long, or contains control characters";
             let help = format!(
                 "say in one or two sentences what this scenario shows, in at most {MAX_CLAIM} characters"
             );
@@ -165,13 +170,13 @@ impl Validator<'_> {
             Need::Fault(FaultKind::Upgrade | FaultKind::Downgrade) | Need::OldVersion if !design.upgrades => {
                 let help = match self.system.declaration.is_linked {
                     true => "declare `Design::upgrades` in the `design` of the replica",
-                    false => "name the old program with `--upgrade-from OLD`",
+                    false => "specify the old program with `--upgrade-from OLD`",
                 };
                 ("upgrades: it has only one version".into(), help)
             }
             Need::Fault(FaultKind::Downgrade) if !design.downgrades => (
-                "going back to the old version".into(),
-                "remove this, or let the new version declare `downgrades`",
+                "downgrading to the old version".into(),
+                "remove this, or declare `downgrades` in the new version",
             ),
             Need::OldVersion => unreachable!("a system with upgrades has an old version"),
             Need::Fault(kind) if kind.facts().needs_server() && !is_server => {
@@ -191,23 +196,23 @@ impl Validator<'_> {
                 (format!("the fault `{}`, which is only for a system file", kind.name()), "remove this")
             }
             Need::Fault(kind) if kind.facts().first_revision > server.map(|server| server.revision) => (
-                format!("the fault `{}`, which its SDK lacks", kind.name()),
-                "remove this, or build the server with the SDK of this version",
+                format!("the fault `{}`, which its SDK does not implement", kind.name()),
+                "remove this, or rebuild the server with this version's SDK",
             ),
             Need::Fault(FaultKind::Wipe) if server.is_some_and(|server| !server.survives_lost_disk) => (
                 "the fault `wipe`".into(),
-                "remove this, or let the server declare `survives_lost_disk`, or how its members change",
+                "remove this, or have the server declare `survives_lost_disk` or how to change its membership",
             ),
             Need::Fault(FaultKind::ChangeMembership)
                 if server.is_some_and(|server| !server.changes_members) =>
             {
                 (
-                    "changes of the members".into(),
-                    "remove this, or let the server declare how its members change",
+                    "membership changes".into(),
+                    "remove this, or have the server declare how to change its membership",
                 )
             }
             Need::Fault(kind @ FaultKind::RestoreBackup) if is_server => {
-                (format!("the fault `{}`, which no server has", kind.name()), "remove this")
+                (format!("the fault `{}`, which is not available for servers", kind.name()), "remove this")
             }
             Need::Fault(kind) => (format!("the fault `{}`", kind.name()), help),
             Need::Other(what) => (what, help),
@@ -218,8 +223,8 @@ impl Validator<'_> {
         let root = Path::ROOT.key("seeds");
         let seeds = &self.scenario.seeds;
         if MAX_SEEDS < seeds.len() {
-            let help = format!("keep at most {MAX_SEEDS}: each is run in every sweep");
-            self.report("E0208", &root, format!("{} seeds are too many", seeds.len()), help);
+            let help = format!("keep at most {MAX_SEEDS}, because every sweep runs all of them");
+            self.report("E0208", &root, format!("too many seeds ({})", seeds.len()), help);
         } else if let Some(position) =
             (1..seeds.len()).find(|position| seeds[..*position].contains(&seeds[*position]))
         {
@@ -241,7 +246,7 @@ impl Validator<'_> {
                     "E0213",
                     &path,
                     format!("{} is injected twice", quoted(name)),
-                    "keep one of the two",
+                    "remove one of them",
                 );
             }
         }
@@ -299,7 +304,7 @@ impl Validator<'_> {
     fn positive(&mut self, path: &Path<'_>, span: Span) {
         if span == Span::ZERO {
             let message = format!("{} must be longer than zero", path.name());
-            self.report("E0208", path, message, "use a duration as in \"150ms\" or \"2.5s\"");
+            self.report("E0208", path, message, "use a duration such as \"150ms\" or \"2.5s\"");
         }
         self.bounded(path, span);
     }
@@ -308,7 +313,12 @@ impl Validator<'_> {
     fn bounded(&mut self, path: &Path<'_>, span: Span) {
         if span > MAX_SPAN {
             let message = format!("{span} is too long");
-            self.report("E0208", path, message, format!("at most {MAX_SPAN}, the longest run"));
+            self.report(
+                "E0208",
+                path,
+                message,
+                format!("use at most {MAX_SPAN}, the maximum length of a run"),
+            );
         }
     }
 
@@ -317,7 +327,11 @@ impl Validator<'_> {
         if number < min || number > max {
             let message = format!("{} cannot be {number}", path.name());
             let limits = max < u64::from(u32::MAX) - 1;
-            let help = if limits { format!("from {min} to {max}") } else { format!("at least {min}") };
+            let help = if limits {
+                format!("use a value from {min} to {max}")
+            } else {
+                format!("use at least {min}")
+            };
             self.report("E0208", path, message, help);
         }
     }
@@ -325,7 +339,7 @@ impl Validator<'_> {
     /// Refuses more than `max` elements.
     fn at_most(&mut self, path: &Path<'_>, length: usize, max: usize) {
         if length > max {
-            self.report("E0208", path, format!("{length} elements are too many"), format!("at most {max}"));
+            self.report("E0208", path, format!("too many elements ({length})"), format!("use at most {max}"));
         }
     }
 
@@ -335,8 +349,8 @@ impl Validator<'_> {
             for pair in bounds.windows(2) {
                 let [(low, least), (high, most)] = pair else { unreachable!("windows of two") };
                 if least > most {
-                    let message = format!("`{low}` ({least}) is above `{high}` ({most})");
-                    let help = format!("`{low}` must not be above `{high}`; are they swapped?");
+                    let message = format!("`{low}` ({least}) is greater than `{high}` ({most})");
+                    let help = format!("`{low}` must not exceed `{high}`; are they swapped?");
                     self.report("E0209", &path.key(low), message, help);
                 }
             }
@@ -352,7 +366,7 @@ impl Validator<'_> {
                         "E0208",
                         &path.key("median"),
                         "`median` must be longer than zero",
-                        "as in \"2ms\"",
+                        "for example, \"2ms\"",
                     );
                 }
             }

@@ -57,7 +57,7 @@ fn a_fault_needs_what_it_names_and_must_not_be_ruled_out() {
     let absent = with_action(r#"{"cut_client": {"client": 5, "from": [1]}}"#);
     assert_eq!(error(&system, &absent), "there is no client 5");
     let without_workload = with_fault("cut_client").replace(r#""workload": {},"#, "");
-    assert_eq!(error(&system, &without_workload), "this fault needs the clients of a workload");
+    assert_eq!(error(&system, &without_workload), "this fault requires a workload with clients");
     let without_commands = server(ServerDesign::new());
     assert_eq!(error(&without_commands, &with_fault("operate")), "mine does not support the fault `operate`");
 }
@@ -79,7 +79,7 @@ fn the_faults_of_a_host_need_a_server_whose_sdk_has_them() {
     for text in [&with_host_fault("time_wait"), &back] {
         assert!(second.parse_scenario("x.json", text).is_ok());
         assert_eq!(second.parse("x.json", text).unwrap_err().problems[0].code, "E0222");
-        assert!(error(&first, text).ends_with("which its SDK lacks"), "{text}");
+        assert!(error(&first, text).ends_with("which its SDK does not implement"), "{text}");
         assert!(error(&SystemDescription::default(), text).ends_with("which is only for servers"), "{text}");
     }
     let drift = r#"{"name": "x", "claim": "It holds.", "clocks": [{"node": 1, "drift_ppm": 5}]}"#;

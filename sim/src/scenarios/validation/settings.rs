@@ -18,7 +18,7 @@ impl Validator<'_> {
                     names if names.is_empty() => {
                         "remove it, or add it to the `settings` of the system file".to_owned()
                     }
-                    names => format!("the system file has: {names}"),
+                    names => format!("the system file declares: {names}"),
                 };
                 self.report(
                     "E0220",
@@ -27,7 +27,12 @@ impl Validator<'_> {
                     help,
                 );
             } else if value.contains('\0') {
-                self.report("E0220", &root.key(name), "a variable cannot have a null character", "remove it");
+                self.report(
+                    "E0220",
+                    &root.key(name),
+                    "a variable cannot contain a null character",
+                    "remove it",
+                );
             }
         }
     }

@@ -18,7 +18,7 @@ impl Validator<'_> {
                 }
                 Target::All => {}
                 _ => {
-                    let help = "name nodes by number, or write `\"all\"`";
+                    let help = "list nodes by number, or write `\"all\"`";
                     self.report("E0205", &path, "no node has this role before the run begins", help);
                 }
             }
@@ -31,7 +31,7 @@ impl Validator<'_> {
         {
             let (timeline, help) =
                 (Path::ROOT.key("timeline"), "add `\"old_nodes\": \"all\"` to the scenario");
-            self.report("E0216", &timeline.index(position).key("do"), "no node has the old version", help);
+            self.report("E0216", &timeline.index(position).key("do"), "no node runs the old version", help);
         }
     }
 
@@ -45,7 +45,7 @@ impl Validator<'_> {
             self.report(
                 "E0216",
                 &root,
-                "no node would run at the beginning",
+                "no node would be running at the start",
                 "leave a node out of this list",
             );
         }
@@ -62,11 +62,11 @@ mod tests {
         for (upgrades, fields, parts) in [
             (false, r#""old_nodes": "all""#, ["it has only one version", "`Design::upgrades`"]),
             (false, &action("upgrade"), ["it has only one version", "E0220"]),
-            (true, &action("upgrade"), ["no node has the old version", r#""old_nodes": "all""#]),
-            (true, &action("downgrade"), ["going back to the old version", "`downgrades`"]),
+            (true, &action("upgrade"), ["no node runs the old version", r#""old_nodes": "all""#]),
+            (true, &action("downgrade"), ["downgrading to the old version", "`downgrades`"]),
             (true, r#""old_nodes": "leader""#, ["no node has this role", "E0205"]),
             (true, r#""old_nodes": [1, 4]"#, ["there is no node 4", "E0201"]),
-            (false, r#""late_nodes": [1, 2, 3]"#, ["no node would run", "E0216"]),
+            (false, r#""late_nodes": [1, 2, 3]"#, ["no node would be running", "E0216"]),
             (false, r#""late_nodes": [2, 2]"#, ["listed twice", "E0213"]),
         ] {
             let mut system = SystemDescription::default();

@@ -54,11 +54,12 @@ impl Validator<'_> {
         self.range(&root.key("clients"), u64::from(workload.clients), 1, 64);
         self.range(&root.key("keys"), u64::from(workload.keys), 1, 1000);
         if workload.commands.values().all(|weight| *weight == 0) {
-            let help = "give at least one a weight above 0, as in `{\"SET\": 1, \"GET\": 2}`, or leave `commands` out";
+            let help = "give at least one command a weight above 0, such as `{\"SET\": 1, \"GET\": 2}`, or leave `commands` out";
             self.report("E0210", &root.key("commands"), "all commands have weight 0", help);
         }
         if workload.reads.values().all(|weight| *weight == 0) {
-            let help = "give at least one a weight above 0, as in `{\"leader\": 1}`, or leave `reads` out";
+            let help =
+                "give at least one mode a weight above 0, such as `{\"leader\": 1}`, or leave `reads` out";
             self.report("E0210", &root.key("reads"), "all read modes have weight 0", help);
         }
         if workload.reads.get(&ReadModeName::Lease).is_some_and(|weight| *weight > 0) {
@@ -66,13 +67,15 @@ impl Validator<'_> {
         }
         let Workload { clients, sticky_readers: readers, sticky_writers: writers, .. } = *workload;
         if readers > clients {
-            let message = format!("{readers} of {clients} clients cannot be sticky readers");
-            let help = format!("at most {clients}, the number of `clients`");
+            let message = format!("cannot have {readers} sticky readers with only {clients} clients");
+            let help = format!("use at most {clients}, the number of `clients`");
             self.report("E0208", &root.key("sticky_readers"), message, help);
         } else if writers > clients - readers {
-            let message = format!("{writers} of {clients} clients cannot be sticky writers");
-            let help =
-                format!("at most {}, the number of clients that are no sticky readers", clients - readers);
+            let message = format!("cannot have {writers} sticky writers among {clients} clients");
+            let help = format!(
+                "use at most {}, the number of clients that are not sticky readers",
+                clients - readers
+            );
             self.report("E0208", &root.key("sticky_writers"), message, help);
         }
         self.timeouts_of_clients(&root, workload);
@@ -89,8 +92,8 @@ impl Validator<'_> {
         if let Some(most) = self.system.declaration.server.as_ref().map(|server| server.max_value_size)
             && most < size
         {
-            let help = format!("at most {most}, the server's `max_value_size`");
-            self.report("E0208", path, format!("a value cannot have {size} bytes"), help);
+            let help = format!("use at most {most}, the server's `max_value_size`");
+            self.report("E0208", path, format!("a value of {size} bytes is too large"), help);
         }
     }
 
@@ -113,7 +116,7 @@ impl Validator<'_> {
         let types = Vec::from_iter(workloads.iter().flat_map(|workload| workload.operations()));
         let json = serde_json::from_str::<serde_json::Value>(text).unwrap_or_default();
         let help = match types.iter().find(|name| json["type"] == **name).and_then(|name| example(name)) {
-            Some(example) => format!("write it as in {example}"),
+            Some(example) => format!("for example, {example}"),
             None => format!("write an object whose `type` is one of: {}", types.join(", ")),
         };
         self.report("E0203", path, shown(&mistake, 300), help);
@@ -128,7 +131,8 @@ impl Validator<'_> {
             let default = Workload::default();
             let set = *operation != default.operation_timeout;
             let field = if set { "operation_timeout" } else { "attempt_timeout" };
-            let message = format!("`attempt_timeout` ({attempt}) is above `operation_timeout` ({operation})");
+            let message =
+                format!("`attempt_timeout` ({attempt}) is longer than `operation_timeout` ({operation})");
             let help = "an operation consists of one or more attempts";
             self.report("E0209", &root.key(field), message, help);
         }
@@ -140,7 +144,7 @@ impl Validator<'_> {
             self.report(
                 "E0218",
                 &root.key("think_time"),
-                "clients would issue operations without end at one time",
+                "clients would issue operations forever without time advancing",
                 help,
             );
         }

@@ -77,15 +77,15 @@ fn a_kept_stall_follows_its_function_and_says_when_that_is_gone() {
     for flags in ["-DLOG=1 -DFIXED=0", "-DLOG=0 -DFIXED=0 -O2"] {
         build(flags);
         let changed = run("sweep kept.json --max-failures 1").expect(1, "VIOLATION");
-        assert!(!changed.stderr.contains("is gone"), "{}", changed.stderr);
+        assert!(!changed.stderr.contains("no longer exists"), "{}", changed.stderr);
     }
     build("-DLOG=0 -DFIXED=1");
     run("run kept.json").expect(0, "has tried 1 of 5 seeds");
     let fixed = run("sweep kept.json --seeds 500..503")
         .expect(0, "at 5 seeds at which it has failed, and in 3 similar runs");
-    assert!(!fixed.stderr.contains("is gone"), "{}", fixed.stderr);
+    assert!(!fixed.stderr.contains("no longer exists"), "{}", fixed.stderr);
     build("-DLOG=0 -DFIXED=1 -Dadd=increase");
-    run("run kept.json").expect(0, "is gone: no program has the function `add`");
+    run("run kept.json").expect(0, "no longer exists: no program has the function `add`");
 }
 
 #[test]

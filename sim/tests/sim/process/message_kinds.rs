@@ -39,12 +39,12 @@ fn a_rule_and_the_trace_have_the_whole_type() {
 #[test]
 fn the_beginning_of_a_type_gives_the_same_run_as_ever_and_a_warning() {
     for (kind, types, fingerprint, help) in [
-        ("vote", &TYPES[..2], "9a9e5be08393d5e6", "give them an earlier rule"),
-        ("raft", &TYPES[2..3], "a80f6fc0572ddd43", "write the whole name"),
-        ("InstallSnapshotChunkRespon", &TYPES[3..], "9c06904f960e47a7", "write the whole name"),
+        ("vote", &TYPES[..2], "9a9e5be08393d5e6", "add an earlier rule for them"),
+        ("raft", &TYPES[2..3], "a80f6fc0572ddd43", "write the full name"),
+        ("InstallSnapshotChunkRespon", &TYPES[3..], "9c06904f960e47a7", "write the full name"),
     ] {
         let (text, lost) = dropping(kind);
-        let warning = format!("warning[W0001]: `{kind}` also stands for `{}`", types.last().unwrap());
+        let warning = format!("warning[W0001]: `{kind}` also matches `{}`", types.last().unwrap());
         assert!(
             lost == types && [fingerprint, &warning, help].iter().all(|part| text.contains(part)),
             "{text}"

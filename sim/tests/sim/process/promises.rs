@@ -204,7 +204,7 @@ fn a_scenario_names_the_message_and_the_node_of_a_confirm() {
         run(&directory, &fields, "--inject local_receipts").expect(code, text);
     }
     let empty = format!(r#""cluster": {{"nodes": 2}}, {}"#, timeline(&[(200, put("".into()))]));
-    run(&directory, &empty, "").expect(2, r#"write it as in {"type": "put", "value": 7}"#);
+    run(&directory, &empty, "").expect(2, r#"for example, {"type": "put", "value": 7}"#);
 }
 
 #[test]
@@ -224,7 +224,7 @@ fn a_node_counts_as_down_from_a_prepared_fault_until_it_has_recovered() {
         );
         run(&directory, &fields, options)
     };
-    let left_out = "`limits_nodes_down` left it out";
+    let left_out = "`limits_nodes_down` skipped it";
     for (events, text) in [
         (&[(1000, json!({"crash": ["all"]}))][..], ""),
         (&[kill(1000, 1), kill(6000, 2)], left_out),

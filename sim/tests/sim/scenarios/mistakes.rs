@@ -44,7 +44,7 @@ fn a_misplaced_field_is_told_its_section() {
         (r#""cluster": { "duration": "1s" }"#, "`duration` belongs at the top level"),
         (r#""timeline": { "do": { "crash": 1, "at": "1s" } }"#, "`at` belongs in `timeline[]`"),
         (r#""expect": "heal""#, "`heal` belongs in `timeline[].do`"),
-        (r#""network": { "latency": { "min": "1ms", "max": "2ms" } }"#, r#"as in `{ "uniform""#),
+        (r#""network": { "latency": { "min": "1ms", "max": "2ms" } }"#, r#"for example, `{ "uniform""#),
         (r#""crash": "leader""#, "`crash` belongs in `timeline[].do`"),
     ] {
         assert!(mistake(lines).contains(help), "{}", mistake(lines));
@@ -70,17 +70,14 @@ fn a_hint_prefers_the_fields_of_the_place_of_the_mistake() {
         (rule(r#""from_moment": "1s""#), "the fields here are `after`, `before`, `from`,"),
         (rule(r#""from_node": 1"#), "did you mean `from`?"),
         (rule(r#""frm": "1s""#), "did you mean `from`?"),
-        (rule(r#""kind": "Append""#), r#"write one of your own as `{ "other": "Append" }`"#),
-        (
-            rule(r#""kind": "Timeout""#),
-            r#"did you mean Raft's `TimeoutNow`? If not, write one of your own as"#,
-        ),
+        (rule(r#""kind": "Append""#), r#"write a custom kind as `{ "other": "Append" }`"#),
+        (rule(r#""kind": "Timeout""#), r#"did you mean Raft's `TimeoutNow`? If not, write a custom kind as"#),
         (r#""rules": [{ "action": "drop" }]"#.into(), "did you mean `verdict`?"),
         (r#""network": { "delay": { "min": "1ms", "max": "50ms" } }"#.into(), "did you mean `latency`?"),
         (r#""network": { "drop": 0.1 }"#.into(), "did you mean `loss`?"),
         (r#""workload": { "operations": 500 }"#.into(), "the fields here are `attempt_timeout`, `clients`,"),
         (r#""workload": { "until": "1s" }"#.into(), "did you mean `stop`?"),
-        (r#""seed": 42"#.into(), "the seed of a run is the option `--seed`"),
+        (r#""seed": 42"#.into(), "use `--seed` to set the seed of a run"),
         (r#""nodes": 5"#.into(), "`nodes` belongs in `cluster`"),
         (nemesis(r#""every": "1s", "duration": "1s""#), "did you mean `for`?"),
         (
@@ -89,7 +86,7 @@ fn a_hint_prefers_the_fields_of_the_place_of_the_mistake() {
         ),
         (nemesis(r#""every": "2s..4s", "for": "1s""#), uniform),
         (nemesis(r#""every": "1s", "for": "2s - 4s""#), uniform),
-        (nemesis(r#""every": ["2s", "4s"], "for": "1s""#), r#"as in `"150ms"`, or `{ "uniform""#),
+        (nemesis(r#""every": ["2s", "4s"], "for": "1s""#), r#"for example, `"150ms"` or `{ "uniform""#),
         (r#""duration": "2s..4s""#.into(), "a duration is a number and a unit"),
         (r#""timeline": [{ "at": "1s", "do": { "request": "SET a 1" } }]"#.into(), r#"write `{ "invoke": "#),
     ] {

@@ -49,7 +49,7 @@ fn a_hint_for_a_target_names_the_same_nodes() {
         assert_eq!(crash(typed), format!("did you mean \"{meant}\"?"), "{typed}");
     }
     for doubtful in ["old leader", "oldleader", "two followers", "some followers", "learner", "follower 2"] {
-        assert!(crash(doubtful).starts_with("use the number"), "{doubtful}");
+        assert!(crash(doubtful).starts_with("use a node number"), "{doubtful}");
     }
 }
 
@@ -80,7 +80,7 @@ fn another_format_is_named() {
         ("t.json", "Scenario:\n```json\n{}\n```", "Markdown"),
         ("t.json", "{}\n```", "Markdown"),
         ("t.json", "{“name”: 1}", "typographic"),
-        ("t.json", "{\nname: 1}", "the name of a field"),
+        ("t.json", "{\nname: 1}", "expected a field name"),
     ] {
         let message = &parse(name, text).unwrap_err().problems[0].message;
         assert!(message.contains(format), "{text}: {message}");
