@@ -20,14 +20,13 @@ use crate::scenarios::scalar::Target;
 use crate::simulator::DeterminismCheck;
 use serde_json::Value;
 
-const RANDOMNESS: &str = "a second process gives another output. Does it use a clock, randomness that does not come from \
-                          `seed`, or the order of a hash map?";
-const SURVIVES_RESET: &str =
-    "a process that has served another run gives another output. Does some state survive `reset`?";
-const SHARED_STATE: &str = "a process that serves only this node gives another output. Do the nodes share state, such as one \
-                            random generator?";
-const BATCHES: &str = "the process gives another output in a batch. Does it keep the nodes of each `run` apart, also at \
-                       `reset`?";
+const RANDOMNESS: &str = "a second process produces different output. Does it use a clock, randomness that does not \
+                          come from `seed`, or the iteration order of a hash map?";
+const SURVIVES_RESET: &str = "a process that has already served another run produces different output. Does some state survive `reset`?";
+const SHARED_STATE: &str = "a process that serves only this node produces different output. Do the nodes share state, \
+                            such as a random number generator?";
+const BATCHES: &str = "the process produces different output in a batch. Does it keep the nodes of each `run` \
+                       separate, including on `reset`?";
 
 /// The number of bytes that a report quotes before the first difference.
 const CONTEXT_BYTES: usize = 80;
@@ -42,7 +41,7 @@ pub(crate) enum DeterminismFailure {
 
 impl DeterminismFailure {
     fn no_output(part: &str, position: usize, violation: &Violation) -> Self {
-        Self::NoOutput(format!("at line {} of the check of {part}, {}", position + 1, violation.detail))
+        Self::NoOutput(format!("at line {} while checking {part}, {}", position + 1, violation.detail))
     }
 
     fn into_text(self) -> String {

@@ -135,7 +135,7 @@ impl ProcessSystem {
     pub fn upgrade_from(self, old: Self) -> Result<Self, StartError> {
         let both = pair::combined(&old.hello, &self.hello).map_err(|mistake| StartError {
             command: old.pool.name.clone(),
-            detail: format!("it cannot be in one cluster with `{}`: {mistake}", self.pool.name),
+            detail: format!("it cannot run in the same cluster as `{}`: {mistake}", self.pool.name),
         })?;
         let (mut description, kind) = Self::describe(&both);
         description.declaration.design.upgrades = true;

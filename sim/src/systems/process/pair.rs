@@ -96,7 +96,7 @@ pub(super) fn combined(old: &Hello, new: &Hello) -> Result<Hello, String> {
             new.workloads.iter().any(|it| it.kind().name() == *name && old.workloads.contains(it))
         });
         if common.is_empty() && !(old.workloads.is_empty() && new.workloads.is_empty()) {
-            return Err("they declare none of their `workloads` alike".into());
+            return Err("none of their `workloads` are declared identically".into());
         }
         json["server"]["workloads"] = common.into();
         json["server"]["copies"] = (old.has_checkpoints && new.has_checkpoints).into();
@@ -112,7 +112,7 @@ pub(super) fn combined(old: &Hello, new: &Hello) -> Result<Hello, String> {
         // An old node cannot be asked what only the new one knows.
         json["commands"] = common(&new.templates(), &old.templates()).into();
         if list(&json["commands"]).is_empty() {
-            return Err("they have none of their `commands` in common".into());
+            return Err("they have no `commands` in common".into());
         }
         if json["requests"] != old_json["requests"] {
             json["requests"] = "at_most_once".into();
@@ -243,7 +243,7 @@ mod tests {
             (
                 store,
                 &format!(r#"{store},"commands":[{{"type":"read","key":1}}]"#),
-                "they have none of their `commands` in common",
+                "they have no `commands` in common",
             ),
         ] {
             assert_eq!(pair(old, new).unwrap_err(), reason);

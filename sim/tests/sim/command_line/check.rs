@@ -92,7 +92,7 @@ fn each_file_has_a_verdict_and_the_most_severe_one_is_the_exit_code() {
     let output = seaworthy(folder.path()).args(["check", "all/notes/README.md"]).output().unwrap();
     insta::assert_snapshot!(as_text(&output), @r#"
         exit 2
-        error: all/notes/README.md is not a history in a known format: `seaworthy check --help` shows them, and --column names other fields
+        error: all/notes/README.md is not a history in a known format: see `seaworthy check --help` for the formats, or use --column if its fields have other names
     "#);
 }
 

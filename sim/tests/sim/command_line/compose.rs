@@ -135,7 +135,7 @@ fn a_service_or_a_copy_of_one_can_be_the_suite() {
         assert!(file.contains(&role) && file.contains("restart =") == (option != "web"), "{file}");
     }
     with("pytest").expect(2, "there is no service \"pytest\". The services are web");
-    with("web=").expect(2, "no command after `web=`");
+    with("web=").expect(2, "needs a command after `web=`");
 }
 
 #[test]
@@ -183,10 +183,13 @@ fn a_file_that_would_not_load_is_not_written() {
     for (service, mistake) in [
         (
             json!({"image": "a", "healthcheck": {"disable": true}}),
-            "nothing tells when the role \"a\" is ready",
+            "there is no way to tell when the role \"a\" is ready",
         ),
         (json!({"image": "a", "stop_signal": "SIGNONE"}), "there is no signal"),
-        (json!({"image": "a", "scale": 2, "networks": {"n": {"ipv4_address": "10.9.0.2"}}}), "a single node"),
+        (
+            json!({"image": "a", "scale": 2, "networks": {"n": {"ipv4_address": "10.9.0.2"}}}),
+            "exactly one node",
+        ),
         (json!({"image": "a", "environment": {"A": "a".repeat(1 << 20)}}), "larger than 1 MiB"),
         (json!({"image": "a", "restart": "sometimes"}), "the restart policy \"sometimes\""),
     ] {

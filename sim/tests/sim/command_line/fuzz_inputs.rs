@@ -52,8 +52,8 @@ fn an_input_that_cannot_be_shrunk_is_refused_with_the_reason() {
         ("cut", &bytes[..bytes.len() / 2], "the file cannot be read"),
         ("message_orders", b"no scenario", "error[E0"),
         ("schedule", b"", "violates no property"),
-        ("kv_command", b"GET k", "runs no cluster"),
-        ("elsewhere", b"GET k", "must be in a folder that has the name of a fuzz target"),
+        ("kv_command", b"GET k", "does not run a cluster"),
+        ("elsewhere", b"GET k", "must be in a folder named after a fuzz target"),
     ] {
         fs::create_dir(directory.path(folder)).unwrap();
         fs::write(directory.path(&format!("{folder}/crash-{HASH}")), bytes).unwrap();

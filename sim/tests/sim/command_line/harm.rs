@@ -66,8 +66,8 @@ fn a_run_that_breaks_an_avoided_rule_does_not_count() {
         3,
     );
     for (rule, reason) in [
-        ("persist_before_send.vote", "it is the rule that is followed"),
-        ("durability.committed", "--without looks past a harm"),
+        ("persist_before_send.vote", "it is the rule being followed"),
+        ("durability.committed", "--without to look past a harm"),
         ("monotonicity.votes", "did you mean"),
     ] {
         directory.run(&format!("harm injected/vote-not-persisted --seed 0 --avoid {rule}")).expect(2, reason);
@@ -79,7 +79,7 @@ fn a_harmless_rule_gets_the_number_of_runs_and_no_verdict() {
     let directory = TestDirectory::new();
     let result = directory.run("harm injected/accepts-without-limit --seed 0 --runs 100");
     insta::assert_snapshot!(result.expect(3, "").stdout, @"
-        no harm found in 100 runs that go on after bounded_resources.uncommitted
+        no harm found in 100 runs that continued past bounded_resources.uncommitted
         This proves nothing: without this rule, a node can run out of memory.
         Try more --runs, or another failure with this rule: a harm may need more nodes or other settings.
     ");
@@ -128,7 +128,7 @@ fn a_failure_without_a_broken_rule_is_refused_with_the_reason() {
     let report =
         directory.run("run staged --inject follower_reads_locally").expect(1, "VIOLATION linearizability");
     assert!(!report.stdout.contains("Harm:"), "{}", report.stdout);
-    directory.run("harm").expect(2, "a harm already: it violates linearizability");
+    directory.run("harm").expect(2, "already a harm: it violates linearizability");
     directory.run("harm --harms-only").expect(2, "no rule is checked");
     directory.run("harm -o calm.json").expect(2, "was not changed");
 }

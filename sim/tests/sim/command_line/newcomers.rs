@@ -30,7 +30,7 @@ fn assert_suggested(cases: &[(&str, &str)]) {
     for (typed, right) in cases {
         let result = directory.shell(&format!("seaworthy {typed}"));
         let result = result.expect(2, &format!("try: seaworthy {right}\n"));
-        assert!(!result.stderr.contains("as JSON"), "{}", result.stderr);
+        assert!(!result.stderr.contains("to JSON"), "{}", result.stderr);
     }
 }
 
@@ -102,7 +102,7 @@ fn a_command_with_two_mistakes_gets_both_corrected() {
 fn a_file_of_another_tool_is_named() {
     let directory = directory();
     directory.run("sweep Cargo.toml").expect(2, "try: cargo run -- sweep");
-    directory.run("sweep Dockerfile").expect(2, "a system file runs the saved image");
+    directory.run("sweep Dockerfile").expect(2, "a system file runs a saved image");
 }
 
 #[test]
@@ -123,7 +123,7 @@ fn a_command_that_may_not_do_what_was_meant_says_so() {
     directory.run("sweep --runs 1").expect(0, "try: seaworthy new --compose compose.yaml");
     fs::remove_file(directory.path("compose.yaml")).unwrap();
     assert!(!directory.run("sweep --runs 1").expect(0, "ok").stderr.contains(note));
-    directory.run("shrink --out small.json").expect(2, "the file to write with -o");
+    directory.run("shrink --out small.json").expect(2, "`shrink` or `keep`, use -o");
 }
 
 #[test]
@@ -143,7 +143,7 @@ fn the_failure_of_a_server_leads_to_the_command_with_its_system() {
     directory.run(&format!("explain {failure}")).expect(2, &format!("try: seaworthy replay {failure}"));
     directory.run(&format!("check {failure}/history.jsonl")).expect(2, "--workload register");
     directory.run(&format!("check {failure}/history.jsonl --workload register")).expect(1, "VIOLATION");
-    directory.run("--system db.toml schema").expect(0, "`schema --system` prints");
+    directory.run("--system db.toml schema").expect(0, "run `schema --system`");
 }
 
 #[test]
@@ -154,7 +154,7 @@ fn a_scenario_is_not_taken_for_another_kind_of_file() {
     fs::write(directory.path("a.toml"), "name = 'a'\nclaim = 'Nothing happens.'\n").unwrap();
     fs::write(directory.path("a.yaml"), "name: a\n").unwrap();
     for file in ["a.toml", "a.yaml"] {
-        directory.run(&format!("run {file}")).expect(2, "write it as JSON");
+        directory.run(&format!("run {file}")).expect(2, "convert it to JSON");
     }
 }
 
@@ -250,7 +250,7 @@ fn each_option_of_a_project_creates_one() {
         directory.run(&format!("new {options}")).expect(0, "has a bug");
         assert!(directory.path(file).is_file(), "{file}");
     }
-    directory.run("new my-project").expect(0, "`new --system NAME` creates a project");
+    directory.run("new my-project").expect(0, "use `new --system NAME` for a protocol");
     directory.run("run my-project").expect(0, "scenario my-project");
 }
 

@@ -146,7 +146,7 @@ fn a_run_and_its_replay_write_the_same_html_page() {
     assert!(directory.path("calm.html").is_file());
     let several = directory.run("run calm.json failing.json --html run.html");
     assert_eq!((several.code, several.stdout.as_str()), (2, ""));
-    assert_eq!(several.stderr, "error: --html shows a single run: name only one scenario\n");
+    assert_eq!(several.stderr, "error: --html shows a single run: specify only one scenario\n");
     let nowhere = directory.run("run calm.json --html no/where.html");
     assert_eq!(nowhere.code, 2);
     assert!(nowhere.stderr.starts_with("error: cannot write no/where.html: "), "{}", nowhere.stderr);

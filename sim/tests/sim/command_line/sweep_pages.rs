@@ -85,6 +85,8 @@ fn a_bad_path_is_refused_before_the_first_run() {
             );
         }
     }
-    directory.run("sweep failing.json --html seaworthy.out").expect(2, "names the folder of --out");
+    directory
+        .run("sweep failing.json --html seaworthy.out")
+        .expect(2, "--html and --out refer to the same folder");
     assert!(!directory.path("seaworthy.out").exists());
 }

@@ -339,7 +339,7 @@ fn a_search_can_keep_to_some_kinds_of_scenarios() {
     }
     let output = as_text(&in_empty_dir(&["bugs", "votes_twice", "--in", "storm"]));
     assert!(
-        output.starts_with("exit 2") && output.contains("no generator \"storm\"; it has: swarm,"),
+        output.starts_with("exit 2") && output.contains("no generator \"storm\"; its generators are: swarm,"),
         "{output}"
     );
 }

@@ -61,7 +61,7 @@ fn a_failure_in_a_batch_is_blamed_on_its_own_run() {
 #[test]
 fn a_process_that_mixes_up_its_runs_is_refused() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
-    seaworthy.expect(&batched("", "wrong key"), "sweep calm.json", 5, &["another output in a batch"]);
+    seaworthy.expect(&batched("", "wrong key"), "sweep calm.json", 5, &["different output in a batch"]);
 }
 
 #[test]
@@ -71,7 +71,7 @@ fn a_process_that_ends_in_the_check_of_determinism_is_reported_as_that() {
         ("assert 'run' not in event, 'no room'", "batches"),
         ("assert os.environ.setdefault('FIRST_NODE', str(node.id)) == '1', 'no room'", "each node alone"),
     ] {
-        let headline = format!("of the check of {part}, the process ended (exit status: 1)");
+        let headline = format!("while checking {part}, the process ended (exit status: 1)");
         let text = seaworthy.expect(
             &batched(statement, "run"),
             "sweep calm.json",

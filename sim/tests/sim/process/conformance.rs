@@ -44,7 +44,7 @@ fn a_design_that_is_not_declared_gets_the_name_of_its_declaration() {
     let declarations = [
         r#""campaigns_at_boot":true"#,
         "declare fixed `timeouts`",
-        "declare its `quorums`",
+        "declare `quorums`",
         r#""leader_replaces_vote":true"#,
     ];
     check(&design("", "Eager Slow Flexible Forgetful"), 0, &declarations);
@@ -68,7 +68,7 @@ fn ignored_settings_and_misspelt_keys_are_warnings() {
             "stays leader, although `check_quorum` is on",
             "did you mean `blocking_sync`?",
             "did you mean `cluster_sizes`?",
-            "`snapshots` is ignored: it belongs into the list `features`",
+            "`snapshots` is ignored: it belongs in the `features` list",
             "`leaderId` is ignored: did you mean `leader`?",
         ],
     );
@@ -78,7 +78,7 @@ fn ignored_settings_and_misspelt_keys_are_warnings() {
         output['role'] = node.role = 'follower'";
     check(&broken(steps_down), 0, &[r#"declare "always_on":["check_quorum"]"#]);
     let echoes = "if event.get('data') == '01a2' or 'Echo' in str(event): node.send(node.peers[0], 'Echo')";
-    check(&broken(echoes), 0, &["warning  idle cluster: expected that the nodes stop answering each other"]);
+    check(&broken(echoes), 0, &["warning  idle cluster: expected the nodes to stop answering each other"]);
 }
 
 #[test]
@@ -112,7 +112,7 @@ fn a_broken_rule_is_named() {
         ),
         (
             "if node.role == 'leader': output['deadline'] = node.now",
-            &["a `timeout` moves the `deadline` on", "1 check failed"],
+            &["a `timeout` to move the `deadline`", "1 check failed"],
         ),
         (
             "if proposed: output['writes'] = []",

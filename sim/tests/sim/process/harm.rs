@@ -38,7 +38,7 @@ fn a_standstill_that_the_faults_explain_is_no_harm() {
         &broken(""),
         "harm slow.json --seed 0",
         2,
-        &["a harm already: it violates liveness.leader"],
+        &["already a harm: it violates liveness.leader"],
     );
     seaworthy.expect(
         &system,

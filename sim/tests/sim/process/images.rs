@@ -252,7 +252,7 @@ fn an_index_may_list_other_things_and_two_images_with_one_short_name() {
         let printed = results(run(&directory, &format!("image = '{name}'"), &[]));
         assert!(printed[0].starts_with(word), "{name}: {printed:?}");
     }
-    run(&directory, "", &[]).expect(2, "has several images: localhost/small:1, small:1");
+    run(&directory, "", &[]).expect(2, "contains several images: localhost/small:1, small:1");
 }
 
 #[test]
@@ -262,7 +262,7 @@ fn a_small_archive_with_very_many_folders_is_refused() {
     let script = r#"set -e; deep=$(printf 'a/%.0s' $(seq 2000)); mkdir 3; cd 3; touch $(seq 40)
         tar cf ../1.tar --transform="s,\$,/${deep}b," *; cd ..; tar cf image.tar manifest.json config.json 1.tar 2.tar.gz"#;
     directory.shell(script).expect(0, "");
-    run(&directory, "", &[]).expect(2, "has paths that are too deep");
+    run(&directory, "", &[]).expect(2, "contains paths that are nested too deeply");
 }
 
 #[test]
@@ -270,20 +270,20 @@ fn a_wrong_key_or_archive_is_refused() {
     require!(linux_host);
     let directory = with_image();
     for (keys, message) in [
-        ("image = 'other'", "has no image of this name, but: small:1"),
+        ("image = 'other'", "contains no image with this name; it contains: small:1"),
         ("stop_signal = 'SIGNONE'", "there is no signal"),
-        ("start = 'x'\ncommand = ['y']", "takes the place of"),
+        ("start = 'x'\ncommand = ['y']", "cannot be combined with"),
         ("mounts = [{target = '/x'}]", "needs exactly one of"),
-        ("mounts = [{target = '/x', source = 'absent'}]", "is no folder and no file"),
+        ("mounts = [{target = '/x', source = 'absent'}]", "is not a file or folder"),
     ] {
         run(&directory, keys, &[]).expect(2, message);
     }
     directory.shell("mv image.tar good").expect(0, "");
     for (damage, message) in [
-        ("head -c 100000 good", "it ends within"),
+        ("head -c 100000 good", "it ends in the middle of"),
         ("LC_ALL=C sed s/home.app/home_app/ good", "its checksum is wrong"),
         ("LC_ALL=C sed s/amd64/arm64/ good", "only for linux/arm64"),
-        ("tar c bound", "is no saved image"),
+        ("tar c bound", "is not a saved image"),
         ("truncate -s 33G huge; tar c huge | head -c 9999 | gzip", "is too large"),
     ] {
         directory.shell(&format!("{damage} >image.tar")).expect(0, "");

@@ -45,7 +45,7 @@ fn the_first_check_names_silent_nodes_hidden_errors_and_broken_commands() {
         &output(&file, ONE_CLIENT, "process check", 0),
         &[
             "warning each node: n2 and n3 never answer.",
-            "warning errors of clients: operations succeed although no node runs",
+            "warning errors of clients: operations succeed even though no node is running",
             "warning operator's commands: `compact` has succeeded at no node",
             "the operator: unknown option",
         ],
@@ -58,7 +58,7 @@ fn the_first_check_quotes_a_read_that_prints_more_than_the_value() {
     let file = OWN_VALUES.replace("2>/dev/null || true", "2>/dev/null || echo \"(nil)\"");
     has(
         &output(&file, ONE_CLIENT, "process check", 1),
-        &[r#"returned "(nil)""#, "A read must give the value alone"],
+        &[r#"returned "(nil)""#, "A read must return only the value"],
     );
 }
 

@@ -223,7 +223,7 @@ fn the_date_and_the_limit_of_descriptors_have_keys() {
         assert_eq!(results(with(&format!("date = {day}"))), [format!("{day} 4096 65536")]);
     }
     for wrong in ["'2027-02-29'", "'today'", "2100-01-01", "2027-01-01T10:00:00Z"] {
-        with(&format!("date = {wrong}")).expect(2, "needs a day from 1971 to 2099");
+        with(&format!("date = {wrong}")).expect(2, "needs a date from 1971 to 2099");
     }
     run(&script("ulimit -n 90000"), "", "").expect(1, "`max_descriptors`");
 }
@@ -245,7 +245,7 @@ fn the_limit_of_descriptors_and_a_hidden_input_get_a_hint() {
     let path = input.path().display();
     script(&format!("cat {path}"))
         .run("process check seaworthy.toml")
-        .expect(1, &format!("does not show the real {path}"));
+        .expect(1, &format!("cannot see the real {path}"));
 }
 
 #[test]

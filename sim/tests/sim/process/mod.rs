@@ -379,7 +379,7 @@ fn each_cause_of_nondeterminism_is_named_with_the_first_line_that_differs() {
         ),
         (
             "shared[node.id] = shared.get(node.id, 0) + 1; output['deadline'] += shared[node.id]",
-            "at line 1 of the transcript, a process that has served another run",
+            "at line 1 of the transcript, a process that has already served another run",
         ),
         (
             "shared[1] = node.id == 1 or shared.get(1, 0); output['deadline'] += shared[1]",

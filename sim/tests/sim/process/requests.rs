@@ -16,10 +16,10 @@ fn a_mistake_in_a_request_is_named_at_its_line() {
         ("operations.write.redis = 'SET \"$KEY'", "is not closed"),
         ("operations.write = { redis = 'SET', json = '1' }", "only for `http`"),
         ("operations.write = { http = 'PUT /', json = '{v: $VALUE}' }", "is not JSON"),
-        ("operations.write = { http = 'PUT /', body = '[\"$VALUE\"]' }", "write `json`"),
+        ("operations.write = { http = 'PUT /', body = '[\"$VALUE\"]' }", "use `json` instead"),
         ("operations.write = { http = 'PUT /', answer = '.v' }", "answer = \"/items/0/value\""),
         ("operations.write = { http = 'PUT /', error = ['/error', 'message'] }", "needs a JSON Pointer"),
-        ("operations.write = { http = 'PUT /', mismatch = [412] }", "it is for: cas"),
+        ("operations.write = { http = 'PUT /', mismatch = [412] }", "it applies only to: cas"),
         ("operations.write.postgresql = 'insert into t_$KEY'", "a part of a name"),
         ("operations.write.postgresql = 'do $$ $KEY $$'", "cannot stand within"),
         ("operations.write.postgresql = 'select $1'", "no number"),
@@ -43,7 +43,7 @@ fn the_check_suspects_a_read_that_never_finds_a_value() {
     require!(linux_host);
     let keys = "cluster_sizes = [1]\nworkloads = ['register']\nstart = 'sleep 1000'\noperations = { read = 'true', write = 'true' }";
     let printed = system(keys).run("process check").text();
-    assert!(printed.contains("No read has found any value"), "{printed}");
+    assert!(printed.contains("No read found a value"), "{printed}");
 }
 
 #[test]
@@ -51,7 +51,7 @@ fn the_check_shows_why_leads_has_never_succeeded() {
     require!(linux_host);
     let keys = "cluster_sizes = [1]\nstart = 'echo unrelated; sleep 1000'\nleads = 'echo replica; exit 3'";
     let printed = system(keys).run("process check").text();
-    let (_, reasons) = printed.split_once("`leads` has succeeded on no node").expect(&printed);
+    let (_, reasons) = printed.split_once("`leads` did not succeed on any node").expect(&printed);
     assert!(reasons.lines().nth(1).unwrap().ends_with("it exits with 3: replica"), "{printed}");
 }
 
@@ -70,7 +70,7 @@ fn the_check_tries_to_add_and_to_remove_a_member() {
 fn no_hint_suggests_the_opposite() {
     require!(linux_host);
     let directory = system("start = 'true'\nsupported_faults = ['kill']\nmin_nodes_down = 1");
-    let printed = directory.run("sweep").expect(2, "no key `supported_faults`").text();
+    let printed = directory.run("sweep").expect(2, "unknown key `supported_faults`").text();
     assert!(!printed.contains("write `"), "{printed}");
     assert!(!directory.run("sweep --min-failures 1").expect(2, "").text().contains("--max-failures"));
 }

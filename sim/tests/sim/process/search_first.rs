@@ -43,7 +43,7 @@ fn the_check_of_determinism_needs_one_further_start_and_can_fail() {
     let sweep = |hook| directory.shell(&format!("{} sweep x.json --seeds 2", with_hook(&directory, hook)));
     sweep("echo >input; echo >>starts").expect(0, "ok: 2 runs");
     assert_eq!(fs::read(directory.path("starts")).unwrap().len(), 2);
-    sweep("echo >>input").expect(5, "a second process gives another output");
+    sweep("echo >>input").expect(5, "a second process produces different output");
 }
 
 #[test]

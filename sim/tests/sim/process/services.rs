@@ -86,7 +86,7 @@ fn a_role_gets_no_fault_that_it_rules_out() {
         (4, r#""crash": [1]"#),
     ];
     let result =
-        run(&directory, &timeline(2, &actions), "").expect(0, "their role has it in `unsupported_faults`");
+        run(&directory, &timeline(2, &actions), "").expect(0, "their role lists it in `unsupported_faults`");
     assert_eq!(results(result), ["a", "b", "b", "a"]);
 }
 
@@ -273,7 +273,7 @@ fn an_operation_may_have_any_name() {
     let failing = services(operation, &[("api", "")]);
     failing.run("sweep --runs 1").expect(1, "no job is asked");
     run(&services("operations.add = 'true'", &[("api", "")]), &timeline(1, &[]), "")
-        .expect(0, "nothing judges the answers of `add`");
+        .expect(0, "nothing checks the answers to `add`");
 }
 
 #[test]
@@ -281,18 +281,18 @@ fn a_service_that_cannot_work_is_refused() {
     require!(linux_host);
     for (keys, mistake) in [
         ("after.bd = 'started'", "write `db`"),
-        ("after.db = 'ready'", "nothing tells when"),
+        ("after.db = 'ready'", "no way to tell when"),
         ("after.db = 'finished'", "never finishes"),
         ("after.last = 'started'", "waits for itself"),
-        ("address = '10.0.9.9'", "the role \"db\" has the address"),
-        ("mounts = [{target = '/a', tmpfs = true, per_node = true}]", "only for a `volume`"),
+        ("address = '10.0.9.9'", "the role \"db\" already has the address"),
+        ("mounts = [{target = '/a', tmpfs = true, per_node = true}]", "only to a `volume`"),
         ("address = '127.0.0.2'", "no host can have"),
         ("address = '10.1'", "needs an IPv4 address"),
         ("restart = 'on-failure:x'", "takes no, always, unless-stopped"),
         ("restart = 'no'\nsupervised = true", "both `restart` and `supervised`"),
-        ("aliases = ['a b']", "is no name for a host"),
-        ("unsupported_faults = ['kil']", "there is no fault"),
-        ("unsupported_faults = ['time_wait']", "cannot be ruled out for one role"),
+        ("aliases = ['a b']", "is not a valid host name"),
+        ("unsupported_faults = ['kil']", "unknown fault"),
+        ("unsupported_faults = ['time_wait']", "cannot be ruled out for a single role"),
     ] {
         services("", &[("db", "address = '10.0.9.9'"), ("app", keys), ("last", "after.app = 'started'")])
             .run("process check")

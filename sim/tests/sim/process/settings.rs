@@ -40,12 +40,12 @@ fn each_mistake_in_them_is_named() {
     require!(linux_host);
     for (keys, message) in [
         ("settings.A = []", "`settings.A` is empty"),
-        ("settings.A = 1", "where it needs a list"),
-        ("settings.A = [1.5]", "has a fraction"),
-        ("settings.'a-b' = [1]", "is no name for a variable"),
+        ("settings.A = 1", "expects a list here"),
+        ("settings.A = [1.5]", "not a fraction"),
+        ("settings.'a-b' = [1]", "is not a valid variable name"),
         ("settings.IP = [1]", "that Seaworthy or the shell sets"),
         ("settings.A = [1]\nvariables.A = '1'", "both in `variables` and in `settings`"),
-        ("[settings]\ncluster_sizes = [1]", "is a key of the whole file"),
+        ("[settings]\ncluster_sizes = [1]", "is a top-level key"),
     ] {
         run(&system(&format!("start = 'true'\n{keys}")), "", "").expect(2, message);
     }

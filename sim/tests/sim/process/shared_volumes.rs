@@ -159,5 +159,5 @@ fn all_mounts_of_a_volume_need_the_same_source() {
     let with_source = "mounts = [{ target = '/v', volume = 'keys', source = '.' }]";
     services("", &[("a", with_source), ("b", &in_volume("/v", "true", ""))])
         .run("process check")
-        .expect(2, r#"the volume "keys" has another `source` in the role a"#);
+        .expect(2, r#"the volume "keys" has a different `source` in the role a"#);
 }

@@ -39,6 +39,6 @@ fn without_time_a_kept_test_lists_only_its_own_seed() {
     require!(linux_host);
     let result = with_failure()
         .run("keep x.json --seed 7 --budget 0s -o -")
-        .expect(0, "--budget has ended the search");
+        .expect(0, "--budget ran out during the search");
     assert_eq!(json(&result.stdout)["seeds"], json!([7]));
 }

@@ -98,8 +98,8 @@ fn the_command_of_a_role_can_be_its_suite() {
     for (keys, mistake) in [
         ("count = 1\nsuite = true".to_owned(), "has no command"),
         ("count = 1\nsuite = []".to_owned(), "is empty"),
-        (format!("{role}job = true"), "a job ends"),
-        (format!("{role}[[roles]]\nname = 'more'\n{role}"), "has a `suite` too"),
+        (format!("{role}job = true"), "a job exits"),
+        (format!("{role}[[roles]]\nname = 'more'\n{role}"), "already has a `suite`"),
     ] {
         with(&keys).expect("process check", 2, &[mistake]);
     }

@@ -404,7 +404,7 @@ fn the_first_check_names_a_mistake_in_the_terms_of_the_user() {
             "7001",
             "c1 connects to port 7000 of n1, where nothing listens. n1 listens on 7001",
         ),
-        ("server.py", "0.0.0.0", "127.0.0.1", "let it listen on $IP or 0.0.0.0"),
+        ("server.py", "0.0.0.0", "127.0.0.1", "make it listen on $IP or 0.0.0.0"),
         ("client.py", "answer.strip()", "'value: ' + answer.strip()", "answer: \"value: "),
     ] {
         let Some(directory) = starter(file, from, to) else { return };

@@ -117,7 +117,7 @@ fn two_rafts_keep_their_own_features_and_must_both_be_deterministic() {
         [&raft, &version("new")],
         "sweep",
         2,
-        &["cannot be in one cluster", "`guarantee` is null"],
+        &["cannot run in the same cluster", "`guarantee` is null"],
     );
 }
 

@@ -16,10 +16,10 @@ use std::path::Path;
 
 /// Files of other tools that no command takes, with what leads on.
 const OTHER_FILES: [(&[&str], &str); 2] = [
-    (&["Cargo.toml"], "is the manifest of a crate; in the folder of a starter, try: cargo run -- sweep"),
+    (&["Cargo.toml"], "is a crate manifest; in a starter's folder, try: cargo run -- sweep"),
     (
         &["Dockerfile", "Containerfile"],
-        "builds an image; a system file runs the saved image, as `seaworthy explain images` shows",
+        "builds an image, but a system file runs a saved image; see `seaworthy explain images`",
     ),
 ];
 
@@ -186,7 +186,7 @@ fn for_file<'a>(
 fn for_word<'a>(typed: &TypedCommand<'a>, command: &str, at: usize) -> Option<Advice<'a>> {
     let word = typed.words[at].as_str();
     let (kind, right) = match (command, word) {
-        (_, "help") => ("no argument", typed.other(&[command, "--help"])),
+        (_, "help") => ("not an argument", typed.other(&[command, "--help"])),
         ("replay" | "shrink" | "keep" | "harm" | "pack", "last" | "latest")
         | ("sweep" | "list" | "bugs", "all") => ("the default", typed.replace(at, &[])),
         ("new", _)

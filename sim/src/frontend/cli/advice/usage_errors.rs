@@ -12,11 +12,11 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 const KEYS: [(&[&str], &str); 2] = [
     (
         &["--nodes", "--node-count", "--cluster-size", "--replicas"],
-        "a system file sets `cluster_sizes`, and a scenario `cluster.nodes`",
+        "set `cluster_sizes` in a system file, or `cluster.nodes` in a scenario",
     ),
     (
         &["--faults", "--fault", "--nemesis"],
-        "a system file rules faults out with `unsupported_faults`, and a scenario has them in its `timeline`",
+        "a system file rules out faults with `unsupported_faults`; a scenario lists its faults in `timeline`",
     ),
 ];
 

@@ -51,7 +51,7 @@ fn check_each(
 ) -> Result<Tally, Error> {
     if arguments.html.is_some() && files.iter().filter(|file| may_be_history(options, file)).count() > 1 {
         return Err(Error::Input(
-            "--html shows a single history: name only one file, or add --join".to_owned(),
+            "--html shows a single history: specify only one file, or add --join".to_owned(),
         ));
     }
     let mut tally = Tally::default();
@@ -86,7 +86,7 @@ fn check_together(
 ) -> Result<Tally, Error> {
     if arguments.orders_by_lines() {
         return Err(Error::Input(
-            "only times can order the events of several files: leave out `--order lines`".into(),
+            "events from several files can only be ordered by time: leave out `--order lines`".into(),
         ));
     }
     let (mut parts, mut paths) = (Vec::new(), BTreeSet::new());
@@ -190,7 +190,7 @@ fn name_skipped(file: &InputFile) {
     let lower_case = name.to_ascii_lowercase();
     let uncompressed = lower_case.trim_end_matches(".gz").trim_end_matches(".zst");
     if file.is_beside_history {
-        note(format_args!("skipped {name}: another file has the history of this run"));
+        note(format_args!("skipped {name}: another file contains this run's history"));
     } else if [".csv", ".tsv", ".edn", ".jsonl", ".ndjson"]
         .iter()
         .any(|extension| uncompressed.ends_with(extension))
@@ -217,7 +217,8 @@ fn report_error(name: &str, error: FileError) {
             output::print_diagnostics(&diagnostics);
         }
         FileError::Read(ReadError::UnknownFormat) => stderr_line!(
-            "{}error:{:#} {name} is not a history in a known format: `seaworthy check --help` shows them, and --column names other fields",
+            "{}error:{:#} {name} is not a history in a known format: see `seaworthy check --help` for the formats, or \
+             use --column if its fields have other names",
             output::BAD,
             output::BAD
         ),

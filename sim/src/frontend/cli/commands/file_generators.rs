@@ -50,8 +50,8 @@ pub(crate) fn new(
     output.flush()?;
     if random.is_none() && !path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("json")) {
         note(format_args!(
-            "{shown} is a scenario in JSON. `new --system NAME` creates a project with a protocol, and \
-             `new --program NAME` one with a system file."
+            "{shown} is a JSON scenario. To create a project instead, use `new --system NAME` for a protocol, or `new \
+             --program NAME` for a system file."
         ));
     }
     Ok(Exit::Ok)

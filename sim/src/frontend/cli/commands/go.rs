@@ -17,7 +17,7 @@ pub(crate) fn go() -> Result<Exit, Error> {
     let mut arguments = env::args_os().skip(1);
     if arguments.next() != Some(OsString::from("go")) {
         return Err(Error::Input(
-            "`go` must be the first argument; other options follow its folder".to_owned(),
+            "`go` must be the first argument; put other options after its folder".to_owned(),
         ));
     }
     let sdk = cached_sdk()?;
@@ -68,7 +68,7 @@ fn install(sdk: &Path) -> Result<(), Error> {
     if !built.status.success() {
         let printed = String::from_utf8_lossy(&built.stderr);
         return Err(Error::Input(format!(
-            "this needs Go 1.25 or later; `go build` has failed:\n{}",
+            "this needs Go 1.25 or later; `go build` failed:\n{}",
             printed.trim_end()
         )));
     }

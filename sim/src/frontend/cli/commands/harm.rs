@@ -88,8 +88,8 @@ fn avoided_rule(name: &str, followed: &PropertyRule) -> Result<&'static str, Err
     let rule = PropertyRule::named(name).map_err(Error::Input)?;
     let why = match rule.can_be_followed() {
         true if rule != followed => return Ok(rule.name),
-        true => "it is the rule that is followed",
-        false => "its violation ends a run; --without looks past a harm",
+        true => "it is the rule being followed",
+        false => "violating it ends the run; use --without to look past a harm",
     };
     Err(Error::Input(format!("{name} cannot be avoided: {why}")))
 }
@@ -101,10 +101,13 @@ fn refusal(why: NoBrokenRule, seed: u64) -> Error {
         NoBrokenRule::Passes(_) => nothing("violates no property"),
         NoBrokenRule::Panics(panic) => return Error::Internal(nothing(&format!("panics: {panic}"))),
         NoBrokenRule::IsHarm(found) => {
-            format!("this failure is a harm already: it violates {}; `shrink` makes it small", name(&found))
+            format!(
+                "this failure is already a harm: it violates {}; use `shrink` to minimize it",
+                name(&found)
+            )
         }
         NoBrokenRule::EndsRun(rule) => {
-            format!("{} cannot be followed: a run cannot go on after its violation", rule.name)
+            format!("{} cannot be followed: a run cannot continue after violating it", rule.name)
         }
     })
 }
@@ -124,7 +127,7 @@ fn write_none(
         return json_output::harm(output, object);
     }
     let (runs, rule) = (counted(object.runs, "run"), object.rule);
-    output.line(format_args!("{UNSURE}no harm found{UNSURE:#} in {runs} that go on after {rule}"))?;
+    output.line(format_args!("{UNSURE}no harm found{UNSURE:#} in {runs} that continued past {rule}"))?;
     let risk = followed.risk.expect("only a rule with a risk is followed");
     output.line(format_args!("This proves nothing: without this rule, {risk}."))?;
     let more = if object.stopped { "a larger --budget" } else { "more --runs" };

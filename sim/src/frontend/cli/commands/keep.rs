@@ -86,7 +86,8 @@ fn regression(
         Ok(shrunk) => {
             if !shrunk.scenario.injected.is_empty() {
                 stderr_line!(
-                    "{UNSURE}note:{UNSURE:#} the scenario injects the bug itself, and fails as long as it does: see `injected`"
+                    "{UNSURE}note:{UNSURE:#} the scenario injects the bug itself, so it will keep failing until you \
+                     remove the bug from `injected`"
                 );
             }
             Ok(Some(with_seeds(simulator, &shrunk, &|| started.elapsed() >= budget.into())))
@@ -105,7 +106,7 @@ fn with_seeds(simulator: &Simulator, shrunk: &ShrunkScenario, is_late: &dyn Fn()
     let state = RefCell::new((Spinner::new(), 0, false));
     let test = shrunk.regression(simulator, &|| {
         let (spinner, tried, is_stopped) = &mut *state.borrow_mut();
-        spinner.update(&format!("looking for further seeds that fail: {tried} tried"));
+        spinner.update(&format!("looking for more failing seeds: {tried} tried"));
         (*tried, *is_stopped) = (*tried + 1, is_late());
         *is_stopped
     });
@@ -113,7 +114,7 @@ fn with_seeds(simulator: &Simulator, shrunk: &ShrunkScenario, is_late: &dyn Fn()
     spinner.finish();
     if is_stopped {
         stderr_line!(
-            "{UNSURE}note:{UNSURE:#} --budget has ended the search for seeds that fail; the test lists {}",
+            "{UNSURE}note:{UNSURE:#} --budget ran out during the search for failing seeds; the test lists {}",
             test.seeds.len()
         );
     }

@@ -14,7 +14,7 @@ pub(super) fn write(path: &Path, summary: &Summary) -> Result<String, Error> {
     let Some(code) = features.and_then(|features| features.code.as_ref()) else {
         let why = features.and_then(|features| features.why_no_code.as_deref());
         let why = why.unwrap_or("each shard of a system file needs --coverage");
-        return Err(cannot_write(&format!("the code of the programs was not observed; {why}")));
+        return Err(cannot_write(&format!("no code coverage was collected; {why}")));
     };
     if let Some((program, error)) = code.errors.first() {
         return Err(cannot_write(&printable(&format!("{program} was not observed: {error}"), 1_000)));
@@ -32,7 +32,7 @@ pub(super) fn write(path: &Path, summary: &Summary) -> Result<String, Error> {
     let remark = match (files.is_empty(), report.programs.is_empty()) {
         (true, true) => "it is empty, because no native program was observed",
         (true, false) => "it is empty, because no native program has debug information",
-        (false, _) => "`genhtml` makes pages of it",
+        (false, _) => "use `genhtml` to turn it into HTML pages",
     };
     let mut lines = vec![format!("wrote {}; {remark}", path.display())];
     lines.extend(code_output::missing_from_lcov(&report));

@@ -95,9 +95,7 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
         Command::Schema { system } => {
             #[cfg(feature = "process")]
             if !system && arguments.system.files().is_some() {
-                output::note(
-                    "this is the schema of scenarios; `schema --system` prints that of system files",
-                );
+                output::note("this is the schema for scenarios; for system files, run `schema --system`");
             }
             file_generators::schema(system, &mut output)
         }
@@ -137,7 +135,7 @@ fn check_output_file(command: &Command) -> Result<(), Error> {
         }
         Command::Harm(HarmArguments { output: Some(path), .. }) if path == "-" => {
             return Err(Error::Input(
-                "standard output has the report: name a file, or use --format json".into(),
+                "standard output is used for the report: specify a file, or use --format json".into(),
             ));
         }
         Command::Shrink(ShrinkArguments { failure, output, html, .. })

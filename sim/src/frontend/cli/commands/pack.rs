@@ -25,7 +25,7 @@ pub(super) fn pack(
     output: &mut Output,
 ) -> Result<Exit, Error> {
     let files = system.files().ok_or_else(|| {
-        Error::Input("`pack` needs a system file, as in: seaworthy --system redis.toml pack".into())
+        Error::Input("`pack` needs a system file, for example: seaworthy --system redis.toml pack".into())
     })?;
     if let Some(path) = arguments.output.as_ref().filter(|path| path.symlink_metadata().is_ok()) {
         return Err(Error::Input(format!(
@@ -33,7 +33,9 @@ pub(super) fn pack(
             path.display()
         )));
     } else if arguments.output.as_ref().is_some_and(|path| path == "-") {
-        return Err(Error::Input("standard output has the list of the packed files: name a file".into()));
+        return Err(Error::Input(
+            "standard output is used for the list of packed files: specify a file".into(),
+        ));
     }
     let (NamedRun { scenario, seed }, saved) =
         find_failure_and_artifact(simulator, "pack", &arguments.failure)?;
@@ -63,9 +65,9 @@ pub(super) fn pack(
     let unpacked = Unpacked::open(&unfinished)?;
     let packed = without.apply(system.start_packed(&unpacked)?.simulator())?;
     if packed.simulate(&scenario, seed).fingerprint != report.fingerprint {
-        let causes = "an input has changed meanwhile, or has a name that is not UTF-8";
+        let causes = "an input changed in the meantime, or has a name that is not UTF-8";
         return Err(Error::Input(format!(
-            "the pack does not repeat the run, and was not written: perhaps {causes}"
+            "the pack does not reproduce the run, so it was not written: perhaps {causes}"
         )));
     }
     let size = fs::rename(&unfinished, &path).and_then(|()| path.metadata()).map_err(failed)?.len();
@@ -81,8 +83,8 @@ pub(super) fn pack(
 
 fn warn_of_other_run(saved: &Artifact, report: &RunReport, recording: &Recording) -> Result<(), Error> {
     let (before, now) = (saved.result.run.fingerprint, Fingerprint(report.fingerprint));
-    let other =
-        (before != now).then(|| format!("the saved run was {before}, but its seed gives the run {now} here"));
+    let other = (before != now)
+        .then(|| format!("the saved run was {before}, but here its seed produces the run {now}"));
     for sentence in saved.changed_inputs(report.fingerprint, Some(recording))?.into_iter().chain(other) {
         stderr_line!("{UNSURE}warning:{UNSURE:#} {sentence}");
     }

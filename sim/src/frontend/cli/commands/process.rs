@@ -23,7 +23,8 @@ pub(crate) fn process(
     arguments: &ProcessArguments,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    let no_program = |right: &str| Error::Input(format!("name one program, as in: seaworthy {right}"));
+    let no_program =
+        |right: &str| Error::Input(format!("specify exactly one program, for example: seaworthy {right}"));
     let exit = match &arguments.command {
         ProcessCommand::Check { words } => match (&system.system, &words[..]) {
             (Some(command), []) | (None, [command]) => check(system, command, output)?,
@@ -87,8 +88,9 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
         return Ok(Exit::Failed);
     }
     if results.iter().any(|result| matches!(result, CheckResult::Warning(_))) {
-        output
-            .line("\nWhile there are warnings, a sweep may miss a bug, or report a legal design as one.")?;
+        output.line(
+            "\nUntil you fix these warnings, a sweep may miss bugs, or report valid behaviour as a bug.",
+        )?;
     }
     let option = if arguments.system.is_some() {
         String::new()

@@ -54,7 +54,7 @@ pub(crate) fn replay(
         #[cfg(all(unix, feature = "process"))]
         Some(_) if arguments.inspection.has_tool() => {
             return Err(Error::Input(
-                "replay the input of the fuzzer first, and then look into the failure that this saves".into(),
+                "replay the fuzzer's input first, then inspect the failure that the replay saves".into(),
             ));
         }
         Some(path) => super::replay_fuzz_input::replay(simulator, arguments, path, output)?,
@@ -241,7 +241,7 @@ fn show_similar(
         let (what, tried) =
             (kind_of_failure(report.verdict), human_output::counted(similar.tried, "similar run"));
         output.line(format_args!(
-            "{BAD}same {what}{BAD:#}, found in {tried}: the saved run does not show it any more"
+            "{BAD}same {what}{BAD:#}, found in {tried}: the saved run no longer shows it"
         ))?;
         if let Some(folder) = folder {
             output.line(format_args!("Replay:  {} replay {}", program(), path_argument(folder)))?;
@@ -316,7 +316,7 @@ fn replay_summary(artifact: &Artifact, outcome: ReplayOutcome, report: &RunRepor
             path_argument(artifact.dir.join(SCENARIO))
         ),
         ReplayOutcome::NotRepeated => format!(
-            "{UNSURE}not this time{UNSURE:#}: {before} does not show in every run: sweep to see whether it is fixed"
+            "{UNSURE}not this time{UNSURE:#}: {before} does not occur in every run: sweep to see whether it is fixed"
         ),
         ReplayOutcome::NotJudged => format!(
             "{UNSURE}not judged{UNSURE:#}: it is the same run, but {before} is not checked here: run the test that saved it \

@@ -26,7 +26,9 @@ pub(crate) fn replay(
     let run = match open(simulator, path)? {
         Input::Run(run) => run,
         Input::Other { target, .. } if is_json => {
-            return Err(Error::Input(format!("an input of {target} is no run, and has no --format json")));
+            return Err(Error::Input(format!(
+                "an input for {target} is not a run, so --format json is not available"
+            )));
         }
         Input::Other { target, run, bytes } => return check(target, &|| run(&bytes), output),
     };

@@ -93,7 +93,7 @@ impl SimilarRuns {
     ) -> Result<Self, Error> {
         let (saved, most) = (&artifact.result.run, arguments.similar);
         note(format_args!(
-            "the saved seed does not show the failure; trying up to {}",
+            "the saved seed does not reproduce the failure; trying up to {}",
             counted(most, "similar run")
         ));
         let stalls = artifact.stalls()?;

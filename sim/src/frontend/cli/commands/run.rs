@@ -74,7 +74,7 @@ pub(crate) fn sources_to_run(
         names.iter().map(|name| Source::find_all(name, simulator.system()).inspect(|_| print_skipped(name)));
     let sources = found.collect::<Result<Vec<_>, _>>()?.concat();
     if trace.html.is_some() && sources.len() > 1 {
-        return Err(Error::Input("--html shows a single run: name only one scenario".to_owned()));
+        return Err(Error::Input("--html shows a single run: specify only one scenario".to_owned()));
     }
     sources.iter().for_each(print_warnings);
     Ok(sources)
@@ -147,7 +147,7 @@ fn run_one(
         write_page(arguments.trace.html.as_deref(), &source.scenario(seed), report, recording)?;
     } else if let Some(path) = &arguments.trace.html {
         stderr_line!(
-            "{UNSURE}warning:{UNSURE:#} {} is not written, because the run was not recorded",
+            "{UNSURE}warning:{UNSURE:#} {} was not written, because the run was not recorded",
             path.display()
         );
     }

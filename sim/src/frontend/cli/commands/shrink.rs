@@ -59,7 +59,7 @@ pub(crate) fn shrink(
 
 /// Says that a signal has come before the first run had failed, so that no file of an earlier command is taken for the result.
 pub(super) fn without_result() -> Exit {
-    stderr_line!("{UNSURE}INTERRUPTED{UNSURE:#} before the failure was repeated: nothing is written");
+    stderr_line!("{UNSURE}INTERRUPTED{UNSURE:#} before the failure was reproduced: nothing was written");
     Exit::Interrupted
 }
 
@@ -73,7 +73,7 @@ pub(crate) fn shrink_failure(
     let without_bugs = without_needless_bugs(simulator, failure);
     if without_bugs.is_some() {
         stderr_line!(
-            "{UNSURE}note:{UNSURE:#} the run fails in the same way without the injected bugs, so the result has none"
+            "{UNSURE}note:{UNSURE:#} the run fails in the same way without the injected bugs, so the result leaves them out"
         );
     }
     let scenario = without_bugs.unwrap_or_else(|| failure.scenario.clone());
@@ -131,8 +131,9 @@ pub(super) fn without_needless_bugs(
 
 /// The error for a run that has another failure without its injected bugs. It offers that scenario.
 fn other_failure(out: &Path, NamedRun { scenario, seed }: &NamedRun) -> Error {
-    let offer = save_in(out, &scenario.without_bugs())
-        .map(|path| format!("; begin with that: {} shrink {} --seed {seed}", program(), path_argument(path)));
+    let offer = save_in(out, &scenario.without_bugs()).map(|path| {
+        format!("; shrink that failure first: {} shrink {} --seed {seed}", program(), path_argument(path))
+    });
     Error::Input(format!(
         "the run does not pass without the injected bugs either{}",
         offer.unwrap_or_default()

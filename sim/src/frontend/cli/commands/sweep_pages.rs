@@ -13,7 +13,9 @@ use std::path::{Path, PathBuf, absolute};
 pub(super) fn check(path: &Path, inputs: &[String], out: Option<&Path>) -> Result<(), Error> {
     if let Some((out, page)) = out.and_then(|out| absolute(out).ok()).zip(absolute(path).ok()) {
         if out.starts_with(&page) {
-            return Err(Error::Input("--html names the folder of --out: name a file in it".to_owned()));
+            return Err(Error::Input(
+                "--html and --out refer to the same folder: give --html a file inside it".to_owned(),
+            ));
         }
         if page.parent() == Some(&out) {
             fs::create_dir_all(&out).map_err(|error| cannot_write(path, &error))?;

@@ -60,7 +60,7 @@ pub(crate) fn failed_run(simulator: &Simulator, path: &Path) -> Result<NamedRun,
         Input::Run(run) => run,
         Input::Other { target, .. } => {
             return Err(refusal(&format!(
-                "is an input of {target}, which runs no cluster: `cargo fuzz tmin` shrinks it"
+                "is an input for {target}, which does not run a cluster: use `cargo fuzz tmin` to shrink it"
             )));
         }
     };
@@ -69,7 +69,7 @@ pub(crate) fn failed_run(simulator: &Simulator, path: &Path) -> Result<NamedRun,
         Some(Ok((report, _))) if report.violation.is_none() => return Err(refusal("violates no property")),
         Some(Ok((report, _))) => run.failing_seed(simulator, &report).ok_or_else(|| {
             refusal(&format!(
-                "fails with its own random bytes, but with none of {SEEDS} seeds: only `replay` repeats it"
+                "fails with its own random bytes, but not with any of {SEEDS} seeds: only `replay` can reproduce it"
             ))
         })?,
     };
@@ -97,7 +97,7 @@ impl Run {
         let violated = |seed| catch_panic(|| simulator.simulate(&self.scenario, seed).violated());
         let seed = (0..SEEDS).find(|seed| violated(*seed) == Ok(report.violated()))?;
         note(format_args!(
-            "seed {seed} violates the same property as the random bytes of this input, and takes their place"
+            "seed {seed} violates the same property as this input's random bytes, so it is used instead"
         ));
         Some(seed)
     }
@@ -107,7 +107,7 @@ impl Run {
 pub(crate) fn open(simulator: &Simulator, path: &Path) -> Result<Input, Error> {
     let bytes = read(path, MOST_BYTES + 1)?;
     if MOST_BYTES < bytes.len() as u64 {
-        return Err(Error::Input(format!("{} has more than {MOST_BYTES} bytes", path.display())));
+        return Err(Error::Input(format!("{} is larger than {MOST_BYTES} bytes", path.display())));
     }
     let decoded = FuzzInput::decode(&path.to_string_lossy(), &bytes, simulator.system());
     #[cfg(feature = "fuzzing")]
@@ -140,8 +140,7 @@ fn of_other_target(
         }
         None if has_named_targets => {
             let names = TARGETS.map(|target| target.name).join(", ");
-            let right =
-                format!("must be in a folder that has the name of a fuzz target: {names}, message_orders");
+            let right = format!("must be in a folder named after a fuzz target: {names}, message_orders");
             return Err(Error::Input(format!("{} {right}", path.display())));
         }
         _ => {}

@@ -18,7 +18,7 @@ pub(crate) fn open(simulator: &Simulator, argument: &str) -> Result<Option<(Sour
         && shared.0 != simulator.simulate(&parsed.0, link.seed).fingerprint
     {
         stderr_line!(
-            "{UNSURE}warning:{UNSURE:#} the shared run had the fingerprint {shared}: it was made by another version or system"
+            "{UNSURE}warning:{UNSURE:#} the shared run had the fingerprint {shared}: it came from a different version or system"
         );
     }
     Ok(Some((Source::parsed(&link.fragment(), None, parsed), link.seed)))

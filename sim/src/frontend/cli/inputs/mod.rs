@@ -39,7 +39,7 @@ pub(crate) fn find_failure_and_artifact(
 ) -> Result<(NamedRun, Option<Artifact>), Error> {
     #[cfg(feature = "process")]
     if let Some(pack) = arguments.target.as_ref().filter(|path| super::pack::is_pack(path.as_ref())) {
-        return Err(Error::Input(format!("{pack} is a pack, which only `replay` and --system take")));
+        return Err(Error::Input(format!("{pack} is a pack, which only `replay` and --system accept")));
     }
     if let Some(path) = fuzz_input::named_by(arguments) {
         return Ok((fuzz_input::failed_run(simulator, path)?, None));

@@ -14,12 +14,14 @@ use std::path::{Path, PathBuf};
 pub(crate) fn full_target(system: &SystemDescription, arguments: &FailureArguments) -> Result<String, Error> {
     let FailureArguments { target, seed, out, .. } = arguments;
     if out.extension().is_some_and(|extension| extension == "json") && !out.is_dir() {
-        note("--out is the folder of the saved failures; `shrink` and `keep` take the file to write with -o");
+        note(
+            "--out sets the folder for saved failures; to choose the output file of `shrink` or `keep`, use -o",
+        );
     }
     let Some(target) = target else {
         return last(system, out).or_else(|| last(system, &out.join(SUSPECTS))).ok_or_else(|| {
             Error::Input(format!(
-                "there is no saved failure in {}; `run` and `sweep` save those that they find",
+                "there is no saved failure in {}; `run` and `sweep` save the failures that they find",
                 out.display()
             ))
         });

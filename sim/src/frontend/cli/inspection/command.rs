@@ -54,10 +54,12 @@ impl UserCommand {
     fn run(&self, cluster: &mut dyn Cluster) -> Result<Exit, Error> {
         let (node, name) = (self.node, &self.node_name);
         if !give_order(cluster, node, &Order::Command(self.script.clone())) {
-            note(format_args!("{name} is down: the command sees its disk, and no server runs there"));
+            note(format_args!(
+                "{name} is down: the command can see its disk, but no server is running there"
+            ));
             cluster.replace_host(node);
         } else if cluster.wake(node) {
-            note(format_args!("{name} is paused: it goes on, so that the command can run"));
+            note(format_args!("{name} is paused: resuming it so that the command can run"));
         }
         loop {
             if let Some(result) = self.result.take() {
@@ -71,7 +73,7 @@ impl UserCommand {
             if self.need.get() == InputNeed::None {
                 if !has_advanced {
                     return Err(Error::Input(
-                        "the command waits, and nothing in the cluster can wake it".into(),
+                        "the command is blocked, and nothing in the cluster can wake it".into(),
                     ));
                 }
                 continue;
@@ -143,9 +145,9 @@ impl Tool for UserCommand {
             Some(result) => result.map(Some),
             None if is_interrupted() => Ok(Some(Exit::Interrupted)),
             None if self.has_begun.get() => {
-                Err(Error::Internal("the simulator has panicked during the command".into()))
+                Err(Error::Internal("the simulator panicked during the command".into()))
             }
-            None => Err(Error::NotDeterministic("the repeated run has ended before the moment".into())),
+            None => Err(Error::NotDeterministic("the repeated run ended before the requested moment".into())),
         }
     }
 }

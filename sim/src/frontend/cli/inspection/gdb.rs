@@ -33,7 +33,7 @@ impl Gdb {
     /// Without a `command`, the user starts gdb.
     pub(super) fn new(command: Option<String>, target: Target) -> Result<Self, Error> {
         let no_socket =
-            |error| Error::Input(format!("cannot make a socket for gdb in the temporary folder: {error}"));
+            |error| Error::Input(format!("cannot create a socket for gdb in the temporary folder: {error}"));
         // A process that reaches the socket can run code as this user.
         let private = fs::Permissions::from_mode(0o700);
         let folder = tempfile::Builder::new()
@@ -82,7 +82,7 @@ fn attend(command: Option<&str>, folder: &Path) -> io::Result<()> {
     )?;
     let Some(command) = command.map(str::trim) else {
         stderr_line!("Attach a debugger in another terminal: gdb -x {}", path_argument(script));
-        stderr_line!("Or press Enter to go on without one. With --gdb, it opens here.");
+        stderr_line!("Or press Enter to continue without one. Use --gdb to open it here.");
         return io::stdin().read_line(&mut String::new()).map(drop);
     };
     // gdb carries out its options in order, and those of the user need the process.
@@ -91,7 +91,7 @@ fn attend(command: Option<&str>, folder: &Path) -> io::Result<()> {
     shell.args(["-c", &format!(r#"exec {program} -q -x "$1" {options}"#), "sh"]).arg(script);
     match interrupt::leave_to_child(|| shell.status())?.code() {
         Some(code) if NOT_RUN.contains(&code) => Err(io::Error::other(format!(
-            "cannot run {program:?}: install it, or name another gdb with --gdb=COMMAND"
+            "cannot run {program:?}: install it, or choose another gdb with --gdb=COMMAND"
         ))),
         _ => Ok(()),
     }
@@ -105,8 +105,7 @@ impl Tool for Gdb {
     fn between_events(&self, cluster: &mut dyn Cluster, event: u64, is_end: bool) {
         let Target { node, ref node_name, start, .. } = self.halt[0].0;
         if start < event && (is_end || !cluster.is_running(node)) && !self.is_over.replace(true) {
-            let what =
-                if is_end { "The run has ended".to_owned() } else { format!("{node_name} has gone down") };
+            let what = if is_end { "The run ended".to_owned() } else { format!("{node_name} went down") };
             let text = format!("{what} at {} (step {}).", cluster.time().since_start(), cluster.last_step());
             give_last_host_order(cluster, node, &Order::EndDebugging(text));
         }
@@ -130,7 +129,7 @@ impl Tool for Gdb {
         if self.folder.path().join(GDB_SOCKET).exists() {
             return Ok(None);
         }
-        let gone = "the run has not stopped, because the process is gone at that moment: choose an earlier one with --at";
+        let gone = "the run did not stop, because the process no longer exists at that moment: choose an earlier moment with --at";
         Err(Error::Input(self.error.take().unwrap_or_else(|| gone.into())))
     }
 }

@@ -36,7 +36,7 @@ pub(super) fn prepare(arguments: &mut Arguments) -> Result<(), Error> {
     let own = &mut replay.inspection;
     if !has_programs && (own.has_tool() || own.on.is_some() || own.process.is_some()) {
         return Err(Error::Input(
-            "--gdb, --exec, --shell, --export, --on and --process need a system file; --break STEP stops any other system for a debugger".into(),
+            "--gdb, --exec, --shell, --export, --on and --process need a system file; to debug any other system, use --break STEP".into(),
         ));
     }
     if let Some(step) = replay.break_at.take_if(|_| has_programs) {
@@ -63,7 +63,7 @@ pub(super) fn inspect(
     }
     if saved.is_some_and(|saved| saved != report.fingerprint) {
         stderr_line!(
-            "{UNSURE}warning:{UNSURE:#} this run differs from the saved one, and so may its steps and times"
+            "{UNSURE}warning:{UNSURE:#} this run differs from the saved one, so its steps and times may differ too"
         );
     }
     let (event, node) = (outline.event_of_moment(&report)?, outline.node(named, &report)?);
@@ -82,9 +82,9 @@ pub(super) fn inspect(
         return Ok(ControlFlow::Break(exit));
     }
     if again.0.fingerprint != report.fingerprint {
-        let cause = if arguments.debugs() { "gdb has changed a process, or the" } else { "the" };
+        let cause = if arguments.debugs() { "gdb changed a process, or the" } else { "the" };
         stderr_line!(
-            "{UNSURE}warning:{UNSURE:#} the run has not repeated: {cause} system is not deterministic"
+            "{UNSURE}warning:{UNSURE:#} the run was not reproduced: {cause} system is not deterministic"
         );
     }
     Ok(ControlFlow::Continue(again))

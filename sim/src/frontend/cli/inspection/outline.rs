@@ -77,7 +77,7 @@ impl Outline {
     pub(super) fn event_of_moment(&self, report: &RunReport) -> Result<u64, Error> {
         self.next_event.or(self.moment.is_none().then_some(self.now.event)).ok_or_else(|| {
             Error::Input(format!(
-                "the run has not stopped, because it ends at {} with step {}: choose an earlier step or time",
+                "the run did not stop, because it ends at {} with step {}: choose an earlier step or time",
                 report.virtual_time, report.steps
             ))
         })

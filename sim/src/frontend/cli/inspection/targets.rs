@@ -48,7 +48,7 @@ impl Target {
     ) -> Self {
         let Process { node, start, pid, .. } = *process;
         let node_name = outline.name_of(node);
-        let text = format!("Stopped {when}. gdb gets process {} of {node_name}.", label(process));
+        let text = format!("Stopped {when}. gdb attaches to process {} of {node_name}.", label(process));
         Self { node, node_name, start, event, step, pid, program: process.program.clone(), trigger, text }
     }
 
@@ -115,8 +115,9 @@ pub(super) fn for_gdb(
         return at_end(outline.processes.iter().filter(is_named).rfind(|it| it.has_crashed)).ok_or_else(|| {
             let node = outline.name_of(node);
             Error::Input(match (named, list(remaining)) {
-                (Some(word), Some(all)) => format!("{node} has no process {word:?} from that moment on, but it has {all}"),
-                _ => format!("the run has not stopped, because no process of {node} runs from that moment on: choose an earlier one with --at"),
+                (Some(word), Some(all)) => format!("{node} has no process {word:?} at or after that moment; its processes are {all}"),
+                _ => format!("the run did not stop, because {node} runs no process at or after that moment: choose an \
+                              earlier moment with --at"),
             })
         });
     };
@@ -124,7 +125,7 @@ pub(super) fn for_gdb(
     if let Some(others) =
         list(remaining.filter(|it| it.start == chosen.start && it.pid != chosen.pid && !is_shell(it)))
     {
-        target.text += &format!("\n--process chooses another one: {others}.");
+        target.text += &format!("\nUse --process to choose another one: {others}.");
     }
     Ok(target)
 }

@@ -74,11 +74,11 @@ impl Collection {
             );
         }
         names.retain(|path, _| !whole.contains_key(path));
-        let mut lines = vec!["Names that the run has only looked at:".to_owned()];
+        let mut lines = vec!["Paths that the run only looked up:".to_owned()];
         lines.extend(
             names.iter().map(|(path, what)| format!("  {} ({})", shown(path), printable(what, usize::MAX))),
         );
-        lines.push("Whole files, with their bytes:".to_owned());
+        lines.push("Files included in full:".to_owned());
         lines.extend(whole.iter().map(|(path, size)| format!("{:>13}  {}", grouped(*size), shown(path))));
         lines.push(format!("The saved failure, with the logs of its nodes: {}", SAVED.join(", ")));
         lines

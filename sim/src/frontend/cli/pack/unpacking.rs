@@ -39,7 +39,7 @@ impl Unpacked {
             let reason = printable(&error.to_string(), 300);
             Error::Input(match error.kind() {
                 io::ErrorKind::Other | io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof => {
-                    format!("{} is damaged, or is no pack: {reason}", path.display())
+                    format!("{} is damaged or is not a pack: {reason}", path.display())
                 }
                 _ => format!("cannot unpack {}: {reason}", path.display()),
             })
@@ -70,14 +70,14 @@ impl Unpacked {
             if size.is_some_and(|size| size != entry.size())
                 || io::copy(&mut entry, &mut File::create_new(folder.path().join(&name))?)? != entry.size()
             {
-                return Err(io::Error::other(format!("its file {name} has a wrong size")));
+                return Err(io::Error::other(format!("its file {name} has the wrong size")));
             }
         }
         // The decoder compares its checksum at the end.
         if entries.next().transpose()?.is_some()
             || io::copy(&mut archive.into_inner().take(PADDING_MAX), &mut io::sink())? == PADDING_MAX
         {
-            return Err(io::Error::other("it has more entries than its index names"));
+            return Err(io::Error::other("it contains more entries than its index lists"));
         }
         let for_hosts = |system: PackedSystem, name: &str| {
             let inputs = std::path::absolute(folder.path().join(name))?;

@@ -224,15 +224,13 @@ impl<'a> Cluster<'a> {
         if self.steps[first].now < self.now {
             return last.expect(
                 first < INPUTS_MAX,
-                "that the nodes need fewer inputs: their deadlines are too close",
+                "the nodes to need fewer inputs: their deadlines are too close together",
             );
         }
         Err(match self.steps[first + INPUTS_PER_INSTANT_MAX / 2..].iter().rfind(|step| step.is("timeout")) {
-            Some(step) => {
-                step.shows("expected that a `timeout` moves the `deadline` on, to a time after `now`")
-            }
-            None if last.is("persisted") => last.shows("expected that the node stops writing"),
-            None => last.shows("expected that the nodes stop answering each other"),
+            Some(step) => step.shows("expected a `timeout` to move the `deadline` to a time after `now`"),
+            None if last.is("persisted") => last.shows("expected the node to stop writing"),
+            None => last.shows("expected the nodes to stop answering each other"),
         })
     }
 

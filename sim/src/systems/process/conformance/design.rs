@@ -41,7 +41,7 @@ pub(super) fn no_op_entry(cluster: &mut Cluster<'_>) -> Result<(), String> {
     let elected = cluster.steps.iter().find(|step| step.state().role == Role::Leader);
     elected.unwrap_or(cluster.last(leader)).expect(
         has_appended || 0 < cluster.state(leader).commit.0,
-        "that a new leader appends an entry: else those of earlier terms stay uncommitted while no client writes",
+        "a new leader to append an entry: otherwise, entries from earlier terms stay uncommitted until a client writes",
     )
 }
 
@@ -50,13 +50,13 @@ pub(super) fn idle(cluster: &mut Cluster<'_>) -> Result<(), String> {
     let last = cluster.steps.iter().rfind(|step| step.is("message")).unwrap_or(cluster.last(1));
     last.expect(
         is_idle,
-        "that the nodes stop answering each other after a commit: a long run violates `liveness`",
+        "the nodes to stop answering each other after a commit: otherwise, a long run violates `liveness`",
     )
 }
 
 /// Multiplies the timeouts by `PERCENT`, unless the system has its own, and measures them.
 pub(super) fn timeouts<const PERCENT: u64>(cluster: &mut Cluster<'_>) -> Result<(), String> {
-    let mut advice = "Correct the `timeouts` of `hello`";
+    let mut advice = "Correct the `timeouts` in `hello`";
     if cluster.declaration().design.timeouts.is_none() {
         advice = "Obey the `settings`, which are in microseconds, or declare fixed `timeouts` in `hello`";
         for (name, micros) in TIMEOUTS.into_iter().zip(cluster.timeouts()) {
@@ -95,7 +95,7 @@ fn lose_leader<'a>(cluster: &'a mut Cluster<'_>, leader: u64) -> Result<&'a Step
     cluster.run_until(|_, new| new.iter().any(campaigns))?;
     let step = cluster.steps.iter().find(|step| campaigns(step));
     step.ok_or_else(|| {
-        cluster.last(cluster.follower()).shows("expected that a follower campaigns without a leader")
+        cluster.last(cluster.follower()).shows("expected a follower to campaign when there is no leader")
     })
 }
 
@@ -156,8 +156,8 @@ pub(super) fn commit_quorum(cluster: &mut Cluster<'_>) -> Result<(), String> {
         if has_appended && commits != (reached == quorum) {
             let does = if commits { "commits" } else { "does not commit" };
             return Err(cluster.last(leader).shows(&format!(
-                "the leader {does} an entry that {reached} of {voters} voters have, but the commit quorum is {quorum}. \
-                 If that is its design, declare its `quorums` in `hello`"
+                "the leader {does} an entry that {reached} of {voters} voters have, but the commit quorum is \
+                 {quorum}. If this is by design, declare `quorums` in `hello`"
             )));
         }
         if cluster.leader() != Some(leader) {
@@ -170,7 +170,7 @@ pub(super) fn commit_quorum(cluster: &mut Cluster<'_>) -> Result<(), String> {
 /// Removes a node, and adds it again, as the operators of random scenarios do.
 pub(super) fn removed_node(cluster: &mut Cluster<'_>) -> Result<(), String> {
     const EXPECTED: &str =
-        r#"that a removed node can be added again, unless `hello` declares "removal_is_final":true"#;
+        r#"to be able to add a removed node again, unless `hello` declares "removal_is_final":true"#;
     if cluster.declaration().design.removal_is_final {
         return Ok(());
     }

@@ -53,7 +53,7 @@ pub(super) fn check(
         report(
             "hidden files",
             CheckResult::Warning(format!(
-                "a host does not show the real {paths}; move an input beside the system file"
+                "simulated hosts cannot see the real {paths}; move any inputs next to the system file"
             )),
         );
     }
@@ -110,7 +110,7 @@ fn first_run(
     match run.report.violation.as_ref().filter(|found| is_supervised && found.property == Property::NoPanic) {
         Some(found) => {
             let text = format!(
-                "{}\n  That is {} after the start, without a fault.",
+                "{}\n  This happened {} after the start, with no faults injected.",
                 found.detail, run.report.virtual_time
             );
             // A worker may exit with 0 again and again.
@@ -194,14 +194,14 @@ impl FirstRun<'_> {
         let mut reads = self.run.answers().filter(|(command, _)| command["type"] == "read").peekable();
         match self.run.report.evidence().anomaly {
             Some(Rule::RegisterPhantom) => {
-                "\n  A read must give the value alone, as it was written, and nothing if there is none. In a request, `answer` \
-                 takes the value out of JSON."
+                "\n  A read must return only the value, exactly as it was written, or nothing if there is no value. \
+                 In a request, use `answer` to extract the value from JSON."
             }
             Some(_)
                 if reads.peek().is_some() && reads.all(|(_, answer)| answer.is_null() || answer == "") =>
             {
-                "\n  No read has found any value, so `read` may look in another place than `write`. In a request, a wrong path \
-                 (404) and a wrong `answer` both count as no value."
+                "\n  No read found a value, so `read` may be looking in a different place than `write`. In a request, \
+                 a wrong path (404) and a wrong `answer` both count as no value."
             }
             _ => "",
         }
@@ -211,7 +211,7 @@ impl FirstRun<'_> {
     fn each_node(&self) -> CheckResult {
         let absent = |run: &Run| run.report.reached.internal().final_answers.absent.clone();
         if !self.system.description.declaration.has_clients || self.scenario.cluster.nodes == 1 {
-            return CheckResult::Skipped("clients ask no further node".into());
+            return CheckResult::Skipped("clients have no other node to contact".into());
         } else if absent(self.run).is_empty() {
             return CheckResult::Passed;
         }
@@ -220,8 +220,8 @@ impl FirstRun<'_> {
         let nodes = absent(&run);
         let Some(first) = nodes.first() else { return CheckResult::Passed };
         CheckResult::Warning(format!(
-            "{} never {}. Unless that is meant, as for a standby, the cluster has not formed. A sweep cannot notice that such a \
-             node stays away after a fault.{}{}",
+            "{} never {}. Unless this is intended, as for a standby, the cluster did not form. A sweep cannot detect \
+             when such a node fails to come back after a fault.{}{}",
             listed(&nodes),
             if nodes.len() == 1 { "answers" } else { "answer" },
             run.closed_port().map_or_else(String::new, |text| format!("\n  {text}")),
@@ -254,8 +254,9 @@ impl FirstRun<'_> {
         let answers = Vec::from_iter(run.answers());
         let Some(last) = run.steps.last().filter(|_| !answers.is_empty()) else { return CheckResult::Passed };
         CheckResult::Warning(format!(
-            "operations succeed although no node runs, so a sweep would blame the server for their answers. Let the client fail if \
-             it gets no answer. A pipe, as in `curl … | jq`, hides the exit code of its first command.{}{}",
+            "operations succeed even though no node is running, so a sweep would blame the server for their answers. \
+             Make the client fail when it receives no answer. Note that a pipe, such as `curl … | jq`, hides the exit \
+             code of its first command.{}{}",
             String::from_iter(
                 answers.iter().map(|(command, answer)| quote("answer", &format!("{answer} to {command}")))
             ),
@@ -278,7 +279,7 @@ impl FirstRun<'_> {
             let lines = String::from_iter(
                 last_reasons.iter().map(|(host, why)| quote(&self.run.name_of(*host), why)),
             );
-            CheckResult::Warning(format!("`leads` has succeeded on no node{lines}"))
+            CheckResult::Warning(format!("`leads` did not succeed on any node{lines}"))
         }
     }
 
@@ -319,7 +320,7 @@ impl FirstRun<'_> {
     fn members(&self) -> CheckResult {
         let joiner = self.scenario.cluster.nodes + 1;
         if MAX_NODES < joiner || !self.system.description.supports(FaultKind::ChangeMembership) {
-            return CheckResult::Skipped("not tried, because this cluster cannot get another node".into());
+            return CheckResult::Skipped("not tried, because no node can be added to this cluster".into());
         }
         let pause = self.scenario.cluster.election_timeout_max.max(Span::seconds(1));
         let at = Span(self.run.first_answer().unwrap_or(pause).0 + pause.0);

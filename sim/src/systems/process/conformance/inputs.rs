@@ -14,7 +14,7 @@ const ATTEMPTS: usize = 5;
 
 pub(super) fn start(cluster: &mut Cluster<'_>) -> Result<(), String> {
     let term = cluster.start["term"].as_u64().unwrap_or_default();
-    let expected = format!("the `term` {term} of its disk");
+    let expected = format!("the `term` {term} that is stored on its disk");
     cluster.steps.iter().try_for_each(|step| step.expect(term <= step.state().term.0, &expected))
 }
 
@@ -66,13 +66,13 @@ pub(super) fn elect(cluster: &mut Cluster<'_>) -> Result<u64, String> {
     }
     cluster.leader().ok_or_else(|| {
         let stages = [
-            ("VoteReply", "that a candidate becomes leader with the votes of all nodes"),
+            ("VoteReply", "a candidate to become leader after all nodes vote for it"),
             ("RequestVote", "a VoteReply that is `granted`"),
             ("PreVoteReply", "a RequestVote after the pre-votes of all nodes"),
             ("PreVote", "a PreVoteReply that is `granted`"),
         ];
         let furthest = stages.iter().find_map(|(kind, expected)| Some((received(cluster, kind)?, *expected)));
-        let (step, expected) = furthest.unwrap_or((cluster.last(1), "that a node becomes leader"));
+        let (step, expected) = furthest.unwrap_or((cluster.last(1), "a node to become leader"));
         step.shows(&format!("expected {expected}"))
     })
 }
@@ -156,7 +156,7 @@ pub(super) fn commit(cluster: &mut Cluster<'_>) -> Result<(), String> {
     for node in cluster.leader().into_iter().chain(cluster.nodes()) {
         cluster
             .last(node)
-            .expect(!lags(cluster, node), &format!("that `commit` reaches {index} on all nodes"))?;
+            .expect(!lags(cluster, node), &format!("`commit` to reach {index} on all nodes"))?;
     }
     Ok(())
 }
@@ -170,7 +170,7 @@ pub(super) fn entries_are_applied(cluster: &mut Cluster<'_>) -> Result<(), Strin
             cluster.steps.iter().any(writes) || cluster.run_until(|_, new| new.iter().any(writes))?;
         cluster
             .last(node)
-            .expect(has_written, &format!("that each node writes entry {index} in an `append` record"))?;
+            .expect(has_written, &format!("each node to write entry {index} in an `append` record"))?;
         wait_until_applied(cluster, node, index)?;
     }
     Ok(())
@@ -179,7 +179,7 @@ pub(super) fn entries_are_applied(cluster: &mut Cluster<'_>) -> Result<(), Strin
 fn wait_until_applied(cluster: &mut Cluster<'_>, node: u64, index: u64) -> Result<(), String> {
     let is_done = cluster
         .run_until(|cluster, _| cluster.state(node).applied.is_none_or(|applied| index <= applied.0))?;
-    cluster.last(node).expect(is_done, &format!("that `applied` reaches {index}"))
+    cluster.last(node).expect(is_done, &format!("`applied` to reach {index}"))
 }
 
 /// A leader stays in contact with its followers while no client writes, whichever side sends first.
@@ -200,10 +200,7 @@ pub(super) fn heartbeat(cluster: &mut Cluster<'_>) -> Result<(), String> {
     } else {
         ""
     };
-    step.expect(
-        has_sent,
-        &format!("that an idle leader sends a message before another node is elected{hint}"),
-    )
+    step.expect(has_sent, &format!("an idle leader to send a message before another node is elected{hint}"))
 }
 
 pub(super) fn read(cluster: &mut Cluster<'_>) -> Result<(), String> {
@@ -241,14 +238,14 @@ pub(super) fn transfer(cluster: &mut Cluster<'_>) -> Result<(), String> {
     let request = |cluster: &Cluster<'_>, leader| (leader, json!({"to": cluster.follower()}));
     let leads =
         |asked: &Step, step: &Step| asked.input["to"] == step.node && step.state().role == Role::Leader;
-    ask(cluster, "transfer", request, "that the node `to` becomes leader", leads).map(drop)
+    ask(cluster, "transfer", request, "the node in `to` to become leader", leads).map(drop)
 }
 
 pub(super) fn step_down(cluster: &mut Cluster<'_>) -> Result<(), String> {
     let follows = |asked: &Step, step: &Step| {
         step.node == asked.node && step.outputs.iter().any(|output| output.role != Role::Leader)
     };
-    ask(cluster, "step_down", |_, leader| (leader, json!({})), "another `role` than leader", follows)
+    ask(cluster, "step_down", |_, leader| (leader, json!({})), "a `role` other than leader", follows)
         .map(drop)
 }
 
@@ -258,7 +255,7 @@ pub(super) fn change_membership(cluster: &mut Cluster<'_>) -> Result<(), String>
         cluster,
         "change_membership",
         |_, leader| (leader, json!({"changes": [{"node": removed, "becomes": "removed"}]})),
-        &format!("a `membership` in which n{removed} is no voter"),
+        &format!("a `membership` in which n{removed} is not a voter"),
         |asked, step| {
             let mut shown = step.outputs.iter().flat_map(|output| &output.membership);
             step.node == asked.node && shown.any(|membership| !membership.voters.contains(&removed))

@@ -99,7 +99,7 @@ pub(super) fn make(system: &ProcessSystem, results: &mut Results, mut observe: i
                 Err(mistake) => CheckResult::Failed(mistake),
             }
         } else {
-            CheckResult::Skipped("no supported number of voters allows it".into())
+            CheckResult::Skipped("not possible with any supported number of voters".into())
         };
         let cause = results.add(check.name, result);
         if blocks {

@@ -73,7 +73,7 @@ fn deadline(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
 }
 
 fn vote(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
-    const REPLACED: &str = r#"a node drops or replaces its vote once the term has a leader. If that is its design, declare "leader_replaces_vote":true in `hello`"#;
+    const REPLACED: &str = r#"a node drops or replaces its vote once the term has a leader. If this is by design, declare "leader_replaces_vote":true in `hello`"#;
     const OMITTED: &str =
         "a node has voted in this term, but its output has no `vote`. Report it in every output or in none";
     let node = |vote: Option<Number>| vote.map(|vote| vote.0).filter(|vote| *vote != 0);
@@ -91,7 +91,7 @@ fn vote(system: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
                 let (before, vote) = (stored.1.filter(|_| stored.0 == term.0), node(*vote));
                 let is_replaced = before.is_some() && vote != before && (vote.is_none() || vote == leader);
                 if is_replaced && vote.is_none() && term.0 == output.term.0 && node(output.vote) == before {
-                    return Some(Failed(step.shows("a `term` record without `vote` erases the stored vote. Repeat it")));
+                    return Some(Failed(step.shows("a `term` record without `vote` erases the stored vote. Include the vote again")));
                 } else if is_replaced && leader.is_some() && !may_replace {
                     return Some(Warning(step.shows(REPLACED)));
                 }
@@ -152,7 +152,7 @@ fn data(_: &ProcessSystem, steps: &[Step]) -> Option<CheckResult> {
                 ));
             } else if is_unknown && warning.is_none() {
                 warning = Some(Warning(step.shows(&format!(
-                    r#"entry {id} has `data` that was not proposed, and is applied as a request. A no-op entry has """#
+                    r#"entry {id} contains `data` that was never proposed, and it is applied as a request. The `data` of a no-op entry must be """#
                 ))));
             }
         }

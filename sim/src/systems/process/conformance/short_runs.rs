@@ -53,7 +53,7 @@ pub(super) fn marks_and_fault_points(system: &ProcessSystem) -> CheckResult {
     run(system, json!({"duration": "2s", "workload": {"clients": 2}, "fault_points": rules}), |run| {
         let never = points.iter().find(|name| !run.report.reached.fault_points_asked.contains_key(*name))?;
         let text = format!(
-            "no output has named {never:?} in `asked`; that is right only if a calm run does not get there"
+            "no output listed {never:?} in `asked`; this is correct only if a calm run never reaches that point"
         );
         Some(CheckResult::Warning(text))
     })

@@ -32,8 +32,7 @@ pub(super) fn of_hello(hello: &Hello) -> CheckResult {
         fields.retain(|key, _| {
             let is_feature = ProcessFeature::deserialize(&Value::from(key.as_str())).is_ok();
             texts.extend(
-                is_feature
-                    .then(|| format!("the key `{key}` is ignored: it belongs into the list `features`")),
+                is_feature.then(|| format!("the key `{key}` is ignored: it belongs in the `features` list")),
             );
             // The version of the system is no attempt at `unique_versions`.
             !is_feature && key != "version"

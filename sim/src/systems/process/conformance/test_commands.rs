@@ -27,7 +27,8 @@ pub(super) fn check(
     let mut warnings = BTreeSet::new();
     if Span::ZERO < suite.earliest {
         warnings.insert(format!(
-            "nothing says when the setup is complete, so they begin at {}. Give each role a command `ready`, or let the role of the tests write `ready` to /proc/seaworthy.",
+            "nothing signals that the setup is complete, so the test commands start at {}. Give each role a `ready` \
+             command, or have the role that runs the tests write `ready` to /proc/seaworthy.",
             suite.earliest
         ));
     }
@@ -61,9 +62,9 @@ pub(super) fn check(
                 CheckResult::Failed(format!("the setup was not complete after {}", run.virtual_time))
             }
             _ if tries.tried == 0 => {
-                CheckResult::Warning("it has not begun, because a driver has not ended".into())
+                CheckResult::Warning("it never started, because a driver did not exit".into())
             }
-            _ => CheckResult::Warning(format!("it has not ended within {}", scenario.liveness.within)),
+            _ => CheckResult::Warning(format!("it did not finish within {}", scenario.liveness.within)),
         };
         report(name, result);
     }

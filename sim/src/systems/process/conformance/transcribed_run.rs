@@ -95,7 +95,7 @@ impl Run {
         });
         let time = Span::micros(first.input["now"].as_u64().unwrap_or(0));
         Some(format!(
-            "two runs of one seed differ on {} at {time}{}",
+            "two runs with the same seed differ on {} at {time}{}",
             self.name_of(first.host),
             String::from_iter(lines)
         ))
@@ -154,7 +154,7 @@ impl Run {
             |(host, to, port)| {
                 let ports = Some(to).filter(|to| tried.insert((*to, port))).map(ports_of)?;
                 let instead = match ports.is_empty() {
-                    true => "no port that other hosts can reach: let it listen on $IP or 0.0.0.0, not on localhost".into(),
+                    true => "no port that other hosts can reach: make it listen on $IP or 0.0.0.0 instead of localhost".into(),
                     false => Vec::from_iter(ports.iter().map(u64::to_string)).join(", "),
                 };
                 let (host, to) = (self.name_of(host), self.name_of(to));

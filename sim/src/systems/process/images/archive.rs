@@ -43,7 +43,7 @@ impl Archive {
     }
 
     fn member(&self, name: &str) -> Result<io::Take<File>> {
-        let (path, missing) = (normal(name.as_ref()), || ImageError::Damaged(format!("it lacks {name}")));
+        let (path, missing) = (normal(name.as_ref()), || ImageError::Damaged(format!("{name} is missing")));
         match self {
             Self::Folder(folder) => {
                 let path = Some(folder.join(path)).filter(|path| path.is_file()).ok_or_else(missing)?;
@@ -65,7 +65,7 @@ impl Archive {
         reader.read_to_end(&mut bytes)?;
         let digest = const_hex::encode(reader.hash.finalize());
         if Path::new(name).file_stem().is_some_and(|stem| stem.len() == digest.len() && *stem != *digest) {
-            return Err(ImageError::Damaged(format!("{name} has a wrong checksum")));
+            return Err(ImageError::Damaged(format!("{name} has the wrong checksum")));
         }
         let value = serde_json::from_slice(&bytes)
             .map_err(|error| ImageError::Damaged(format!("{name}: {error}")))?;
@@ -131,13 +131,13 @@ fn members_of(file: &File) -> Result<BTreeMap<PathBuf, (u64, u64)>> {
     let (mut members, mut links) = (BTreeMap::new(), Vec::new());
     for (count, entry) in tar::Archive::new(Metered::new(file, &left)).entries_with_seek()?.enumerate() {
         let entry = entry
-            .map_err(|_| ImageError::Damaged("it is no whole tar file, plain or with gzip or zstd".into()))?;
+            .map_err(|_| ImageError::Damaged("it is not a complete tar file (plain, gzip or zstd)".into()))?;
         let (path, position) = (normal(&entry.path()?), entry.raw_file_position());
         left.set(METADATA_MAX);
         if BYTES_MAX < length.max(entry.size()) || ENTRIES_MAX <= count {
             return Err(ImageError::TooLarge);
         } else if length < position + entry.size() {
-            return Err(ImageError::Damaged(format!("it ends within {}", path.display())));
+            return Err(ImageError::Damaged(format!("it ends in the middle of {}", path.display())));
         }
         // Docker stores a layer once, even if several images have it.
         match entry.link_name()? {
@@ -196,7 +196,7 @@ impl<R: Read> Read for Metered<'_, R> {
         let count = self.bytes.read(buffer)?;
         let excess = || {
             io::Error::other(format!(
-                "a manifest, a header or padding has more than {} MiB",
+                "a manifest, a header or padding is larger than {} MiB",
                 METADATA_MAX >> 20
             ))
         };

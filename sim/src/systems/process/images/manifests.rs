@@ -82,7 +82,8 @@ pub(super) fn select(archive: &Archive, name: Option<&str>) -> Result<Manifest> 
     let shown = |name| if full_names.contains(short(name)) { name } else { short(name) };
     let names = BTreeSet::from_iter(full_names.iter().copied().map(shown));
     let form = if name.is_some_and(|name| full_names.contains(full(name))) { full } else { short };
-    let names = if names.is_empty() { "none with a name".into() } else { Vec::from_iter(names).join(", ") };
+    let names =
+        if names.is_empty() { "only unnamed images".into() } else { Vec::from_iter(names).join(", ") };
     let (mut fitting, mut platforms) = (BTreeMap::new(), BTreeSet::new());
     for listed in &all {
         if name.is_some_and(|name| listed.names().all(|other| form(other) != form(name))) {
@@ -111,7 +112,7 @@ pub(super) fn select(archive: &Archive, name: Option<&str>) -> Result<Manifest> 
         [&listed.layers, &chosen.rootfs.diff_ids].map(|list| list.clone().unwrap_or_default());
     if members.len() != digests.len() {
         return Err(ImageError::Damaged(
-            "its manifest and its configuration differ in the number of layers".into(),
+            "its manifest and its configuration list different numbers of layers".into(),
         ));
     }
     let config = chosen.config.clone().unwrap_or_default();
@@ -147,7 +148,7 @@ fn list(archive: &Archive) -> Result<Vec<Listed>> {
         }));
     }
     if all.is_empty() {
-        Err(ImageError::Damaged("it lacks the manifest or the configuration of each image".into()))
+        Err(ImageError::Damaged("none of its images has both a manifest and a configuration".into()))
     } else {
         Ok(all)
     }

@@ -25,20 +25,22 @@ const ENTRIES_MAX: usize = 2_000_000;
 /// Each message follows the path of the archive.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum ImageError {
-    #[error("is no saved image: it has neither manifest.json nor index.json")]
+    #[error("is not a saved image: it contains neither manifest.json nor index.json")]
     NoImage,
-    #[error("is damaged, or no saved image: {0}")]
+    #[error("is damaged or is not a saved image: {0}")]
     Damaged(String),
     #[error("is too large: the limits are {} GiB and {ENTRIES_MAX} files", BYTES_MAX >> 30)]
     TooLarge,
-    #[error("has paths that are too deep: they name far more folders than its layers have entries")]
+    #[error(
+        "contains paths that are nested too deeply: they imply far more folders than its layers have entries"
+    )]
     TooDeep,
     /// This and the next one have the names of its images.
-    #[error("has several images: {0}")]
+    #[error("contains several images: {0}")]
     Ambiguous(String),
-    #[error("has no image of this name, but: {0}")]
+    #[error("contains no image with this name; it contains: {0}")]
     UnknownName(String),
-    #[error("has this image only for {0}")]
+    #[error("contains this image only for {0}")]
     Platform(String),
     #[error("cannot be read: {0}")]
     Unreadable(io::Error),
@@ -51,9 +53,11 @@ type Result<T> = std::result::Result<T, ImageError>;
 impl ImageError {
     pub(super) fn remedy(&self) -> &'static str {
         match self {
-            Self::NoImage | Self::Damaged(_) => "save it again, as with `docker save -o images.tar NAME`",
+            Self::NoImage | Self::Damaged(_) => {
+                "save it again, for example with `docker save -o images.tar NAME`"
+            }
             Self::TooLarge | Self::TooDeep => "leave out what the test does not need",
-            Self::Ambiguous(_) | Self::UnknownName(_) => "name one of them in `image`",
+            Self::Ambiguous(_) | Self::UnknownName(_) => "set `image` to one of them",
             Self::Platform(_) if cfg!(all(target_os = "linux", target_arch = "x86_64")) => {
                 "pull or build the image on an x86-64 machine, and save it again"
             }

@@ -70,7 +70,7 @@ impl<'a> Tree<'a> {
             _ if kind.is_pax_global_extensions() => return Ok(()),
             Some(name) => name,
             None if kind.is_dir() => return self.set_attributes(TOP, entry),
-            None => return Err(ImageError::Damaged("its root is no directory".into())),
+            None => return Err(ImageError::Damaged("its root is not a directory".into())),
         };
         if name.starts_with(WHITEOUT) {
             self.white_out(&names, name);
@@ -78,12 +78,12 @@ impl<'a> Tree<'a> {
         }
         let directory = self
             .directory(&names, true)
-            .ok_or_else(|| ImageError::Damaged(format!("{path} is in no directory")))?;
+            .ok_or_else(|| ImageError::Damaged(format!("the parent of {path} is not a directory")))?;
         let old = self.nodes[directory].entries.get(name).map(|(node, _)| *node);
         let node = match kind {
             EntryType::Link => self.linked(&target).ok_or_else(|| {
                 ImageError::Damaged(format!(
-                    "{path} is a hard link to {target}, which is no file of the image"
+                    "{path} is a hard link to {target}, which is not a file in the image"
                 ))
             })?,
             _ if kind.is_dir() || kind.is_file() && path.ends_with('/') => old
@@ -220,7 +220,7 @@ impl<'a> Tree<'a> {
 fn checked(path: &[u8]) -> Result<String> {
     if PATH_MAX < path.len() || path.contains(&0) {
         return Err(ImageError::Damaged(format!(
-            "a path has a null character, or more than {PATH_MAX} bytes"
+            "a path contains a null character or is longer than {PATH_MAX} bytes"
         )));
     }
     Ok(text_of(path))

@@ -106,7 +106,8 @@ fn check_sources_of_volumes(roles: &[Role]) -> Result<(), (Option<usize>, Proble
             let Some(volume) = &mount.volume else { continue };
             let (first_role, source) = *sources.entry(volume).or_insert((&role.name, &mount.source));
             if *source != mount.source {
-                let message = format!("the volume {volume:?} has another `source` in the role {first_role}");
+                let message =
+                    format!("the volume {volume:?} has a different `source` in the role {first_role}");
                 let help = "give each mount of the volume the same `source`, or none";
                 return Err((Some(position), Problem::new("mounts", message, help)));
             }
@@ -135,8 +136,8 @@ fn check_start(start: Option<&CommandLine>, container: &Container) -> Result<(),
         Some(line) if line.is_empty() => Err(Problem::with_example("start", "`start` is empty")),
         Some(_) if container.entrypoint.is_some() || container.command.is_some() => Err(Problem::new(
             "start",
-            "`start` takes the place of `entrypoint` and `command`",
-            "remove it, or remove those",
+            "`start` cannot be combined with `entrypoint` or `command`",
+            "remove either `start`, or `entrypoint` and `command`",
         )),
         _ => Ok(()),
     }
@@ -203,7 +204,7 @@ impl Files<'_> {
         } else if container.image.is_some() {
             return Err(Problem::new(
                 "image",
-                "`image` needs a `root` that is a saved image",
+                "`image` requires `root` to be a saved image",
                 format!("save it with `docker save`, and write: {}", example("root")),
             ));
         }
@@ -224,9 +225,8 @@ impl Files<'_> {
             (None, None) => return Ok(None),
         };
         if !path.is_dir() && !path.is_file() {
-            let help =
-                "name a folder or a saved image, relative to this file. `docker save -o FILE NAME` saves one";
-            return Err(Problem::new("root", format!("{} is no folder and no file", path.display()), help));
+            let help = "specify a folder or a saved image, relative to this file. To save an image, run `docker save -o FILE NAME`";
+            return Err(Problem::new("root", format!("{} is not a file or folder", path.display()), help));
         }
         self.images.unpacked(&path, container.image.as_deref()).map_err(|error| {
             let key = if matches!(error, ImageError::UnknownName(_)) { "image" } else { "root" };
@@ -248,22 +248,23 @@ impl Files<'_> {
             {
                 "needs an absolute `target` below /, without `..`".into()
             } else if target == Path::new("/dev") || target.starts_with("/proc") {
-                "would cover files that the host needs".into()
+                "would hide files that the host needs".into()
             } else if kinds.into_iter().filter(|is_set| *is_set).count() != 1 {
                 "needs exactly one of `source`, `volume`, `tmpfs` and `file`, or else a `volume` with its `source`".into()
             } else if mount.per_node && mount.volume.is_none() {
-                "has `per_node`, which is only for a `volume`".into()
+                "sets `per_node`, which applies only to a `volume`".into()
             } else if earlier.iter().any(|other| Path::new(&other.target) == target) {
-                "has the `target` of another one".into()
+                "has the same `target` as another mount".into()
             } else if mount.volume.is_some() && earlier.iter().any(|other| other.volume == mount.volume) {
-                "has the `volume` of another one".into()
+                "has the same `volume` as another mount".into()
             } else if mount.volume.as_ref().is_some_and(|name| name.contains('/') || 200 < name.len()) {
-                "needs a `volume` of up to 200 bytes without a slash; a path is a `source`".into()
+                "needs a `volume` name of at most 200 bytes with no slashes; to mount a path, use `source`"
+                    .into()
             } else if MOUNTS_MAX <= earlier.len() {
-                format!("is one more than the limit of {MOUNTS_MAX}")
+                format!("exceeds the limit of {MOUNTS_MAX} mounts")
             } else {
                 format!(
-                    "shows {}, which is no folder and no file",
+                    "refers to {}, which is not a file or folder",
                     source.filter(|path| !path.is_dir() && !path.is_file())?.display()
                 )
             },
@@ -277,6 +278,6 @@ impl Problem {
     }
 
     fn with_example(key: &'static str, message: impl Into<String>) -> Self {
-        Self::new(key, message, format!("write it as in: {}", example(key)))
+        Self::new(key, message, format!("for example: {}", example(key)))
     }
 }

@@ -23,7 +23,7 @@ pub(super) fn convert(document: &DeTable<'_>) -> Result<Value, Vec<Mistake>> {
 
 /// The remedy for a key of the top level in a table. In TOML, all keys below a header belong to its table.
 pub(super) fn move_up(key: &str) -> String {
-    format!("move `{key}` above the first header in brackets")
+    format!("move `{key}` above the first table header")
 }
 
 struct Converter {
@@ -46,7 +46,7 @@ impl Converter {
         let kinds = schema["type"].as_array().map_or(std::slice::from_ref(&schema["type"]), Vec::as_slice);
         if !kinds.iter().any(|allowed| allowed == kind || allowed.is_null()) {
             let expected = in_words(kinds[0].as_str().unwrap_or_default());
-            return self.wrong(span, path, &format!("has {} where it needs {expected}", in_words(kind)));
+            return self.wrong(span, path, &format!("expects {expected} here, not {}", in_words(kind)));
         }
         let is_short = |length: usize, key: &str| (length as u64) < schema[key].as_u64().unwrap_or(0);
         match value.get_ref() {
@@ -72,7 +72,7 @@ impl Converter {
                 }
             }
             DeValue::Float(_) | DeValue::Datetime(_) => {
-                self.wrong(span, path, &format!("cannot have {}", in_words(kind)))
+                self.wrong(span, path, &format!("cannot contain {}", in_words(kind)))
             }
         }
     }
@@ -85,18 +85,18 @@ impl Converter {
             return Value::Null;
         }
         match schema["format"].as_str() {
-            _ if text.contains('\0') => self.wrong(span, path, "has a null character"),
+            _ if text.contains('\0') => self.wrong(span, path, "contains a null character"),
             Some("time") => match microseconds(text) {
                 Some(time) => time.into(),
                 None => self.wrong(
                     span,
                     path,
-                    "needs a time of up to an hour: a whole number above 0 with us, ms, s or min",
+                    "needs a duration of at most an hour: a whole number above 0, followed by us, ms, s or min",
                 ),
             },
             Some("date") => match start_of_run_on(text) {
                 Some(time) => time.into(),
-                None => self.wrong(span, path, "needs a day from 1971 to 2099, as year-month-day"),
+                None => self.wrong(span, path, "needs a date from 1971 to 2099, written as year-month-day"),
             },
             Some("json-pointer") if !text.is_empty() && !text.starts_with('/') => {
                 self.wrong(span, path, "needs a JSON Pointer, which has `/` before each name or position")
@@ -129,18 +129,15 @@ impl Converter {
                 misspelled.extend(right_spelling(name, &known));
                 let help = match right_spelling(name, &known) {
                     _ if ["tls", "ssl", "https"].iter().any(|start| name.starts_with(start)) => {
-                        "requests do not support TLS; switch it off in the server, or use commands or a `client`".into()
+                        "requests do not support TLS; disable it in the server, or use commands or a `client`"
+                            .into()
                     }
                     _ if name == "value" && known.contains(&"answer") => "write `answer`".into(),
                     _ if is_of_top => move_up(name),
                     Some(right) => format!("write `{right}`"),
                     None => format!("the keys are: {}", known.join(", ")),
                 };
-                self.mistakes.push(Mistake::at(
-                    key.span(),
-                    format!("there is no key `{}`", below(name)),
-                    help,
-                ));
+                self.mistakes.push(Mistake::at(key.span(), format!("unknown key `{}`", below(name)), help));
             } else {
                 fields.insert(name.to_owned(), self.value(value, of_value, &below(name)));
             }
@@ -154,7 +151,7 @@ impl Converter {
     }
 
     fn wrong(&mut self, span: Range<usize>, path: &str, how: &str) -> Value {
-        let help = format!("write it as in: {}", example(path));
+        let help = format!("for example: {}", example(path));
         self.mistakes.push(Mistake::at(span, format!("`{path}` {how}"), help));
         Value::Null
     }

@@ -23,8 +23,8 @@ impl<'a> Document<'a> {
     /// `path` is the real path of the file.
     pub(super) fn parse(text: &'a str, path: &Path) -> Result<Self, Vec<Mistake>> {
         let table = DeTable::parse(text).map(Spanned::into_inner).map_err(|error| {
-            let help = "the file is TOML: write each command in quotes, as in start = 'my-server --dir \"$HOME\"', or between ''' \
-                        if it has several lines";
+            let help = "the file must be valid TOML: put each command in quotes, such as start = 'my-server --dir \
+                        \"$HOME\"', or between ''' if it spans several lines";
             vec![Mistake::at(error.span().unwrap_or(0..0), error.message(), help)]
         })?;
         let mut keys = Keys::deserialize(convert(&table)?).expect("the schema has checked the types");

@@ -140,7 +140,7 @@ impl SystemFile {
             let mut detail = error.detail;
             if OWN_PROGRAM.get().is_none() && evidence.exit_code != Some(EXPLAINED_FAILURE.into()) {
                 detail +=
-                    "\nThe host is the program `seaworthy`. Install it, or name it in the variable SEAWORTHY";
+                    "\nThe `seaworthy` program acts as the host. Install it, or set the SEAWORTHY variable to its path";
             }
             FileError::NoHost { path: self.path.clone(), detail }
         })?;

@@ -55,7 +55,8 @@ pub(super) fn check(document: &Document<'_>) -> Findings {
     let mut checker =
         Checker { document, findings: Findings::default(), given: Vec::new(), used: BTreeSet::new() };
     if requests.is_empty() && document.has("connection") {
-        let help = "remove it, or write an operation as a request, as in: read.http = \"GET /keys/$KEY\"";
+        let help =
+            "remove it, or write an operation as a request, for example: read.http = \"GET /keys/$KEY\"";
         checker.at_key(&["connection"], "`connection` is only for requests, and the file has none", help);
     }
     checker.headers(&["connection", "headers"], &host.connection.headers);
@@ -79,7 +80,7 @@ impl Checker<'_> {
             _ => (path[0], Default::default()),
         };
         if name == "subscribe" && keys.host.has_workloads {
-            let help = "write a command that runs on, and prints a line for each entry";
+            let help = "write a command that keeps running and prints a line for each entry";
             return self.at_key(path, "`subscribe` cannot be a request", help);
         }
         let is_of_user = path[0] == "operations" && keys.host.has_own_operations();
@@ -87,8 +88,8 @@ impl Checker<'_> {
             let is_allowed =
                 if is_of_user { ["missing", "equals"].contains(&key) } else { owners.contains(&name) };
             if !is_allowed && self.document.has_path(&below(path, key)) {
-                let help = format!("remove it; it is for: {}", owners.join(", "));
-                self.at_key(&below(path, key), format!("`{name}` has no use for `{key}`"), help);
+                let help = format!("remove it; it applies only to: {}", owners.join(", "));
+                self.at_key(&below(path, key), format!("`{key}` does not apply to `{name}`"), help);
             }
         }
         self.given = fields;
@@ -104,7 +105,7 @@ impl Checker<'_> {
             let help = format!("write `{}` in both", protocol.key());
             self.at_key(
                 &below(path, "if_missing"),
-                "`if_missing` has another protocol than its request",
+                "`if_missing` uses a different protocol than its request",
                 help,
             );
         }
@@ -130,19 +131,25 @@ impl Checker<'_> {
                 (Some(_), false) => {
                     let help = match protocol {
                         Protocol::Http => {
-                            "remove it, and send the whole list, as in: json = '{\"accesses\": $ACCESSES}'"
+                            "remove it, and send the whole list, for example: json = '{\"accesses\": $ACCESSES}'"
                         }
                         Protocol::Redis => "write: redis = \"MULTI; $ACCESSES; EXEC\"",
                         Protocol::Postgresql => "write: postgresql = \"begin; $ACCESSES; commit\"",
                     };
-                    self.at_key(&own, format!("`{key}` needs `$ACCESSES` as a statement of its own"), help);
+                    self.at_key(
+                        &own,
+                        format!("`{key}` requires `$ACCESSES` to be a separate statement"),
+                        help,
+                    );
                 }
                 (Some(Err(message)), true) => {
                     self.at_value(&own, message, "`seaworthy explain requests` describes statements")
                 }
-                (Some(Ok(statements)), true) if key == "read" && 1 < statements.len() => {
-                    self.at_value(&own, "`read` has several statements", "write one, which returns the list")
-                }
+                (Some(Ok(statements)), true) if key == "read" && 1 < statements.len() => self.at_value(
+                    &own,
+                    "`read` contains more than one statement",
+                    "write a single statement that returns the list",
+                ),
                 (Some(Ok(statements)), true) => {
                     self.statements(path, key, &statements);
                     self.unused(&own, &required);
@@ -153,7 +160,7 @@ impl Checker<'_> {
 
     fn message(&mut self, path: &[&str], message: &Message) -> Option<(Protocol, Vec<Statement>)> {
         let [(protocol, _)] = Vec::from_iter(message.texts())[..] else {
-            let help = "write it as in: { http = \"GET /keys/$KEY\" }";
+            let help = "for example: { http = \"GET /keys/$KEY\" }";
             self.at_key(path, "a request needs exactly one of `http`, `redis` and `postgresql`", help);
             return None;
         };
@@ -176,7 +183,7 @@ impl Checker<'_> {
                 Some((protocol, statements))
             }
             Err(SyntaxError { key, message }) => {
-                let help = format!("write it as in: {}", example(&format!("leads.{key}")));
+                let help = format!("for example: {}", example(&format!("leads.{key}")));
                 self.at_value(&self.own_or_shared(path, &[key]), message, help);
                 None
             }
@@ -213,11 +220,10 @@ impl Checker<'_> {
             (Body::Json, Err(error)) => self.at_value(
                 path,
                 format!("this is not JSON: {error}"),
-                "write it as in: json = '{\"value\": \"$VALUE\"}'",
+                "for example: json = '{\"value\": \"$VALUE\"}'",
             ),
-            (Body::Text, Ok(Value::Object(_) | Value::Array(_))) if template.literal().is_none() => {
-                self.at_key(path, "this is JSON, and `body` does not escape its variables", "write `json`")
-            }
+            (Body::Text, Ok(Value::Object(_) | Value::Array(_))) if template.literal().is_none() => self
+                .at_key(path, "this is JSON, but `body` does not escape its variables", "use `json` instead"),
             _ => {}
         }
     }
@@ -228,13 +234,17 @@ impl Checker<'_> {
             if name.is_empty() || !name.bytes().all(|byte| byte.is_ascii_graphic() && byte != b':') {
                 self.at_key(
                     &path,
-                    format!("{name:?} is no name for a header"),
+                    format!("{name:?} is not a valid header name"),
                     "use letters, digits and hyphens",
                 );
             } else if ["content-length", "transfer-encoding"].contains(&name.to_lowercase().as_str()) {
-                self.at_key(&path, "Seaworthy states the length of a body itself", "remove this header");
+                self.at_key(
+                    &path,
+                    "Seaworthy sets the length of the body automatically",
+                    "remove this header",
+                );
             } else if value.contains(['\r', '\n']) {
-                self.at_value(&path, "this header has a line break", "write one line");
+                self.at_value(&path, "this header contains a line break", "write it on one line");
             }
         }
     }
@@ -246,7 +256,10 @@ impl Checker<'_> {
             if self.used.insert(name.to_owned()) && !known.contains(&name) {
                 let help = match right_spelling(name, &known) {
                     Some(meant) => format!("write `${meant}`"),
-                    None => format!("`${{$}}` is a dollar sign. This request has: {}", known.join(", ")),
+                    None => format!(
+                        "write `${{$}}` for a literal dollar sign. Available variables: {}",
+                        known.join(", ")
+                    ),
                 };
                 self.at_value(path, format!("this request has no variable `${name}`"), help);
             }

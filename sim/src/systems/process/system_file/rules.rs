@@ -67,19 +67,19 @@ impl Rules<'_> {
             self.add(
                 self.item("roles", position),
                 message,
-                "give it a `start`, or give one to the whole file",
+                "add `start` to the role, or at the top level of the file",
             );
         }
         if !self.commands.tests_itself()
             && self.keys.hello.cluster_sizes.is_none()
             && services::fixed_size(self.commands).is_none()
         {
-            self.missing("cluster_sizes", ": it lists the numbers of nodes with which the system works");
+            self.missing("cluster_sizes", ": it lists the cluster sizes that the system supports");
         }
         self.needs("recovery_time", "max_nodes_down");
         match (guarantee, value) {
             (Some(Guarantee::Convergence), None) => {
-                self.missing("value", ": it prints what must become equal on all nodes")
+                self.missing("value", ": it prints the value that all nodes must converge on")
             }
             (Some(Guarantee::Convergence), Some(_)) | (_, None) => {}
             (_, Some(_)) => self.add(
@@ -125,7 +125,7 @@ impl Rules<'_> {
         if self.commands.guarantee == Some(Guarantee::None) {
             self.add(
                 self.key("guarantee"),
-                "the answers of `workloads` are always judged",
+                "the answers to `workloads` are always checked",
                 "remove `guarantee`",
             );
         }
@@ -134,7 +134,7 @@ impl Rules<'_> {
         }
         if Some(VALUE_SIZE_MAX) < self.keys.server.max_value_size && starts_processes(self.commands) {
             let help = format!("write at most {VALUE_SIZE_MAX}, or use a `client`");
-            self.add(self.key("max_value_size"), "a variable cannot hold so long a value", help);
+            self.add(self.key("max_value_size"), "a value this long does not fit in a variable", help);
         }
         let (declared, all) = (declared(&self.keys.workloads, self.commands), operation_names());
         let misspelled = operations.keys().filter(|name| operation_named(name).is_none());
@@ -146,7 +146,7 @@ impl Rules<'_> {
             if is_needed && !operations.contains_key(*name) && !meant.contains(name) {
                 let message = format!("the workload `{workload}` needs a command for `{name}`");
                 let help =
-                    format!("add it to `operations`, as in: {name} = '{}'", example_command(operation));
+                    format!("add it to `operations`, for example: {name} = '{}'", example_command(operation));
                 self.add(self.key("operations"), message, help);
             }
         }
@@ -155,16 +155,16 @@ impl Rules<'_> {
     fn operations_of_workloads(&mut self) {
         let (declared, all) = (declared(&self.keys.workloads, self.commands), operation_names());
         for name in self.commands.operations.keys() {
-            let unknown = format!("there is no operation `{name}`");
+            let unknown = format!("unknown operation `{name}`");
             let (message, help) = match operation_named(name).map(|operation| operation.workload.name()) {
                 Some(workload) if declared.contains_key(&workload) => continue,
                 Some(workload) => (
-                    format!("`{name}` belongs to the workload `{workload}`, which the file does not name"),
+                    format!("`{name}` belongs to the workload `{workload}`, which the file does not declare"),
                     format!("add `{workload}` to `workloads`, or remove `{name}`"),
                 ),
                 None if name == "receive" => (
-                    "`receive` has no command".into(),
-                    "remove it: `subscribe` runs on, and prints a line for each entry".into(),
+                    "`receive` does not take a command".into(),
+                    "remove it: `subscribe` keeps running and prints a line for each entry".into(),
                 ),
                 None if is_of_top(name) => (unknown, move_up(name)),
                 None if let Some(right) = right_spelling(name, &all) => (unknown, format!("write `{right}`")),
@@ -175,7 +175,7 @@ impl Rules<'_> {
     }
 
     fn assertions(&mut self) {
-        const NO_NAME: &str = "this is no name for an assertion";
+        const NO_NAME: &str = "this is not a valid assertion name";
         for (position, name) in self.keys.assertions.iter().enumerate() {
             if !is_name(name) {
                 self.add(self.item("assertions", position), NO_NAME, NAME_RULE);
@@ -186,7 +186,7 @@ impl Rules<'_> {
             if !is_name(name) {
                 self.add(span, NO_NAME, NAME_RULE);
             } else if text.contains('\n') {
-                self.add(span, "this text has a line break", "write a part of one line");
+                self.add(span, "this text contains a line break", "use text from a single line");
             }
         }
         for (position, path) in self.commands.log_files.iter().flatten().enumerate() {
@@ -206,10 +206,10 @@ impl Rules<'_> {
         let unknown = |name: &str| match right_spelling(name, &built_in) {
             Some(right) => format!("write `{right}`"),
             None if *guarantee == Some(Guarantee::Convergence) => {
-                format!("describe it, as in: {}", as_table(name))
+                format!("describe it, for example: {}", as_table(name))
             }
             None if let Some(operation) = operation_named(name) => {
-                format!("name its workload, as in: workloads = [{:?}]", operation.workload.name())
+                format!("declare its workload, for example: workloads = [{:?}]", operation.workload.name())
             }
             None => format!(
                 "the operations of a linearizable system are: {}. For others, add: guarantee = \"none\"",
@@ -222,7 +222,7 @@ impl Rules<'_> {
             if command.is_string() && !has_any_names && !built_in.contains(&name.as_str()) {
                 self.add(
                     self.item("commands", position),
-                    format!("there is no operation `{name}`"),
+                    format!("unknown operation `{name}`"),
                     unknown(name),
                 );
             } else if !operations.is_empty() && !operations.contains_key(name) {
@@ -239,7 +239,7 @@ impl Rules<'_> {
                 true => move_up(name),
                 false => unknown(name),
             };
-            self.add(self.inner_key("operations", name), format!("there is no operation `{name}`"), help);
+            self.add(self.inner_key("operations", name), format!("unknown operation `{name}`"), help);
         }
     }
 
@@ -249,7 +249,7 @@ impl Rules<'_> {
             if name.is_empty() || name.contains(['=', '\0']) {
                 self.add(
                     span,
-                    format!("{name:?} is no name for a variable"),
+                    format!("{name:?} is not a valid variable name"),
                     "use letters, digits and underscores",
                 );
             }
@@ -262,11 +262,11 @@ impl Rules<'_> {
         ];
         for (table, names) in tables {
             for name in names.into_iter().filter(|name| RESERVED_NAMES.split(' ').any(|key| key == *name)) {
-                let message = format!("`{name}` is a key of the whole file, but stands in `{table}`");
+                let message = format!("`{name}` is a top-level key, but appears in `{table}`");
                 self.add(
                     self.inner_key(table, name),
                     message,
-                    "move it above the first header in brackets, or rename it",
+                    "move it above the first table header, or rename it",
                 );
             }
         }
@@ -279,14 +279,14 @@ impl Rules<'_> {
             let is_given =
                 [OF_ALL, OF_NODES].iter().any(|names| names.split_whitespace().any(|it| it == name));
             let (message, help) = if !is_name {
-                (format!("{name:?} is no name for a variable"), "use letters, digits and underscores")
+                (format!("{name:?} is not a valid variable name"), "use letters, digits and underscores")
             } else if self.commands.variables.contains_key(name) {
                 (format!("`{name}` is both in `variables` and in `settings`"), "remove it from `variables`")
             } else if is_given {
                 (format!("`{name}` is a variable that Seaworthy or the shell sets"), "choose another name")
             } else if is_of_top(name) {
-                let help = "move it above the first header in brackets, or rename it";
-                (format!("`{name}` is a key of the whole file, but stands in `settings`"), help)
+                let help = "move it above the first table header, or rename it";
+                (format!("`{name}` is a top-level key, but appears in `settings`"), help)
             } else {
                 continue;
             };
@@ -300,7 +300,7 @@ impl Rules<'_> {
         for (position, name) in self.commands.unsupported_faults.iter().enumerate() {
             if !faults.contains(&name.as_str()) {
                 let (span, help) = (self.item("unsupported_faults", position), faults.join(", "));
-                self.add(span, format!("there is no fault `{name}`"), format!("write one of {help}"));
+                self.add(span, format!("unknown fault `{name}`"), format!("write one of {help}"));
             }
         }
         for (position, name) in self.keys.hello.unchecked.iter().flatten().enumerate() {
@@ -321,7 +321,7 @@ impl Rules<'_> {
     }
 
     fn missing(&mut self, key: &str, purpose: &str) {
-        self.add(0..0, format!("`{key}` is missing{purpose}"), format!("write it as in: {}", example(key)));
+        self.add(0..0, format!("`{key}` is missing{purpose}"), format!("for example: {}", example(key)));
     }
 
     fn add(&mut self, span: Range<usize>, message: impl Into<String>, help: impl Into<String>) {

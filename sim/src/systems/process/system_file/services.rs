@@ -83,7 +83,7 @@ pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
         mistakes.push(Mistake::at(document.key(&["cluster_sizes"]), message, help));
     }
     if let Some(size) = fixed_size(host).filter(|size| MAX_NODES < *size) {
-        let help = format!("a cluster has at most {MAX_NODES}");
+        let help = format!("a cluster can have at most {MAX_NODES}");
         mistakes.push(Mistake::at(document.key(&["roles"]), format!("the roles have {size} nodes"), help));
     }
     mistakes
@@ -100,7 +100,7 @@ struct RoleRules<'a> {
 impl RoleRules<'_> {
     fn count(&mut self) {
         if self.role.count.is_none() && self.position + 1 < self.host.roles.len() {
-            self.add(&["name"], "only the last role may lack a `count`", "add: count = 1");
+            self.add(&["name"], "only the last role may omit `count`", "add: count = 1");
         }
     }
 
@@ -120,15 +120,15 @@ impl RoleRules<'_> {
             };
             if most < name.len() || !name.split('.').all(is_label) {
                 let help = format!(
-                    "write up to {most} letters, digits, `-`, `_` and dots, with 1 to 63 between two dots"
+                    "use up to {most} letters, digits, `-`, `_` and dots, with 1 to 63 characters between dots"
                 );
-                self.add(&[key], format!("{name:?} is no name for a host"), help);
+                self.add(&[key], format!("{name:?} is not a valid host name"), help);
             }
         }
         for name in variables.keys().filter(|name| name.is_empty() || name.contains(['=', '\0'])) {
             self.add(
                 &["variables", name],
-                format!("{name:?} is no name for a variable"),
+                format!("{name:?} is not a valid variable name"),
                 "use letters, digits and underscores",
             );
         }
@@ -140,14 +140,14 @@ impl RoleRules<'_> {
         let owner = earlier.iter().find(|other| other.service.address == Some(address)).map(|it| &it.name);
         let (message, help) = match (address.octets(), owner) {
             _ if self.role.count != Some(1) => {
-                ("an `address` is for a single node".into(), "write: count = 1")
+                ("`address` requires a role with exactly one node".into(), "write: count = 1")
             }
             ([0 | 127 | 224.., ..] | [.., 255, 255], _) => {
-                (format!("no host can have the address {address}"), "write one such as 10.20.20.2")
+                (format!("no host can have the address {address}"), "use an address such as 10.20.20.2")
             }
             (_, Some(other)) => (
-                format!("the role {other:?} has the address {address} too"),
-                "give one of them another `address`",
+                format!("the role {other:?} already has the address {address}"),
+                "give one of them a different `address`",
             ),
             (_, None) => return,
         };
@@ -163,12 +163,12 @@ impl RoleRules<'_> {
                 (true, _) => {}
                 (false, true) => self.add(
                     &path,
-                    format!("`{name}` cannot be ruled out for one role"),
-                    "move it to `unsupported_faults` of the whole file",
+                    format!("`{name}` cannot be ruled out for a single role"),
+                    "move it to the top-level `unsupported_faults`",
                 ),
                 (false, false) => self.add(
                     &path,
-                    format!("there is no fault `{name}`"),
+                    format!("unknown fault `{name}`"),
                     format!("write one of {}", known.join(", ")),
                 ),
             }
@@ -189,14 +189,14 @@ impl RoleRules<'_> {
             let (message, help) = match milestone {
                 _ if awaited_roles(self.host, other).contains(self.role.name.as_str()) => (
                     format!("the role {:?} waits for itself through {name:?}", self.role.name),
-                    "remove one `after` of that circle",
+                    "remove one `after` to break the cycle",
                 ),
                 Milestone::Finished if !other.service.job => {
-                    (format!("the role {name:?} never finishes"), "give it: job = true")
+                    (format!("the role {name:?} never finishes"), "add to that role: job = true")
                 }
                 Milestone::Ready if self.host.ready_of(Some(other)).is_none() => (
-                    format!("nothing tells when the role {name:?} is ready"),
-                    "give it a `ready`, or write \"started\"",
+                    format!("there is no way to tell when the role {name:?} is ready"),
+                    "give it a `ready` command, or write \"started\"",
                 ),
                 _ => continue,
             };
@@ -210,11 +210,15 @@ impl RoleRules<'_> {
             let (key, message, help) = if hook.command.is_empty() {
                 ("command", "`command` is empty", "write a script, or a program with its arguments")
             } else if hook.working_dir.as_ref().is_some_and(|path| !path.starts_with('/')) {
-                ("working_dir", "this path is not absolute", "begin it with /")
+                ("working_dir", "this path is not absolute", "start it with /")
             } else if hook.user.is_some() && !self.role.container.is_writable() {
                 ("user", "the nodes of this role have only one user", "give the role a `user` or an image")
             } else if hook.variables.keys().any(is_no_name) {
-                ("variables", "one of these is no name for a variable", "use letters, digits and underscores")
+                (
+                    "variables",
+                    "one of these is not a valid variable name",
+                    "use letters, digits and underscores",
+                )
             } else {
                 continue;
             };
@@ -227,12 +231,15 @@ impl RoleRules<'_> {
         let earlier = self.host.roles[..self.position].iter().find(|other| other.service.has_suite());
         let (message, help) = match earlier {
             _ if !service.has_suite() => return,
-            Some(other) => {
-                (format!("the role {:?} has a `suite` too", other.name), "let one command run both suites")
+            Some(other) => (
+                format!("the role {:?} already has a `suite`", other.name),
+                "run both suites from one command",
+            ),
+            None if service.job => {
+                ("a job exits, so it cannot run a suite repeatedly".into(), "remove `job`")
             }
-            None if service.job => ("a job ends, so it cannot run a suite again".into(), "remove `job`"),
             None if self.role.count != Some(1) => {
-                ("a `suite` is for a single node".into(), "write: count = 1")
+                ("`suite` requires a role with exactly one node".into(), "write: count = 1")
             }
             None => return,
         };

@@ -135,7 +135,7 @@ fn a_declaration_that_the_simulator_refuses_is_marked_at_its_key_or_its_item() {
     for (line, expected) in [
         (
             "unsupported_faults = ['stall', 'crash', 'reboot']",
-            "['reboot'] there is no fault `reboot`; write one of",
+            "['reboot'] unknown fault `reboot`; write one of",
         ),
         ("unchecked = ['liveness', 'reboot']", "['reboot'] "),
         ("unchecked = ['liveness.reboot']", "['liveness.reboot'] there is no rule"),
@@ -174,33 +174,33 @@ fn a_declaration_that_the_simulator_refuses_is_marked_at_its_key_or_its_item() {
 #[test]
 fn a_mistake_has_its_place_and_a_remedy() {
     for (from, to, expected) in [
-        ("start", "strat", "[strat] there is no key `strat`; write `start`"),
-        ("name", "nmae", "[nmae] there is no key `nmae`; write `name`"),
+        ("start", "strat", "[strat] unknown key `strat`; write `start`"),
+        ("name", "nmae", "[nmae] unknown key `nmae`; write `name`"),
         (
             "[1]",
             "3",
-            "[3] `cluster_sizes` has a whole number where it needs a list; write it as in: cluster_sizes = [3]",
+            "[3] `cluster_sizes` expects a list here, not a whole number; for example: cluster_sizes = [3]",
         ),
         ("[1]", "[0]", "[0] `cluster_sizes` takes numbers from 1 to 15"),
         ("[1]", "[99999999999999999999]", "[99999999999999999999] `cluster_sizes` takes numbers"),
         ("cluster_sizes = [1]", "", "[] `cluster_sizes` is missing"),
         ("\"redis-server --dir /data\"", "' '", "[' '] `start` is empty"),
-        ("\"redis-server --dir /data\"", "\"a\\u0000\"", "[\"a\\u0000\"] `start` has a null character"),
+        ("\"redis-server --dir /data\"", "\"a\\u0000\"", "[\"a\\u0000\"] `start` contains a null character"),
         ("\"redis-server --dir /data\"", "redis-server", "[redis-server] string values must be quoted"),
-        ("write =", "wirte =", "[wirte] there is no operation `wirte`; write `write`"),
-        ("write =", "leads =", "[leads] there is no operation `leads`; move `leads` above the first header"),
+        ("write =", "wirte =", "[wirte] unknown operation `wirte`; write `write`"),
+        (
+            "write =",
+            "leads =",
+            "[leads] unknown operation `leads`; move `leads` above the first table header",
+        ),
         (
             "write =",
             "supervised = true\nwrite =",
-            "[supervised] there is no key `operations.supervised`; move `supervised`",
+            "[supervised] unknown key `operations.supervised`; move `supervised`",
         ),
-        (
-            "[operations]",
-            "[variables]\nleads = 'x'\n[operations]",
-            "[leads] `leads` is a key of the whole file",
-        ),
+        ("[operations]", "[variables]\nleads = 'x'\n[operations]", "[leads] `leads` is a top-level key"),
         ("start", "client = 'x'\nstart", "[client] the file has both `client` and `operations`; remove one"),
-        ("start", "client_timeout = '5'\nstart", "['5'] `client_timeout` needs a time"),
+        ("start", "client_timeout = '5'\nstart", "['5'] `client_timeout` needs a duration"),
         ("start", "commands = ['read', 'cas']\nstart", "['cas'] no command performs `cas`"),
         ("start", "guarantee = 'convergence'\nstart", "[] `value` is missing"),
         (
@@ -211,19 +211,19 @@ fn a_mistake_has_its_place_and_a_remedy() {
         (
             "write =",
             "delete = 'x'\nwrite =",
-            "[delete] there is no operation `delete`; name its workload, as in: workloads =",
+            "[delete] unknown operation `delete`; declare its workload, for example: workloads =",
         ),
         ("start", "max_value_size = 0\nstart", "[max_value_size] `max_value_size` needs `workloads`"),
         ("start", "members.add = 'x'\nstart", "[members] `members.remove` is missing"),
-        ("start", "assertions = ['']\nstart", "[''] this is no name for an assertion; a name is one line"),
-        ("start", "forbidden_lines.a = \"a\\nb\"\nstart", "[a] this text has a line break"),
+        ("start", "assertions = ['']\nstart", "[''] this is not a valid assertion name; a name is one line"),
+        ("start", "forbidden_lines.a = \"a\\nb\"\nstart", "[a] this text contains a line break"),
         ("start", "log_files = ['*.txt']\nstart", "[log_files] `log_files` needs `forbidden_lines`"),
         (
             "start",
             "forbidden_lines.a = 'a'\nlog_files = ['log']\nstart",
             "['log'] this path is not absolute; write \"/data/log\"",
         ),
-        ("start", "root = 'no such folder'\nstart", "[root] /no such folder is no folder and no file"),
+        ("start", "root = 'no such folder'\nstart", "[root] /no such folder is not a file or folder"),
         (
             "start = \"redis-server --dir /data\"",
             "roles = [{ name = 'a' }]",
@@ -244,24 +244,24 @@ fn a_mistake_in_the_workloads_has_its_place_and_a_remedy() {
             "'registers'",
             "['registers'] `workloads` cannot be \"registers\"; write one of: register,",
         ),
-        ("['register']", "{ register.stale = true }", "[stale] there is no key `workloads.register.stale`"),
+        ("['register']", "{ register.stale = true }", "[stale] unknown key `workloads.register.stale`"),
         (
             "write =",
             "delete =",
-            "[operations] the workload `register` needs a command for `write`; add it to `operations`, as in: write = 'my",
+            "[operations] the workload `register` needs a command for `write`; add it to `operations`, for example: write = 'my",
         ),
-        ("write =", "wirte =", "[wirte] there is no operation `wirte`; write `write`"),
+        ("write =", "wirte =", "[wirte] unknown operation `wirte`; write `write`"),
         (
             "write =",
             "add = 'x'\nwrite =",
             "[add] `add` belongs to the workload `counter`, which the file does not",
         ),
-        ("write =", "receive = 'x'\nwrite =", "[receive] `receive` has no command; remove it"),
+        ("write =", "receive = 'x'\nwrite =", "[receive] `receive` does not take a command; remove it"),
         ("start", "commands = ['read']\nstart", "[commands] the file has both `workloads` and `commands`"),
         (
             "start",
             "max_value_size = 200000\nstart",
-            "[max_value_size] a variable cannot hold so long a value",
+            "[max_value_size] a value this long does not fit in a variable",
         ),
         (&REDIS[REDIS.find("[operations]").unwrap()..], "", "[workloads] this `workloads` needs clients"),
     ] {
@@ -293,7 +293,7 @@ fn a_regular_expression_is_warned_of_and_the_line_of_a_log_is_not() {
     ] {
         let found = of_line(text);
         assert!(
-            found.len() == 1 && found[0].starts_with(&format!("['{text}'] this is no regular")),
+            found.len() == 1 && found[0].starts_with(&format!("['{text}'] this is not a regular")),
             "{found:?}"
         );
     }
@@ -345,8 +345,8 @@ fn a_shell_script_with_crlf_is_warned_of() {
         std::fs::write(folder.path().join(name), text).unwrap();
     }
     let of = |start: &str| warnings(&format!("name = 'x'\nstart = '{start}'"), folder.path()).concat();
-    assert!(of("sh outer.sh").starts_with("['sh outer.sh'] inner has the line ends of Windows"));
-    assert!(of(". ./a.sh; x").contains("a.sh has the line ends of Windows"));
+    assert!(of("sh outer.sh").starts_with("['sh outer.sh'] inner has Windows line endings"));
+    assert!(of(". ./a.sh; x").contains("a.sh has Windows line endings"));
     assert_eq!(of("python3 a.py"), "");
 }
 

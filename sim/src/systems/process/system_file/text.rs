@@ -13,7 +13,7 @@ const BYTES_MAX: u64 = 1 << 20;
 pub(super) fn read(path: &Path) -> Result<(String, PathBuf), Mistake> {
     let mistake = |message: String, help: &str| Mistake { message, help: help.into(), span: None };
     let unreadable = |error| {
-        let help = "name a system file; `seaworthy new --system DIR --program` writes one";
+        let help = "specify a system file, or run `seaworthy new --system DIR --program` to create one";
         mistake(format!("the file cannot be read: {error}"), help)
     };
     let mut bytes = Vec::new();
@@ -33,7 +33,11 @@ pub(super) fn check_size(bytes: &[u8]) -> Result<(), Mistake> {
         return Ok(());
     }
     let message = format!("the file is larger than {} MiB", BYTES_MAX >> 20);
-    Err(Mistake { message, help: "move long commands and values into files beside it".into(), span: None })
+    Err(Mistake {
+        message,
+        help: "move long commands and values into separate files next to it".into(),
+        span: None,
+    })
 }
 
 /// A shell would take the carriage return of a line break for a part of the last word.

@@ -38,10 +38,10 @@ pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
         for NamedFile { path, .. } in
             files.iter().filter(|file| file.is_shell_script() && file.text.contains("\r\n"))
         {
-            let message = format!("{} has the line ends of Windows (CRLF)", path.display());
+            let message = format!("{} has Windows line endings (CRLF)", path.display());
             // Many commands may name one script.
             if warnings.iter().all(|earlier| earlier.message != message) {
-                let help = "save it with LF: a shell takes the carriage return for a part of the last word of each line";
+                let help = "save it with LF line endings: a shell treats the carriage return as part of the last word on each line";
                 warnings.push(Mistake::at(command.span.clone(), message, help));
             }
         }
@@ -55,25 +55,25 @@ fn unjudged_operation(document: &Document<'_>) -> Option<Mistake> {
     let is_implied = host.guarantee == Some(Guarantee::None) && !document.has("guarantee");
     let operation = host.operations.keys().find_map(|name| operation_named(name)).filter(|_| is_implied)?;
     let help = format!(
-        "name its workload, as in: workloads = [{:?}]. If that is meant, add: guarantee = \"none\"",
+        "declare its workload, for example: workloads = [{:?}]. If this is intended, add: guarantee = \"none\"",
         operation.workload.name()
     );
-    let message = format!("nothing judges the answers of `{}`", operation.name);
+    let message = format!("nothing checks the answers to `{}`", operation.name);
     Some(Mistake::at(document.key(&["operations", operation.name]), message, help))
 }
 
 fn patterns(document: &Document<'_>) -> Vec<Mistake> {
     let host = &document.keys.host;
     let warning = |span, sign: &str, instead: &str| {
-        let message = format!("this is no regular expression, so `{sign}` stands for itself");
+        let message = format!("this is not a regular expression, so `{sign}` is matched literally");
         let help = format!(
-            "only `*` is special, and stands for any text. {instead}. If `{sign}` is meant, write `*` in its place"
+            "only `*` is special, and it matches any text. {instead}. If you do mean a literal `{sign}`, write `*` in its place"
         );
         Mistake::at(span, message, help)
     };
     let lines = host.forbidden_lines.iter().filter_map(|(name, text)| {
         let span = document.value(&["forbidden_lines", name]);
-        Some(warning(span, sign_of_regular_expression(text)?, "Give each text a name of its own"))
+        Some(warning(span, sign_of_regular_expression(text)?, "Give each pattern its own name"))
     });
     let paths = host.log_files.iter().flatten().enumerate().filter_map(|(position, path)| {
         let sign = sign_of_regular_expression(&path.replace(".*", "")).map(str::to_owned);
@@ -113,7 +113,7 @@ fn unset_variables(command: &Command<'_>, host: &Commands) -> Vec<Mistake> {
         let help = match right_spelling(name, &known).or(unused.map(String::as_str)) {
             Some(meant) => format!("write `${meant}`"),
             None => format!(
-                "set it in `variables`, or write `${{{name}-}}`. This command has: {}",
+                "set it in `variables`, or write `${{{name}-}}`. Available variables: {}",
                 own.join(", ")
             ),
         };
@@ -135,7 +135,7 @@ fn unused_field(command: &Command<'_>, host: &Commands, files: &[NamedFile]) -> 
     };
     let name = command.required.iter().find(|name| !is_used(name))?;
     let help = format!(
-        "pass it on. If a program reads the variable itself, end the command with the comment `# reads {name}`"
+        "pass it to the command. If a program reads the variable itself, end the command with the comment `# reads {name}`"
     );
     Some(Mistake::at(command.span.clone(), format!("this operation does not use `${name}`"), help))
 }

@@ -79,11 +79,7 @@ fn gdb_sees_threads_and_libraries_and_steps_without_changing_the_run() {
     expect_all(gdb(&directory, "--at 250ms --on n2", commands), 0, &parts);
     let from_start =
         "set breakpoint pending on; tbreak doubled; continue; print doubled(21); set var number = 9";
-    expect_all(
-        gdb(&directory, "--at 1", from_start),
-        0,
-        &["doubled (number=1)", "$1 = 42", "gdb has changed"],
-    );
+    expect_all(gdb(&directory, "--at 1", from_start), 0, &["doubled (number=1)", "$1 = 42", "gdb changed"]);
 }
 
 #[test]
@@ -165,7 +161,7 @@ fn an_export_has_whole_logs_and_files_and_no_way_out() {
         directory.shell("cd out/n1/data; find -type l -printf '%p %l\n' | sort; stat -c '%a %s' own sparse");
     assert_eq!(listed.stdout, "./chain .\n./d/inside ../a.log\n./d/up ..\n755 2\n644 9437184\n");
     assert_eq!(text("out/n1/left-out.txt").matches("which is not in /data").count(), 2);
-    directory.shell(&format!("{REPLAY} --export out")).expect(2, "needs a new or an empty folder");
+    directory.shell(&format!("{REPLAY} --export out")).expect(2, "needs a new or empty folder");
     directory.shell(&format!("{REPLAY} --export early --at 100ms")).expect(0, "");
     assert_eq!([text("early/n1/data/a.log"), text("early/n1/logs/data-a.log")], ["half", "0.000000s half"]);
 }
@@ -176,7 +172,7 @@ fn a_wrong_moment_node_process_or_system_is_refused() {
     let directory = system("sleep 0.1", "");
     for (options, error) in [
         ("--shell --at 99999", "choose an earlier step or time"),
-        ("--break 99999", "has not stopped"),
+        ("--break 99999", "did not stop"),
         ("--shell --on 3", "has no n3"),
         ("--gdb --at 1 --process other", "(sleep)"),
         ("--gdb=./no-gdb --at 1", "cannot run \"./no-gdb\""),

@@ -77,7 +77,7 @@ pub(super) fn follow_all(
         let swept = bugs.iter().filter(|bug| bug.swept.harm.is_some()).count();
         let all = counted(bugs.len() as u64, "bug");
         output.line(format_args!(
-            "{all} broke a rule first: `harm` found a harm of {followed}, a sweep by harms alone of {swept}"
+            "{all} broke a rule first: `harm` found a harm for {followed}, and a harms-only sweep for {swept}"
         ))?;
     } else {
         json_output::harms_of_bugs(output, &bugs, interrupted)?;

@@ -97,7 +97,7 @@ fn search_for(
     if let Some(kind) = arguments.kinds.iter().find(|kind| !known.contains(&kind.as_str())) {
         let system = simulator.system().name();
         return Err(Error::Input(format!(
-            "{system} has no generator {kind:?}; it has: {}",
+            "{system} has no generator {kind:?}; its generators are: {}",
             known.join(", ")
         )));
     }
@@ -118,7 +118,7 @@ fn all_named(simulator: &Simulator, names: &[String]) -> Result<&'static [Inject
     let system = simulator.system();
     if names.is_empty() && system.bugs.is_empty() {
         let right = system.help_for_bug("", str::to_owned);
-        return Err(Error::Input(format!("name an injected bug; {right}")));
+        return Err(Error::Input(format!("specify an injected bug; {right}")));
     }
     let named = names.iter().map(|name| find_bug(simulator, name).copied()).collect::<Result<Vec<_>, _>>()?;
     Ok(if names.is_empty() { system.bugs.to_vec() } else { named }.leak())
@@ -273,7 +273,7 @@ fn summary(report: &BugsReport, time: Duration) -> Vec<String> {
     let mut lines = Vec::new();
     let swarm = &report.swarm;
     if report.bugs.len() > swarm.bugs {
-        lines.push(format!("{FAINT}* searched for in a scenario of its own, not in random ones{FAINT:#}"));
+        lines.push(format!("{FAINT}* searched for in a dedicated scenario, not in random ones{FAINT:#}"));
     }
     if swarm.bugs > 1 {
         let has_seed_limit = report.seeds != SEEDS_WITH_TIME_LIMIT.end;

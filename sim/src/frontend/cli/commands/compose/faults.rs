@@ -23,11 +23,14 @@ const EXEMPTIONS: [&str; 2] = ["com.antithesis.exclude_from_faults", "com.antith
 pub(super) fn of_role(name: &str, service: &Service, remarks: &mut Remarks) -> BTreeSet<&'static str> {
     let mut faults = BTreeSet::new();
     if service.restart_policy() == Ok(RestartPolicy::No) {
-        remarks.note(name, "never killed or stopped, for lack of `restart`; see its `unsupported_faults`");
+        remarks.note(
+            name,
+            "never killed or stopped, because it has no `restart` policy; see its `unsupported_faults`",
+        );
         faults.extend(["kill", "stop", "crash"]);
     } else if service.depends_on.is_empty() || has_writable_mount(service) {
         // The usual images of databases do not sync what their first start writes.
-        remarks.note(name, "no power loss (`crash`), since it may keep data");
+        remarks.note(name, "no power loss (`crash`), because it may store data");
         faults.insert("crash");
     } else {
         // It writes only caches, such as compiled code, and runtimes do not sync those.
@@ -37,7 +40,7 @@ pub(super) fn of_role(name: &str, service: &Service, remarks: &mut Remarks) -> B
         // Every sweep would find this weakness of the database before the bugs of the application.
         remarks.note(
             name,
-            "no kill is aimed at its files, since PostgreSQL does not start with an empty lock file",
+            "kills are not timed to its file operations, because PostgreSQL cannot start with an empty lock file",
         );
         faults.extend(["kill_at", "interrupt_start"]);
     }
@@ -57,7 +60,7 @@ pub(super) fn of_role(name: &str, service: &Service, remarks: &mut Remarks) -> B
                     "all" => faults.extend(["network", "kill", "crash", "stop", "pause", "stall"]),
                     _ => remarks.refuse(
                         name,
-                        format!("`{key}`: {word:?} is none of network, kill, pause, stop and all"),
+                        format!("`{key}`: {word:?} is not one of network, kill, pause, stop or all"),
                     ),
                 }
             }

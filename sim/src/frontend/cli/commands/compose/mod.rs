@@ -78,21 +78,26 @@ fn check_loading(path: &Path, folder: &Path, text: &str) -> Result<(), Error> {
 fn system_file(project: &Project, suite: Option<&Suite>, folder: &Path, remarks: &mut Remarks) -> String {
     let nodes: u64 = project.running().map(|(_, service)| u64::from(service.count())).sum();
     if !(1..=MAX_NODES).contains(&nodes) {
-        remarks
-            .refuse(&project.name, format!("it has {nodes} containers, and a system has 1 to {MAX_NODES}"));
+        remarks.refuse(
+            &project.name,
+            format!("it has {nodes} containers, but a system must have 1 to {MAX_NODES}"),
+        );
         return String::new();
     }
     for (name, _) in project.services.iter().filter(|(_, service)| service.count() == 0) {
         remarks.leave_out(name, "a service with 0 replicas");
     }
     if 1 < BTreeSet::from_iter(project.running().flat_map(|(_, service)| service.networks.keys())).len() {
-        remarks.note(&project.name, "the networks are one, so each service reaches all others");
+        remarks
+            .note(&project.name, "all networks are merged into one, so every service can reach every other");
     }
     let networks = project.resources["networks"].as_object().into_iter().flatten();
     for (name, _) in networks.filter(|(_, keys)| keys["internal"] == true) {
         remarks.leave_out(
             &project.name,
-            format!("`networks.{name}.internal`; an unknown name gets NXDOMAIN, and not SERVFAIL"),
+            format!(
+                "`networks.{name}.internal`; looking up an unknown name returns NXDOMAIN instead of SERVFAIL"
+            ),
         );
     }
     let roles = project
@@ -109,7 +114,7 @@ fn system_file(project: &Project, suite: Option<&Suite>, folder: &Path, remarks:
 fn next_steps(project: &Project, arguments: &NewArguments) -> Vec<String> {
     let files = arguments.compose.iter().filter(|file| *file != "-");
     let compose = String::from_iter(files.map(|file| format!(" -f {}", path_argument(file))));
-    let mut lines = vec!["\nSave the images, and again whenever one changes:".to_owned()];
+    let mut lines = vec!["\nSave the images, and save them again whenever one changes:".to_owned()];
     for (is_built, command) in [(true, "build"), (false, "pull --ignore-buildable --policy missing")] {
         if project.running().any(|(_, service)| service.build.is_some() == is_built) {
             lines.push(format!("  docker compose{compose} {command}"));

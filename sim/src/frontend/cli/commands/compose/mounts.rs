@@ -20,7 +20,7 @@ pub(super) fn mounts(project: &Project, name: &str, folder: &Path, remarks: &mut
     };
     for volume in &service.volumes {
         if is_time_zone(volume) {
-            remarks.leave_out(name, "the time zone of the real machine");
+            remarks.leave_out(name, "the real machine's time zone");
             continue;
         }
         note_nested_binds(project, name, volume, folder, remarks);
@@ -101,13 +101,13 @@ fn inline_file(project: &Project, declared: &Value, file: &FileUse) -> Result<St
     let mut keys = vec![format!("text = {}", quoted(text))];
     if !file.mode.is_null() {
         let mode = file.mode.as_u64().or_else(|| u64::from_str_radix(file.mode.as_str()?, 8).ok());
-        keys.push(format!("mode = {:#o}", mode.ok_or("its `mode` is no octal number")?));
+        keys.push(format!("mode = {:#o}", mode.ok_or("its `mode` is not an octal number")?));
     }
     for (key, id) in [("uid", &file.uid), ("gid", &file.gid)] {
         if let Some(id) = id {
             keys.push(format!(
                 "{key} = {}",
-                id.parse::<u32>().map_err(|_| format!("its `{key}` is no number"))?
+                id.parse::<u32>().map_err(|_| format!("its `{key}` is not a number"))?
             ));
         }
     }
@@ -155,13 +155,15 @@ fn content(
             remarks.leave_out(name, "`nocopy`");
         }
         if declared["external"] == true || !declared["driver_opts"].is_null() {
-            remarks.note(name, format!("the volume {source} is a new one in each run"));
+            remarks.note(name, format!("the volume {source} is created afresh for each run"));
         }
         format!("volume = {}", quoted(source))
     } else if ENGINE_SOCKETS.iter().any(|socket| path.ends_with(socket)) {
-        return Err(format!("{source} is the socket of a container engine, and there is none"));
+        return Err(format!(
+            "{source} is a container engine's socket, but the simulation has no container engine"
+        ));
     } else if ["/dev", "/proc", "/sys"].iter().any(|top| path.starts_with(top)) {
-        return Err(format!("a host cannot show {source} of the real machine"));
+        return Err(format!("a simulated host cannot access the real machine's {source}"));
     } else if !path.exists() || is_shared && path.read_dir().is_ok_and(|mut names| names.next().is_none()) {
         // Docker makes a missing folder.
         remarks.note(name, format!("{shown} is missing or empty, so a volume takes its place"));
@@ -172,7 +174,7 @@ fn content(
         if is_shared {
             remarks.note(
                 name,
-                format!("no container sees what another one writes to {shown}, because one mounts it twice"),
+                format!("writes to {shown} are not shared between containers, because one container mounts it twice"),
             );
         }
         return Ok(real_source(source, folder));

@@ -24,7 +24,7 @@ pub(super) fn read(files: &[PathBuf]) -> Result<Project, String> {
     let first = &files[0];
     let mut json = content(first).map_err(|error| format!("cannot read {}: {error}", first.display()))?;
     if 1 < files.len() && files.iter().any(|file| file == Path::new("-")) {
-        return Err("`--compose -` cannot be combined with further files".into());
+        return Err("`--compose -` cannot be combined with other files".into());
     }
     let needs_compose =
         1 < files.len() || first != Path::new("-") && !json.trim_ascii_start().starts_with(b"{");
@@ -65,7 +65,7 @@ fn content(path: &Path) -> io::Result<Vec<u8>> {
     let input: Box<dyn Read> = if path == "-" { Box::new(io::stdin()) } else { Box::new(File::open(path)?) };
     let mut bytes = Vec::new();
     if SIZE_MAX < input.take(SIZE_MAX + 1).read_to_end(&mut bytes)? as u64 {
-        return Err(io::Error::other(format!("it has more than {} MiB", SIZE_MAX >> 20)));
+        return Err(io::Error::other(format!("it is larger than {} MiB", SIZE_MAX >> 20)));
     }
     // A shell of Windows writes a byte order mark, or UTF-16.
     decode_text(&bytes).map(String::into_bytes)
@@ -79,8 +79,8 @@ fn resolve(files: &[PathBuf], further: Option<&Value>) -> Result<(Vec<u8>, Vec<S
         help.is_ok_and(|help| String::from_utf8_lossy(&help.stdout).contains("--format"))
     };
     let (program, words) = PROGRAMS.into_iter().find(is_installed).ok_or(
-        "a compose file is read by `docker compose` or `docker-compose`, version 2 or later, and neither is installed. \
-         Install one, or give the output of `docker compose config --format json` from another machine",
+        "reading a compose file requires `docker compose` or `docker-compose`, version 2 or later, but neither is \
+         installed. Install one, or pass the output of `docker compose config --format json` from another machine",
     )?;
     let mut command = Command::new(program);
     command.args(words).args(files.iter().flat_map(|file| [Path::new("-f"), file]));
@@ -89,7 +89,7 @@ fn resolve(files: &[PathBuf], further: Option<&Value>) -> Result<(Vec<u8>, Vec<S
         .map_err(|error| format!("cannot start {program}: {error}"))?;
     let lines = messages(&String::from_utf8_lossy(&output.stderr));
     if !output.status.success() {
-        return Err(format!("Compose does not accept the file: {}", lines.join("\n")));
+        return Err(format!("Compose rejected the file: {}", lines.join("\n")));
     }
     Ok((output.stdout, lines))
 }
@@ -110,7 +110,7 @@ fn messages(stderr: &str) -> Vec<String> {
         }
     }
     if !unset.is_empty() {
-        lines.insert(0, format!("these variables are not set, and so are empty: {}", listed(unset)));
+        lines.insert(0, format!("these variables are not set, so they are empty: {}", listed(unset)));
     }
     lines
 }
@@ -161,7 +161,7 @@ mod tests {
         assert_eq!(
             messages(&stderr.concat()),
             [
-                "these variables are not set, and so are empty: A and B",
+                "these variables are not set, so they are empty: A and B",
                 "`version` is obsolete",
                 "invalid project"
             ]

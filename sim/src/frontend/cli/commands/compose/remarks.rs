@@ -50,11 +50,13 @@ impl Remarks {
     }
 
     pub(super) fn refusal(&self) -> Option<String> {
-        let lines =
-            section("these parts of the compose file cannot work, so nothing was written:", &self.refused);
+        let lines = section(
+            "these parts of the compose file are not supported, so nothing was written:",
+            &self.refused,
+        );
         (!lines.is_empty()).then(|| {
             lines.join("\n")
-                + "\nRemove them in a copy, or with `!reset` in a second file after another --compose"
+                + "\nRemove them from a copy of the file, or override them with `!reset` in a second --compose file"
         })
     }
 
@@ -71,15 +73,15 @@ fn section(title: &str, remarks: &ByText) -> Vec<String> {
 }
 
 fn obstacle(key: &str, value: &Value) -> Option<&'static str> {
-    const NO_DEVICES: &str = "a host has no devices of the real machine";
+    const NO_DEVICES: &str = "a simulated host cannot access the real machine's devices";
     match key {
-        "privileged" | "cap_add" => Some("no program can administer its host"),
+        "privileged" | "cap_add" => Some("programs cannot have administrative privileges on their host"),
         "network_mode" | "pid" => Some("each service has its own host, with its own network and processes"),
-        "ipc" if value != "private" && value != "shareable" => Some("services share no memory"),
+        "ipc" if value != "private" && value != "shareable" => Some("services cannot share memory"),
         "devices" | "gpus" => Some(NO_DEVICES),
         "resources" if !value["reservations"]["devices"].is_null() => Some(NO_DEVICES),
         "use_api_socket" | "provider" | "models" => Some("there is no container engine"),
-        "volumes_from" => Some("name each volume in `volumes` instead"),
+        "volumes_from" => Some("list each volume in `volumes` instead"),
         "env_file" | "extends" => Some("`docker compose config` must resolve it first"),
         _ => None,
     }
@@ -88,7 +90,9 @@ fn obstacle(key: &str, value: &Value) -> Option<&'static str> {
 /// For a key whose absence a program may notice.
 fn consequence(key: &str) -> &'static str {
     match key {
-        "pre_start" | "pre_stop" => "; its commands do not run, unless you add them to the role's own",
+        "pre_start" | "pre_stop" => {
+            "; its commands do not run unless you add them to the role's own commands"
+        }
         "extra_hosts" | "external_links" | "dns" => "; only the names and `aliases` of roles resolve",
         "read_only" => "; the root is writable",
         "ulimits" => "; `max_descriptors` sets the limit on open files",

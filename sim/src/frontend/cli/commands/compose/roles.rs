@@ -37,7 +37,12 @@ pub(super) fn role(
     let hooks = Vec::from_iter(service.post_start.iter().map(|it| hook(name, it, remarks)));
     let role = project.role_name(name);
     if role != name {
-        remarks.note(name, format!("no role can have this name, so it is an alias of the role {role}"));
+        remarks.note(
+            name,
+            format!(
+                "this is not a valid role name, so the role is called {role} and keeps this name as an alias"
+            ),
+        );
     }
     let is_unset =
         |name: &&String| service.environment[*name].is_none() && !HOST_VARIABLES.contains(&name.as_str());
@@ -68,7 +73,7 @@ pub(super) fn role(
         ("unset_variables", (!unset.is_empty()).then(|| texts(unset))),
     ];
     if addresses.next().is_some() {
-        remarks.refuse(name, "a second `ipv4_address`: a host has one address");
+        remarks.refuse(name, "a second `ipv4_address`: a host can have only one address");
     }
     let mut lines =
         String::from_iter(keys.into_iter().filter_map(|(key, value)| Some(format!("{key} = {}\n", value?))));
@@ -94,7 +99,10 @@ fn text(value: &Option<String>) -> Option<String> {
 
 fn hook(name: &str, hook: &Hook, remarks: &mut Remarks) -> String {
     if hook.privileged {
-        remarks.refuse(name, "`post_start.privileged`: no program can administer its host");
+        remarks.refuse(
+            name,
+            "`post_start.privileged`: programs cannot have administrative privileges on their host",
+        );
     }
     let mut keys = vec![format!("command = {}", texts(&hook.command))];
     for (key, value) in [("user", &hook.user), ("working_dir", &hook.working_dir)] {
@@ -166,8 +174,10 @@ fn after(project: &Project, name: &str, remarks: &mut Remarks) -> Option<String>
 fn ready(name: &str, service: &Service, remarks: &mut Remarks) -> Option<Vec<String>> {
     let test = Vec::from_iter(service.healthcheck.test.iter().map(String::as_str));
     let mut ask_over_tcp = || {
-        remarks
-            .note(name, "`pg_isready` asks over TCP, so that no fault comes before the database is prepared");
+        remarks.note(
+            name,
+            "`pg_isready` connects over TCP, so that faults do not start before the database is initialized",
+        );
         POSTGRESQL_CHECK
     };
     let owned = |words: &[&str]| Some(words.iter().map(|word| (*word).to_owned()).collect());
@@ -195,7 +205,7 @@ fn ready(name: &str, service: &Service, remarks: &mut Remarks) -> Option<Vec<Str
 fn ready_timeout(name: &str, service: &Service, remarks: &mut Remarks) -> Option<String> {
     let text = service.healthcheck.timeout.as_deref()?;
     let Some(time) = span_in_any_spelling(text) else {
-        remarks.refuse(name, format!("`healthcheck.timeout`: {text:?} is no duration"));
+        remarks.refuse(name, format!("`healthcheck.timeout`: {text:?} is not a duration"));
         return None;
     };
     let milliseconds = time.0.div_ceil(Span::millis(1).0);

@@ -22,7 +22,7 @@ pub(super) fn add(project: &mut Project, argument: &str) -> Result<Suite, String
         ));
     };
     if script.is_some_and(|script| script.trim().is_empty()) {
-        return Err(format!("--suite has no command after `{name}=`"));
+        return Err(format!("--suite needs a command after `{name}=`"));
     }
     let (mut suite, mut service) = (model.running_once(), name.to_owned());
     suite.healthcheck = Healthcheck::default();

@@ -17,11 +17,11 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
     let (language, kind) = (arguments.language.unwrap_or_default(), arguments.kind.unwrap_or_default());
     let starter = SdkStarter::of(language);
     if arguments.server && matches!(language, Language::Typescript | Language::Java) {
-        return Err(Error::Input("a starter for a server needs --language rust, python or go".into()));
+        return Err(Error::Input("a server starter requires --language rust, python or go".into()));
     }
     if matches!(kind, Kind::Raft) && starter.is_some() {
         return Err(Error::Input(
-            "the starter with a Raft needs --language rust; to write a Raft in Python, see `seaworthy explain tutorial`".into(),
+            "the Raft starter requires --language rust; to write Raft in Python, see `seaworthy explain tutorial`".into(),
         ));
     }
     let of_kind = match kind {
@@ -38,7 +38,7 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
     let name = folder.file_name().and_then(|name| name.to_str()).filter(is_name).ok_or_else(|| {
         let project = if is_crate { "crate" } else { "project" };
         Error::Input(format!(
-            "{shown} is no name for a {project}: use a letter, then letters, digits and dashes, as in my-protocol"
+            "{shown} is not a valid {project} name: start with a letter, and use only letters, digits and dashes, such as my-protocol"
         ))
     })?;
     if folder.symlink_metadata().is_ok() {
@@ -99,7 +99,7 @@ fn print_next_steps(
             Kind::Raft => "src/raft.rs",
             Kind::Linearizable | Kind::Convergent => "src/lib.rs",
         };
-        let means = if cfg!(unix) { ", by a sweep or by the fuzzer" } else { "" };
+        let means = if cfg!(unix) { " with a sweep or the fuzzer" } else { "" };
         output.line(format_args!("wrote {shown}; its protocol in {node} has a bug. To find it{means}:"))?;
         output.line(in_folder(&["cargo run -- sweep --max-failures 1"]))?;
         // libFuzzer has not been tried on Windows, where it probably does not link without a sanitizer.
@@ -137,7 +137,7 @@ impl SdkStarter {
         if ["seaworthy", "seaworthy-sim", "seaworthy-sdk"].contains(&&*name.to_lowercase().replace('_', "-"))
         {
             return Err(Error::Input(format!(
-                "{name} is a name of the SDK: choose another, as in my-protocol"
+                "{name} is reserved by the SDK: choose another name, such as my-protocol"
             )));
         }
         let place = |(path, text): &(&str, &str)| {

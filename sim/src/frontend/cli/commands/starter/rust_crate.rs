@@ -73,7 +73,7 @@ pub(super) fn files(
         || place == Place::Member && module.to_lowercase().split('_').next() == Some("seaworthy")
     {
         return Err(Error::Input(format!(
-            "{name} is a reserved name in Rust or in this crate: choose another, as in my-protocol"
+            "{name} is a reserved name in Rust or in this crate: choose another name, such as my-protocol"
         )));
     }
     let files = [
@@ -144,8 +144,9 @@ fn origin() -> &'static str {
         return ORIGIN;
     }
     output::note(
-        "This program was built elsewhere. In both files Cargo.toml, give seaworthy-sim the `path` of the folder sim \
-         in a clone of Seaworthy, and seaworthy-tokio, if it is there, that of the folder tokio. Another --language needs no clone.",
+        "This program was built elsewhere. In both Cargo.toml files, set the `path` of seaworthy-sim to the sim \
+         folder in a clone of Seaworthy, and the `path` of seaworthy-tokio, if present, to the tokio folder. Other \
+         --language choices do not need a clone.",
     );
     concat!("version = \"", env!("CARGO_PKG_VERSION"), "\"")
 }

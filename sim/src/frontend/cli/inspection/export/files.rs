@@ -27,7 +27,7 @@ pub(super) fn write(disk: &[StoredFile], top: &Path) -> io::Result<Vec<String>> 
         let (stored, shown) = (files[&number], Path::new(MOUNT).join(&name));
         let refusal = match create(stored, top, &name, written.get(&number)) {
             Err(error) if error.kind() == io::ErrorKind::InvalidFilename => {
-                Some("has too long a path".into())
+                Some("has a path that is too long".into())
             }
             result => result?,
         };
@@ -39,7 +39,7 @@ pub(super) fn write(disk: &[StoredFile], top: &Path) -> io::Result<Vec<String>> 
             if Path::new(entry).file_name() == Some(OsStr::new(entry)) {
                 pending.push((name.join(entry), *file));
             } else {
-                left_out.push(format!("{entry:?} in {shown:?} is no valid name"));
+                left_out.push(format!("{entry:?} in {shown:?} is not a valid name"));
             }
         }
         written.insert(number, top.join(name));
@@ -74,7 +74,7 @@ fn create(
         }
         _ if stored.mode & SPECIAL_KINDS != 0 => return Ok(Some("is a socket or a pipe".into())),
         _ if stored.attributes.is_some_and(|attributes| attributes.has_bytes_of_origin) => {
-            return Ok(Some("still has the bytes of the root or of a mount".into()));
+            return Ok(Some("still has its original content from the root or a mount".into()));
         }
         (_, Some(first)) => fs::hard_link(first, path)?,
         (_, None) => {

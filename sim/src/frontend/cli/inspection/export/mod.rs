@@ -40,7 +40,7 @@ pub(super) fn check_folder(folder: &Path) -> Result<(), Error> {
     let is_empty = fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_none());
     if folder.symlink_metadata().is_ok() && !is_empty {
         return Err(Error::Input(format!(
-            "{} exists: --export needs a new or an empty folder",
+            "{} exists: --export needs a new or empty folder",
             path_argument(folder)
         )));
     }
@@ -82,7 +82,7 @@ impl Export {
                 let list = folder.join("left-out.txt");
                 writeln!(File::create_new(&list)?, "{}", left_out.join("\n"))?;
                 stderr_line!(
-                    "{UNSURE}warning:{UNSURE:#} some names of {node} are left out: see {}",
+                    "{UNSURE}warning:{UNSURE:#} some files from {node} were left out: see {}",
                     path_argument(list)
                 );
             }
@@ -137,7 +137,7 @@ impl Tool for Export {
         if is_interrupted() {
             return Ok(Some(Exit::Interrupted));
         } else if self.streams.borrow().is_some() {
-            return Err(Error::NotDeterministic("the repeated run has ended before the moment".into()));
+            return Err(Error::NotDeterministic("the repeated run ended before the requested moment".into()));
         }
         let mut history = BufWriter::new(File::create_new(self.folder.join("history.jsonl"))?);
         write_history(recording, &mut history).and_then(|()| history.flush())?;
