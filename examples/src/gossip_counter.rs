@@ -1,6 +1,6 @@
-//! A counter that converges by gossip, as a system under test. It has a bug, which the argument `sweep` finds.
+//! A counter that converges by gossip, as a system under test. It contains a bug, which the `sweep` command finds.
 //!
-//! Each node counts the increments of its own clients, and tells the others all counts that it knows. The value is their sum.
+//! Each node counts its own clients' increments, and sends the others every count it knows. The value is their sum.
 
 use arbitrary::Arbitrary;
 use seaworthy_sim::prelude::*;
@@ -17,7 +17,7 @@ pub enum Command {
     Read,
 }
 
-/// The answer to an increment says which one it was, so that the simulator can follow it.
+/// The answer identifies the increment, so that the simulator can track it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub enum Answer {
     Counted { by: u64, count: u64 },
@@ -37,7 +37,7 @@ pub struct Counter {
     id: u64,
     peers: Vec<NodeId>,
     counts: Counts,
-    /// Answers that wait for the disk.
+    /// Answers that are waiting for a disk sync.
     waiting: Vec<(WriteSeq, Token, Answer)>,
     interval: Duration,
     deadline: Instant,
@@ -77,7 +77,7 @@ impl Replica for Counter {
     type Write = (u64, u64);
     type DurableState = Counts;
 
-    /// The sums must become equal, and each node must get each acknowledged increment.
+    /// The sums must converge, and every node must receive every acknowledged increment.
     fn guarantees() -> Guarantees<Self> {
         Guarantees::<Self>::convergence(Self::sum, Self::has).unique_ids(|_, answer| Some(answer.clone()))
     }
@@ -118,12 +118,12 @@ impl Replica for Counter {
     }
 }
 
-/// The protocol with all that is demanded of it, for the command line, the tests and the fuzzer.
+/// The protocol and the properties it must satisfy. The command line, the tests and the fuzzer all use this.
 pub fn system() -> System<Counter> {
     System::new()
 }
 
-/// The same without its types. With this function, the simulation is compiled once, and not for each program and test.
+/// A type-erased `system()`, so that the simulation is compiled once instead of once per program and test.
 pub fn simulator() -> seaworthy_sim::run::Simulator {
     system().simulator()
 }

@@ -1,4 +1,4 @@
-//! A primary with backups, as a system under test. It has a bug, which the argument `sweep` finds.
+//! A primary with backups, as a system under test. It contains a bug, which the `sweep` command finds.
 //!
 //! Node 1 is always the primary. It appends each request to its log, and copies the log to all other nodes. An entry is
 //! committed when all backups have it on their disks.
@@ -8,7 +8,7 @@ use std::{collections::BTreeMap, time::Duration};
 
 const PRIMARY: NodeId = NodeId::new(1);
 
-/// A request, and the token by which its client gets the answer.
+/// A request, and the token used to answer its client.
 type Entry = (Token, Request<kv::Command>);
 
 /// A message between the primary and a backup.
@@ -78,7 +78,7 @@ impl Replica for PrimaryBackup {
                 self.stored.iter().for_each(|(to, length)| self.send_entries(*to, *length, effects));
             }
             Input::Message(Message::Append { start, commit, entries }) => {
-                // Entries after a gap are ignored. A heartbeat brings them again.
+                // Entries after a gap are ignored. The next heartbeat resends them.
                 let known = self.log.len().checked_sub(start).unwrap_or(entries.len());
                 entries.into_iter().skip(known).for_each(|entry| self.append(entry, effects));
                 self.apply(commit, effects);
@@ -105,12 +105,12 @@ impl Replica for PrimaryBackup {
     }
 }
 
-/// The protocol with all that is demanded of it, for the command line, the tests and the fuzzer.
+/// The protocol and the properties it must satisfy. The command line, the tests and the fuzzer all use this.
 pub fn system() -> System<PrimaryBackup> {
     System::new()
 }
 
-/// The same without its types. With this function, the simulation is compiled once, and not for each program and test.
+/// A type-erased `system()`, so that the simulation is compiled once instead of once per program and test.
 pub fn simulator() -> seaworthy_sim::run::Simulator {
     system().simulator()
 }

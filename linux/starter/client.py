@@ -1,4 +1,4 @@
-"""Performs each operation that the simulator names in a line of JSON, and prints its outcome."""
+"""Reads operations from the simulator, one line of JSON each, performs them and prints each outcome."""
 
 import json
 import socket
@@ -7,7 +7,7 @@ import sys
 for line in sys.stdin:
     operation = json.loads(line)
     request = "get {key}\n" if operation["type"] == "read" else "set {key} {value}\n"
-    # Until the request is sent, the operation has certainly had no effect.
+    # Until the request is sent, the operation cannot have had any effect.
     outcome: dict[str, object] = {"refused": True}
     try:
         with socket.create_connection((operation["ip"], 7000)) as server:

@@ -1,4 +1,4 @@
-"""An ordinary server, which knows nothing of the simulator. It keeps all values in one file, and has one bug.
+"""An ordinary server, which knows nothing about the simulator. It keeps all values in one file, and has one bug.
 
 A request is the line `get KEY` or `set KEY VALUE`. The answer is a line with the value of the key.
 """
@@ -49,7 +49,7 @@ class Handler(socketserver.StreamRequestHandler):
 if os.path.exists(FILE):
     with open(FILE) as stored:
         values = json.load(stored)
-    # After a kill, a file can be readable and yet not durable.
+    # After a kill, a file can be readable but not yet durable.
     save()
 socketserver.ThreadingTCPServer.allow_reuse_address = True
 socketserver.ThreadingTCPServer(("0.0.0.0", 7000), Handler).serve_forever()

@@ -9,7 +9,7 @@ use axum::http::{Method, StatusCode};
 use seaworthy_sim::{Capabilities, Feature, ServerDesign, System};
 use seaworthy_tokio::server::{Answer, Command, Error, Failure, Host, Node, Process, Registers, Server};
 
-/// Each start of a node, and each client, has one of its own.
+/// Each client gets its own, and so does a node every time it starts.
 #[derive(Default)]
 pub struct Glue {
     client: store::Client,
@@ -27,12 +27,12 @@ impl Server for Glue {
         ServerDesign::new().without_fault("corrupt_disk")
     }
 
-    /// Runs on each node: at first, and after each crash.
+    /// Runs on each node at startup and after every crash.
     async fn start(&self, host: &Host) -> Result<(), Error> {
         Ok(store::run("/data/journal", host.nodes().iter().map(Node::to_string).collect()).await?)
     }
 
-    /// Runs on the host of a client. After an error, the outcome is unknown, unless it is a refusal.
+    /// Runs on a client's host. Any error other than a refusal means that the outcome is unknown.
     async fn perform(&self, _: &Host, node: Node, command: Command) -> Result<Answer, Failure> {
         let url = format!("http://{node}/keys/{}", command.key());
         let (method, body) = match command {
@@ -48,12 +48,12 @@ impl Server for Glue {
     }
 }
 
-/// The server with all that is demanded of it, for the command line, the tests and the fuzzer.
+/// The server and the properties it must satisfy. The command line, the tests and the fuzzer all use this.
 pub fn system() -> System<Process<Glue>> {
     System::new()
 }
 
-/// The same without its types. With this function, the simulation is compiled once for the command line and the fuzzer.
+/// A type-erased `system()`, so that the simulation is compiled only once for the command line and the fuzzer.
 pub fn simulator() -> seaworthy_sim::run::Simulator {
     system().simulator()
 }

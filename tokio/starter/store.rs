@@ -1,4 +1,4 @@
-//! An ordinary server on axum, which knows nothing of the simulator.
+//! An ordinary server on axum, which knows nothing about the simulator.
 //!
 //! Each node keeps a version of each key in a journal. A write asks a majority for their versions, and stores a higher one
 //! on a majority. A read stores the highest version that it finds on a majority too, so no later read can see an older
@@ -31,7 +31,7 @@ struct Store {
     state: Mutex<(HashMap<String, Version>, File)>,
 }
 
-/// Serves until an error. `nodes` are the names of all nodes.
+/// Serves requests until an error occurs. `nodes` are the names of all nodes.
 pub(crate) async fn run(journal: &str, nodes: Vec<String>) -> io::Result<()> {
     let store = Store { nodes, client: Client::default(), state: Mutex::new(load(journal).await?) };
     let routes = Router::new().route("/keys/{key}", get(serve_client).put(serve_client));
@@ -55,7 +55,7 @@ async fn serve_client(
     Ok(latest.2)
 }
 
-/// Returns the highest version that these nodes have afterwards.
+/// Returns the highest version that these nodes hold afterwards.
 async fn offer_to_majority(store: &Store, key: &str, offered: &Version) -> Option<Version> {
     let (sender, mut answers) = mpsc::unbounded_channel();
     for node in &store.nodes {
@@ -75,7 +75,7 @@ async fn offer_to_majority(store: &Store, key: &str, offered: &Version) -> Optio
     Some(highest)
 }
 
-/// Keeps the offered version if it is higher, and answers with what the node has then.
+/// Keeps the offered version if it is higher, and replies with the version that the node now holds.
 async fn serve_peer(
     State(store): State<Arc<Store>>,
     Path(key): Path<String>,
@@ -98,7 +98,7 @@ async fn save(journal: &mut File, key: &str, version: &Version) -> io::Result<()
     Ok(())
 }
 
-/// Reads the journal. It skips a line that a crash has torn.
+/// Reads the journal. It skips any line torn by a crash.
 async fn load(path: &str) -> io::Result<(HashMap<String, Version>, File)> {
     let mut journal = OpenOptions::new().create(true).append(true).open(path).await?;
     let text = fs::read_to_string(path).await?;
@@ -107,7 +107,7 @@ async fn load(path: &str) -> io::Result<(HashMap<String, Version>, File)> {
         Some((key.to_owned(), Version::parse(version)?))
     });
     let versions = HashMap::from_iter(records);
-    // After a kill or a failed sync, a line can be readable and yet not durable.
+    // After a kill or a failed sync, a line can be readable but not yet durable.
     for (key, version) in &versions {
         save(&mut journal, key, version).await?;
     }

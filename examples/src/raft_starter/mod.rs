@@ -7,10 +7,10 @@ use seaworthy_sim::prelude::*;
 use seaworthy_sim::raft_state::*;
 use std::time::Duration;
 
-/// A request, and the token by which its client gets the answer.
+/// A request, and the token used to answer its client.
 type Command = (Token, Request<kv::Command>);
 
-/// One node: the Raft, and the key-value store above it.
+/// One node: Raft, and the key-value store on top of it.
 pub struct Node {
     pub raft: Raft<Command>,
     service: Service<Store>,
@@ -86,7 +86,7 @@ impl Replica for Node {
         Some(&self.service)
     }
 
-    // The methods from here on only show the state to the checkers.
+    // The remaining methods only expose the state to the checkers.
 
     fn view(&self, view: &mut View) {
         let raft = &self.raft;
@@ -141,7 +141,7 @@ impl Replica for Node {
     }
 }
 
-/// No two requests have the same token, so it stands for the content of an entry.
+/// No two requests have the same token, so the token identifies an entry's content.
 fn describe_entry(index: usize, entry: &Entry<Command>, log: &mut LogFacts) {
     log.push(EntryId::new(entry.term, index as u64), entry.command.as_ref().map(|(token, _)| token));
 }
@@ -158,12 +158,12 @@ fn index(index: usize) -> LogIndex {
     LogIndex(index as u64)
 }
 
-/// The Raft with all that is demanded of it, for the command line, the tests and the fuzzer.
+/// This Raft and the properties it must satisfy. The command line, the tests and the fuzzer all use this.
 pub fn system() -> System<Node> {
     System::new()
 }
 
-/// The same without its types.
+/// A type-erased `system()`.
 pub fn simulator() -> seaworthy_sim::run::Simulator {
     system().simulator()
 }

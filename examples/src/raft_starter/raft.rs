@@ -1,7 +1,7 @@
 //! A small Raft without I/O: elections and log replication, as in Figure 2 of the paper. It has a bug.
 //!
-//! It knows no clock, disk, network or simulator. Its caller passes it the time and each input, and carries out its
-//! [`Output`]s in their order.
+//! It never touches a clock, disk, network or simulator. The caller passes in the time and each input, and runs the
+//! resulting [`Output`]s in order.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -13,7 +13,7 @@ pub type Id = u64;
 #[derive(Clone, Debug)]
 pub struct Entry<C> {
     pub term: u64,
-    /// `None` in the entry with which a leader begins its term.
+    /// `None` for the entry that a leader appends at the start of its term.
     pub command: Option<C>,
 }
 
@@ -48,7 +48,7 @@ pub enum Body<C> {
     Accepted {
         matched: usize,
     },
-    /// The leader should go on from this index.
+    /// The leader should continue from this index.
     Rejected {
         next: usize,
     },
@@ -110,7 +110,7 @@ pub enum Role {
     Leader { followers: BTreeMap<Id, Progress> },
 }
 
-/// What a leader knows of the log of a follower.
+/// What a leader knows about a follower's log.
 pub struct Progress {
     /// The last index that is known to agree.
     pub matched: usize,
@@ -124,13 +124,13 @@ pub struct Config {
     pub peers: Vec<Id>,
     pub heartbeat_interval: Duration,
     pub election_timeout: std::ops::Range<Duration>,
-    /// The most entries in one message.
+    /// The maximum number of entries per message.
     pub max_batch_entries: usize,
     /// For the random election timeouts.
     pub seed: u64,
 }
 
-/// One node, with commands `C`. Times count from any fixed moment.
+/// One node, with commands `C`. Times are measured from any fixed moment.
 pub struct Raft<C> {
     pub state: Durable<C>,
     pub role: Role,
@@ -206,7 +206,7 @@ impl<C: Clone> Raft<C> {
 
     // Elections (§5.2).
 
-    /// Starts an election, unless this node leads.
+    /// Starts an election, unless this node is the leader.
     pub fn campaign(&mut self, now: Duration) {
         if let Role::Leader { .. } = self.role {
             return;
@@ -240,12 +240,12 @@ impl<C: Clone> Raft<C> {
         let followers = self.config.peers.iter().map(|peer| (*peer, Progress { matched: 0, next })).collect();
         (self.role, self.leader) = (Role::Leader { followers }, Some(self.config.id));
         self.deadline = now + self.config.heartbeat_interval;
-        // Committing this entry commits those of earlier terms too (§5.4.2).
+        // Committing this entry also commits the entries from earlier terms (§5.4.2).
         self.append(None);
     }
 
     fn restart_election_timer(&mut self, now: Duration) {
-        // A linear congruential generator, of which the high bits are the most random.
+        // A linear congruential generator. Its high bits are the most random.
         self.config.seed = self.config.seed.wrapping_mul(6_364_136_223_846_793_005).wrapping_add(1);
         let (timeout, thousandths) = (&self.config.election_timeout, (self.config.seed >> 32) as u32 % 1_000);
         self.deadline = now + timeout.start + (timeout.end - timeout.start) * thousandths / 1_000;
@@ -283,7 +283,7 @@ impl<C: Clone> Raft<C> {
             return Body::Rejected { next: self.state.log.len() + 1 };
         }
         if self.position(previous.index) != previous {
-            // All entries up to the commit index agree with those of the leader.
+            // All entries up to the commit index match the leader's.
             let term = self.position(previous.index).term;
             let before_term = self.state.log.partition_point(|entry| entry.term < term);
             return Body::Rejected { next: before_term.max(self.commit) + 1 };

@@ -1,4 +1,4 @@
-//! The command line of the simulator, for this protocol.
+//! The simulator's command line for this protocol.
 
 fn main() -> std::process::ExitCode {
     MODULE::simulator().main()

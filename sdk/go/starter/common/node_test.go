@@ -7,7 +7,7 @@ import (
 	"seaworthy/go/seaworthytest"
 )
 
-// A failure shows its report, and the commands that replay, shrink and keep it.
+// A failure prints a report and the commands to replay, shrink and keep it.
 func TestSurvivesFaults(t *testing.T) {
 	seaworthytest.Sweep(t, seaworthytest.Options{})
 }

@@ -1,6 +1,6 @@
 // A counter that converges by gossip. It has a bug, which the test finds.
 //
-// Each node counts what its own clients add, and tells the others all counts that it knows. The value is their sum.
+// Each node counts what its own clients add, and sends the others every count it knows. The value is their sum.
 package main
 
 import (
@@ -29,7 +29,7 @@ type counter struct {
 	counts map[string]int
 }
 
-// newCounter runs at first and after each crash. Only the disk survives a crash.
+// newCounter runs at startup and after every crash. Only the disk survives a crash.
 func newCounter(node *seaworthy.Node, start seaworthy.Start) *counter {
 	c := &counter{Node: node, counts: map[string]int{}}
 	for name, value := range start.Disk {
@@ -61,13 +61,13 @@ func (c *counter) OnRequest(request seaworthy.Request) {
 func (c *counter) OnMessage(message seaworthy.Message) {
 	var received gossip
 	message.Decode(&received)
-	// The order of a map differs from run to run, but that of the writes must not.
+	// Map iteration order varies between runs, but the order of the writes must not.
 	for _, name := range slices.Sorted(maps.Keys(received.Counts)) {
 		c.raiseCount(name, received.Counts[name])
 	}
 }
 
-// Observe runs after each step. The values must become equal, and each node must reach the versions of each
+// Observe runs after each step. The values must converge, and every node must reach the versions of every
 // acknowledged update.
 func (c *counter) Observe() {
 	c.ShowValue(c.sum())

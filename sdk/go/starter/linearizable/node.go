@@ -42,7 +42,7 @@ type replica struct {
 	waiting   map[int]uint64 // The tokens of the unanswered requests, by their index in the log.
 }
 
-// newReplica runs at first and after each crash. Only the disk survives a crash.
+// newReplica runs at startup and after every crash. Only the disk survives a crash.
 func newReplica(node *seaworthy.Node, start seaworthy.Start) *replica {
 	r := &replica{Node: node, registers: map[string]any{}, stored: map[uint64]int{}, waiting: map[int]uint64{}}
 	r.log = make([]command, len(start.Disk))
@@ -75,7 +75,7 @@ func (r *replica) OnMessage(message seaworthy.Message) {
 	case "Append":
 		var m appendMessage
 		message.Decode(&m)
-		// Entries after a gap are ignored. A heartbeat brings them again.
+		// Entries after a gap are ignored. The next heartbeat resends them.
 		for offset, entry := range m.Entries {
 			if m.First+offset == len(r.log) {
 				r.append(entry)
@@ -101,7 +101,7 @@ func (r *replica) Observe() {
 }
 
 func (r *replica) heartbeat() {
-	// A range over the map would send in another order in each run.
+	// Ranging over the map would send in a different order on every run.
 	for _, backup := range r.Peers {
 		r.sendEntries(backup, r.stored[backup])
 	}
@@ -121,7 +121,7 @@ func (r *replica) append(entry command) {
 func (r *replica) apply(commit int) {
 	for ; r.applied < min(commit, len(r.log)); r.applied++ {
 		entry := r.log[r.applied]
-		// The simulator checks that all nodes say the same.
+		// The simulator checks that all nodes agree.
 		r.Fact(fmt.Sprint("entry ", r.applied), entry)
 		if entry.Type == "write" {
 			r.registers[entry.Key] = entry.Value

@@ -24,14 +24,14 @@ func main() {
 	})
 }
 
-// start runs on each node: at first, and after each crash.
+// start runs on each node at startup and after every crash.
 func start(h *server.Host) {
 	log.Fatal(runStore(":80", "/data/journal", h.Nodes.Expand("{name}:80")))
 }
 
 var client = http.Client{Timeout: 2 * time.Second}
 
-// perform runs on the host of a client. After an error, the outcome is unknown, unless it is a refusal.
+// perform runs on a client's host. Any error other than a refusal means that the outcome is unknown.
 func perform(_ *server.Client, op server.Operation) (any, error) {
 	method := http.MethodGet
 	if op.Type == "write" {

@@ -1,6 +1,6 @@
 package main
 
-// An ordinary server, which knows nothing of the simulator.
+// An ordinary server, which knows nothing about the simulator.
 //
 // Each node keeps a version of each key in a journal. A write asks a majority for their versions, and stores a higher one
 // on a majority. A read stores the highest version that it finds on a majority too, so no later read can see an older
@@ -24,7 +24,7 @@ import (
 
 type version struct {
 	Counter int
-	Writer  uint64 // It orders writes that have chosen the same counter.
+	Writer  uint64 // Breaks ties between writes with the same counter.
 	Value   string
 }
 
@@ -76,7 +76,7 @@ func (s *store) handleClient(w http.ResponseWriter, r *http.Request) {
 	fmt.Fprint(w, latest.Value)
 }
 
-// offerToMajority returns the highest version that these nodes have afterwards.
+// offerToMajority returns the highest version that these nodes hold afterwards.
 func (s *store) offerToMajority(key string, offered version) (version, error) {
 	answers := make(chan *version, len(s.nodes))
 	for _, node := range s.nodes {
@@ -117,7 +117,7 @@ func (s *store) offer(node, key string, offered version) (*version, error) {
 	return &kept, nil
 }
 
-// handlePeer keeps the offered version if it is higher, and answers with what the node has then.
+// handlePeer keeps the offered version if it is higher, and replies with the version that the node now holds.
 func (s *store) handlePeer(w http.ResponseWriter, r *http.Request) {
 	var offered version
 	if err := json.NewDecoder(r.Body).Decode(&offered); err != nil {
@@ -155,7 +155,7 @@ func (s *store) save(key string, v version) error {
 	return nil
 }
 
-// load reads the journal. It skips a line that a crash has torn.
+// load reads the journal. It skips any line torn by a crash.
 func (s *store) load(path string) (err error) {
 	if s.journal, err = os.OpenFile(path, os.O_RDWR|os.O_CREATE|os.O_APPEND, 0o600); err != nil {
 		return err
@@ -169,7 +169,7 @@ func (s *store) load(path string) (err error) {
 			s.versions[r.Key] = r.Version
 		}
 	}
-	// After a kill or a failed sync, a line can be readable and yet not durable.
+	// After a kill or a failed sync, a line can be readable but not yet durable.
 	for key, v := range s.versions {
 		if err := s.save(key, v); err != nil {
 			return err

@@ -1,6 +1,6 @@
 """A counter that converges by gossip. It has a bug, which the test finds.
 
-Each node counts what its own clients add, and tells the others all counts that it knows. The value is their sum.
+Each node counts what its own clients add, and sends the others every count it knows. The value is their sum.
 """
 
 from seaworthy_sim import Json, Node, Request, Start, serve
@@ -8,7 +8,7 @@ from seaworthy_sim import Json, Node, Request, Start, serve
 
 class Counter(Node):
     def __init__(self, start: Start) -> None:
-        """Runs at first and after each crash. Only the disk survives a crash."""
+        """Runs at startup and after every crash. Only the disk survives a crash."""
         super().__init__(start)
         self.counts: dict[str, int] = start["disk"]
         self.every(self.settings["election_timeout_min"], self.gossip)
@@ -36,7 +36,7 @@ class Counter(Node):
             self.write(node, count)
 
     def observe(self) -> None:
-        # The values must become equal, and each node must reach the versions of each acknowledged update.
+        # The values must converge, and every node must reach the versions of every acknowledged update.
         self.show_value(sum(self.counts.values()))
         self.show_versions(self.counts)
 

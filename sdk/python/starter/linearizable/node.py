@@ -11,7 +11,7 @@ PRIMARY = 1
 
 class PrimaryBackup(Node):
     def __init__(self, start: Start) -> None:
-        """Runs at first and after each crash. Only the disk survives a crash."""
+        """Runs at startup and after every crash. Only the disk survives a crash."""
         super().__init__(start)
         self.log: list[Json] = [start["disk"][str(index)] for index in range(len(start["disk"]))]
         self.applied = 0
@@ -35,7 +35,7 @@ class PrimaryBackup(Node):
 
     def on_message(self, sender: int, message: Json) -> None:
         if message["type"] == "Append":
-            # Entries after a gap are ignored. A heartbeat brings them again.
+            # Entries after a gap are ignored. The next heartbeat resends them.
             for index, command in enumerate(message["entries"], message["first"]):
                 if index == len(self.log):
                     self.append(command)
@@ -60,7 +60,7 @@ class PrimaryBackup(Node):
 
     def apply(self, commit: int) -> None:
         for command in self.log[self.applied : commit]:
-            # The simulator checks that all nodes say the same.
+            # The simulator checks that all nodes agree.
             self.fact(f"entry {self.applied}", command)
             if command["type"] == "write":
                 self.registers[command["key"]] = command["value"]

@@ -6,12 +6,12 @@ from store import PORT, Store, call
 
 
 async def start(host: Host) -> None:
-    """Runs on each node: at first, and after each crash. Only the files below /data survive a crash."""
+    """Runs on each node at startup and after every crash. Only the files below /data survive a crash."""
     await Store("/data/journal", [node.name for node in host.nodes]).listen(PORT)
 
 
 async def perform(client: Client, op: Operation) -> str:
-    """Runs on the host of a client. After an exception, the outcome is unknown, unless it is a refusal."""
+    """Runs on a client's host. Any exception other than a refusal means that the outcome is unknown."""
     answer = await call(op.node.name, {"type": op.type, "key": op.key, "value": op.value}, timeout=2)
     if answer.get("refused"):
         raise Refused()

@@ -1,4 +1,4 @@
-"""An ordinary server, which knows nothing of the simulator. Requests and answers are lines of JSON.
+"""An ordinary server, which knows nothing about the simulator. Requests and answers are lines of JSON.
 
 Each node keeps a version of each key in a journal. A write asks a majority for their versions, and stores a higher one
 on a majority. A read stores the highest version that it finds on a majority too, so no later read can see an older one
@@ -53,7 +53,7 @@ class Store:
             with contextlib.suppress(ValueError):
                 key, counter, writer, value = json.loads(line)
                 self.versions[key] = counter, writer, value
-        # After a kill or a failed sync, a line can be readable and yet not durable.
+        # After a kill or a failed sync, a line can be readable but not yet durable.
         for key, version in self.versions.items():
             self.save(key, version)
 
@@ -79,9 +79,9 @@ class Store:
         return {"value": latest[2]}
 
     async def offer_to_majority(self, key: str, version: Version) -> Version:
-        """Returns the highest version that these nodes have afterwards."""
+        """Returns the highest version that these nodes hold afterwards."""
         offers = [asyncio.create_task(self.offer(host, key, version)) for host in self.hosts]
-        # The slower offers go on, and asyncio does not keep a task alive.
+        # The slower offers keep running, and asyncio does not keep a task alive by itself.
         self.offers = {offer for offer in self.offers if not offer.done()} | set(offers)
         kept = []
         for offer in asyncio.as_completed(offers):
@@ -100,7 +100,7 @@ class Store:
         return tuple(answer["version"])
 
     def on_offer(self, request: Message) -> Message:
-        """Keeps the offered version if it is higher, and answers with what the node has then."""
+        """Keeps the offered version if it is higher, and replies with the version that the node now holds."""
         key, offered = request["key"], tuple(request["version"])
         if offered > self.versions.get(key, NO_VERSION):
             print(f"storing {key}={offered[2]}")

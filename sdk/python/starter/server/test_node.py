@@ -1,4 +1,4 @@
-"""The server in the simulator. A failure shows its report, and the commands that replay, shrink and keep it."""
+"""Simulates the server. A failure prints a report and the commands to replay, shrink and keep it."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-// The protocol in the simulator. A failure shows its report, and the commands that replay, shrink and keep it. They run
+// Simulates the protocol. A failure prints a report and the commands to replay, shrink and keep it. Those commands run
 // the compiled node, so run `npm run build` after an edit.
 
 import { existsSync } from "node:fs";

@@ -1,6 +1,6 @@
 // A counter that converges by gossip. It has a bug, which the test finds.
 //
-// Each node counts what its own clients add, and tells the others all counts that it knows. The value is their sum.
+// Each node counts what its own clients add, and sends the others every count it knows. The value is their sum.
 
 import "seaworthy-sim/register";
 import { Node, serve, type Request, type Start } from "seaworthy-sim";
@@ -12,7 +12,7 @@ type Message = { type: "Gossip"; counts: Counts };
 class Counter extends Node<Message, Command> {
   counts: Counts;
 
-  /** Runs at first and after each crash. Only the disk survives a crash. */
+  /** Runs at startup and after every crash. Only the disk survives a crash. */
   constructor(start: Start<Counts>) {
     super(start);
     this.counts = start.disk;
@@ -47,7 +47,7 @@ class Counter extends Node<Message, Command> {
   }
 
   override observe(): void {
-    // The values must become equal, and each node must reach the versions of each acknowledged update.
+    // The values must converge, and every node must reach the versions of every acknowledged update.
     this.showValue(this.sum());
     this.showVersions(this.counts);
   }

@@ -21,10 +21,10 @@ class PrimaryBackup extends Node<Message, Command> {
   /** The tokens of the unanswered requests, by their index in the log. */
   waiting = new Map<number, number>();
 
-  /** Runs at first and after each crash. Only the disk survives a crash. */
+  /** Runs at startup and after every crash. Only the disk survives a crash. */
   constructor(start: Start<Record<number, Command>>) {
     super(start);
-    // Keys that are whole numbers come in ascending order.
+    // Integer keys are iterated in ascending order.
     this.log = Object.values(start.disk);
     this.leads = this.id === PRIMARY;
     if (this.leads) this.every(this.settings.heartbeat_interval, () => this.heartbeat());
@@ -39,7 +39,7 @@ class PrimaryBackup extends Node<Message, Command> {
 
   override onMessage(sender: number, message: Message): void {
     if (message.type === "Append") {
-      // Entries after a gap are ignored. A heartbeat brings them again.
+      // Entries after a gap are ignored. The next heartbeat resends them.
       for (const [offset, command] of message.entries.entries()) {
         if (message.first + offset === this.log.length) this.append(command);
       }
@@ -68,7 +68,7 @@ class PrimaryBackup extends Node<Message, Command> {
 
   apply(commit: number): void {
     for (const command of this.log.slice(this.applied, commit)) {
-      // The simulator checks that all nodes say the same.
+      // The simulator checks that all nodes agree.
       this.fact(`entry ${this.applied}`, command);
       if (command.type === "write") this.registers.set(command.key, command.value);
       const token = this.waiting.get(this.applied);

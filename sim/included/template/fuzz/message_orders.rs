@@ -1,4 +1,4 @@
-//! `cargo fuzz run --sanitizer none message_orders`. With `-O --no-trace-compares` it is faster.
+//! `cargo fuzz run --sanitizer none message_orders`. Add `-O --no-trace-compares` to make it faster.
 
 #![no_main]
 

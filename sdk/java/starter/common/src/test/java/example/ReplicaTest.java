@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import seaworthy.Sweep;
 
-/** The protocol in the simulator. A failure shows its report, and the commands that replay, shrink and keep it. */
+/** Simulates the protocol. A failure prints a report and the commands to replay, shrink and keep it. */
 class ReplicaTest {
     @Test
     void survivesFaults() {

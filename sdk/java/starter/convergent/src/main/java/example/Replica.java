@@ -11,7 +11,7 @@ import seaworthy.Start;
 /**
  * A counter that converges by gossip. It has a bug, which the test finds.
  *
- * <p>Each node counts what its own clients add, and tells the others all counts that it knows. The value is their sum.
+ * <p>Each node counts what its own clients add, and sends the others every count it knows. The value is their sum.
  */
 public final class Replica extends Node {
     record Command(String type, long amount) {}
@@ -28,7 +28,7 @@ public final class Replica extends Node {
         Seaworthy.serve(hello, Replica::new);
     }
 
-    /** Runs at first and after each crash. Only the disk survives a crash. */
+    /** Runs at startup and after every crash. Only the disk survives a crash. */
     Replica(Start start) {
         super(start);
         counts = start.disk().asMap(Long.class);
@@ -56,7 +56,7 @@ public final class Replica extends Node {
 
     @Override
     protected void observe() {
-        // The values must become equal, and each node must reach the versions of each acknowledged update.
+        // The values must converge, and every node must reach the versions of every acknowledged update.
         showValue(sum());
         showVersions(counts);
     }

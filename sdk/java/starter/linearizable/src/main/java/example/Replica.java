@@ -40,7 +40,7 @@ public final class Replica extends Node {
         Seaworthy.serve(hello, Replica::new);
     }
 
-    /** Runs at first and after each crash. Only the disk survives a crash. */
+    /** Runs at startup and after every crash. Only the disk survives a crash. */
     Replica(Start start) {
         super(start);
         Map<String, Command> disk = start.disk().asMap(Command.class);
@@ -71,7 +71,7 @@ public final class Replica extends Node {
     protected void onMessage(int sender, Message message) {
         if (message.is(Append.class)) {
             Append append = message.as(Append.class);
-            // Entries after a gap are ignored. A heartbeat brings them again.
+            // Entries after a gap are ignored. The next heartbeat resends them.
             for (int i = 0; i < append.entries().size(); i++) {
                 if (append.first() + i == log.size()) {
                     append(append.entries().get(i));
@@ -104,7 +104,7 @@ public final class Replica extends Node {
     private void apply(int commit) {
         for (; applied < Math.min(commit, log.size()); applied++) {
             Command command = log.get(applied);
-            // The simulator checks that all nodes say the same.
+            // The simulator checks that all nodes agree.
             fact("entry " + applied, command);
             if (command.type().equals("write")) {
                 registers.put(command.key(), command.value());
