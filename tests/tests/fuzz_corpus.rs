@@ -39,7 +39,7 @@ fn a_corpus_fails_if_an_input_does_or_if_it_tests_nothing() {
     let sweep = || Sweep::<Raft>::corpus(folder.path());
     let message = |sweep: Sweep<Raft>| catch_panic(|| sweep.assert_holds()).unwrap_err().message;
     std::fs::write(folder.path().join(".gitkeep"), "").unwrap();
-    assert!(message(sweep()).contains("has no input"));
+    assert!(message(sweep()).contains("contains no inputs"));
     assert!(message(Sweep::corpus(folder.path().join("missing"))).contains("cannot read"));
     std::fs::copy(root().join("docs/stale-read.json"), folder.path().join("input")).unwrap();
     sweep().assert_violates(Property::Linearizability);

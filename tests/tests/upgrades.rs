@@ -166,7 +166,7 @@ fn a_compatible_version_passes() {
 #[test]
 fn each_mistake_of_the_new_version_is_found_and_needs_both_versions() {
     let mistakes = [
-        ("stored_format", "started as the new version, from a disk that the old version had used"),
+        ("stored_format", "starting as the new version, from a disk that the old version had used"),
         ("message", "failed as the old version, on a message that n1 had sent as the new version"),
         ("meaning", "VIOLATION linearizability"),
     ];
@@ -189,7 +189,7 @@ fn a_bug_of_both_versions_is_reported_as_such() {
         return;
     }
     let report = report_of(Sweep::generator("upgrades").seeds(0..200).inject("in_both_versions"));
-    let alone =
-        ["also violates linearizability", "the old version fails alone"].map(|it| report.matches(it).count());
+    let alone = ["also violates linearizability", "the old version fails on its own"]
+        .map(|it| report.matches(it).count());
     assert_eq!(alone.iter().sum::<usize>(), 2, "{report}");
 }

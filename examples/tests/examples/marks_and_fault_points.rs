@@ -37,7 +37,7 @@ fn correct_batches_hold_and_reach_all_marks() {
 }
 
 #[test]
-#[should_panic(expected = "marks that no run has reached: `restart_with_log`")]
+#[should_panic(expected = "marks that no run reached: `restart_with_log`")]
 fn a_test_fails_if_a_demanded_mark_is_not_reached() {
     let calm = Scenario::named("calm", "Nothing happens.");
     Sweep::<Batching>::scenario(calm).seeds(0..1).reaches("restart_with_log").assert_holds();

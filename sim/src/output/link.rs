@@ -30,7 +30,7 @@ pub struct Link {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LinkError {
     /// The URL has no `run` field.
-    #[error("this link contains no run: the button Share of the playground makes one that does")]
+    #[error("this link contains no run: use the playground's Share button to make one that does")]
     NoRun,
     /// The field is malformed, or the scenario's checksum doesn't match.
     #[error("this link is damaged: was it copied completely?")]

@@ -167,7 +167,7 @@ pub(super) fn check(
             Some(why) => Err(why.to_owned()),
             None if summary.fails_for_suspects() => {
                 let ids = listed(summary.new_suspects().map(|suspect| &suspect.id));
-                Err(format!("the test fails on suspects, and the runs showed {ids}"))
+                Err(format!("the test is set to fail on suspects, and the runs found {ids}"))
             }
             None => demands.marks.check(simulator.system().marks, &summary.reached),
         },

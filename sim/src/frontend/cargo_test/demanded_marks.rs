@@ -16,7 +16,7 @@ impl DemandedMarks {
     /// Checks the counts of a whole sweep. The error is the message for the test.
     pub(super) fn check(&self, declared: &[&str], reached: &Reached) -> Result<(), String> {
         if self.all && declared.is_empty() {
-            return Err("all marks are demanded, but `Replica::MARKS` declares none".to_owned());
+            return Err("all marks are required, but `Replica::MARKS` declares none".to_owned());
         }
         let mut missing: Vec<&str> = self.names.iter().map(String::as_str).collect();
         missing.extend(
@@ -32,7 +32,7 @@ impl DemandedMarks {
             None => quoted(name),
         };
         Err(format!(
-            "marks that no run has reached: {}",
+            "marks that no run reached: {}",
             Vec::from_iter(missing.into_iter().map(with_hint)).join(", ")
         ))
     }
@@ -53,7 +53,7 @@ mod tests {
         assert_eq!(check(&["retry"], false, &["gap"]), "");
         assert_eq!(
             check(&["gap", "retyr"], true, &["gap", "retry", "stall"]),
-            "marks that no run has reached: `gap`, `retyr` (did you mean `retry`?), `stall`"
+            "marks that no run reached: `gap`, `retyr` (did you mean `retry`?), `stall`"
         );
         assert!(check(&[], true, &[]).ends_with("declares none"));
     }

@@ -73,7 +73,8 @@ impl Assertion {
         let (word, rest) = headline(report);
         let mut lines = vec![format!("{word} {rest}"), run_identity(report)];
         lines.push(
-            "This assertion has failed before in this test, so this run was not shrunk or explained.".into(),
+            "This assertion already failed earlier in this test, so this run was not shrunk or explained."
+                .into(),
         );
         lines.extend(cause_line(&run));
         // The seed alone would not repeat a generated scenario.

@@ -37,7 +37,7 @@ impl Sweep<Raft> {
         let System { specification, switches } = self.system;
         assert!(
             specification.properties().is_empty() && switches == Default::default(),
-            "a system file declares its own `properties`, and those that are `unchecked`"
+            "a system file declares its own `properties` and its own `unchecked` list"
         );
         SystemFileSweep {
             runs: self.runs,

@@ -8,7 +8,7 @@ use std::fmt;
 impl fmt::Display for Difference {
     /// Three lines, without a line end after the last.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "the traces differ from event {} on:", grouped(self.event))?;
+        write!(f, "the traces first differ at event {}:", grouped(self.event))?;
         for (word, record) in [("before", &self.before), ("now", &self.now)] {
             match record.clone().map(TraceLine::try_from) {
                 Some(Ok(line)) => write!(f, "\n  {word:6} {line}")?,

@@ -156,7 +156,7 @@ impl Artifact {
         let is_other_run = fingerprint != self.result.run.fingerprint.0;
         let [before, now] = [&saved.processor, &processor()].map(|name| printable(name, 100));
         let of_processor = (is_other_run && before != now).then(|| {
-            format!("the processor was {before}, and is {now}; programs may choose their code by it")
+            format!("the processor was {before}, and is now {now}; programs may run different code depending on the processor")
         });
         let of_files =
             repetition.into_iter().flat_map(|repetition| saved.changed_files(repetition, is_other_run));

@@ -109,8 +109,7 @@ mod tests {
         let explanation = Explanation::new(&report, &end).text_lines().join("\n");
         let page =
             viewer::page(&scenario, &report, &simulator.execute(RunRequest::new(&scenario, 0).recorded()).1);
-        for part in ["cut off from n2, n3 since 1.000000s", "n1 isolated", "asks SET a v", "The run is long"]
-        {
+        for part in ["cut off from n2, n3 since 1.000000s", "n1 isolated", "asks SET a v", "is a long run"] {
             assert!(explanation.contains(part) && page.contains(part), "no {part:?} in {explanation}");
         }
         assert!(page.len() < 10 << 20, "{} bytes", page.len());

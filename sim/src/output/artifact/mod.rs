@@ -339,7 +339,7 @@ fn at(path: &Path) -> impl FnOnce(io::Error) -> ArtifactError {
 fn repro(target: &Path, report: &RunReport, recording: Option<&Recording>) -> String {
     let (word, rest) = headline(report);
     let mut lines = vec![format!("{word} {rest}"), run_identity(report), String::new()];
-    let unrecorded = || vec!["The run was not recorded. Its replay shows the steps.".to_owned()];
+    let unrecorded = || vec!["The run was not recorded. Replay it to see the steps.".to_owned()];
     lines.extend(recording.map_or_else(unrecorded, |recording| explain(report, recording)));
     lines.push(String::new());
     lines.extend(

@@ -137,7 +137,7 @@ fn bounded(path: &Path) -> Result<Vec<u8>, ArtifactError> {
 }
 
 impl Artifact {
-    /// Whether another version of the simulator saved it, in which the same seed may be a different run.
+    /// Whether another version of the simulator saved it, in which the same seed may produce a different run.
     pub(crate) fn is_of_another_version(&self) -> bool {
         self.result.version != VERSION
     }
@@ -147,7 +147,7 @@ impl Artifact {
         let version = printable(&self.result.version, usize::MAX);
         self.is_of_another_version().then(|| {
             format!(
-                "this run was saved by seaworthy {version}; in seaworthy {VERSION} the same seed may be a different run"
+                "this run was saved by seaworthy {version}; in seaworthy {VERSION} the same seed may produce a different run"
             )
         })
     }

@@ -23,16 +23,16 @@ pub(super) fn action_text(action: &Action) -> Option<String> {
         Action::KillAt { node, point } => format!("{} will be {}", name(node), DiskFailure::Kill(*point)),
         Action::FileFault { node, fault, after_growth: true, .. } => {
             format!(
-                "{} will get the fault {} when it syncs a file that has grown",
+                "{} will hit the fault {} when it syncs a file that has grown",
                 name(node),
                 serialized_name(fault)
             )
         }
         Action::FileFault { node, fault, nth, .. } => {
-            format!("{} will get the fault {} at file operation {nth}", name(node), serialized_name(fault))
+            format!("{} will hit the fault {} at file operation {nth}", name(node), serialized_name(fault))
         }
         Action::InterruptStart { node, fault, .. } => {
-            format!("{} will get the fault {} in its next start", name(node), serialized_name(fault))
+            format!("{} will hit the fault {} during its next start", name(node), serialized_name(fault))
         }
         Action::TearWrite { node, .. } => format!("{} will lose power in the middle of a write", name(node)),
         Action::HangSync { node, duration } => {

@@ -57,7 +57,7 @@ pub(super) fn failed_writes(run: &Steps, history: &[RecordedEvent], subjects: &S
             None => format!("#{} read its value", seen?.1.0),
         };
         let note = format!(
-            "The write #{} of c{}, {}, was answered as failed at {}, but took effect: {effect}.",
+            "The write #{} of c{}, {}, was reported as failed at {}, but took effect: {effect}.",
             write.id.0,
             write.client.0,
             printable(&write.command.text, COMMAND_MAX),

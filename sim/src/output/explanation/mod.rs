@@ -228,11 +228,11 @@ impl Explanation {
         let mut lines: Vec<String> = sentences.flat_map(|text| wrapped("  ", 2, text)).collect();
         if self.steps.iter().any(|step| step.is_fact) {
             lines.push(format!(
-                "  The conflicting steps (*) and the steps that led to them, without {} others:",
+                "  The conflicting steps (*) and the steps that led to them ({} more not shown):",
                 self.left_out
             ));
         } else if 0 < self.left_out && !self.steps.is_empty() {
-            lines.push(format!("  The last steps that matter, without {} others:", self.left_out));
+            lines.push(format!("  The last relevant steps ({} more not shown):", self.left_out));
         }
         lines.extend(self.steps.iter().flat_map(ShownStep::text_lines));
         if !self.states.is_empty() {
@@ -297,7 +297,7 @@ pub(crate) fn explanation_text(report: &RunReport, recording: &Recording) -> Opt
 pub(crate) fn omission(recording: &Recording) -> Option<String> {
     let until = summary::clock(recording.internal().omitted.until?);
     Some(format!(
-        "The run is long. Of the steps before {until}, only the last faults and operations were kept."
+        "This is a long run, so before {until} only the most recent faults and operations were kept."
     ))
 }
 

@@ -25,7 +25,7 @@ pub(super) fn harm_or_rule(report: &RunReport, declaration: Option<&str>) -> Opt
     let is_harm = PropertyRule::is_harm(property, broken);
     match broken {
         Some(PropertyRule { name, risk: Some(risk), .. }) if property == Property::SUSPECT => Some(format!(
-            "This is a suspect, which a correct system might show too. If it is a bug, {risk}. If it is not, list its id in \
+            "This is only a suspect: a correct system might do the same. If it is a bug, {risk}. If not, list its id in \
              `--known`, or use `--without {name}`."
         )),
         Some(rule) if !is_harm => Some(format!("Broken rule: {}", rule_text(rule, declaration))),

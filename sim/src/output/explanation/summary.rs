@@ -64,7 +64,7 @@ pub(super) fn notes(run: &Steps, subjects: &Subjects) -> Vec<String> {
     } else if let Some(heard) =
         past.iter().rfind(|step| step.is_at(node) && step.received().is_some()).filter(|step| step.at < at)
     {
-        notes.push(format!("{node} had last heard from another node at {}.", clock(heard.at)));
+        notes.push(format!("{node} last heard from another node at {}.", clock(heard.at)));
     }
     let elections = past.iter().filter_map(|step| Some((step.becomes(Role::Leader)?, step.node?, step.at)));
     if let Some((term, leader, elected)) = elections.max().filter(|_| run.shows_raft_state) {
@@ -202,7 +202,7 @@ fn raft_state(run: &Steps, node: &Node, view: &View) -> String {
         let unsynced = own.take_while(|step| !matches!(step.input, Input::Sync | Input::Boot));
         let oldest =
             unsynced.filter(|step| step.writes(|_| true)).last().filter(|step| LATE <= run.end - step.at);
-        parts.extend(oldest.map(|step| format!("waits for a sync since {}", clock(step.at))));
+        parts.extend(oldest.map(|step| format!("waiting for a sync since {}", clock(step.at))));
     }
     let followers = view.followers.iter().filter(|follower| follower.node != view.node);
     let matched: Vec<String> =

@@ -264,7 +264,7 @@ fn a_failed_write_that_took_effect_is_named() {
             *completion = Completion::Failed;
         }
     }
-    let write = "The write #0 of c10, SET a old, was answered as failed at 0.530000s, but took effect";
+    let write = "The write #0 of c10, SET a old, was reported as failed at 0.530000s, but took effect";
     assert_eq!(failed_writes(&recording), format!("{write}: n1 ran it at 0.528000s."));
     recording.internal_mut().details.retain(|placed| !matches!(placed.detail, Detail::AppliedRequest(..)));
     assert_eq!(failed_writes(&recording), format!("{write}: #2 read its value."));

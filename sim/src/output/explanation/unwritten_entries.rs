@@ -8,7 +8,7 @@ use crate::engine::trace::{RecordingExt, Write, WrittenLog};
 use crate::interface::replica::MessageKind;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId};
 
-const REMARK: &str = "The logs in this report are the result of each node's writes.";
+const REMARK: &str = "The logs in this report are reconstructed from each node's writes.";
 
 /// A sentence about the first such entry in the step that violates a property.
 pub(super) fn note(run: &Steps, violating: usize) -> Option<String> {

@@ -80,7 +80,7 @@ fn last_input(recording: &Recording) -> Option<String> {
             let mut own = starts.iter().rev().filter(|start| start.node == node).map(|start| start.version);
             let version = own.next()?;
             let other = own.find(|earlier| *earlier != version)?;
-            Some(format!("{node} failed while it started as {version}, from a disk that {other} had used."))
+            Some(format!("{node} failed while starting as {version}, from a disk that {other} had used."))
         }
         Record::Delivered { message } if !recording.is_of_server() => {
             let sent = trace[sending_lines(trace)[line]?].at;

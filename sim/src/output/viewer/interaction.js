@@ -171,7 +171,7 @@ byId("viewer").addEventListener("keydown", (event) => {
 // A button that shows or hides one of `all`. `shown` has those that are shown.
 function chip(word, shown, all, member) {
   const button = element("button", "", word);
-  button.title = "Show or hide; with shift, show it alone";
+  button.title = "Show or hide; shift-click to show only this";
   button.setAttribute("aria-pressed", "true");
   button.addEventListener("click", (event) => {
     if (event.shiftKey) return showAlone(shown, all, member);

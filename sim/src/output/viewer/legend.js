@@ -37,7 +37,7 @@ function legendItems() {
       ["in transit", arrow(ink.append, "in_transit")],
       ["timeout", mark("timer")],
       [run.has_own_words ? "apply, new state" : "commit, apply", mark("log")],
-      [run.is_of_server ? "other call on a file" : "sync", mark("disk")],
+      [run.is_of_server ? "other file operation" : "sync", mark("disk")],
       ...when(kinds.has("write"), [["write", mark("write")]]),
       ...when(kinds.has("sync"), [["synced", mark("sync")]]),
       ...when(kinds.has("loss"), [["data lost", mark("loss")]]),

@@ -77,7 +77,7 @@ enum Messages {
 /// Writes as many events on the timeline as the failure allows, and removes those that it does not need.
 pub(super) fn write_out(search: &mut Search<'_>) {
     for _ in 0..2 {
-        search.enter("writing events on the timeline");
+        search.enter("writing events to the timeline");
         write(search);
         search.enter("removing events");
         drop_kinds(search);

@@ -60,7 +60,7 @@ pub(super) fn write_firings(search: &mut Search<'_>) -> bool {
     if search.best.fault_points.is_empty() {
         return false;
     }
-    search.enter("naming the firings of fault points");
+    search.enter("listing which fault points fired");
     let Some((_, recording)) = search.recorded() else { return false };
     let rule = |Firing { name, node, nth, .. }: &Firing| {
         let mut rule = FaultPointRule::named(name);

@@ -193,7 +193,7 @@ pub enum ShrinkError {
     #[error("the scenario is not valid: {0}")]
     Invalid(String),
     /// The search was stopped before it had reproduced the failure.
-    #[error("shrinking was stopped before it had a failing run")]
+    #[error("shrinking was stopped before it reproduced the failure")]
     Stopped,
     /// The run panics.
     #[error("the run at seed {seed} panics, and only violations can be shrunk: {panic}")]

@@ -56,7 +56,7 @@ pub(super) fn regression_claim(
     report: &RunReport,
 ) -> String {
     let steps = steps(&scenario.timeline);
-    format!("{} {steps}The result was once: {}.", statement(system, property), detail(report))
+    format!("{} {steps}Original failure: {}.", statement(system, property), detail(report))
 }
 
 /// The name of a regression test: the property, and the first faults, as in `durability-after-isolate-and-crash`.

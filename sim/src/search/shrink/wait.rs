@@ -24,7 +24,7 @@ pub(super) fn with_short_wait(search: &mut Search<'_>, reduce: fn(&mut Search<'_
         search.on_short_wait(whole.0.div_ceil(short.0));
         reduce(search);
         search.take_smallest();
-        search.enter("confirming with the whole wait");
+        search.enter("confirming with the full wait");
         if search.confirm(waiting(&search.best, whole), given) {
             return;
         }

@@ -105,14 +105,13 @@ fn note(kind: FaultKind, is_confirmed: bool) -> String {
     let words = match HostFault::ALL.iter().find(|fault| fault.kind() == kind) {
         Some(fault) => fault.words(),
         None if kind == FaultKind::ClockDrift => "The clocks of two hosts run at different rates.",
-        None => "NTP or an operator can set the wall clock, while the monotonic clock runs on.",
+        None => "NTP or an operator can set the wall clock, while the monotonic clock keeps running.",
     };
     let name = kind.name();
     let advice = if is_confirmed {
         "If the server"
     } else {
-        "It may be chance that the failure depends on this, because a fault shifts all later events. If `shrink` keeps the fault, \
-         and the server"
+        "This could be a coincidence, because any fault shifts all later events. If `shrink` keeps the fault and the server"
     };
     format!(
         "Without the fault `{name}`, this seed does not fail. {words} {advice} does not claim to survive that, add `{name}` to its \

@@ -33,7 +33,7 @@ pub(super) fn needed_interruption(
     // The faults of a nemesis cannot be left out.
     let Some(needed) = all[..passing].last() else {
         return Some(format!(
-            "No control run tells which interruption matters. This is the last: {}",
+            "The control runs do not show which interruption matters. Here is the last one: {}",
             all.last()?.note
         ));
     };

@@ -21,7 +21,7 @@ pub(super) fn compare_with_one_version(
     if has_run(Version::Old) && (report.violation.is_some() || report.missed.is_some()) {
         let result = |version: Version| {
             if version == Version::Old && !has_run(Version::New) {
-                return "No node had run the new version, so the old version fails alone.".to_owned();
+                return "No node had run the new version, so the old version fails on its own.".to_owned();
             }
             let result = result_of(simulator, &scenario.with_only(version), report);
             format!("With {version} alone and the same restarts, {result}.")
@@ -61,7 +61,7 @@ fn result_of(simulator: &Simulator, scenario: &Scenario, failed: &RunReport) -> 
         other.get_or_insert(format!("seed {seed} {what}"));
     }
     other.unwrap_or_else(|| match count {
-        1 => "this seed does not fail, which is only one run".to_owned(),
+        1 => "this seed does not fail (but that is only one run)".to_owned(),
         _ => format!("this seed and {} others do not fail", count - 1),
     })
 }

@@ -189,7 +189,7 @@ fn a_node_that_its_supervisor_starts_in_vain_is_a_violation() {
     );
     let text = explain(&report, &recording).join("\n");
     let exits = lines(&recording, "n2 crashed").len();
-    assert!(text.contains(&format!("n2 ended {exits} times in the same way, from 0.000s")), "{text}");
+    assert!(text.contains(&format!("n2 exited the same way {exits} times, from 0.000s")), "{text}");
     assert_eq!(text.matches("n2 crashed").count(), 2, "{text}");
 }
 
@@ -198,8 +198,7 @@ fn the_report_of_a_node_that_never_starts_again_tells_of_its_first_failed_start(
     let more = r#""injected": ["never-restarts"],"#;
     let (report, recording) = run_as(ServerDesign::supervised, more, &[("1s", r#"{"kill": [1]}"#)], 1);
     let text = Vec::from_iter(explain(&report, &recording).join(" ").split_whitespace()).join(" ");
-    let lead =
-        "What happened: n1 failed as it started again. Before that start, at 1.000s, its process ended";
+    let lead = "What happened: n1 failed while restarting. Before that start, at 1.000s, its process ended";
     assert!(text.starts_with(lead), "{text}");
     assert!(text.contains("n1 prints: page 45 is corrupt"), "{text}");
 }

@@ -80,9 +80,9 @@ fn a_kept_stall_follows_its_function_and_says_when_that_is_gone() {
         assert!(!changed.stderr.contains("no longer exists"), "{}", changed.stderr);
     }
     build("-DLOG=0 -DFIXED=1");
-    run("run kept.json").expect(0, "has tried 1 of 5 seeds");
+    run("run kept.json").expect(0, "tried 1 of the 5 seeds");
     let fixed = run("sweep kept.json --seeds 500..503")
-        .expect(0, "at 5 seeds at which it has failed, and in 3 similar runs");
+        .expect(0, "with 5 seeds that it used to fail with, and in 3 similar runs");
     assert!(!fixed.stderr.contains("no longer exists"), "{}", fixed.stderr);
     build("-DLOG=0 -DFIXED=1 -Dadd=increase");
     run("run kept.json").expect(0, "no longer exists: no program has the function `add`");
@@ -100,7 +100,7 @@ fn a_kept_fault_finds_a_window_that_has_moved() {
     run("run x.json").expect(1, "VIOLATION");
     run("keep -o kept.json --candidates 10").expect(0, "kept as");
     fs::write(directory.path("checkout/test/delay"), "0.5\n").unwrap();
-    run("run kept.json").expect(0, "to try all, and similar runs");
+    run("run kept.json").expect(0, "to try them all, plus similar runs");
     run("replay").expect(1, "same violation, found in");
     run("sweep kept.json --max-failures 1").expect(1, "VIOLATION");
     run("replay").expect(1, "same fingerprint");

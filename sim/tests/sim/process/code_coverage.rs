@@ -44,7 +44,7 @@ fn the_report_has_the_code_that_never_ran_and_the_code_that_needs_a_fault() {
     }
     let page = fs::read_to_string(directory.path("page.html")).unwrap();
     assert!(
-        page.contains("<code>send_snapshot</code>") && page.contains("will hardly reach new code"),
+        page.contains("<code>send_snapshot</code>") && page.contains("are unlikely to reach new code"),
         "{page}"
     );
     directory.run("sweep x.json --lcov server.c").expect(2, "is no file that --lcov has written");
@@ -95,8 +95,8 @@ fn a_sweep_says_of_which_programs_it_sees_only_the_logs() {
             "start = 'exec ./server checks'\ncode_coverage = false",
             "the system file has `code_coverage = false`",
         ),
-        ("start = 'cp server /tmp; /tmp/server'", "Of server, only the logs are seen: a command has written"),
-        ("start = 'exec ./python3.11'", "Of python3.11, only the logs are seen"),
+        ("start = 'cp server /tmp; /tmp/server'", "Only logs are used for server: a command has written"),
+        ("start = 'exec ./python3.11'", "Only logs are used for python3.11"),
         ("start = 'exec ./node1'", "code of node1: reached"),
         ("start = 'sleep 1'", "System tools are not counted: sleep."),
     ] {

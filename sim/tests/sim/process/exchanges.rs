@@ -86,7 +86,7 @@ fn no_interruption_is_blamed_for_a_failure_that_needs_none() {
     shop.expect(
         "sweep windows/exchanges --seeds 1",
         1,
-        &["which interruption matters. This is the last: Interrupted at"],
+        &["which interruption matters. Here is the last one: Interrupted at"],
     );
 }
 
@@ -107,8 +107,7 @@ fn each_exchange_is_tried_and_the_report_names_the_interrupted_request() {
     let half = shop(true, 1);
     half.expect("sweep --exchanges --jobs 1 --max-failures 1", 1, &parts);
     half.expect("replay each-exchange --seed 0", 1, &parts);
-    let of_window =
-        ["Faults have interrupted", "this seed does not fail. Interrupted at", parts[1], parts[2]];
+    let of_window = ["Faults interrupted", "this seed does not fail. Interrupted at", parts[1], parts[2]];
     half.expect("sweep windows/exchanges --seeds 2 --jobs 1 --max-failures 1", 1, &of_window);
 }
 

@@ -28,8 +28,8 @@ fn a_sweep_varies_them_its_report_names_them_and_shrinking_keeps_those_that_matt
     let directory = system(SERVER);
     directory
         .run("sweep --runs 40 --max-failures 1 --jobs 1")
-        .expect(1, "Settings of this run: LIMIT=1, MODE=");
-    let needed = "the failure needs LIMIT=1; it also happens with the default of MODE";
+        .expect(1, "Settings for this run: LIMIT=1, MODE=");
+    let needed = "the failure needs LIMIT=1; it also happens with the default for MODE";
     directory.run("shrink --output small.json --jobs 1").expect(0, needed);
     let shrunk = json(&fs::read_to_string(directory.path("small.json")).unwrap());
     assert_eq!(shrunk["settings"], json(r#"{"LIMIT": "1"}"#));

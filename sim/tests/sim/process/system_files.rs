@@ -457,7 +457,7 @@ fn a_standstill_quotes_the_error_of_a_client_that_always_fails() {
     fs::write(directory.path("x.json"), scenario).unwrap();
     let result = directory.run("replay x.json --seed 0");
     let text = Vec::from_iter(result.stdout.split_whitespace()).join(" ");
-    let note = r#"The last error of c1 is "no such flag", then "the read at n1 has failed: exit code 2". No `read` was ever answered"#;
+    let note = r#"The last error from c1 was "no such flag", then "the read at n1 has failed: exit code 2". No `read` was ever answered"#;
     assert!(text.contains(note), "{text}");
     assert!(result.stderr.contains("the run violates liveness at 600ms; repeating it"), "{}", result.stderr);
 }

@@ -125,7 +125,7 @@ fn a_sweep_finds_a_bug_and_its_shrunk_run_passes_without_it() {
     suite.expect(
         "sweep windows --seeds 5 --jobs 1",
         0,
-        &["test commands that ended with 0:", "first_prepare 5 of 5"],
+        &["test commands that exited with 0:", "first_prepare 5 of 5"],
     );
     suite.expect("sweep servers --seeds 1 --jobs 1", 0, &[]);
     let parts = ["serial_driver_count", "the test command exits with 1", "1 after", "make it a `suite`"];

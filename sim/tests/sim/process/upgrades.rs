@@ -33,7 +33,7 @@ impl Seaworthy {
 fn the_default_sweep_finds_each_mistake_and_says_that_it_needs_both_versions() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let mistakes = [
-        ("stored_format", "started as the new version, from a disk that the old version had used"),
+        ("stored_format", "starting as the new version, from a disk that the old version had used"),
         ("message", "failed as the old version, on a message that n1 had sent as the new version"),
         ("meaning", "VIOLATION linearizability"),
     ];

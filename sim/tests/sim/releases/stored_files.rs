@@ -388,7 +388,7 @@ fn the_page_of_merged_shards_says_what_they_lack() {
         let result = directory.run(&format!("merge {files} --html sweep.html"));
         assert!(result.code <= 1, "{}", result.stderr);
         let page = directory.read("sweep.html");
-        assert!(page.contains("They lack the list of the checks") && page.contains(part), "{page}");
+        assert!(page.contains("They do not list the checks") && page.contains(part), "{page}");
     }
 }
 

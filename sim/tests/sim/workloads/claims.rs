@@ -39,20 +39,20 @@ type Edit = fn(String) -> String;
 /// The first template that fits decides. The beginning of a sentence can leave its rest to another template.
 #[rustfmt::skip]
 const CLAIMS: &[(&str, Check)] = &[
-    ("After it had stored {}, {} wrote the older value {} again, to {} at {}", |it, f| {
+    ("After storing {}, {} wrote the older value {} again, to {} at {}", |it, f| {
         let of = |value| it.records.writes(f[1]).into_iter().filter(move |(_, _, data)| has(data, value));
         let (first, stored) = (of(f[2]).next()?.0, of(f[0]).next()?.0);
         it.value = Some(f[2]);
         Some(first < stored && of(f[2]).any(|(line, path, _)| stored < line && path == f[3] && it.records.is_at(line, f[4])))
     }),
-    ("Later it returned that", |it, _| Some(has(it.wrong?.answer, it.value?))),
+    ("It later returned the older value", |it, _| Some(has(it.wrong?.answer, it.value?))),
     ("When {} gave the wrong answer, only {} had written {} to a file", |it, f| {
         it.follow(f[0], f[2])?;
         let wrong = it.wrong?;
         let has_written = |node| it.records.writes(node).iter().any(|(line, _, data)| *line < wrong.ended && has(data, f[2]));
         Some(wrong.node == f[0] && NODES.into_iter().all(|node| has_written(node) == has(f[1], node)))
     }),
-    ("While it handled `{}`, {} wrote to /{}", |it, f| it.wrote_for(f, true)),
+    ("While handling `{}`, {} wrote to /{}", |it, f| it.wrote_for(f, true)),
     ("Before `{}`, {} wrote to /{}", |it, f| it.wrote_for(f, false)),
     ("{} wrote {} to /{}", |it, f| {
         let (path, rest) = split_path(f[2]);
@@ -78,11 +78,11 @@ const CLAIMS: &[(&str, Check)] = &[
         let has_restarted = it.records.starts(f[0]).iter().any(|(line, _)| it.writes[0] < *line && Some(*line) < it.proof.map(|it| it.ended));
         Some(has_restarted && it.proof?.node == f[0] && !it.was_safe(f[0])?)
     }),
-    ("The sync of that file failed at {}, but {} answered all the same", |it, f| {
+    ("The sync of that file failed at {}, but {} answered anyway", |it, f| {
         Some(it.records.lines[it.failed_sync(f[0])?].at <= it.proof?.left_at && it.proof?.node == f[1])
     }),
     ("The sync of that file failed at {}", |it, f| Some(it.proof?.left_at <= it.records.lines[it.failed_sync(f[0])?].at)),
-    ("What {} had synced in {} was gone at {}", |it, f| {
+    ("The copy that {} had synced in {} was gone at {}", |it, f| {
         let gone = it.records.find(f[0], f[2], &format!("files: sets the size of {} to 0", f[1]))?;
         Some(it.records.writes(f[0]).iter().any(|(line, path, _)| *path == f[1] && it.records.sync_of(*line).is_some_and(|sync| sync < gone)))
     }),
@@ -113,17 +113,17 @@ const CLAIMS: &[(&str, Check)] = &[
     }),
     ("{} had {} in {}, synced, when it answered without it", |it, f| Some(it.had_in_file(f)? && it.synced_at(f[0])? <= it.wrong?.left_at)),
     ("{} had {} in {} when it answered without it", |it, f| it.had_in_file(f)),
-    ("{} had reached {} at {}, which answered without it", |it, f| {
+    ("{} reached {} at {}, but that node answered without it", |it, f| {
         it.follow(f[1], f[0])?;
         let wrong = it.wrong?;
         let (start, _) = it.records.starts(f[1]).into_iter().rfind(|(line, _)| *line < wrong.ended)?;
         Some(wrong.node == f[1] && it.records.receipts(f[1], f[0]).iter().any(|line| start < *line && it.records.is_at(*line, f[2])))
     }),
-    ("{} answered for {}, but it had reached no other node when {} answered without it", |it, f| {
+    ("{} confirmed {} to a client, but it had reached no other node when {} answered without it", |it, f| {
         it.follow(f[0], f[1])?;
         Some((it.proof?.node, it.wrong?.node) == (f[0], f[2]) && it.has_reached_only(f[0], it.wrong?.began)?)
     }),
-    ("{} answered for {}, but it had not reached {} when that answered without it", |it, f| {
+    ("{} confirmed {} to a client, but it had not reached {} when that node answered without it", |it, f| {
         it.follow(f[0], f[1])?;
         let wrong = it.wrong?;
         Some((it.proof?.node, wrong.node) == (f[0], f[2]) && it.records.receipts(f[2], f[1]).iter().all(|line| wrong.began < *line))
@@ -132,25 +132,25 @@ const CLAIMS: &[(&str, Check)] = &[
         Some(it.wrong?.node == f[0] && it.has_later_answer(f[0], f[1])?)
     }),
     ("The answer with the update at {} came from {}", |it, f| Some(it.wrong?.node != f[1] && it.has_later_answer(f[1], f[0])?)),
-    ("It does not show whether {} ever gets it", |it, f| Some(it.wrong?.node == f[0])),
-    ("{} came from the client only once, so the server itself has repeated it", |it, f| {
+    ("That does not show whether {} ever receives the update", |it, f| Some(it.wrong?.node == f[0])),
+    ("{} came from the client only once, so the server itself duplicated it", |it, f| {
         let answers = it.operations.iter().map(|operation| operation.answer);
         let is_repeated = answers.clone().any(|answer| 1 < answer.matches(f[0]).count()) || 1 < answers.filter(|answer| has(answer, f[0])).count();
         let wrong = it.wrong?;
         let count = |node| it.records.receipts(node, f[0]).iter().filter(|line| **line < wrong.ended).count();
         Some(NODES.map(count).iter().sum::<usize>() == 1 && (is_repeated || wrong.command.contains(f[0]) || has(wrong.answer, f[0])))
     }),
-    ("{} took {} at {}, and did not confirm it", |it, f| {
+    ("{} took {} at {}, but did not confirm it", |it, f| {
         it.value = Some(f[1]);
         let took = it.records.find(f[0], f[2], &format!("#{{}} ⇨ {}", f[1]))?;
         let next = it.operations.iter().find(|operation| took < operation.began && it.records.lines[operation.began].host == f[0]);
         Some(next.is_none_or(|operation| !operation.command.starts_with("confirm")))
     }),
-    ("It did not come again during the final reads, although the server declares `redelivers`", |it, _| {
+    ("It was not redelivered during the final reads, although the server declares `redelivers`", |it, _| {
         let last = it.operations.iter().rfind(|operation| Some(operation.answer) == it.value)?;
         Some(last.ended < it.wrong?.ended)
     }),
-    ("{} failed as it started again", |it, f| {
+    ("{} failed while restarting", |it, f| {
         it.node = f[0];
         let starts = it.records.starts(f[0]);
         Some(1 < starts.len() && it.records.lines[starts.last()?.0].at == it.records.lines.last()?.at)
@@ -158,7 +158,7 @@ const CLAIMS: &[(&str, Check)] = &[
     ("Before that start, at {}, its sync of {} failed", |it, f| it.is_before_start(f[0], &format!("host: the sync of {} fails", f[1]))),
     ("Before that start, at {}, a power loss undid what it had not synced: {}", |it, f| it.is_before_start(f[0], &format!("loses {}", f[1]))),
     ("Before that start, at {}, its process ended ({})", |it, f| it.is_before_start(f[0], &format!("crashed: {}", f[1]))),
-    ("Its last call on a file: {}", |it, f| {
+    ("Its last file operation: {}", |it, f| {
         let (_, last) = it.records.of(it.node).rfind(|(_, line)| line.text.starts_with("files: ") || line.text.contains("the sync of"))?;
         Some(last.text.strip_prefix("files: ") == Some(f[0]))
     }),
@@ -388,7 +388,7 @@ fn a_false_claim_is_noticed() {
         ("no sync", |text| text.replace("0.200s", "0.300s")),
         ("the file has it without a sync", |text| text.replace("/log", "/log, synced,")),
         ("a key that contains its value", |_| {
-            "7000001 had reached n2 at 0.204s, which answered without it.".into()
+            "7000001 reached n2 at 0.204s, but that node answered without it.".into()
         }),
     ];
     for (name, falsify) in falsifications {

@@ -63,7 +63,7 @@ fn a_lost_write_is_followed_from_its_client_to_the_power_loss() {
 fn an_update_without_a_unique_value_is_followed_by_the_writes_during_it() {
     let read = r#"{"type": "read_counter", "key": "c"}"#;
     let text = report("no sync", &format!(r#"{{"type": "add", "key": "c", "value": 3}}, {CRASH}, {read}"#));
-    let lead = "What happened: While it handled `add c 3`, n1 wrote to /journal, and answered before any sync. The power loss";
+    let lead = "What happened: While handling `add c 3`, n1 wrote to /journal, and answered before any sync. The power loss";
     assert!(text.starts_with(lead), "{text}");
 }
 
@@ -95,7 +95,7 @@ fn neither_a_sync_nor_the_restart_is_blamed_if_the_disk_has_kept_the_update() {
 #[test]
 fn a_copy_without_a_sync_is_not_called_synced_because_its_original_was() {
     let texts = reports("unsynced checkpoint", &format!("{WRITE}, {CRASH}, {READ}"));
-    let lead = "What happened: What n1 had synced in /journal was gone at";
+    let lead = "What happened: The copy that n1 had synced in /journal was gone at";
     assert!(texts.iter().any(|text| text.starts_with(lead) && text.contains("without a sync")), "{texts:#?}");
     assert!(!texts.iter().any(|text| text.contains("/copy2, and synced it")), "{texts:#?}");
 }
@@ -124,7 +124,7 @@ fn a_message_that_does_not_come_again_is_told_from_its_take() {
         || Sweep::<Server>::generator("servers").inject("never redelivers").seeds(0..200).assert_holds();
     let panic = std::panic::catch_unwind(sweep).unwrap_err();
     let text = Vec::from_iter(panic.downcast_ref::<String>().unwrap().split_whitespace()).join(" ");
-    assert!(text.contains("and did not confirm it. It did not come again during the final reads"), "{text}");
+    assert!(text.contains("but did not confirm it. It was not redelivered during the final reads"), "{text}");
     assert!(!text.contains("answered without it"), "{text}");
 }
 
@@ -156,12 +156,12 @@ fn an_answer_that_no_node_has_given_is_blamed_on_the_client() {
         for text in reports("hides errors", &actions) {
             assert!(
                 text.starts_with(&format!(
-                    "What happened: No node has answered `{operation}`: c1 received nothing"
+                    "What happened: No node answered `{operation}`: c1 received nothing"
                 )),
                 "{text}"
             );
             assert!(
-                text.contains(r#"The client printed "connection refused", and reported a success"#),
+                text.contains(r#"The client printed "connection refused", but still reported success"#),
                 "{text}"
             );
         }

@@ -210,7 +210,7 @@ fn warnings(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
     if 0 < report.abandoned {
         let operations = counted(report.abandoned as u64, "operation");
         output.line(format_args!(
-            "{UNSURE}warning:{UNSURE:#} {file}: {operations} without an end: the outcome counts as unknown"
+            "{UNSURE}warning:{UNSURE:#} {file}: {operations} never completed, so the outcome counts as unknown"
         ))?;
     }
     Ok(())

@@ -54,7 +54,7 @@ fn print_functions(output: &mut Output, functions: &[FunctionReport<'_>], most: 
     }
     match functions.len().saturating_sub(most) {
         0 => Ok(()),
-        more => output.line(format_args!("    and {} more; --all-rows lists all", grouped(more as u64))),
+        more => output.line(format_args!("    and {} more; --all-rows lists them all", grouped(more as u64))),
     }
 }
 
@@ -74,27 +74,31 @@ pub(super) fn shares(program: &ProgramReport<'_>) -> String {
 /// Sentences about further runs, and about what the file of the program lacks.
 pub(super) fn remarks(program: &ProgramReport<'_>, runs: u64) -> Vec<String> {
     if program.blocks.all == 0 {
-        return vec!["Its file does not say where its functions are, so only its logs are seen.".into()];
+        return vec![
+            "The binary does not say where its functions are, so Seaworthy uses only its logs.".into(),
+        ];
     }
     let growth = match program.blocks_of_one_run {
         _ if runs < 2 => None,
-        0 => Some("More runs will hardly reach new code: no block was reached by one run alone.".to_owned()),
+        0 => {
+            Some("More runs are unlikely to reach new code: no block was reached by only one run.".to_owned())
+        }
         rare => {
             let rate = match rare / runs {
                 0 => format!("about 1 new block in {}", counted(runs / rare, "run")),
                 new => format!("about {} per run", counted(new, "new block")),
             };
-            Some(format!("More runs still reach new code: {rate}."))
+            Some(format!("More runs would still reach new code: {rate}."))
         }
     };
     let lack = (program.lines.all == 0).then(|| {
         let names = match program.unnamed_blocks {
             0 => String::new(),
-            count => format!(" It is stripped: no function has a name for {}.", counted(count, "block")),
+            count => format!(" It is stripped, so function names are missing for {}.", counted(count, "block")),
         };
         format!(
-            "It has no debug information, so it has no lines, and a function may be listed although an inlined copy of it \
-             has run.{names} Build it with -g, or install its debug file."
+            "It has no debug information, so line numbers are missing, and a function may be listed even though an \
+             inlined copy of it ran.{names} Build it with -g, or install its debug file."
         )
     });
     growth.into_iter().chain(lack).chain(program.left_out.iter().map(of_left_out)).collect()
@@ -127,14 +131,14 @@ pub(crate) fn missing_from_lcov(report: &CodeReport<'_>) -> Vec<String> {
 /// Sentences about the programs whose code is not seen.
 pub(super) fn of_other_programs(report: &CodeReport<'_>) -> Vec<String> {
     let only_logs = |names: &str, why: &str| {
-        format!("Of {}, only the logs are seen: {}.", printable(names, NAME_MAX), printable(why, 1_000))
+        format!("Only logs are used for {}: {}.", printable(names, NAME_MAX), printable(why, 1_000))
     };
     let mut remarks = Vec::from_iter(report.unseen.iter().map(|(name, why)| only_logs(name, why)));
     if !report.interpreters.is_empty() {
         remarks.push(only_logs(&listed(report.interpreters), "coverage needs a native program"));
     }
     if remarks.is_empty() && report.programs.is_empty() {
-        remarks.push("The nodes have run only tools of the system, such as the shell.".into());
+        remarks.push("The nodes ran only system tools, such as the shell.".into());
     }
     let names = |all: &BTreeSet<String>| {
         first_items(&Vec::from_iter(all.iter().map(|name| printable(name, NAME_MAX))), NAMES_WIDTH, "")

@@ -25,7 +25,7 @@ fn rows(seconds: &CpuSeconds) -> Vec<(String, Vec<String>)> {
     let advice = seconds.iter().find(|(_, own)| total < 2.0 * **own).and_then(|(largest, _)| {
         let (name, advice) = words(*largest);
         (!advice.is_empty())
-            .then(|| (format!("  {name} take most:"), advice.split(' ').map(str::to_owned).collect()))
+            .then(|| (format!("  {name} take the most:"), advice.split(' ').map(str::to_owned).collect()))
     });
     [(format!("CPU time {total:.1}s:"), shares)].into_iter().chain(advice).collect()
 }
@@ -78,6 +78,8 @@ mod tests {
             |part, seconds| printed(|output| print(output, &[(CpuPart::Nodes, 1.0), (part, seconds)].into()));
         assert_eq!(text(CpuPart::Commands, 1.0), "CPU time 2.0s: nodes 50%, clients 50%\n");
         assert_eq!(text(CpuPart::Clients, 3.0), "CPU time 4.0s: nodes 25%, clients 75%\n");
-        assert!(text(CpuPart::Commands, 3.0).contains("clients 75%\n  clients take most: replace commands"));
+        assert!(
+            text(CpuPart::Commands, 3.0).contains("clients 75%\n  clients take the most: replace commands")
+        );
     }
 }

@@ -27,7 +27,7 @@ pub(crate) fn print(
     }
     ends.sort_shared_by_key(|(.., count)| u64::MAX - count);
     let hidden = hint.map_or(0, |_| ends.len().saturating_sub(PLACES_MAX));
-    output.line(format_args!("{FAINT}{indent}excused ends of processes:{FAINT:#}"))?;
+    output.line(format_args!("{FAINT}{indent}excused process exits:{FAINT:#}"))?;
     for (excuse, place, count) in &ends[..ends.len() - hidden] {
         let title = format!("{indent}  {} {}:", grouped(*count), excuse.words());
         paragraph(output, FAINT, &title, &printable(place, PLACE_MAX))?;

@@ -68,7 +68,7 @@ pub(crate) fn announce_controls(simulator: &Simulator, scenario: &Scenario, repo
     {
         let property = property_name(found.property);
         note(format_args!(
-            "the run violates {property} at {}; repeating it to see which faults that needs",
+            "the run violates {property} at {}; repeating it to see which faults it depends on",
             found.at.since_start()
         ));
     }

@@ -16,7 +16,8 @@ pub(crate) fn note_single_run(source: &Source, report: &RunReport) {
         let (listed, file) =
             (counted(source.listed_seeds().len() as u64, "seed"), path_argument(source.argument()));
         stderr_line!(
-            "{UNSURE}note:{UNSURE:#} this run has tried {tried} of {listed} at which the test has failed; to try all, and similar runs: {} sweep {file}",
+            "{UNSURE}note:{UNSURE:#} this run tried {tried} of the {listed} that this test failed with; to try them \
+             all, plus similar runs: {} sweep {file}",
             program()
         );
     }
@@ -31,7 +32,7 @@ pub(crate) fn note_sweep(summary: &Summary, batches: &[Batch]) {
                 (0..runs).filter(|number| source.listed_seeds().contains(&seeds.at(*number))).count() as u64;
             let (similar, listed) = (counted(runs - listed, "similar run"), counted(listed, "seed"));
             note(format_args!(
-                "{} passes at {listed} at which it has failed, and in {similar}",
+                "{} passes with {listed} that it used to fail with, and in {similar}",
                 source.argument()
             ));
         }

@@ -18,7 +18,7 @@ const TEMPLATE_MAX: usize = 200;
 
 pub(super) const TITLE: &str = "logged only under faults";
 
-pub(super) const OF_SAMPLE: &str = "the logs have too many kinds of lines, so this is a sample";
+pub(super) const OF_SAMPLE: &str = "the logs contain too many kinds of lines, so this is only a sample";
 
 pub(crate) fn print(output: &mut Output, summary: &Summary, all_rows: bool) -> io::Result<()> {
     let Some(features) = &summary.features else { return Ok(()) };
@@ -39,7 +39,7 @@ pub(crate) fn print(output: &mut Output, summary: &Summary, all_rows: bool) -> i
     }
     if shown < lines.len() {
         output.line(format_args!(
-            "  and {} more; --all-rows lists all",
+            "  and {} more; --all-rows lists them all",
             grouped((lines.len() - shown) as u64)
         ))?;
     }

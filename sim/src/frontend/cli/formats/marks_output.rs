@@ -37,7 +37,7 @@ fn explain_marks_of_host(output: &mut Output, reached: &Reached) -> io::Result<(
         return Ok(());
     }
     output.line(format_args!(
-        "             {FAINT}\"did without\": a part of Linux is not simulated; the run went on{FAINT:#}"
+        "             {FAINT}\"did without\": a part of Linux is not simulated; the run continued{FAINT:#}"
     ))
 }
 

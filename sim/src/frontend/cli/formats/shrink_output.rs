@@ -66,7 +66,7 @@ pub(crate) fn needed_settings(given: &Scenario, shrunk: &ShrunkScenario) -> Opti
     let verb = if shrunk.stopped { "may need" } else { "needs" };
     let parts = [
         (!needed.is_empty()).then(|| format!("{verb} {}", listed(&needed))),
-        (!others.is_empty()).then(|| format!("also happens with the default of {}", listed(&others))),
+        (!others.is_empty()).then(|| format!("also happens with the default for {}", listed(&others))),
     ];
     let parts = Vec::from_iter(parts.into_iter().flatten());
     (!parts.is_empty()).then(|| format!("the failure {}", parts.join("; it ")))
@@ -79,10 +79,7 @@ pub(crate) fn advice_on_budget(shrunk: &ShrunkScenario, elapsed: Duration) -> St
     // The given run is no candidate.
     let runs = shrunk.candidates + 1;
     let minutes = (elapsed.as_secs() * (runs + runs_left) / runs).div_ceil(60).max(1);
-    format!(
-        "the budget has ended the search after {}; it needs about --budget {minutes}min",
-        counted(runs, "run")
-    )
+    format!("the budget ran out after {}; it needs about --budget {minutes}min", counted(runs, "run"))
 }
 
 /// Why the run of the result has many steps or actions, if it has.
@@ -94,13 +91,13 @@ pub(crate) fn reason_for_size(
     let ShrunkScenario { scenario, size, .. } = shrunk;
     if shrunk.has_given_up && FEW < size.faults + size.operations {
         return Some(
-            "most changes lose this failure; --candidates 200000 --budget 10min searches ten times as long"
+            "most changes make this failure disappear; --candidates 200000 --budget 10min searches ten times as long"
                 .into(),
         );
     }
     let (wait, steps) = (scenario.liveness.within, steps_of_wait(report, recording));
     (scenario.duration.0 + wait.0 <= report.virtual_time.0 && MANY_STEPS <= steps).then(|| {
         let [steps, all] = [steps, report.steps].map(grouped);
-        format!("{steps} of the {all} steps are the wait of {wait}; with a shorter one, a correct system might fail too")
+        format!("{steps} of the {all} steps are spent in the final {wait} wait; with a shorter wait, a correct system might fail too")
     })
 }

@@ -77,7 +77,7 @@ pub(crate) fn print_sweep(output: &mut Output, summary: &Summary, all_rows: bool
     }
     let hint = match summary.fail_on_suspects {
         true => "list the harmless ones in --known",
-        false => "pass --fail-on-suspects to fail for them",
+        false => "pass --fail-on-suspects to fail on them",
     };
     output.line(format_args!("\n{style}{word}{style:#}: {suspects}; {hint}"))
 }

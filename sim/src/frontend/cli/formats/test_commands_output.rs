@@ -42,5 +42,5 @@ pub(crate) fn print(output: &mut Output, reached: &Reached, indent: &str) -> io:
     if counts.is_empty() {
         return Ok(());
     }
-    paragraph(output, FAINT, &format!("{indent}test commands that ended with 0:"), &counts.join(", "))
+    paragraph(output, FAINT, &format!("{indent}test commands that exited with 0:"), &counts.join(", "))
 }

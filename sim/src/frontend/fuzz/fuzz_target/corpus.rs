@@ -14,7 +14,7 @@ pub(crate) fn batches(path: &Path, system: &SystemDescription) -> Result<Vec<Bat
     let mut files = Vec::new();
     find_files(path, &mut files).map_err(|error| unreadable(path, error))?;
     if files.is_empty() {
-        return Err(format!("{} has no input: `cargo fuzz run` fills it", path.display()));
+        return Err(format!("{} contains no inputs: run `cargo fuzz run` to fill it", path.display()));
     }
     files.sort_shared();
     let batch = |file: &PathBuf| {

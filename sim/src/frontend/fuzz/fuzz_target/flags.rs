@@ -18,7 +18,7 @@ pub fn restart_with_flags() {
         eprintln!("warning: the fuzzer cannot restart itself: {error}");
     }
     if !missing.is_empty() {
-        eprintln!("note: the search is stronger with the flags {}", missing.join(" "));
+        eprintln!("note: the search works better with the flags {}", missing.join(" "));
     }
 }
 

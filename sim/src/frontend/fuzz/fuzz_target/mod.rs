@@ -157,8 +157,8 @@ impl MessageOrders {
         self.invalid_inputs = self.invalid_inputs.map(|count| if decoded.is_ok() { 0 } else { count + 1 });
         assert!(
             self.invalid_inputs < Some(INVALID_INPUTS_MAX),
-            "nothing is tested: {INVALID_INPUTS_MAX} inputs in a row are no scenario, and the fuzzer has not called the \
-             mutator. Is the corpus that of another target? If not, build with --strip-dead-code=false"
+            "nothing is tested: {INVALID_INPUTS_MAX} inputs in a row were not scenarios, and the fuzzer never \
+             called the mutator. Does the corpus belong to another target? If not, build with --strip-dead-code=false"
         );
         let input = match decoded {
             Ok(input) => input,
@@ -166,7 +166,7 @@ impl MessageOrders {
             Err(_) if bytes.trim_ascii().is_empty() => return Ok(false),
             Err(error) => {
                 let reason = safe_text(error.problems.first().map_or("", |problem| &problem.message));
-                eprintln!("warning: an input of {} bytes is skipped: {reason}", bytes.len());
+                eprintln!("warning: skipped an input of {} bytes: {reason}", bytes.len());
                 return Ok(false);
             }
         };

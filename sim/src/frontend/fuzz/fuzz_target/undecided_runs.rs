@@ -28,7 +28,7 @@ impl UndecidedRuns {
         }
         self.warnings += 1;
         Some(format!(
-            "{} of {} runs were undecided, and so were not judged to their end (the last: {}). A sweep shows how to replay such runs",
+            "{} of {} runs were undecided, so they were not fully checked (most recent: {}). A sweep shows how to replay such runs",
             grouped(self.undecided),
             grouped(self.runs),
             cutoff.words()

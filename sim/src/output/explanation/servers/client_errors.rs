@@ -37,7 +37,7 @@ pub(super) fn note(report: &RunReport, recording: &Recording) -> Option<String> 
             printable(name, LENGTH_MAX)
         ),
     };
-    Some(format!("The last error of c{} is {error}.{doubt}", client.0))
+    Some(format!("The last error from c{} was {error}.{doubt}", client.0))
 }
 
 /// The last lines that a client has printed during one attempt, since it last had an answer.

@@ -40,7 +40,7 @@ pub(super) fn notes(recording: &Recording) -> Vec<String> {
     let all = interruptions(recording);
     if TOLD_INTERRUPTIONS_MAX < all.len() {
         return vec![format!(
-            "Faults have interrupted {} requests. `shrink` keeps those that matter.",
+            "Faults interrupted {} requests. `shrink` keeps only the ones that matter.",
             all.len()
         )];
     }
@@ -79,11 +79,9 @@ impl Teller<'_> {
     fn aimed(&self, exchange: &Exchange) -> Option<Interruption> {
         let (at, fault) = exchange.interruption?;
         let what = match fault {
-            ExchangeFault::LoseReply => "the request had arrived, and its reply was lost",
-            ExchangeFault::KillCaller => {
-                "the request had arrived, and the caller was killed before the reply"
-            }
-            ExchangeFault::DelayReply => "the request had arrived, and its reply was held back",
+            ExchangeFault::LoseReply => "the request arrived, but its reply was lost",
+            ExchangeFault::KillCaller => "the request arrived, but the caller was killed before the reply",
+            ExchangeFault::DelayReply => "the request arrived, but its reply was delayed",
             ExchangeFault::LoseRequest => "the request was lost",
         };
         Some(self.of_exchange(exchange, at, what))
@@ -100,7 +98,7 @@ impl Teller<'_> {
             (_, Some(Record::Cut { from, to, .. })) => {
                 let due =
                     self.all.iter().filter(is_open).rfind(|it| (it.callee, it.caller) == (*from, *to))?;
-                return Some(self.of_exchange(due, at, "the request had arrived, and the link was cut"));
+                return Some(self.of_exchange(due, at, "the request arrived, and then the link was cut"));
             }
             _ => return None,
         };

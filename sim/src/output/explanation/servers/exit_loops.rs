@@ -57,7 +57,7 @@ impl ExitLoop {
     pub(super) fn note(&self, trace: &[EventLine]) -> String {
         let (first, last) = (time(&trace[self.first]), time(&trace[self.last]));
         format!(
-            "{} ended {} times in the same way, from {first} to {last}. The exits between these are left out.",
+            "{} exited the same way {} times, from {first} to {last}. The exits in between are not shown.",
             self.node, self.exits
         )
     }

@@ -43,8 +43,8 @@ pub(super) fn lead(
     }
     faults.first()?;
     lead.sentences.push(match failed_at - trace[start].at {
-        Span::ZERO => format!("{node} failed as it started again."),
-        time => format!("{node} failed {} after it had started again.", rounded(time)),
+        Span::ZERO => format!("{node} failed while restarting."),
+        time => format!("{node} failed {} after restarting.", rounded(time)),
     });
     let has_lost_writes = faults.iter().any(|(line, _)| is_lossy_crash(trace, *line));
     for (position, (line, what)) in faults.into_iter().enumerate() {
@@ -104,7 +104,7 @@ fn last_call(
     });
     shown.push(call);
     let how = point.unwrap_or_else(|| ending.to_string());
-    Some((end, format!("its process ended ({how}). Its last call on a file: {last}")))
+    Some((end, format!("its process ended ({how}). Its last file operation: {last}")))
 }
 
 /// Whether an operation has succeeded that was last tried at `node`, after the line `start`.

@@ -73,16 +73,17 @@ fn tell(trace: &[EventLine], operation: &Operation, during: Range<usize>) -> Opt
     let quoted =
         Vec::from_iter(prints.iter().rev().map(|(_, text)| format!("\"{}\"", printable(text, LENGTH_MAX))));
     let mut sentences = vec![format!(
-        "No node has answered `{}`: c{client} received nothing during it{}.",
+        "No node answered `{}`: c{client} received nothing during the operation{}.",
         operation.command,
         if was_down { format!(", and {node} was down") } else { String::new() }
     )];
     sentences.push(match quoted.is_empty() {
-        true => "The client reported a success nevertheless.".into(),
+        true => "The client still reported success.".into(),
         false => {
-            format!("The client printed {}, and reported a success nevertheless.", quoted.join(", then "))
+            format!("The client printed {}, but still reported success.", quoted.join(", then "))
         }
     });
-    sentences.push("If it hides its errors, as a pipe in a command does, the server is not at fault.".into());
+    sentences
+        .push("If the client hides its errors, as a shell pipeline can, the server is not at fault.".into());
     Some(Lead { sentences, lines: prints.iter().map(|(line, _)| *line).collect(), ..Lead::default() })
 }

@@ -132,7 +132,7 @@ impl Case<'_> {
         }
         let (at, path) = (self.time(again.written), again.path);
         Some(format!(
-            "After it had stored {newer}, {node} wrote the older value {name} again, to {path} at {at}. Later it returned that."
+            "After storing {newer}, {node} wrote the older value {name} again, to {path} at {at}. It later returned the older value."
         ))
     }
 
@@ -141,7 +141,8 @@ impl Case<'_> {
         let take = others.iter().find(|it| it.is_take)?;
         let (client, message, at) = (take.client.0, take.answer.as_ref()?, self.time(take.ended?));
         Some(format!(
-            "c{client} took {message} at {at}, and did not confirm it. It did not come again during the final reads, although the server declares `redelivers`."
+            "c{client} took {message} at {at}, but did not confirm it. It was not redelivered during the final \
+             reads, although the server declares `redelivers`."
         ))
     }
 
@@ -166,7 +167,7 @@ impl Case<'_> {
             trail.packets.iter().filter(|hop| hop.has_arrived && hop.to == node.into() && start <= hop.line);
         if let Some(hop) = arrivals.find(|hop| before(hop.line) && hop.from.node().is_some()) {
             return Some(format!(
-                "{value} had reached {node} at {}, which answered without it.",
+                "{value} reached {node} at {}, but that node answered without it.",
                 self.time(hop.line)
             ));
         }
@@ -175,9 +176,9 @@ impl Case<'_> {
             .filter(|nodes| missed.node != node && !nodes.contains(&node))?;
         let way = match reached.iter().all(|other| *other == missed.node) {
             true => format!("it had reached no other node when {node}"),
-            false => format!("it had not reached {node} when that"),
+            false => format!("it had not reached {node} when that node"),
         };
-        Some(format!("{} answered for {value}, but {way} answered without it.", missed.node))
+        Some(format!("{} confirmed {value} to a client, but {way} answered without it.", missed.node))
     }
 
     /// The nodes that have stored the update, if the one with the wrong answer never has.
@@ -202,7 +203,7 @@ impl Case<'_> {
                 format!("{own} itself answered with the update at {at}, so its earlier answer was stale.")
             }
             false => format!(
-                "The answer with the update at {at} came from {node}. It does not show whether {own} ever gets it."
+                "The answer with the update at {at} came from {node}. That does not show whether {own} ever receives the update."
             ),
         })
     }
@@ -214,7 +215,7 @@ fn requests(trail: &Trail) -> Option<String> {
     let name = &trail.name;
     match requests.count() {
         0 => None,
-        1 => Some(format!("{name} came from the client only once, so the server itself has repeated it.")),
+        1 => Some(format!("{name} came from the client only once, so the server itself duplicated it.")),
         count => Some(format!("{name} came from the client {count} times.")),
     }
 }

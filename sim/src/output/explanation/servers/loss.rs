@@ -76,7 +76,7 @@ impl Case<'_> {
         let gone = lost.gone.unwrap_or(self.line);
         let wrote = match (trail.value, proof.is_update) {
             (Some(_), _) => format!("{} wrote {name} to {path}", lost.node),
-            (None, true) => format!("While it handled `{name}`, {} wrote to {path}", lost.node),
+            (None, true) => format!("While handling `{name}`, {} wrote to {path}", lost.node),
             (None, false) => format!("Before `{name}`, {} wrote to {path}", lost.node),
         };
         let ends = (lost.written..=gone).find_map(|line| Some((line, ending(&self.trace[line], lost.node)?)));
@@ -90,7 +90,7 @@ impl Case<'_> {
         lines.extend(failed);
         match (failed.map(|line| (line, self.time(line))), spared) {
             (Some((failed, at)), _) if failed < answer => {
-                format!("{wrote}. The sync of that file failed at {at}, but {node} {answered} all the same.")
+                format!("{wrote}. The sync of that file failed at {at}, but {node} {answered} anyway.")
             }
             (Some((_, at)), _) => {
                 format!("{wrote}, and {who}{answered}. The sync of that file failed at {at}.")
@@ -103,7 +103,10 @@ impl Case<'_> {
                 };
                 lines.push(gone);
                 let at = self.time(gone);
-                format!("What {} had synced in {other} was gone at {at}. {wrote}, without a sync.", lost.node)
+                format!(
+                    "The copy that {} had synced in {other} was gone at {at}. {wrote}, without a sync.",
+                    lost.node
+                )
             }
             // Later syncs change nothing about such a copy, so the recording does not show whether it has had one.
             (_, Some(spared)) => {
@@ -162,7 +165,7 @@ impl Case<'_> {
                 let after = crash
                     .map_or(String::new(), |line| format!(", after the power loss at {}", self.time(line)));
                 let what =
-                    if trail.value.is_some() { "the last copy that its files show" } else { "these bytes" };
+                    if trail.value.is_some() { "the last copy visible in its files" } else { "these bytes" };
                 format!("At {at}{after}, {node} itself destroyed {what}: it {call}.")
             }
             (_, Some(TraceEvent::Ended(Ending::PowerLoss))) => {

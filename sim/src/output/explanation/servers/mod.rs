@@ -126,7 +126,7 @@ pub(super) fn explain(
     let advised = ADVICE_ON_MARKS.iter().filter(|(mark, ..)| report.reached.marks.contains_key(*mark));
     notes.extend(advised.map(|(.., advice)| (*advice).to_owned()));
     let settings = recording.internal().settings.join(", ");
-    notes.extend((!settings.is_empty()).then(|| format!("Settings of this run: {settings}.")));
+    notes.extend((!settings.is_empty()).then(|| format!("Settings for this run: {settings}.")));
     notes.extend(lasting_errors::notes(report.evidence()));
     notes.extend(client_errors::note(report, recording));
     notes.extend(recording.internal().needed_faults.iter().cloned().chain(omission(recording)));

@@ -11,12 +11,15 @@ pub(super) fn cut_short(trace: &[EventLine], nodes: &BTreeSet<NodeId>) -> Option
         let node = trace[end].node.filter(|node| nodes.contains(node))?;
         let how = ending(&trace[end], node)?.short_text();
         let start = trace[..end].iter().rposition(|line| ends_process(line, node)).unwrap_or(0);
-        let mut stalls = Vec::from_iter((start..end).filter(|line| trace[*line].node == Some(node) && is_stall(&trace[*line])));
+        let mut stalls = Vec::from_iter(
+            (start..end).filter(|line| trace[*line].node == Some(node) && is_stall(&trace[*line])),
+        );
         remove_ended_stalls(trace, &mut stalls);
         let stall = &trace[*stalls.last()?];
         let place = &begun(stall)?.place;
         Some(format!(
-            "When the process of {node} ended at {} ({how}), one of its threads had been stalled since {} at {place}, while the others went on.",
+            "When the process of {node} ended at {} ({how}), one of its threads had been stalled since {} at \
+             {place}, while the others kept running.",
             time(&trace[end]),
             time(stall)
         ))

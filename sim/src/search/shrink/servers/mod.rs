@@ -55,7 +55,7 @@ pub(super) fn reduce(search: &mut Search<'_>) {
     events::drop_some(search, Round::First);
     if !search.is_readable() {
         // An event may seem needed only because its removal shifts the random numbers of the others.
-        search.enter("removing events at other seeds");
+        search.enter("removing events with other seeds");
         search.effort.further_seeds = SEEDS_PER_ATTEMPT;
         events::drop_some(search, Round::First);
         search.effort.further_seeds = 0;

@@ -35,7 +35,7 @@ pub(super) fn test_commands(page: &SweepPage<'_>) -> String {
     };
     let start = format!(
         "<section id=\"tests\"><h2>Test commands</h2>\n<table><thead><tr><th>Name</th><th>Result</th>{}</tr></thead><tbody>",
-        ["Starts", "Ended with 0", "Failed runs"].map(heading).concat()
+        ["Starts", "Exited with 0", "Failed runs"].map(heading).concat()
     );
     list_within(BYTES_MAX, &start, tests.commands.iter().map(row), "</tbody></table></section>")
 }
@@ -53,8 +53,8 @@ pub(super) fn faults_of_services(page: &SweepPage<'_>) -> String {
         )
     };
     let start = format!(
-        "<section id=\"services\"><h2>Faults of each service</h2>\n<p class=\"faint\">A fault of a link counts at both of its ends. \
-         Faults of the whole network, stalls, and slow, full or damaged disks are not in this table.</p>\n\
+        "<section id=\"services\"><h2>Faults by service</h2>\n<p class=\"faint\">A link fault counts for both ends \
+         of the link. The table leaves out network-wide faults, stalls, and slow, full or damaged disks.</p>\n\
          <table><thead><tr><th>Fault</th>{}</tr></thead><tbody>",
         String::from_iter(services.keys().map(|name| heading(name)))
     );

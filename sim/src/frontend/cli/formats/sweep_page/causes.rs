@@ -55,9 +55,9 @@ pub(super) fn report(page: &SweepPage<'_>, position: usize) -> String {
         page.summary.explanation_of(failure).map(|text| format!("<pre>{}</pre>\n", Text(text, usize::MAX)));
     let why = match failure.fingerprint {
         Some(_) => {
-            "The run was not repeated here, so this page has no timeline. The command after View writes one."
+            "The run was not repeated here, so this page has no timeline. Use the View command to create one."
         }
-        None => "The run has no verdict that repeats, so this page has no timeline.",
+        None => "The run has no reproducible verdict, so this page has no timeline.",
     };
     format!(
         "<h1>{}</h1>\n<p class=\"violation\">{}</p>\n<p>{}</p>\n{}{}<p class=\"faint\">{why}</p>\n",

@@ -65,15 +65,16 @@ pub(super) fn section(page: &SweepPage<'_>, shown: usize) -> String {
     let without_verdict = match tally.panics + tally.not_deterministic {
         0 => String::new(),
         runs => format!(
-            " They leave out {} that panicked in the simulator or did not repeat.",
+            " They exclude {} that panicked in the simulator or could not be reproduced.",
             counted(runs, "run")
         ),
     };
     let rules = match rules.is_empty() {
         true => String::new(),
         false => format!(
-            "<details id=\"rules\"><summary>Their rules: {}</summary>\n<p class=\"faint\">A rule counts as held in each run that has \
-             judged its property and has not broken it, even if the case that the rule is about did not occur.</p>\n{}</details>\n",
+            "<details id=\"rules\"><summary>Their rules: {}</summary>\n<p class=\"faint\">A rule counts as held in \
+             every run that judged its property without breaking the rule, even if the situation it covers never \
+             came up.</p>\n{}</details>\n",
             totals(&rules),
             table(&rules)
         ),
@@ -118,7 +119,7 @@ fn row(page: &SweepPage<'_>, result: &CheckResult<'_>, shown: usize) -> String {
         Verdict::NotJudged => ("unsure", "not judged"),
         Verdict::Held => ("good", "held"),
     };
-    let statement = statement(page, result).unwrap_or_else(|| "A check of the system's own.".to_owned());
+    let statement = statement(page, result).unwrap_or_else(|| "A check defined by the system.".to_owned());
     let statement = Text(&statement, usize::MAX);
     // Most checks hold, and their rows should be short.
     let below = if Verdict::of(result) == Verdict::Held {

@@ -30,7 +30,8 @@ pub(super) fn log_lines(page: &SweepPage<'_>) -> String {
     let sample = if features.lines.is_sample() { format!("; {OF_SAMPLE}") } else { String::new() };
     let start = format!(
         "<section id=\"log-lines\"><h2>Lines {TITLE}</h2>\n<p class=\"faint\">These are notes, not violations{sample}.</p>\n\
-         <table><thead><tr><th class=\"number\">Severity</th><th class=\"number\">Runs</th><th>Template, and a run that shows it</th></tr></thead><tbody>"
+         <table><thead><tr><th class=\"number\">Severity</th><th class=\"number\">Runs</th><th>Log pattern and \
+         example run</th></tr></thead><tbody>"
     );
     list_within(
         BYTES_MAX,

@@ -27,7 +27,7 @@ pub(super) fn undecided(page: &SweepPage<'_>) -> String {
         )
     };
     let start = format!(
-        "<section id=\"undecided\"><h2>Undecided runs</h2>\n<p>{} reached a limit{}. The first are:</p><ul>",
+        "<section id=\"undecided\"><h2>Undecided runs</h2>\n<p>{} reached a limit{}. The first ones:</p><ul>",
         counted(summary.tally.cutoffs, "run"),
         summary.early_stop().map_or_else(String::new, |text| format!("; {text}")),
     );
@@ -53,7 +53,7 @@ pub(super) fn known_causes(page: &SweepPage<'_>) -> String {
         )
     };
     let start = "<section id=\"known\"><h2>Known causes</h2>\n\
-                 <table><thead><tr><th>Id</th><th class=\"number\">Runs</th><th>Reason, and the shortest run</th></tr></thead><tbody>";
+                 <table><thead><tr><th>Id</th><th class=\"number\">Runs</th><th>Reason and shortest run</th></tr></thead><tbody>";
     list_within(BYTES_MAX, start, page.summary.known_causes.iter().map(row), "</tbody></table></section>")
 }
 
@@ -109,23 +109,18 @@ pub(super) fn faults(page: &SweepPage<'_>) -> String {
     let lists = [
         counts(
             "faults-untested",
-            "Never happened, and the runs that enabled each",
+            "Never happened, and how many runs enabled each",
             "unsure",
             &Vec::from_iter(tally.never_fired.clone().into_iter().map(named)),
         ),
         counts("faults-tried", "Injected, and how often", "", &tried),
         counts("faults-effects", "Their effects", "faint", &effects),
         counts("faults-repairs", "Repairs", "faint", &repairs),
-        counts(
-            "faults-of-calls",
-            "Settings of the hosts, and how often a run has met each",
-            "faint",
-            &settings,
-        ),
+        counts("faults-of-calls", "Host settings, and how often each took effect", "faint", &settings),
         counts("points-silent", "Fault points that never fired", "unsure", &silent),
         counts("points-fired", "Fault points that fired, and how often", "", &fired),
     ];
-    let none = if tried.is_empty() { "<p class=\"unsure\">No fault has happened.</p>\n" } else { "" };
+    let none = if tried.is_empty() { "<p class=\"unsure\">No faults occurred.</p>\n" } else { "" };
     format!("<section id=\"faults\"><h2>Faults</h2>\n{none}{}</section>\n", lists.concat())
 }
 
@@ -133,7 +128,7 @@ pub(super) fn marks(summary: &Summary) -> String {
     let [missed, reached] = zeros_and_others(&summary.reached.marks);
     let remark = match (missed.is_empty(), reached.is_empty()) {
         (true, true) => {
-            "<p class=\"faint\">The system declares no marks, which count the rare paths of its code.</p>\n"
+            "<p class=\"faint\">The system declares no marks. Marks count how often rare code paths are reached.</p>\n"
         }
         _ => "",
     };
@@ -176,7 +171,7 @@ pub(super) fn scenarios(summary: &Summary) -> String {
         count => format!("; skipped {} for other designs", counted(count, "bundled scenario")),
     };
     format!(
-        "<section id=\"scenarios\"><h2>Scenarios and generators</h2>\n<details><summary>{} of {} had a run{skipped}</summary>\n{}\
+        "<section id=\"scenarios\"><h2>Scenarios and generators</h2>\n<details><summary>{} of {} were run{skipped}</summary>\n{}\
          </details></section>\n",
         grouped(all.iter().filter(|figures| 0 < figures.tally.runs).count() as u64),
         grouped(all.len() as u64),

@@ -78,7 +78,7 @@ pub(super) fn left_out(count: usize) -> String {
     match count {
         0 => String::new(),
         _ => format!(
-            "<p class=\"faint\">The page has no room for {} more. <code>--format json</code> has all.</p>\n",
+            "<p class=\"faint\">The page has no room for {} more. <code>--format json</code> lists them all.</p>\n",
             grouped(count as u64)
         ),
     }

@@ -125,9 +125,10 @@ impl SweepPage<'_> {
             false => "They also do not say what was judged, so no check is shown as held.",
         };
         format!(
-            "<p id=\"lacks\" class=\"warnings\">These shards were written by seaworthy {}. They lack the order of the runs, so \
-             failures are not plotted. They lack the list of the checks, so one that has held in every run is left out. {excuses} \
-             The commands need that version, and the program or the <code>--system</code> of the shards.</p>\n",
+            "<p id=\"lacks\" class=\"warnings\">These shards were written by seaworthy {}. They do not record the \
+             order of the runs, so failures are not plotted. They do not list the checks, so any check that held in \
+             every run is missing. {excuses} \
+             To run the commands, use that version with the same program or <code>--system</code> as the shards.</p>\n",
             Text(self.version, NAME_MAX)
         )
     }

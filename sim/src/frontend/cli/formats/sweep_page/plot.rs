@@ -81,16 +81,18 @@ fn outlook(page: &SweepPage<'_>, last: Option<u64>) -> String {
     let tally = &page.summary.tally;
     let Some(last) = last else {
         return match tally.ok {
-            ..ESTIMATE_RUNS_MIN => "No run has failed, but so few runs with a verdict say little.".to_owned(),
+            ..ESTIMATE_RUNS_MIN => {
+                "No run failed, but too few runs reached a verdict to conclude much.".to_owned()
+            }
             // The rule of three: (1 - 3/n)^n is below 5 %.
             ok => format!(
-                "No run has failed. A failure that shows in one of {} such runs would have been found with a chance of 95 %. A \
-                 rarer one needs more runs, or other scenarios.{}",
+                "No run failed. A failure that occurs once in {} such runs would have been found with 95% \
+                 probability. A rarer one needs more runs or different scenarios.{}",
                 grouped(ok / 3),
                 if page.is_raft() {
                     ""
                 } else {
-                    " So does one that depends on a start which the runs share."
+                    " So does one that depends on the startup that the runs share."
                 }
             ),
         };
@@ -100,25 +102,27 @@ fn outlook(page: &SweepPage<'_>, last: Option<u64>) -> String {
         _ if tally.runs / 2 < last => {
             "That is in the second half, so more runs may well find others.".to_owned()
         }
-        _ if tally.runs < ESTIMATE_RUNS_MIN => "So few runs say little about other causes.".to_owned(),
+        _ if tally.runs < ESTIMATE_RUNS_MIN => {
+            "There are too few runs to say much about other causes.".to_owned()
+        }
         0 => format!(
-            "The {} after it found no other, so as many again would probably find none.",
+            "The {} after it found nothing new, so the same number again probably would not either.",
             counted(tally.runs - last, "run")
         ),
         _ => format!(
-            "But {} showed in only one run, so more runs may find others that are as rare.",
+            "But {} appeared in only one run, so more runs may find others that are just as rare.",
             counted(rare, "cause")
         ),
     };
     let hidden = match 10 * tally.failed() < tally.runs && page.summary.planned <= tally.runs {
         true => "",
         false => {
-            " A failure ends its run, and <code>--max-failures</code> of them end the sweep. So these causes may hide others until \
+            " A run stops at its first failure, and the sweep stops at <code>--max-failures</code>, so these causes may hide others until \
                   they are fixed."
         }
     };
     format!(
-        "The last new cause came in run {} of {}. {judgement}{hidden}",
+        "The last new cause appeared in run {} of {}. {judgement}{hidden}",
         grouped(last),
         grouped(tally.runs)
     )

@@ -100,9 +100,9 @@ fn the_outlook_follows_from_when_and_how_often_the_causes_came() {
     let passing = Outcome::Finished(run(Verdict::Ok, &[]));
     let failing = violating(Verdict::Violation, Property::VoteOnce, "twice");
     for (failed, part) in [
-        (&[][..], "A failure that shows in one of 100 such runs"),
-        (&[3, 200], "run 4 of 300. The 296 runs after it found no other"),
-        (&[3], "run 4 of 300. But 1 cause showed in only one run"),
+        (&[][..], "A failure that occurs once in 100 such runs"),
+        (&[3, 200], "run 4 of 300. The 296 runs after it found nothing new"),
+        (&[3], "run 4 of 300. But 1 cause appeared in only one run"),
         (&[200, 299], "run 201 of 300. That is in the second half"),
     ] {
         let outcomes = (0..300).map(|seed| if failed.contains(&seed) { &failing } else { &passing });
@@ -141,5 +141,5 @@ fn the_page_of_a_million_runs_with_many_failures_stays_under_5_mb() {
     assert!(page.len() < 5_000_000, "{} bytes", page.len());
     assert_eq!(page.matches("The page has no room for").count(), 7);
     assert!(page.contains("1,001 causes") && page.contains("<span class=\"count\">50,000 runs</span>"));
-    assert!(page.contains("The last new cause came in run 1,000,000 of 1,000,000"));
+    assert!(page.contains("The last new cause appeared in run 1,000,000 of 1,000,000"));
 }
