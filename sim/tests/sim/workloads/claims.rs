@@ -2,7 +2,7 @@
 
 use super::diary::DIARY;
 use super::puppet::SCRIPT;
-use super::records::{Answered, Records, fields, has};
+use super::records::{Answered, LATENCY, Records, fields, has};
 use super::sentences::{SCRIPTS, SEEDS, run_recorded, stage, what_happened};
 use super::server::DESIGN;
 use crate::amount::{is_left_to_gate, plain_or_gate, short_or_full};
@@ -139,6 +139,14 @@ const CLAIMS: &[(&str, Check)] = &[
         let wrong = it.wrong?;
         let count = |node| it.records.receipts(node, f[0]).iter().filter(|line| **line < wrong.ended).count();
         Some(NODES.map(count).iter().sum::<usize>() == 1 && (is_repeated || wrong.command.contains(f[0]) || has(wrong.answer, f[0])))
+    }),
+    ("{} sent `{}` (operation {}) only once, to {} at {}, and the packets show no second copy", |it, f| {
+        let lines = &it.records.lines;
+        let began = lines.iter().position(|line| line.host == f[0] && line.text == format!("#{} asks {}", f[2], f[1]))?;
+        let during = lines[began..].iter().take_while(|line| !line.text.starts_with(&format!("#{} ⇨", f[2])));
+        let requests = Vec::from_iter(during.filter(|line| line.text.starts_with(&format!("client packet: Data from {},", f[0]))));
+        let [request] = requests[..] else { return None };
+        Some(request.host == f[3] && f[4].replace(['.', 's'], "").parse() == Ok((request.at - LATENCY) / 1_000_000))
     }),
     ("{} took {} at {}, but did not confirm it", |it, f| {
         it.value = Some(f[1]);

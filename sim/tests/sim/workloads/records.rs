@@ -5,7 +5,7 @@ use super::diary::Entry;
 use seaworthy_sim::run::Recording;
 
 /// The time that each packet takes.
-const LATENCY: u64 = 1_000_000;
+pub(super) const LATENCY: u64 = 1_000_000;
 
 pub(super) struct Records<'a> {
     pub(super) lines: Vec<Line<'a>>,

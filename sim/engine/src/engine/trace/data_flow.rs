@@ -8,6 +8,9 @@ use seaworthy_core::types::NodeId;
 pub enum DataFlow {
     /// A packet with these values leaves, or has arrived. One with data for a client is noted even if it has none.
     Packet { from: HostId, to: HostId, has_arrived: bool, values: Vec<u64> },
+    /// A packet that contains the request of an addition leaves, or has arrived. Each addition is given as its key and amount, because
+    /// equal ones look the same.
+    Addition { from: HostId, to: HostId, has_arrived: bool, additions: Vec<(String, i64)> },
     /// Copies in one file have changed their state.
     File { node: NodeId, path: String, copies: Vec<FileCopy> },
 }
@@ -30,6 +33,7 @@ impl DataFlow {
     pub(super) fn bytes(&self) -> usize {
         match self {
             Self::Packet { values, .. } => size_of_val(&values[..]),
+            Self::Addition { additions, .. } => size_of_val(&additions[..]),
             Self::File { path, copies, .. } => path.len() + size_of_val(&copies[..]),
         }
     }

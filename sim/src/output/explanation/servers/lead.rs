@@ -4,6 +4,7 @@
 //! said only if others were found there, because a server may compress or encrypt them.
 
 use super::case::{Case, Missed};
+use super::duplicates::{Duplicate, duplicate};
 use super::lines::ends_process;
 use super::operations::Operation;
 use super::trail::{CopyLife, Trail};
@@ -103,8 +104,24 @@ pub(super) fn lead<'a>(
     if mistake == (Mistake::Lacks { is_stale: true }) {
         lead.sentences.extend(case.later_answer(others));
     }
+    if let Some(found) = duplicate(evidence, recording, operations) {
+        lead.add_duplicate(found, mistake);
+    }
     lead.trails.splice(..0, missed.map(|missed| missed.trail));
     Some(lead)
+}
+
+impl Lead<'_> {
+    fn add_duplicate(&mut self, found: Duplicate, mistake: Mistake) {
+        // For a repeated value, the only earlier sentence counts the client's requests. Two copies say more than that, and one does not.
+        if mistake == Mistake::Repeats && found.has_two_copies {
+            self.sentences.clear();
+        }
+        if found.has_two_copies || self.sentences.is_empty() {
+            self.sentences.extend(found.sentences);
+            self.lines.extend(found.lines);
+        }
+    }
 }
 
 impl Case<'_> {

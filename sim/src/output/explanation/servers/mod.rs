@@ -10,6 +10,7 @@ mod trail;
 mod case;
 mod loss;
 mod disk_faults;
+mod duplicates;
 mod lead;
 mod hidden_errors;
 mod exit_loops;

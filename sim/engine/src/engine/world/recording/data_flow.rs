@@ -1,5 +1,6 @@
 //! Follows the values of clients through the packets and files of a server, while a run is recorded. Nothing here influences the run.
 
+use super::known_additions::KnownAdditions;
 use super::known_values::KnownValues;
 use super::{Observers, World};
 use crate::base::history::{Completion, HistoryEvent};
@@ -24,6 +25,7 @@ const COPY_BYTES_MAX: u64 = 18;
 #[derive(Debug, Default)]
 pub(crate) struct FollowedData {
     known: KnownValues,
+    additions: KnownAdditions,
     files: BTreeMap<(NodeId, u64), FollowedFile>,
     count: u64,
 }
@@ -112,8 +114,9 @@ impl<R: Replica> Observers<R> {
         let (Some(followed), Some(history)) = (&mut self.followed, &self.history) else { return };
         let Some(mut event) = history.last().cloned() else { return };
         match &mut event {
-            HistoryEvent::Invoked { command, .. } => {
+            HistoryEvent::Invoked { client, command, .. } => {
                 followed.known.add_those_of(command);
+                followed.additions.on_command(*client, command);
                 command.text = command_words(&command.text);
             }
             HistoryEvent::Completed { operation, completion: Completion::Ok(answer), .. } => {
@@ -135,12 +138,18 @@ impl<R: Replica> Observers<R> {
 impl<R: Replica> World<'_, R> {
     /// Notes the values in a packet that leaves or arrives.
     pub(crate) fn follow_packet(&mut self, packet: &Packet, has_arrived: bool) {
-        let (Some(followed), Some(servers)) = (&self.observers.followed, self.servers.as_ref()) else {
+        let (Some(followed), Some(servers)) = (&mut self.observers.followed, self.servers.as_ref()) else {
             return;
         };
-        let found = followed.known.find(&servers.streams.data_of(packet, usize::MAX));
+        let data = servers.streams.data_of(packet, usize::MAX);
+        let found = followed.known.find(&data);
         let values = Vec::from_iter(found.into_iter().map(|(_, value)| value));
         let (from, to) = (packet.from.0, packet.to.0);
+        let additions = if to.node().is_some() { followed.additions.find(from, &data) } else { Vec::new() };
+        if !additions.is_empty() {
+            self.observers
+                .note_detail(|| Detail::Data(DataFlow::Addition { from, to, has_arrived, additions }));
+        }
         if !values.is_empty() || !has_arrived && to.client().is_some() && 0 < packet.bytes {
             self.observers.note_detail(|| Detail::Data(DataFlow::Packet { from, to, has_arrived, values }));
         }

@@ -3,6 +3,7 @@
 pub(super) mod descriptions;
 pub(super) mod data_flow;
 pub(super) mod known_values;
+mod known_additions;
 mod limit;
 
 use super::{Options, Stop, World};
