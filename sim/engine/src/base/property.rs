@@ -12,7 +12,7 @@ mod violation;
 pub mod reported;
 pub mod broken_rules;
 
-pub use evidence::{DiskFault, Evidence, FormerFailure, LastingError};
+pub use evidence::{DiskFault, Evidence, FormerFailure, LastingError, Repeats};
 pub use rule::PropertyRule;
 pub(crate) use subjects::About;
 pub use subjects::{Quoted, Sentence, Subject, Subjects};

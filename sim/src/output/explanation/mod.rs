@@ -47,7 +47,7 @@ pub(crate) use servers::{PathItem, line_with_names, path_of_data, with_names};
 
 use crate::base::history::OperationId;
 use crate::base::property::Property;
-use crate::base::property::rule::OF_APPLICATIONS;
+use crate::base::property::rule::{OF_APPLICATIONS, OF_LAGGING_NODES, OF_LIVELOCKS};
 use crate::base::sorted_map::SortedMap;
 use crate::base::system_kind::SystemKind;
 use crate::base::time::Time;
@@ -117,11 +117,10 @@ pub struct ShownStep {
 
 /// Without the label, the definition would seem to contradict the verdict above it.
 fn labeled_statement(property: Property, report: &RunReport, recording: &Recording) -> String {
-    match report
-        .evidence()
-        .rule
-        .filter(|rule| OF_APPLICATIONS.contains(rule) || rule.property == Property::SUSPECT)
-    {
+    match report.evidence().rule.filter(|rule| {
+        [OF_APPLICATIONS, OF_LIVELOCKS, OF_LAGGING_NODES].iter().any(|rules| rules.contains(rule))
+            || rule.property == Property::SUSPECT
+    }) {
         _ if property.custom_name().is_some() => statement(property),
         Some(rule) => format!("Property: {}", rule.statement),
         None => format!("Property: {}", statement_for(property, !recording.internal().has_system_text)),

@@ -2,8 +2,9 @@
 
 use super::effort::STEPS_PER_START;
 use crate::base::property::Property;
+use crate::base::property::rule::NO_LIVELOCK;
 use crate::base::time::{Span, Time};
-use crate::engine::report::{Cutoff, RunReport};
+use crate::engine::report::{Cutoff, RunReport, RunReportExt};
 use crate::engine::trace::Recording;
 use crate::engine::world::Options as WorldOptions;
 use crate::scenarios::model::Scenario;
@@ -82,7 +83,7 @@ impl CandidateRuns<'_> {
     fn report(&mut self, key: u64, scenario: &Scenario, seed: u64, max_steps: u64) -> &RunReport {
         let records = std::mem::take(&mut self.records_next);
         let is_long_enough =
-            |report: &RunReport| report.cutoff != Some(Cutoff::Steps) || max_steps <= report.steps;
+            |report: &RunReport| !may_have_run_out_of_steps(report) || max_steps <= report.steps;
         if let Some(report) = self.known.0.get(&key).filter(|report| is_long_enough(report)) {
             return report;
         }
@@ -141,4 +142,9 @@ pub(super) fn ending_at_first_violation(scenario: &Scenario) -> Scenario {
         scenario.expect.retain(|expectation| !expectation.is_violation());
     }
     scenario
+}
+
+/// With more steps, a run that ended in a livelock might have gone on too.
+fn may_have_run_out_of_steps(report: &RunReport) -> bool {
+    report.cutoff == Some(Cutoff::Steps) || report.evidence().rule == Some(NO_LIVELOCK)
 }

@@ -134,6 +134,11 @@ fn applies(checked: &PropertyRule, declaration: &Declaration) -> bool {
         (rule::SUITE_KEEPS_PASSING, false),
         (rule::SUITE_RUNS_TESTS, false),
         (rule::LATE_READS_ARE_RIGHT, false),
+        // These only give a better verdict to a run that would be undecided, or would fail anyway.
+        (rule::NO_LIVELOCK, false),
+        (rule::REGISTER_BEHIND, false),
+        (rule::COUNTER_BEHIND, false),
+        (rule::TRANSACTIONS_BEHIND, false),
     ];
     let promises = promises(declaration.workloads());
     let is_waived = Rule::ALL.iter().any(|rule| rule.name() == checked.name && rule.is_waived_by(&promises));

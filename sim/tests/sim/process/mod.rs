@@ -55,6 +55,7 @@ mod machine;
 mod shrunk_evidence;
 mod aimed_faults;
 mod short_stalls;
+mod stuck_clusters;
 mod upgrades;
 
 use crate::amount::{is_left_to_gate, short_or_full};

@@ -40,7 +40,7 @@ const BUSY: &str =
     r#""duration": "8s", "read_back": true, "workload": {"clients": 3, "think_time": "100ms"}"#;
 
 /// `None` without a compiler.
-fn compiled(source: &str, keys: &str) -> Option<TestDirectory> {
+pub(super) fn compiled(source: &str, keys: &str) -> Option<TestDirectory> {
     let directory = system(keys);
     if directory.shell("command -v cc").code != 0 {
         crate::skip::needs("cc");

@@ -231,7 +231,7 @@ fn after(command: &str) -> String {
 fn another_node_does_not_answer_for_one_that_lacks_an_update_and_sometimes_refuses() {
     let design = ServerDesign::new().workload(Workload::register().stale_reads());
     written(design, "blank replica", &after(r#"{"type": "write", "key": "a", "value": 1}"#), |sweep| {
-        assert_eq!(sweep.assert_violates(Property::REGISTER).rule(), "register.lost");
+        assert_eq!(sweep.assert_violates(Property::REGISTER).rule(), "register.behind");
     });
 }
 

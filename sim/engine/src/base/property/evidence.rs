@@ -4,6 +4,7 @@ use super::{Property, PropertyExt, PropertyRule, Subjects};
 use crate::base::fault::FaultKind;
 use crate::base::history::{ClientId, OperationId};
 use crate::base::time::Time;
+use seaworthy_core::types::NodeId;
 use seaworthy_history::workloads::Rule;
 use seaworthy_history::{CycleStep, FailedOrder};
 use seaworthy_protocol::process_end::Signature;
@@ -55,7 +56,10 @@ pub struct Evidence {
     /// In the standstill of a server, the last operation that has had no answer.
     #[serde(skip)]
     pub unanswered: Option<OperationId>,
-    /// The orders of these that come closest.
+    /// The work that a node of a server was still repeating when the run ended.
+    #[serde(skip)]
+    pub repeats: Option<Repeats>,
+    /// The orders of the `operations` that come closest.
     #[serde(skip)]
     pub orders: Vec<FailedOrder<OperationId>>,
     /// The steps of a cycle of transactions, by the numbers of their operations in the run.
@@ -94,6 +98,14 @@ pub struct Evidence {
     /// How 0.1.6 described this failure, if that differs in more than the lasting errors. Its id keeps matching.
     #[serde(skip_serializing_if = "Uncompared::is_default")]
     pub former: Uncompared<Option<Box<FormerFailure>>>,
+}
+
+/// Which nodes took part in repeated work, since when, and how often.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Repeats {
+    pub nodes: Vec<NodeId>,
+    pub since: Time,
+    pub count: u64,
 }
 
 /// A failure as release 0.1.6 would have reported it.
@@ -179,6 +191,7 @@ impl Evidence {
         first_signs: Vec::new(),
         late_answer_at: None,
         unanswered: None,
+        repeats: None,
         orders: Vec::new(),
         cycle: Vec::new(),
         anomaly: None,

@@ -79,8 +79,13 @@ impl PropertyRule {
 
     /// Every rule, including the ones for servers and workloads that are defined in other tables.
     pub fn all() -> impl Iterator<Item = &'static Self> {
-        let tables = [RULES, OF_PROCESSES, OF_FINAL_NODE_CHECK, OF_APPLICATIONS, OF_SUSPECTS];
-        tables.into_iter().flatten().copied().chain(OF_WORKLOADS.iter())
+        let tables = [RULES, OF_PROCESSES, OF_FINAL_NODE_CHECK, OF_LIVELOCKS, OF_APPLICATIONS, OF_SUSPECTS];
+        tables
+            .into_iter()
+            .flatten()
+            .copied()
+            .chain(OF_WORKLOADS.iter())
+            .chain(OF_LAGGING_NODES.iter().copied())
     }
 
     /// The rules of a property.
@@ -375,6 +380,24 @@ rules! {
 }
 
 rules! {
+    /// The part of `liveness` that judges a server's run when it hits a limit.
+    OF_LIVELOCKS:
+    NO_LIVELOCK = Liveness, "liveness.livelock",
+        "After the last fault, no node keeps sending or writing the same data until the run hits a limit.";
+}
+
+rules! {
+    /// The rules that replace a workload's loss if only some nodes lack the update. With such a rule switched off, the loss is reported.
+    OF_LAGGING_NODES:
+    REGISTER_BEHIND = Property::REGISTER, "register.behind",
+        "Soon after the last fault, every node returns the writes and deletes that the other nodes return.";
+    COUNTER_BEHIND = Property::COUNTER, "counter.behind",
+        "Soon after the last fault, every node's sum includes the additions that the other nodes' sums include.";
+    TRANSACTIONS_BEHIND = Property::TRANSACTIONS, "transactions.behind",
+        "Soon after the last fault, every node returns the appends that the other nodes return.";
+}
+
+rules! {
     /// The parts of `liveness` for the roles and the test commands of a system file.
     OF_APPLICATIONS:
     SERVICES_RUN = Liveness, "liveness.services",
@@ -403,6 +426,8 @@ rules! {
         "After SIGTERM, a server soon exits without an error.", or("a routine restart can lose work");
     TWO_LEADERS_OF_TERM = Property::SUSPECT, "suspect.two_leaders",
         "A term has one leader, even if the system does not declare that.", or(OTHER_ENTRIES);
+    REPEATED_WORK = Property::SUSPECT, "suspect.repeated_work",
+        "When a run ends, no node is still sending or writing the same data again and again.", or("a node may never catch up");
 }
 
 /// Whether a text is the name of a rule for suspects, or has the form of an id.

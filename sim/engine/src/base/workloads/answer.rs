@@ -166,7 +166,7 @@ impl Answer {
     }
 
     /// The form that the checkers take.
-    pub(super) fn checked(&self) -> checked::Answer {
+    pub(crate) fn checked(&self) -> checked::Answer {
         use checked::Answer as Checked;
         let value = |value: &Option<String>| value.as_deref().map_or(Value::Nil, checked_value);
         match self {

@@ -46,7 +46,9 @@ pub(super) struct KnownOperation<A: Application> {
     pub(super) client: ClientId,
     pub(super) command: A::Command,
     has_ended: bool,
-    answers: Vec<A::Answer>,
+    /// The node whose answer has ended the operation.
+    pub(super) answered_by: Option<NodeId>,
+    pub(super) answers: Vec<A::Answer>,
     late_answers: usize,
 }
 
@@ -83,6 +85,7 @@ impl<A: Application> LateAnswers<A> {
                     client: *client,
                     command: command.clone(),
                     has_ended: false,
+                    answered_by: None,
                     answers: Vec::new(),
                     late_answers: 0,
                 });
@@ -120,6 +123,7 @@ impl<A: Application> LateAnswers<A> {
         self.total += 1;
         let known = &self.operations[operation.0 as usize];
         if !known.has_ended {
+            self.operations[operation.0 as usize].answered_by = Some(from);
             return;
         }
         if !self.is_plain_read(&known.command) {

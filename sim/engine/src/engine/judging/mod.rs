@@ -14,6 +14,9 @@ mod assertions;
 mod faults_in_force;
 mod grading;
 mod stuck_nodes;
+mod repeated_work;
+mod livelocks;
+mod lagging_nodes;
 mod exits;
 mod logged_mistakes;
 mod early_answers;
@@ -38,6 +41,8 @@ mod verdict;
 use early_answers::EarlyAnswers;
 pub(crate) use excuses::LastRequests;
 pub(crate) use exits::Exit;
+pub(crate) use lagging_nodes::DoubtedLoss;
+pub(crate) use livelocks::AtLimit;
 pub(crate) use logged_mistakes::Moment;
 pub(crate) use services::ServiceChecks;
 pub use setup::patience;
@@ -66,6 +71,7 @@ use exits::Exits;
 use expectations::Expectations;
 use grading::Grading;
 use logged_mistakes::LoggedMistakes;
+use repeated_work::WorkLog;
 use scenario_use::ScenarioUse;
 use seaworthy_core::Application;
 use seaworthy_core::config::Config;
@@ -116,6 +122,7 @@ pub(crate) struct Judge<R: Replica> {
     /// The time of the last disturbance, once a run goes on although its cluster has recovered.
     calm_since: Option<Time>,
     pub(crate) early_answers: EarlyAnswers,
+    pub(crate) work: WorkLog,
     /// Whether the judge runs after every event, either for custom properties or to give broken rules their time.
     always_looks: bool,
 }
@@ -160,6 +167,7 @@ impl<R: Replica> Judge<R> {
             grading: Grading::new(scenario),
             calm_since: None,
             early_answers: EarlyAnswers::default(),
+            work: WorkLog::default(),
             always_looks: !specification.properties.is_empty()
                 || declaration.unchecked.broken_rules.is_some(),
         }
@@ -231,6 +239,7 @@ impl<R: Replica> Judge<R> {
         self.was_asked = true;
         if run.declaration.server.is_some() {
             self.early_answers.on_client(event, run.counts.gravest_disk_fault());
+            self.work.on_client::<R::Application>(event);
         }
         if let HistoryEvent::Completed { client, completion, .. } = event {
             self.last_completions.insert(*client, completion.clone());

@@ -41,6 +41,7 @@ pub(crate) use old_evidence::violation_in_text;
 pub use old_evidence::{
     evidence_in_old_miss, evidence_in_old_panic, evidence_in_old_run, evidence_in_old_text,
 };
+pub(crate) use reached::AfterOverrun;
 pub use reached::{InternalReached, Reached, ReachedExt};
 pub use sdk_use::{HiddenFailure, SdkUse};
 use seaworthy_core::types::NodeId;
@@ -148,9 +149,17 @@ pub impl RunReport {
             && crate::base::interruption::has_ended_a_run()
     }
 
-    /// The run without a verdict, if a process has exceeded a limit of time, memory or output.
+    /// The run without a verdict, if a process has exceeded a limit of time, memory or output, unless the cluster was in a livelock.
     fn undecided_after_overrun(mut self) -> Self {
         let Some(text) = self.reached.internal.overrun.clone() else { return self };
+        match self.reached.internal.after_overrun.as_deref().cloned() {
+            Some(AfterOverrun::Livelock { verdict, violation, evidence }) => {
+                self.reached.internal.evidence = Some(evidence);
+                return Self { verdict, violation: Some(violation), ..self };
+            }
+            Some(AfterOverrun::Undecided(detail)) => self.reached.internal.cutoff_detail = Some(detail),
+            None => {}
+        }
         self.reached.internal.unsupported = Some(text);
         self.reached.internal.not_judged.blame_limit();
         Self { verdict: Verdict::Cutoff, violation: None, missed: None, cutoff: Some(Cutoff::Steps), ..self }

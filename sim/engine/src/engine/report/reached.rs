@@ -3,7 +3,8 @@
 use super::dropped_lines::DroppedLines;
 use super::excused_ends::ExcusedEnds;
 use super::{
-    Activity, Cutoff, ExchangeChoice, Gap, NotJudged, RunReport, SdkUse, Suspects, TwoLeaders, WaitCounts,
+    Activity, Cutoff, ExchangeChoice, FoundViolation, Gap, NotJudged, RunReport, SdkUse, Suspects,
+    TwoLeaders, Verdict, WaitCounts,
 };
 use crate::base::fault::FaultKind;
 use crate::base::property::Evidence;
@@ -50,6 +51,9 @@ pub struct InternalReached {
     /// The limit of time, memory or output at which a process was ended, in words. A repetition may end at another step.
     #[serde(skip)]
     pub overrun: Option<String>,
+    /// What the nodes' repeated work means if the run's violation turns out to be such an overrun.
+    #[serde(skip)]
+    pub(crate) after_overrun: Option<Box<AfterOverrun>>,
     #[serde(flatten)]
     pub not_judged: NotJudged,
     #[serde(default, skip_serializing_if = "ExcusedEnds::is_empty")]
@@ -99,6 +103,18 @@ pub struct InternalReached {
     /// The faults that the scenario of a run enables, and that the released `enabled_faults` cannot hold. Empty for a sweep.
     #[serde(skip)]
     pub(crate) added_faults: Vec<FaultKind>,
+}
+
+/// The judge cannot tell an overrun from another broken process, so it leaves its verdict for that case in the report.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum AfterOverrun {
+    Livelock {
+        verdict: Verdict,
+        violation: FoundViolation,
+        evidence: Box<Evidence>,
+    },
+    /// The run's `cutoff_detail`.
+    Undecided(String),
 }
 
 #[doc(hidden)]

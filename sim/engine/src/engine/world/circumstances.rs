@@ -15,6 +15,8 @@ impl<R: Replica> World<'_, R> {
         if !Self::MAY_BE_SERVER || !self.servers.is_some() {
             return violation;
         }
+        let (judge, run) = self.judge();
+        violation = judge.with_repeated_work(&run, violation);
         let mut former = violation.clone().into_former();
         if is_wrong_answer(former.property, &former.evidence) {
             // That release also counted the faults between the wrong answer and the end of the run.

@@ -1,11 +1,13 @@
-//! Ends a run that exceeds a limit, and says which events there are so many of.
+//! Ends a run that exceeds a limit, and says which events there are so many of. For a server, the judge may find a livelock instead.
 
 use super::{Stop, World};
+use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::grouped;
 use crate::engine::agenda::AnyEvent;
 use crate::engine::event::Event;
-use crate::engine::report::Cutoff;
+use crate::engine::judging::AtLimit;
+use crate::engine::report::{AfterOverrun, Cutoff};
 use crate::engine::trace::{Record, whole_kind};
 use crate::interface::replica::Replica;
 use std::cmp::Reverse;
@@ -23,6 +25,45 @@ impl<R: Replica> World<'_, R> {
     pub(super) fn near_limit_of_steps(&mut self) -> Result<(), Stop> {
         self.observers.trace.records.get_or_insert_default();
         if self.options.max_steps <= self.observers.steps { Err(Stop::Cutoff(Cutoff::Steps)) } else { Ok(()) }
+    }
+
+    /// Turns the early end of a server's run into a violation if the judge finds a livelock. Otherwise also returns what was repeated.
+    pub(super) fn with_livelock(&mut self, stop: Stop) -> (Stop, Option<String>) {
+        let (Stop::Cutoff(cutoff @ (Cutoff::Steps | Cutoff::Pending)), Some(servers), false) =
+            (&stop, self.servers.as_ref(), self.is_interrupted)
+        else {
+            return (stop, None);
+        };
+        let limit = servers.unsupported.clone().unwrap_or_else(|| cutoff.words().to_owned());
+        let (judge, run) = self.judge();
+        match judge.judge_limit(&run, &limit) {
+            Some(AtLimit::Livelock(violation)) => {
+                self.servers().unsupported = None;
+                (violation.into(), None)
+            }
+            Some(AtLimit::Undecided(repeated)) => (stop, Some(repeated)),
+            None => (stop, None),
+        }
+    }
+
+    /// A process that is ended for using too much memory or time looks like one that has broken the protocol. Only its caller knows better.
+    pub(super) fn after_overrun(&mut self, stop: &Stop) -> Option<Box<AfterOverrun>> {
+        if !self.servers.is_some()
+            || !matches!(stop, Stop::Violation(it) if it.property == Property::ProcessProtocol)
+        {
+            return None;
+        }
+        let (judge, run) = self.judge();
+        Some(Box::new(
+            match judge.judge_limit(&run, "a host exceeded its limit of memory, time or output")? {
+                AtLimit::Livelock(violation) => {
+                    let verdict = Stop::from(violation.clone()).verdict(&self.scenario);
+                    let (violation, evidence) = self.found_now(violation);
+                    AfterOverrun::Livelock { verdict, violation, evidence }
+                }
+                AtLimit::Undecided(repeated) => AfterOverrun::Undecided(repeated),
+            },
+        ))
     }
 
     /// The most frequent of the last inputs if the steps have run out, and else of the messages in flight.

@@ -16,6 +16,7 @@ mod limits;
 mod recording;
 mod result;
 mod circumstances;
+mod second_reads;
 mod expected_violation;
 mod interactive;
 mod inspected;

@@ -1,17 +1,18 @@
 //! Runs a world to its end, and makes its report.
 
+use super::second_reads::can_go_on_after;
 use super::{Stop, World, frozen};
 use crate::base::fault::FaultKind;
 use crate::base::internal_error;
 use crate::base::interruption::RunDeadline;
-use crate::base::property::{Evidence, Property};
+use crate::base::property::{Evidence, Property, Violation};
 use crate::base::shared_sort::tree_of;
 use crate::base::suite_control::SuiteCourse;
 use crate::base::system_kind::SystemKind;
 use crate::base::time::Time;
 use crate::engine::judging::{Moment, until_panic};
 use crate::engine::report::{Cutoff, FoundViolation, InternalReached, RunReport, with_evidence};
-use crate::engine::trace::{InternalRecording, Recording};
+use crate::engine::trace::{InternalRecording, Recording, Trace};
 use crate::interface::replica::Replica;
 
 impl<R: Replica> World<'_, R> {
@@ -73,9 +74,33 @@ impl<R: Replica> World<'_, R> {
         }
         // A step that has panicked was not observed.
         self.observe_marks_and_firings();
+        let can_go_on = can_go_on_after(&stop);
         let stop = self.final_stop(stop);
+        let (stop, repeated_work) = self.with_livelock(stop);
         let (stop, logged_at) = self.with_logged_mistakes(stop);
+        let doubted_loss = if can_go_on { self.doubt_loss(&stop) } else { None };
         self.describe_end();
+        let (mut report, missing_declaration) = self.report(stop, logged_at);
+        if report.cutoff.is_some() {
+            let detail = &mut report.reached.internal.cutoff_detail;
+            *detail =
+                detail.take().into_iter().chain(repeated_work).reduce(|one, next| format!("{one}; {next}"));
+        }
+        if Self::MAY_BE_SERVER {
+            self.show_end();
+        }
+        let recording = self.take_recording(missing_declaration);
+        if let Some(violation) = doubted_loss.and_then(|loss| self.read_again(loss)) {
+            let (found, evidence) = self.found_now(violation);
+            report.violation = Some(found);
+            report.reached.internal.evidence = Some(evidence);
+        }
+        (report, recording)
+    }
+
+    /// Also returns the declaration that would have allowed the run's violation.
+    fn report(&mut self, stop: Stop, logged_at: Option<Moment>) -> (RunReport, Option<&'static str>) {
+        let after_overrun = self.after_overrun(&stop);
         let last_requests = self.last_requests();
         let final_answers = last_requests.final_answers.clone();
         let activity = self.server_activity(&final_answers, &stop);
@@ -106,6 +131,7 @@ impl<R: Replica> World<'_, R> {
         let mut reached = self.take_reached();
         reached.internal = InternalReached {
             cutoff_detail,
+            after_overrun,
             dropped_lines: self.servers.as_ref().map(|it| it.dropped_lines.clone()).unwrap_or_default(),
             unsupported,
             not_judged,
@@ -142,11 +168,13 @@ impl<R: Replica> World<'_, R> {
             enabled_faults: tree_of(enabled.iter().filter_map(|kind| kind.frozen())),
             reached,
         };
-        if Self::MAY_BE_SERVER {
-            self.show_end();
-        }
-        let recording = self.into_recording(missing_declaration);
-        (report, recording)
+        (report, missing_declaration)
+    }
+
+    /// The reported form of a violation that is found at the end of the run.
+    pub(super) fn found_now(&mut self, violation: Violation) -> (FoundViolation, Box<Evidence>) {
+        let (violation, evidence) = with_evidence(self.with_circumstances(violation));
+        (FoundViolation::new(violation, self.now, self.observers.steps), evidence)
     }
 
     /// The faults of the scenario that the released `enabled_faults` cannot hold.
@@ -195,7 +223,7 @@ impl<R: Replica> World<'_, R> {
         evidence
     }
 
-    fn into_recording(mut self, missing_declaration: Option<&'static str>) -> Recording {
+    fn take_recording(&mut self, missing_declaration: Option<&'static str>) -> Recording {
         let judge = &self.observers.judge;
         let internal = InternalRecording {
             events: std::mem::take(&mut self.observers.trace.events),
@@ -217,19 +245,19 @@ impl<R: Replica> World<'_, R> {
                 .map(|it| std::mem::take(&mut it.survey_events))
                 .unwrap_or_default(),
             features: self.servers.as_mut().and_then(|it| it.features.take()).unwrap_or_default(),
-            applied: self.observers.actions.unwrap_or_default(),
-            omitted: self.observers.omitted,
-            firings: self.observers.firings,
-            starts: self.observers.starts,
+            applied: self.observers.actions.take().unwrap_or_default(),
+            omitted: std::mem::take(&mut self.observers.omitted),
+            firings: std::mem::take(&mut self.observers.firings),
+            starts: std::mem::take(&mut self.observers.starts),
             with_one_version: Vec::new(),
             needed_faults: Vec::new(),
             settings: self.scenario.named_settings(),
-            details: self.observers.details.unwrap_or_default(),
+            details: self.observers.details.take().unwrap_or_default(),
             missing_declaration,
         };
         Recording {
-            trace: self.observers.trace.into_lines(),
-            history: self.observers.history.unwrap_or_default(),
+            trace: std::mem::replace(&mut self.observers.trace, Trace::new(false)).into_lines(),
+            history: self.observers.history.take().unwrap_or_default(),
             actions: internal.applied.iter().filter_map(|applied| applied.frozen()).collect(),
             missed: judge.missed_expectation().map(|position| self.scenario.expect[position].clone()),
             internal,
@@ -249,6 +277,7 @@ impl<R: Replica> World<'_, R> {
             self.check_half_done_requests()?;
         }
         let (judge, run) = self.judge();
+        judge.suspect_repeated_work(&run)?;
         Ok(judge.suspect_two_leaders(&run)?)
     }
 

@@ -4,7 +4,8 @@ use super::fault_table::{STALLS, rows};
 use crate::base::excuse::Excuse;
 use crate::base::nearest_name::nearest;
 use crate::base::property::rule::{
-    ELECTED_ONCE, OF_APPLICATIONS, OF_FINAL_NODE_CHECK, OF_PROCESSES, OF_SUSPECTS, TWO_LEADERS_OF_TERM,
+    ELECTED_ONCE, OF_APPLICATIONS, OF_FINAL_NODE_CHECK, OF_LIVELOCKS, OF_PROCESSES, OF_SUSPECTS,
+    TWO_LEADERS_OF_TERM,
 };
 use crate::base::property::{Property, PropertyExt, PropertyRule, TABLE};
 use crate::base::serialized_name::serialized_name;
@@ -163,8 +164,9 @@ pub(super) fn property(system: &SystemDescription, property: Property) -> Entry 
 /// The rules of the properties that are checked, unless they are switched off.
 fn rules(system: &SystemDescription) -> Vec<Entry> {
     let rules = system.checked_properties().flat_map(PropertyRule::all_of);
-    let is_of_servers =
-        |rule: &&PropertyRule| OF_PROCESSES.contains(rule) || OF_FINAL_NODE_CHECK.contains(rule);
+    let is_of_servers = |rule: &&PropertyRule| {
+        [OF_PROCESSES, OF_FINAL_NODE_CHECK, OF_LIVELOCKS].iter().any(|rules| rules.contains(rule))
+    };
     let applies = |rule: &&PropertyRule| {
         (system.declaration.server.is_some() || !is_of_servers(rule))
             && (system.declaration.server.is_some()

@@ -15,6 +15,7 @@ mod lead;
 mod hidden_errors;
 mod exit_loops;
 mod lasting_errors;
+mod repeated_lines;
 mod failed_start;
 mod data_path;
 mod stalls;
@@ -137,6 +138,7 @@ pub(super) fn explain(
     let names = &recording.internal().services;
     let loops = story.loops.iter().rev().take(LOOPS_MAX).rev();
     notes.extend(loops.map(|each| with_names(&each.note(trace), names)));
+    notes.extend(repeated_lines::notes(report.evidence(), trace, names));
     let (operations, lead) = follow(report, recording, subjects);
     let of_failed_start = || failed_start::lead(report.violation.as_ref()?, recording, trace, &story.loops);
     let mut lead = lead.or_else(of_failed_start).unwrap_or_default();

@@ -81,6 +81,11 @@ impl<A: Application> Clients<A> {
         }
     }
 
+    /// The nodes that the final reads ask.
+    pub(crate) fn living_nodes(&self) -> Vec<NodeId> {
+        self.shared.living_nodes()
+    }
+
     pub(crate) fn are_in_final_reads(&self) -> bool {
         self.clients.values().any(|client| client.final_reads_until.is_some())
     }

@@ -351,6 +351,7 @@ impl<R: Replica> World<'_, R> {
         while let Some(call) = calls.next() {
             // Only a recorded run has all lines of the log.
             if !matches!(call, Call::Print { .. } | Call::Fingerprint { .. } | Call::PartOfWrite { .. }) {
+                self.show_work(host, &call);
                 self.count_data(host, &call)?;
             }
             #[deny(clippy::wildcard_enum_match_arm)]

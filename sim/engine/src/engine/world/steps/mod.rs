@@ -22,6 +22,7 @@ mod machine_calls;
 mod operator_results;
 mod client_hosts;
 mod memory;
+mod repeated_work;
 
 use super::{Stop, World};
 use crate::base::observation::{Fact, RequestKind};

@@ -1,0 +1,134 @@
+//! Decides what it means that a node is still repeating the same work when a run ends.
+//!
+//! | the run | the repeated work |
+//! |---|---|
+//! | hits a limit | is a livelock if nothing else explains it, and is otherwise named in the undecided run's message |
+//! | fails because the cluster is stuck | is added to the violation |
+//! | passes | is a suspect |
+
+use super::repeated_work::{Channel, RepeatedWork};
+use super::{Judge, Situation};
+use crate::base::property::{About, Property, PropertyRule, Repeats, Violation, rule};
+use crate::base::time::Span;
+use crate::engine::host::limits::ServerLimits;
+use crate::engine::host::{Host, position};
+use crate::interface::replica::Replica;
+
+/// Fewer repetitions are neither a livelock nor a suspect.
+const REPETITIONS_MIN: u64 = 20;
+
+/// A correct leader may resend the same entries many times while it looks for the end of a follower's log, or while the follower starts.
+/// So a livelock must also be this frequent, or last this long, or use up half of the data limit.
+const MANY_REPETITIONS: u64 = 200;
+const LONG_TIME: Span = Span::seconds(10);
+
+/// The most pieces of work that a message names.
+const NAMED_MAX: usize = 3;
+
+/// What repeated work says about a run that has hit a limit.
+pub(crate) enum AtLimit {
+    Livelock(Violation),
+    /// The run stays undecided, and its message gets this clause.
+    Undecided(String),
+}
+
+impl<R: Replica> Judge<R> {
+    /// Judges a run that has ended early, for the reason given in `limit`. Returns `None` if no node was repeating anything.
+    pub(crate) fn judge_limit(&self, run: &Situation<'_, R>, limit: &str) -> Option<AtLimit> {
+        let all = self.work.repeated(run);
+        let is_checked = self.checkers.is_some() && !run.declaration.unchecked.excuses(rule::NO_LIVELOCK);
+        let is_livelock = |work: &&RepeatedWork| {
+            let is_persistent = MANY_REPETITIONS <= work.fruitless_count()
+                || LONG_TIME <= work.duration()
+                || ServerLimits::in_force().data.bytes / 2 <= work.total_bytes();
+            work.is_unusual && is_persistent && self.is_unexplained(run, work)
+        };
+        let Some(livelock) = all.iter().find(is_livelock).filter(|_| is_checked) else {
+            let clause = format!("after the last fault, {}", text(run, &mut all.iter()));
+            return (!all.is_empty()).then_some(AtLimit::Undecided(clause));
+        };
+        let others = all.iter().filter(|work| !work.is_routine && work.channel != livelock.channel);
+        let detail = format!(
+            "the cluster is in a livelock: after the last fault, {}. That was still going on when the run ended: {limit}",
+            text(run, &mut [livelock].into_iter().chain(others))
+        );
+        Some(AtLimit::Livelock(violation(rule::NO_LIVELOCK, livelock, detail)))
+    }
+
+    /// Adds to the violation of a stuck cluster what its nodes were doing instead of recovering.
+    pub(crate) fn with_repeated_work(&self, run: &Situation<'_, R>, mut violation: Violation) -> Violation {
+        let is_stuck = violation.property == Property::Liveness
+            || violation.rule.is_some_and(|rule| rule::OF_LAGGING_NODES.contains(&rule));
+        if !is_stuck || violation.evidence.repeats.is_some() {
+            return violation;
+        }
+        let mut all = self.work.repeated(run);
+        all.retain(|work| !work.is_routine);
+        if let Some(first) = all.first() {
+            let earlier = violation.detail.trim_end_matches('.');
+            violation.detail = format!("{earlier}. Meanwhile, {}", text(run, &mut all.iter()));
+            violation.evidence.repeats = Some(repeats(first));
+        }
+        violation
+    }
+
+    /// A run can pass although one node never catches up, because the others answer for it.
+    pub(crate) fn suspect_repeated_work(&mut self, run: &Situation<'_, R>) -> Result<(), Violation> {
+        let all = self.work.repeated(run);
+        let Some(work) = all.iter().find(|work| work.is_unusual && self.is_unexplained(run, work)) else {
+            return Ok(());
+        };
+        let detail =
+            format!("after the last fault, {}. That was still going on when the run ended", work.text(run));
+        let mut suspect =
+            violation(rule::REPEATED_WORK, work, detail).with_templates(vec![work.channel.kind().to_owned()]);
+        let role = run.declaration.roles.of(work.channel.node()).name;
+        suspect.evidence.role = (!role.is_empty()).then(|| role.to_owned());
+        self.suspect(run, suspect)
+    }
+
+    /// Whether neither clients nor a fault that outlasts the repair can account for the work.
+    fn is_unexplained(&self, run: &Situation<'_, R>, work: &RepeatedWork) -> bool {
+        // Test commands, and programs that test themselves, make requests that we cannot tell from the server's own work.
+        let shows_requests = run.declaration.has_clients && !run.counts.has_started_test;
+        let may_await_operator = |host: &Host<R>| {
+            host.disk.faults.is_damaged || host.has_had_disk_fault && !run.declaration.operates_after_faults()
+        };
+        let is_hindered = |node| {
+            let host = &run.hosts[position(node)];
+            host.shut_down || may_await_operator(host)
+        };
+        // A leader may prepare a new snapshot for each attempt to reach a node that stays down.
+        let may_serve_absent_node = matches!(work.channel, Channel::Files(_))
+            && run.hosts.iter().any(|host| is_hindered(host.id) || has_stopped(host));
+        REPETITIONS_MIN <= work.fruitless_count()
+            && shows_requests
+            && !self.cannot_recover
+            && !self.is_held_up_by_damage(run)
+            && !work.channel.nodes().into_iter().any(is_hindered)
+            && !may_serve_absent_node
+    }
+}
+
+fn has_stopped<R: Replica>(host: &Host<R>) -> bool {
+    0 < host.incarnation && host.replica.is_none() && !host.is_done()
+}
+
+fn text<R: Replica>(run: &Situation<'_, R>, all: &mut dyn Iterator<Item = &RepeatedWork>) -> String {
+    let mut texts = Vec::from_iter(all.map(|work| work.text(run)));
+    if NAMED_MAX < texts.len() {
+        let more = texts.split_off(NAMED_MAX).len();
+        texts.push(format!("{more} more like these"));
+    }
+    texts.join(", and ")
+}
+
+fn repeats(work: &RepeatedWork) -> Repeats {
+    Repeats { nodes: work.channel.nodes(), since: work.since(), count: work.count() }
+}
+
+fn violation(rule: &'static PropertyRule, work: &RepeatedWork, detail: String) -> Violation {
+    let mut violation = rule.violation(work.channel.node(), detail.about(&[&&work.channel.nodes()[..]]));
+    violation.evidence.repeats = Some(repeats(work));
+    violation
+}

@@ -1,0 +1,44 @@
+//! Quotes the lines that nodes logged along with the work that they kept repeating.
+
+use super::services::with_names;
+use crate::base::log_template::template;
+use crate::base::property::Evidence;
+use crate::base::short_text::{grouped, printable};
+use crate::engine::trace::{EventLine, TraceEvent};
+use std::collections::BTreeMap;
+
+const LINES_PER_NODE: usize = 3;
+const CHARACTERS_MAX: usize = 300;
+
+/// A line that appears less than once in this many repetitions has another cause. A long recording may have left out some of the lines.
+const SHARE_MIN: u64 = 4;
+
+pub(super) fn notes(evidence: &Evidence, trace: &[EventLine], names: &[String]) -> Vec<String> {
+    let Some(repeats) = &evidence.repeats else { return Vec::new() };
+    let mut notes = Vec::new();
+    for node in &repeats.nodes {
+        let name = with_names(&node.to_string(), names);
+        // For each template, how often it appeared, and the position and the text of its last line.
+        let mut found = BTreeMap::<String, (u64, usize, &str)>::new();
+        for (position, line) in
+            trace.iter().enumerate().filter(|(_, it)| repeats.since <= it.at && it.node == Some(*node))
+        {
+            if let Some(TraceEvent::Print(text)) = line.event {
+                let known = found.entry(template(text)).or_default();
+                *known = (known.0 + 1, position, text);
+            }
+        }
+        let mut frequent =
+            Vec::from_iter(found.into_values().filter(|(count, ..)| repeats.count <= count * SHARE_MIN));
+        frequent.sort_by_key(|(_, position, _)| *position);
+        // The last lines of an attempt are the ones that say why it failed.
+        for (count, _, text) in &frequent[frequent.len().saturating_sub(LINES_PER_NODE)..] {
+            let text = printable(text, CHARACTERS_MAX);
+            notes.push(format!(
+                "During the repeated work, {name} logged {} lines like this: {text}",
+                grouped(*count)
+            ));
+        }
+    }
+    notes
+}
