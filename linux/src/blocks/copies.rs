@@ -5,7 +5,7 @@ use crate::code::{Code, is_trap_of_program};
 use crate::memory::{INT3, MappedFile, MarkedCopy};
 use crate::real::pages::FileView;
 use rustix::fs::StatVfsMountFlags;
-use seaworthy_protocol::blocks::{DescribeCode, MarkedCopies, ProgramId, marked_copy};
+use seaworthy_protocol::blocks::{DescribeCode, MarkedCopies, ProgramId, dependencies_file, marked_copy};
 use std::fs::{self, File};
 use std::io;
 use std::os::fd::AsFd;
@@ -28,7 +28,7 @@ fn write_both(folder: &Path, file: &MappedFile, program: ProgramId) -> io::Resul
     let bytes = FileView::of(file.real.as_fd())?;
     let code = Code::parse(&bytes).ok_or(io::ErrorKind::InvalidData)?;
     let mut marked = bytes[..bytes.len().min(code.loaded_length() as usize)].to_vec();
-    for offset in code.block_offsets().into_iter().map(|offset| offset as usize) {
+    for offset in code.block_offsets(&dependencies(folder)?).into_iter().map(|offset| offset as usize) {
         if 0 < offset && offset < marked.len() && !is_trap_of_program([bytes[offset - 1], bytes[offset]]) {
             marked[offset] = INT3;
         }
@@ -47,11 +47,16 @@ fn write_both(folder: &Path, file: &MappedFile, program: ProgramId) -> io::Resul
     Ok(())
 }
 
-pub(crate) fn describe_code(DescribeCode { path, program, result }: &DescribeCode) -> io::Result<()> {
+fn dependencies(folder: &Path) -> io::Result<Vec<String>> {
+    Ok(serde_json::from_slice(&fs::read(dependencies_file(folder))?)?)
+}
+
+pub(crate) fn describe_code(DescribeCode { path, program, result, folder }: &DescribeCode) -> io::Result<()> {
     let bytes = FileView::of(File::open(path)?.as_fd())?;
     let code = Code::parse(&bytes).filter(|_| id_of(&bytes) == *program);
     let code = code.ok_or_else(|| io::Error::other("its file has changed during the sweep"))?;
-    fs::write(result, serde_json::to_vec(&code.describe(path))?).map_err(|error| {
+    let described = code.describe(path, &dependencies(folder)?);
+    fs::write(result, serde_json::to_vec(&described)?).map_err(|error| {
         io::Error::other(format!("cannot write its description: {error}. Set TMPDIR to another folder"))
     })
 }

@@ -1,5 +1,6 @@
 //! Divides the functions of a program into blocks. A block ends at each jump, and at each call, because a call may never return.
 
+use super::dependencies::Dependencies;
 use super::omissions::Omissions;
 use super::{Code, decode, is_all_code};
 use crate::memory::Address;
@@ -15,11 +16,11 @@ pub(crate) fn is_trap_of_program(bytes: [u8; 2]) -> bool {
 }
 
 impl Code<'_> {
-    /// The offsets of the blocks in the file. Of a program in Go, only those in its own packages.
-    pub(crate) fn block_offsets(&self) -> Vec<u32> {
+    /// The offsets of the blocks in the file. Of a program in Go, only those in its own packages and in `dependencies`.
+    pub(crate) fn block_offsets(&self, dependencies: &[String]) -> Vec<u32> {
         let functions = match self.go_table() {
             Some(table) => Vec::from_iter(
-                self.own_go_functions(table, &mut Omissions::default())
+                self.own_go_functions(table, &mut Dependencies::new(dependencies), &mut Omissions::default())
                     .into_iter()
                     .map(|function| function.range),
             ),

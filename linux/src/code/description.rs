@@ -2,8 +2,9 @@
 
 use super::debug_files::borrowed;
 use super::declarations::{Declaration, Declarations};
+use super::dependencies::Dependencies;
 use super::go::{GoFunction, GoRow};
-use super::lines::{is_own_source, is_standard_source};
+use super::lines::{is_generated, is_own_source, is_standard_source};
 use super::omissions::Omissions;
 use super::{Code, Section, demangle, signature};
 use crate::memory::Address;
@@ -27,6 +28,7 @@ struct Description {
     /// The number of each function, by its file and its identity.
     numbers: BTreeMap<(String, Identity), u32>,
     omissions: Omissions,
+    dependencies: Dependencies,
 }
 
 /// What tells a function apart from the others in its file. All copies of a function have the same identity.
@@ -51,17 +53,23 @@ struct DebugInformation<'a> {
 }
 
 impl Code<'_> {
-    /// `path` is the real one of the program.
-    pub(crate) fn describe(&self, path: &Path) -> ProgramCode {
-        let mut description = Description::default();
+    /// `path` is the real one of the program. The `dependencies` count as its own code.
+    pub(crate) fn describe(&self, path: &Path, dependencies: &[String]) -> ProgramCode {
+        let mut description =
+            Description { dependencies: Dependencies::new(dependencies), ..Description::default() };
         match self.go_table() {
             Some(table) => {
-                let functions = self.own_go_functions(table, &mut description.omissions);
+                let functions =
+                    self.own_go_functions(table, &mut description.dependencies, &mut description.omissions);
                 description.add_go(self, &functions, &table.standard_folder());
             }
             None => description.add_native(self, path),
         }
-        ProgramCode { left_out: description.omissions.summary(), ..description.code }
+        ProgramCode {
+            left_out: description.omissions.summary(),
+            unmatched_dependencies: description.dependencies.unmatched(),
+            ..description.code
+        }
     }
 }
 
@@ -116,6 +124,7 @@ impl Description {
             if is_standard_name(&name) {
                 continue;
             }
+            self.dependencies.note_function(&name);
             let is_ambiguous = name.ends_with("{{closure}}") || Some(&1) < counts.get(symbol);
             let identity = match is_ambiguous {
                 true => Identity::Address(range.start),
@@ -167,7 +176,9 @@ impl Description {
             let mut frames = std::iter::from_fn(|| frames.next().ok()?).peekable();
             while let Some(frame) = frames.next() {
                 let place = frame.location.and_then(|place| place.file.zip(place.line));
-                let Some((file, line)) = place.filter(|(file, _)| is_own_source(file)) else { continue };
+                let Some((file, line)) = place.filter(|(file, _)| self.dependencies.counts_file(file)) else {
+                    continue;
+                };
                 let raw = frame.function.as_ref().and_then(|function| function.raw_name().ok());
                 let raw = raw.as_deref().unwrap_or(outer_name);
                 let [name, signature] =
@@ -217,8 +228,9 @@ impl Description {
             let is_in_own_folder = parents.next().is_some_and(|folder| folders.contains(folder));
             let may_be_below =
                 !file.contains('@') && (standard_folder.is_empty() || !file.starts_with(standard_folder));
-            is_own_source(file)
-                && (is_in_own_folder || may_be_below && parents.any(|folder| folders.contains(folder)))
+            // The folder of a requested dependency may be a vendored one.
+            is_in_own_folder && !is_generated(file)
+                || is_own_source(file) && may_be_below && parents.any(|folder| folders.contains(folder))
         };
         for (function, number, own_file, rows) in described {
             let blocks = code.blocks_in(&function.range);

@@ -6,6 +6,7 @@ mod instructions;
 mod lines;
 mod places;
 mod blocks;
+mod dependencies;
 mod own_go;
 mod debug_files;
 mod declarations;

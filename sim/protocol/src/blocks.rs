@@ -15,7 +15,7 @@ pub const START_OF_OUTPUT: &str = "{\"blocks\":";
 /// Which marked copies a host maps. It is the field `blocks` of `start`.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct MarkedCopies {
-    /// The folder starts out empty. The first host that needs a program's copies creates them.
+    /// The folder starts out with only the [`dependencies_file`]. The first host that needs a program's copies creates them.
     pub folder: PathBuf,
     /// Each program has two copies. That for the starts after a fault lacks more breakpoints.
     pub is_after_fault: bool,
@@ -65,9 +65,11 @@ pub struct DescribeCode {
     pub program: ProgramId,
     /// The file that gets the [`ProgramCode`] as JSON. It can be longer than an output may be.
     pub result: PathBuf,
+    /// The folder of the marked copies, which contains the [`dependencies_file`].
+    pub folder: PathBuf,
 }
 
-/// The program's own code, without that of its runtime and its dependencies.
+/// The program's own code, without that of its runtime, and of the dependencies that were not requested.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ProgramCode {
     /// Each once, however often it is inlined.
@@ -77,6 +79,9 @@ pub struct ProgramCode {
     /// The code that the other fields leave out, apart from the standard library.
     #[serde(default)]
     pub left_out: Vec<LeftOut>,
+    /// The names in the [`dependencies_file`] that match none of this program's code.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unmatched_dependencies: Vec<String>,
 }
 
 /// The functions of a program that are left out for one reason.
@@ -124,6 +129,11 @@ pub struct BlockCode(pub u32, pub u32, pub Vec<(u32, u32)>);
 /// The path of one of the two marked copies of a program.
 pub fn marked_copy(folder: &Path, program: ProgramId, is_after_fault: bool) -> PathBuf {
     folder.join(format!("{program:x}.{}", if is_after_fault { "after-fault" } else { "calm" }))
+}
+
+/// The file that lists the system file's `covered_dependencies` as a JSON array. They count as a program's own code.
+pub fn dependencies_file(folder: &Path) -> PathBuf {
+    folder.join("dependencies.json")
 }
 
 /// The part of an output that depends on the inputs of its host alone.

@@ -54,6 +54,8 @@ pub(crate) trait CodeObserver: Send + Sync {
     /// Whether runs are using the marked copies. The system stops using them on its own if their breakpoints make a run
     /// fail.
     fn uses_copies(&self) -> bool;
+    /// The system file's `covered_dependencies`.
+    fn dependencies(&self) -> &[String];
     /// The error says why a program cannot be described.
     fn describe(&self, request: &DescribeCode) -> Result<ProgramCode, String>;
 }

@@ -38,7 +38,8 @@ pub enum CollectedFeatures {
 }
 
 /// A feature of any kind.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum RunFeature {
     /// The text of a template.
     Line(String),

@@ -3,20 +3,23 @@
 use super::message_wording::{alternatives, instead_of};
 use crate::base::node_role::NodeRoles;
 use crate::interface::replica::{MessageKind, MessageKindExt, MessageName};
+use serde::{Deserialize, Deserializer, Serialize};
 
 /// What a run has not used of its scenario.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unused {
     pub parts: Vec<UnusedPart>,
     /// The kinds of messages that were sent, if the scenario names one that Raft does not have.
     pub kinds_sent: Vec<MessageKind>,
     /// The system's roles. A rule or action for a role appears once in the file, but is expanded to several in the
-    /// scenario.
+    /// scenario. JSON leaves them out, so take them from the system after reading it.
+    #[serde(skip)]
     pub roles: NodeRoles,
 }
 
 /// A part of a scenario, by its position in its list.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
 pub enum UnusedPart {
     /// A rule that matched no message.
     Rule(usize),
@@ -47,9 +50,17 @@ pub enum UnusedPart {
     /// An action that prepared a fault, whose moment never came.
     NeverDue(usize),
     /// An expectation about something that the system has not shown, with what would show it.
-    NotShown(usize, &'static str),
+    NotShown(usize, #[serde(deserialize_with = "leaked_text")] StaticText),
     /// A field of the workload that only the key-value store reads.
-    OfTheStore(&'static str),
+    OfTheStore(#[serde(deserialize_with = "leaked_text")] StaticText),
+}
+
+/// Without this alias, serde would try to borrow the text from its input.
+type StaticText = &'static str;
+
+/// A process reads only a few of these texts, when it resumes a sweep.
+fn leaked_text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<StaticText, D::Error> {
+    Ok(String::deserialize(deserializer)?.leak())
 }
 
 impl Unused {

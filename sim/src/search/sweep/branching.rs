@@ -2,13 +2,14 @@
 //!
 //! The plan of a run depends only on those that are at least [`RUNS_AHEAD`] before it, so the threads change nothing.
 
-use super::features::{Moment, RareFeatures};
-use super::{RunsInTurns, Source};
+use super::features::{Moment, RareFeatures, StoredRareFeatures};
+use super::{Batch, RunsInTurns, Source, source_in};
 use crate::base::time::Span;
 use crate::engine::features::RunFeatures;
 use crate::engine::report::{RunReport, Verdict};
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::{BranchPoint, has_fault_in_first_start};
+use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -34,18 +35,37 @@ pub(crate) struct PlannedRun<'a> {
 
 pub(crate) struct Branching<'a> {
     pub(crate) rare: RareFeatures<Arc<PlannedRun<'a>>>,
-    /// By their numbers, until they start.
-    planned: BTreeMap<u64, Choice<'a>>,
+    /// By their numbers, until they are counted. A resumed sweep makes the runs again that had only started.
+    planned: BTreeMap<u64, Choice<PlannedRun<'a>>>,
     /// The runs after those. `None` stands for a fresh one.
     upcoming: VecDeque<Option<PlannedRun<'a>>>,
     fresh_runs: u64,
     branches: u64,
 }
 
-enum Choice<'a> {
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+enum Choice<R> {
     /// The run that has this number in a sweep without branches.
     Fresh(u64),
-    Branch(PlannedRun<'a>),
+    Branch(R),
+}
+
+/// [`Branching`] in the saved progress of a sweep.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct StoredBranching {
+    rare: StoredRareFeatures<StoredRun>,
+    planned: BTreeMap<u64, Choice<StoredRun>>,
+    upcoming: Vec<Option<StoredRun>>,
+    fresh_runs: u64,
+    branches: u64,
+}
+
+#[derive(Serialize, Deserialize)]
+struct StoredRun {
+    position: usize,
+    argument: String,
+    seed: u64,
 }
 
 impl<'a> RunsInTurns<'a> {
@@ -82,10 +102,10 @@ impl<'a> Branching<'a> {
     }
 
     /// `None` if an earlier run has had no verdict, which happens only when the sweep ends.
-    pub(crate) fn take(&mut self, number: u64, fresh: &RunsInTurns<'a>) -> Option<PlannedRun<'a>> {
-        Some(match self.planned.remove(&number)? {
-            Choice::Fresh(number) => fresh.planned_run(number),
-            Choice::Branch(run) => run,
+    pub(crate) fn planned_run(&self, number: u64, fresh: &RunsInTurns<'a>) -> Option<PlannedRun<'a>> {
+        Some(match self.planned.get(&number)? {
+            Choice::Fresh(number) => fresh.planned_run(*number),
+            Choice::Branch(run) => run.clone(),
         })
     }
 
@@ -97,7 +117,41 @@ impl<'a> Branching<'a> {
         features: &RunFeatures,
     ) {
         self.rare.add_run(features, branches_until.map(|end| (Arc::new(run.clone()), end)));
+        self.planned.pop_first();
         self.plan_next();
+    }
+
+    pub(crate) fn to_stored(&self) -> StoredBranching {
+        let planned = self.planned.iter().map(|(number, choice)| match choice {
+            Choice::Fresh(fresh) => (*number, Choice::Fresh(*fresh)),
+            Choice::Branch(run) => (*number, Choice::Branch(StoredRun::of(run))),
+        });
+        StoredBranching {
+            rare: self.rare.to_stored(|run| StoredRun::of(run)),
+            planned: planned.collect(),
+            upcoming: self.upcoming.iter().map(|run| run.as_ref().map(StoredRun::of)).collect(),
+            fresh_runs: self.fresh_runs,
+            branches: self.branches,
+        }
+    }
+
+    /// `None` if a stored run belongs to none of the batches.
+    pub(crate) fn restored(stored: StoredBranching, batches: &'a [Batch]) -> Option<Self> {
+        let planned = stored.planned.into_iter().map(|(number, choice)| match choice {
+            Choice::Fresh(fresh) => Some((number, Choice::Fresh(fresh))),
+            Choice::Branch(run) => Some((number, Choice::Branch(run.planned(batches)?))),
+        });
+        let upcoming = stored.upcoming.into_iter().map(|run| match run {
+            None => Some(None),
+            Some(run) => run.planned(batches).map(Some),
+        });
+        Some(Self {
+            rare: RareFeatures::restored(stored.rare, |run| run.planned(batches).map(Arc::new))?,
+            planned: planned.collect::<Option<_>>()?,
+            upcoming: upcoming.collect::<Option<_>>()?,
+            fresh_runs: stored.fresh_runs,
+            branches: stored.branches,
+        })
     }
 
     fn plan_next(&mut self) {
@@ -122,5 +176,16 @@ impl<'a> Branching<'a> {
             }
         }
         self.upcoming.extend(vec![None; FRESH_RUNS_PER_TURN]);
+    }
+}
+
+impl StoredRun {
+    fn of(run: &PlannedRun<'_>) -> Self {
+        Self { position: run.position, argument: run.source.argument().to_owned(), seed: run.seed }
+    }
+
+    fn planned<'a>(&self, batches: &'a [Batch]) -> Option<PlannedRun<'a>> {
+        let source = source_in(batches.get(self.position..=self.position)?, &self.argument)?;
+        Some(PlannedRun { position: self.position, source, seed: self.seed })
     }
 }

@@ -1,13 +1,48 @@
 //! Collects the failures of a sweep while it runs, and chooses the run that explains each cause.
 
-use super::{CauseGroup, ExaminedRun, Outcome, Summary};
+use super::{Batch, CauseGroup, ExaminedRun, Failure, FailureCause, Outcome, Source, Summary, source_in};
+use crate::base::property::Evidence;
+use crate::engine::report::WithEvidence;
+use crate::output::artifact::has_trace;
+use seaworthy_core::types::NodeId;
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 #[derive(Default)]
 pub(crate) struct FailuresByCause<'a> {
     /// In the order of [`Summary::failures`], each after the position of its batch.
-    runs: Vec<(usize, Box<ExaminedRun<'a>>)>,
+    runs: Vec<(usize, FailedRun<'a>)>,
     causes: BTreeSet<String>,
+}
+
+enum FailedRun<'a> {
+    Examined(Box<ExaminedRun<'a>>),
+    /// A run from before the sweep was resumed. We only repeat it if the report needs more than its failure.
+    Earlier {
+        source: Cow<'a, Source>,
+        failure: Box<WithEvidence<Failure>>,
+        was_repeated: bool,
+    },
+}
+
+/// A failure in the saved progress of a sweep.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct StoredFailure {
+    position: usize,
+    failure: Failure,
+    /// The JSON of a failure leaves out its violation's node.
+    node: Option<NodeId>,
+    evidence: Evidence,
+}
+
+/// The further runs that [`FailuresByCause::finish`] needs. Each returns `None` if it was interrupted.
+pub(crate) trait Repetitions<'a> {
+    /// Makes a run from before the sweep was resumed, in the same way as then.
+    fn repeat(&self, source: Cow<'a, Source>, seed: u64) -> Option<ExaminedRun<'a>>;
+
+    /// Records and saves a run. Also returns `None` if the run differs without being called nondeterministic.
+    fn record(&self, run: &ExaminedRun<'a>) -> Option<ExaminedRun<'a>>;
 }
 
 impl<'a> FailuresByCause<'a> {
@@ -30,38 +65,93 @@ impl<'a> FailuresByCause<'a> {
             run.recording = None;
         }
         let place = self.runs.partition_point(|(batch, _)| *batch <= position);
-        self.runs.insert(place, (position, Box::new(run)));
+        self.runs.insert(place, (position, FailedRun::Examined(Box::new(run))));
     }
 
-    /// Lists the failures in `summary`, and replaces the smallest run of each cause by what `record` makes of it, until that is
-    /// `None`. A run that differs from its repetition leaves its cause, so that the next one is the smallest.
+    /// Each failure, with the position of its batch.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (usize, &WithEvidence<Failure>)> {
+        self.runs.iter().filter_map(|(position, run)| Some((*position, run.failure()?)))
+    }
+
+    pub(crate) fn to_stored(&self) -> Vec<StoredFailure> {
+        let stored = |(position, found): (usize, &WithEvidence<Failure>)| StoredFailure {
+            position,
+            failure: found.value.clone(),
+            node: found.cause.violation().and_then(|violation| violation.node),
+            evidence: (*found.evidence).clone(),
+        };
+        self.iter().map(stored).collect()
+    }
+
+    /// Also gives `summary` the evidence. `None` if a failure belongs to none of the batches.
+    pub(crate) fn restored(
+        stored: Vec<StoredFailure>,
+        batches: &'a [Batch],
+        summary: &mut Summary,
+    ) -> Option<Self> {
+        let mut all = Self::default();
+        for StoredFailure { position, mut failure, node, evidence } in stored {
+            let source = source_in(batches.get(position..=position)?, &failure.argument)?;
+            if let FailureCause::Violation(violation) = &mut failure.cause {
+                violation.node = node;
+            }
+            failure.artifact.take_if(|folder| !folder.exists());
+            all.causes.insert(failure.cause_key(&evidence));
+            let failure = Box::new(failure.with_evidence(&evidence));
+            summary.evidence.insert(failure.run_key(), evidence);
+            all.runs.push((position, FailedRun::Earlier { source, failure, was_repeated: false }));
+        }
+        Some(all)
+    }
+
+    /// Lists the failures in `summary`, and records the smallest run of each cause, until a signal prevents that. A run that differs
+    /// from its repetition leaves its cause, so that the next one is the smallest.
+    ///
+    /// Returns the failures from before the sweep was resumed that did not happen again when we repeated their runs.
     pub(crate) fn finish(
         &mut self,
         summary: &mut Summary,
-        record: impl Fn(&ExaminedRun<'a>) -> Option<ExaminedRun<'a>>,
-    ) {
+        repetitions: &impl Repetitions<'a>,
+    ) -> Vec<Failure> {
+        let mut unrepeatable = Vec::new();
         loop {
-            summary.failures = self
-                .runs
-                .iter()
-                .filter_map(|(_, run)| run.failure().map(|found| found.value.clone()))
-                .collect();
+            summary.failures = self.iter().map(|(_, found)| found.value.clone()).collect();
             let mut smallest = summary.causes().into_iter().map(|cause| cause.failures[0]);
-            let Some(place) = smallest.find(|place| !self.can_explain(*place)) else { break };
+            let unsaved = || self.runs.iter().position(|(_, run)| run.lacks_saved_trace());
+            let Some(place) = smallest.find(|place| self.runs[*place].1.awaits_recording()).or_else(unsaved)
+            else {
+                return unrepeatable;
+            };
             let (position, run) = &mut self.runs[place];
-            let Some(recorded) = record(run) else { break };
-            summary.change_verdict(*position, &run.outcome, &recorded.outcome);
+            let repeated;
+            let unrecorded = match run {
+                FailedRun::Examined(run) => &**run,
+                FailedRun::Earlier { source, failure, was_repeated } => {
+                    *was_repeated = true;
+                    let Some(again) = repetitions.repeat(source.clone(), failure.seed) else {
+                        return unrepeatable;
+                    };
+                    if !again.failure().is_some_and(|again| is_same(again, failure)) {
+                        unrepeatable.push(failure.value.clone());
+                        continue;
+                    }
+                    repeated = again;
+                    &repeated
+                }
+            };
+            let Some(recorded) = repetitions.record(unrecorded) else { return unrepeatable };
+            summary.change_verdict(*position, &unrecorded.outcome, &recorded.outcome);
             let evidence = recorded.outcome.evidence().into_owned();
             summary.evidence.extend(recorded.failure().map(|failure| (failure.run_key(), evidence)));
-            **run = recorded;
-            assert!(self.can_explain(place), "a repetition has a recording or another outcome");
+            *run = FailedRun::Examined(Box::new(recorded));
+            assert!(!run.awaits_recording(), "a repetition has a recording or another outcome");
         }
     }
 
     /// Lets `complete` add to the smallest run of each cause, and gives `summary` their explanations.
     pub(crate) fn explain(&mut self, summary: &mut Summary, mut complete: impl FnMut(&mut ExaminedRun<'a>)) {
         for cause in summary.causes() {
-            let (_, run) = &mut self.runs[cause.failures[0]];
+            let (_, FailedRun::Examined(run)) = &mut self.runs[cause.failures[0]] else { continue };
             complete(run);
             summary
                 .explanations
@@ -70,14 +160,40 @@ impl<'a> FailuresByCause<'a> {
     }
 
     /// The smallest run that can explain a cause. It becomes the first of the group, if an interruption has left smaller ones.
-    pub(crate) fn explaining_run(&self, cause: &mut CauseGroup) -> &ExaminedRun<'a> {
-        let first = cause.failures.iter().position(|place| self.can_explain(*place)).unwrap_or(0);
+    /// `None` if that run is from before the sweep was resumed, and could not be repeated.
+    pub(crate) fn explaining_run(&self, cause: &mut CauseGroup) -> Option<&ExaminedRun<'a>> {
+        let first = cause.failures.iter().position(|place| self.runs[*place].1.can_explain()).unwrap_or(0);
         cause.failures[..=first].rotate_right(1);
-        &self.runs[cause.failures[0]].1
+        match &self.runs[cause.failures[0]].1 {
+            FailedRun::Examined(run) => Some(run),
+            FailedRun::Earlier { .. } => None,
+        }
+    }
+}
+
+impl FailedRun<'_> {
+    fn failure(&self) -> Option<&WithEvidence<Failure>> {
+        match self {
+            Self::Examined(run) => run.failure(),
+            Self::Earlier { failure, .. } => Some(failure),
+        }
     }
 
-    fn can_explain(&self, place: usize) -> bool {
-        let (_, run) = &self.runs[place];
-        run.recording.is_some() || !matches!(run.outcome, Outcome::Finished(_))
+    fn can_explain(&self) -> bool {
+        matches!(self, Self::Examined(run) if run.recording.is_some() || !matches!(run.outcome, Outcome::Finished(_)))
     }
+
+    fn awaits_recording(&self) -> bool {
+        !self.can_explain() && !matches!(self, Self::Earlier { was_repeated: true, .. })
+    }
+
+    /// Whether an earlier run must be saved again, because a signal interrupted its recording or its folder is gone.
+    fn lacks_saved_trace(&self) -> bool {
+        let Self::Earlier { failure, was_repeated: false, .. } = self else { return false };
+        failure.fingerprint.is_some() && !failure.artifact.as_deref().is_some_and(has_trace)
+    }
+}
+
+fn is_same(one: &Failure, other: &Failure) -> bool {
+    one.cause.name() == other.cause.name() && one.fingerprint == other.fingerprint
 }

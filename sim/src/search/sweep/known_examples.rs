@@ -21,6 +21,12 @@ impl<'a> KnownExamples<'a> {
         self.0.retain(|key, _| examples.contains(key));
     }
 
+    /// The arguments and seeds of the examples that `summary` counted before the sweep was resumed.
+    pub(crate) fn missing(&self, summary: &Summary) -> BTreeSet<(String, u64)> {
+        let forms = summary.known_causes.values().flat_map(|cause| &cause.forms);
+        forms.map(|form| key_of(&form.shortest)).filter(|key| !self.0.contains_key(key)).collect()
+    }
+
     /// Calls `save` with each example and the folder for it below `out`, and notes in `summary` where it was saved.
     pub(crate) fn save(mut self, summary: &mut Summary, out: &Path, save: fn(&mut ExaminedRun<'a>, &Path)) {
         self.0.values_mut().for_each(|run| save(run, &out.join(FOLDER)));

@@ -41,6 +41,11 @@ impl KnownFile {
         Ok(known)
     }
 
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn ids(&self) -> impl Iterator<Item = &String> {
+        self.0.keys()
+    }
+
     fn add(&mut self, line: &str) -> Result<(), String> {
         let (id, reason) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
         if !is_id(id.strip_prefix(EXACT).unwrap_or(id)) {

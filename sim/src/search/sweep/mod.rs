@@ -59,6 +59,8 @@ mod known_examples;
 mod hidden_failures;
 #[cfg(feature = "system-cli")]
 mod failures_by_cause;
+#[cfg(feature = "system-cli")]
+mod stored_summary;
 mod plan;
 #[cfg(feature = "system-cli")]
 mod planned_runs;
@@ -69,7 +71,7 @@ pub use crate::base::catch_panic::{Panic, catch_panic};
 #[cfg(feature = "system-cli")]
 pub(crate) use crate::base::counted_faults::{CountedAs, injected_faults};
 #[cfg(feature = "system-cli")]
-pub(crate) use branching::{Branching, PlannedRun, RUNS_AHEAD, branches_until};
+pub(crate) use branching::{Branching, PlannedRun, RUNS_AHEAD, StoredBranching, branches_until};
 #[cfg(feature = "system-cli")]
 pub(crate) use causes::CauseGroup;
 #[cfg(feature = "system-cli")]
@@ -86,11 +88,11 @@ pub(crate) use failing_run::panic_report;
 pub(crate) use failing_run::{ExaminedRun, explanation, shares_state};
 pub(crate) use failure_record::FailureRecord;
 #[cfg(feature = "system-cli")]
-pub(crate) use failures_by_cause::FailuresByCause;
+pub(crate) use failures_by_cause::{FailuresByCause, Repetitions, StoredFailure};
 #[cfg(feature = "system-cli")]
 pub(crate) use features::{
     CalmRuns, CodeReport, FunctionReport, LineUnderFaults, MarkedPrograms, ProgramReport, SweepFeatures,
-    remove_abandoned_copies,
+    remove_abandoned_copies, unmatched_text,
 };
 #[cfg(feature = "system-cli")]
 pub(crate) use hidden_failures::behind_assertion;
@@ -121,14 +123,20 @@ pub(crate) use source_lookup::{bundled_name, bundled_sources, find_sources, refu
 use speed::Speed;
 #[cfg(feature = "system-cli")]
 pub(crate) use start_check::{difference_after_start, has_left_shared_start};
+#[cfg(feature = "system-cli")]
+pub(crate) use stored_summary::StoredSummary;
 pub use summary::{
     Failure, FailureCause, ScenarioFigures, Summary, Tally, UndecidedRun, replay_command, verify_command,
 };
 pub(crate) use suspects::{SuspectSources, SuspectText};
+#[cfg(feature = "system-cli")]
+pub(crate) use tested_files::files_read_at_start;
 
 use crate::engine::report::{RunReport, RunReportExt, Verdict};
 use crate::scenarios::Scenario;
 use crate::scenarios::journal;
+#[cfg(feature = "system-cli")]
+use std::borrow::Cow;
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::AtomicBool;
@@ -193,6 +201,16 @@ impl Outcome {
 /// Number of runs of all batches together.
 pub(crate) fn runs(batches: &[Batch]) -> u64 {
     batches.iter().fold(0, |sum: u64, batch| sum.saturating_add(batch.seeds.len()))
+}
+
+/// The source that a run's argument selects among `batches` and their branches.
+#[cfg(feature = "system-cli")]
+pub(crate) fn source_in<'a>(batches: &'a [Batch], argument: &str) -> Option<Cow<'a, Source>> {
+    if let Some(batch) = batches.iter().find(|batch| batch.source.argument() == argument) {
+        return Some(Cow::Borrowed(&batch.source));
+    }
+    let (parent, point) = argument.rsplit_once(scenario_source::BRANCH)?;
+    Some(Cow::Owned(source_in(batches, parent)?.into_owned().with_branch(point.parse().ok()?)))
 }
 
 /// Runs every seed of every batch. Calls `consume` with the position of the batch, the seed and its outcome, in order

@@ -67,6 +67,7 @@ impl Summary {
         gaps.extend(self.unreached_situations(lists));
         gaps.extend(self.unreached_code(lists));
         gaps.extend(self.features.as_ref().and_then(|features| features.gap_of_code()));
+        gaps.extend(self.features.as_ref().and_then(|features| features.gap_of_dependencies()));
         gaps.extend(self.scenarios_left_out(lists));
         gaps.extend(self.never_judged(lists));
         gaps

@@ -56,8 +56,8 @@ impl PlannedRuns {
         self.0.iter().map(batch).collect()
     }
 
-    pub(crate) fn into_plan(self) -> Vec<PlannedBatch> {
-        self.0.into_iter().map(|(_, batch)| batch).collect()
+    pub(crate) fn to_plan(&self) -> Vec<PlannedBatch> {
+        self.0.iter().map(|(_, batch)| batch.clone()).collect()
     }
 }
 

@@ -17,6 +17,12 @@ pub struct Shard {
 }
 
 impl Shard {
+    /// The number of shards in its sweep.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn count(self) -> NonZeroU64 {
+        self.of
+    }
+
     /// The shard whose seeds this one runs, if `seed` has this turn and each further seed has the next.
     pub(super) fn by_seed(self, turn: u64, seed: u64) -> Self {
         let [own, turn, seed, of] = [self.number.get() - 1, turn, seed, self.of.get()].map(i128::from);

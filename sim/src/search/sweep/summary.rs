@@ -21,6 +21,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 /// The results of a sweep, which serialize to one JSON object. Everything except [`Summary::speed`] is determined by the batches.
+// A field that changes with each run also belongs in `StoredSummary`, or a resumed sweep loses it.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Summary {
     /// [`SCHEMA_VERSION`].

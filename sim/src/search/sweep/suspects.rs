@@ -95,6 +95,16 @@ impl SuspectSources {
         }
     }
 
+    /// The sources of the suspects in a resumed `summary`; `None` if one belongs to none of the batches.
+    #[cfg(feature = "system-cli")]
+    pub(crate) fn restored(summary: &Summary, batches: &[super::Batch]) -> Option<Self> {
+        let mut sources = Self::default();
+        for argument in summary.suspects().iter().filter_map(|suspect| suspect.argument.as_ref()) {
+            sources.0.insert(argument.clone(), super::source_in(batches, argument)?.into_owned());
+        }
+        Some(sources)
+    }
+
     /// Saves a run of each new suspect below `out`, until `must_stop`. Returns a warning for each that could not be saved.
     pub(crate) fn save(
         &self,

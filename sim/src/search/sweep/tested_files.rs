@@ -13,27 +13,31 @@ use std::path::Path;
 const STEPS: u64 = 3_000;
 
 impl Summary {
-    /// Only a recorded run says which files it reads, so this repeats the beginning of one.
     pub(crate) fn note_tested_files(&mut self, simulator: &Simulator, batches: &[Batch]) {
-        let Some(checks) = self.checks.as_mut().filter(|_| simulator.system().declaration.has_machine())
-        else {
-            return;
-        };
-        let firsts = batches
-            .iter()
-            .filter(|batch| !batch.seeds.is_empty())
-            .map(|batch| (batch.source.scenario(batch.seeds.at(0)), batch.seeds.at(0)));
-        let with_most =
-            firsts.min_by_key(|(scenario, _)| (!scenario.has_old_version(), scenario.workload.is_none()));
-        let Some((scenario, seed)) = with_most else { return };
-        let options = Options { max_steps: STEPS, ..Options::default() };
-        if let Ok((_, recording)) = catch_panic(|| {
-            simulator
-                .execute(RunRequest::new(&scenario, seed).with_options(options).recorded_in_any_process())
-        }) {
-            checks.files.extend(recording.internal().inputs.iter().filter_map(|path| TestedFile::at(path)));
+        if let Some(checks) = &mut self.checks {
+            checks.files.extend(
+                files_read_at_start(simulator, batches).iter().filter_map(|path| TestedFile::at(path)),
+            );
         }
     }
+}
+
+/// The real files and folders that a system file's programs read. Only a recorded run reports them, so this repeats the beginning of one.
+pub(crate) fn files_read_at_start(simulator: &Simulator, batches: &[Batch]) -> Vec<String> {
+    if !simulator.system().declaration.has_machine() {
+        return Vec::new();
+    }
+    let firsts = batches
+        .iter()
+        .filter(|batch| !batch.seeds.is_empty())
+        .map(|batch| (batch.source.scenario(batch.seeds.at(0)), batch.seeds.at(0)));
+    let with_most =
+        firsts.min_by_key(|(scenario, _)| (!scenario.has_old_version(), scenario.workload.is_none()));
+    let Some((scenario, seed)) = with_most else { return Vec::new() };
+    let options = Options { max_steps: STEPS, ..Options::default() };
+    let request = || RunRequest::new(&scenario, seed).with_options(options).recorded_in_any_process();
+    let recorded = catch_panic(|| simulator.execute(request()));
+    recorded.iter().flat_map(|(_, recording)| &recording.internal().inputs).cloned().collect()
 }
 
 impl TestedFile {

@@ -10,11 +10,12 @@ use std::sync::{Arc, Mutex, PoisonError};
 pub(super) struct HostObserver {
     pool: Arc<Pool>,
     folder: Mutex<Option<PathBuf>>,
+    dependencies: Vec<String>,
 }
 
 impl HostObserver {
-    pub(super) fn new(pool: &Arc<Pool>) -> Self {
-        Self { pool: Arc::clone(pool), folder: Mutex::default() }
+    pub(super) fn new(pool: &Arc<Pool>, dependencies: Vec<String>) -> Self {
+        Self { pool: Arc::clone(pool), folder: Mutex::default(), dependencies }
     }
 
     /// The folder of the marked copies, if they are in use.
@@ -30,6 +31,10 @@ impl CodeObserver for HostObserver {
 
     fn uses_copies(&self) -> bool {
         self.folder().is_some()
+    }
+
+    fn dependencies(&self) -> &[String] {
+        &self.dependencies
     }
 
     fn describe(&self, request: &DescribeCode) -> Result<ProgramCode, String> {

@@ -4,6 +4,7 @@ mod usage;
 mod runs;
 mod output_formats;
 mod replays;
+pub(crate) mod resume;
 mod sweeps;
 mod shrink_and_keep;
 mod harm;

@@ -14,7 +14,7 @@ forbidden_lines = { keeps_index = "the index is lost" }
 marks = ["moves the index"]
 "#;
 
-fn server(sign: &str, has_blocks: bool) -> TestDirectory {
+pub(super) fn server(sign: &str, has_blocks: bool) -> TestDirectory {
     let directory = system(&format!("start = 'exec ./server {sign}'\ncode_coverage = {has_blocks}{KEYS}"));
     fs::write(directory.path("server.c"), include_str!("branches.c")).unwrap();
     directory.shell("cc -g -static server.c -o server").expect(0, "");

@@ -211,6 +211,54 @@ fn the_report_names_the_code_that_it_leaves_out() {
 }
 
 #[test]
+fn a_named_dependency_counts_and_a_name_without_code_is_reported() {
+    require!(linux_host);
+    let files = [
+        ("server.c", "void elect(void), pack(void); int main(void) { elect(); pack(); }"),
+        ("vendor/raft/raft.c", "void elect(void) {}\nvoid compact(void) {}"),
+        ("vendor/zip/pack.c", "void pack(void) {}\nvoid unpack(void) {}"),
+    ];
+    let Some(directory) = built(&files, "cc -g server.c vendor/*/*.c -o server") else { return };
+    directory.replace("seaworthy.toml", "start =", "covered_dependencies = ['raft', 'paxos']\nstart =");
+    let code = &sweep(&directory, "--seeds 1 --coverage")["code"];
+    assert_eq!(names(&code["programs"][0]["unreached"]), ["compact"]);
+    assert_eq!(code["unmatched_dependencies"], serde_json::json!(["paxos"]));
+    let message = "`covered_dependencies` names `paxos`, but the programs contain no such code";
+    directory.run("sweep x.json --seeds 1 --coverage").expect(0, message);
+    assert!(directory.run("sweep walk --runs 1 --branch --format json").stderr.contains(message));
+}
+
+#[test]
+fn a_named_go_module_counts() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let library = |name: &str| {
+        format!(
+            "package {name}\n//go:noinline\nfunc Run(fails bool) {{ if fails {{ Recover() }} }}\n//go:noinline\nfunc Recover() {{ println() }}\n"
+        )
+    };
+    let main = "package main\nimport (\"a.org/raft\"; \"b.org/zip\")\nfunc main() { raft.Run(false); zip.Run(false) }\n";
+    let files = [
+        ("go.mod", "module example.com/kv\ngo 1.21\nrequire a.org/raft v1.0.0\nrequire b.org/zip v1.0.0\n"),
+        ("main.go", main),
+        (
+            "vendor/modules.txt",
+            "# a.org/raft v1.0.0\n## explicit\na.org/raft\n# b.org/zip v1.0.0\n## explicit\nb.org/zip\n",
+        ),
+        ("vendor/a.org/raft/raft.go", &library("raft")),
+        ("vendor/b.org/zip/zip.go", &library("zip")),
+    ];
+    let Some(directory) = built(&files, "go build -o server .") else { return };
+    directory.replace("seaworthy.toml", "start =", "covered_dependencies = ['a.org/raft']\nstart =");
+    let code = &sweep(&directory, "--seeds 1 --coverage")["code"];
+    assert_eq!(names(&code["programs"][0]["unreached"]), ["a.org/raft.Recover"]);
+    assert_eq!(code["programs"][0]["functions"]["reached"], 2);
+    assert!(code["unmatched_dependencies"].is_null());
+}
+
+#[test]
 fn breakpoints_never_make_a_run_fail() {
     require!(linux_host);
     // It checks its code only in its third start, which the first comparison of a sweep does not reach.

@@ -46,6 +46,7 @@ mod system_files;
 mod services;
 mod settings;
 mod restart_policies;
+mod resume;
 mod shared_volumes;
 mod situations;
 mod survey;

@@ -26,7 +26,7 @@ pub(crate) struct SystemArguments {
     pub(crate) system: Option<String>,
     /// Test upgrades from this older version to --system; takes a system file or a shell command
     #[arg(long, value_name = "OLD", global = true, help_heading = SYSTEM)]
-    upgrade_from: Option<String>,
+    pub(crate) upgrade_from: Option<String>,
     /// CPU time or idle time that one step may take; a system file defaults to 20s [default: 5s]
     #[arg(long, value_name = "T", env = "SEAWORTHY_SYSTEM_TIMEOUT", hide_env_values = true)]
     #[arg(global = true, help_heading = SYSTEM)]

@@ -19,6 +19,9 @@ Note that --seeds does not limit the random runs.
 
 Failing runs are saved under --out, with everything that `replay` needs.
 
+A sweep that takes more than a few seconds also saves its progress there. If it
+is interrupted, killed or out of time, repeat the command with --resume.
+
 A scenario that expects to find an injected bug also runs without the bug, and
 must then find nothing. Reports call this variant NAME-without-bugs, and you can
 select it with NAME#without-bugs. Similarly, --inject runs each scenario as
@@ -71,6 +74,9 @@ pub(crate) struct SweepArguments {
     /// Use the same defaults as a test: --max-failures 1, with --seeds 1 --swarm-seeds 2, or with --seeds 20 if you name scenarios
     #[arg(long, help_heading = AMOUNT)]
     pub(crate) test_defaults: bool,
+    /// Continue where the same command stopped, or start from the beginning if it has saved no progress under --out
+    #[arg(long, help_heading = AMOUNT)]
+    pub(crate) resume: bool,
     /// Number of threads; does not affect the results [default: one per core]
     #[arg(short, long, value_name = "N", value_parser = positive::<NonZeroUsize>, env = "SEAWORTHY_JOBS", hide_env_values = true)]
     #[arg(help_heading = AMOUNT)]

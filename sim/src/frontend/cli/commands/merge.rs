@@ -1,5 +1,6 @@
 //! `seaworthy merge`: joins the results of the shards of a sweep.
 
+use super::sweep::PROGRESS_FOLDER;
 use super::{lcov, sweep_pages};
 use crate::base::program::program;
 use crate::base::short_text::printable;
@@ -70,7 +71,9 @@ pub(crate) fn merge(
     }
     for (file, result) in results.iter().filter(|(_, result)| result.summary.interrupted) {
         let (shard, file) = (result.shard, printable(file, LINE_MAX));
-        stderr_line!("{UNSURE}warning:{UNSURE:#} shard {shard} in {file} was interrupted: run it again");
+        stderr_line!(
+            "{UNSURE}warning:{UNSURE:#} shard {shard} in {file} was interrupted: run it again, with --resume to keep its runs"
+        );
     }
     let reporter = arguments.format.reporter_of_sweep(arguments.all_rows);
     reporter.merged_failures(output, plan, &summary)?;
@@ -143,13 +146,14 @@ fn drop_repeated_shards(results: &mut Vec<(String, ShardResult)>) {
     }
 }
 
-/// The folder of a campaign also has logs, which are named as skipped, and saved failures.
+/// The folder of a campaign also has logs, which are named as skipped, saved failures and the progress of its shards.
 fn should_be_result(file: &InputFile) -> bool {
     let name = file.name();
     let path = Path::new(name.trim_end_matches(".gz").trim_end_matches(".zst"));
     let is_json = path.extension().is_some_and(|extension| extension == "json" || extension == "jsonl");
     let is_in_saved_failure = [SCENARIO, RESULT].iter().all(|name| path.with_file_name(name).exists());
-    if file.is_in_folder && !is_json && !is_in_saved_failure {
+    let is_progress = path.parent().is_some_and(|folder| folder.ends_with(PROGRESS_FOLDER));
+    if file.is_in_folder && !is_json && !is_in_saved_failure && !is_progress {
         note(format_args!("skipped {name}: its name does not end in .json or .jsonl"));
     }
     !file.is_in_folder || is_json && !is_in_saved_failure

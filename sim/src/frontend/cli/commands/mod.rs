@@ -57,6 +57,7 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
     #[cfg(all(unix, feature = "process"))]
     super::inspection::prepare(&mut arguments)?;
     let break_at = debugger::set_breakpoint(&arguments);
+    let tested = sweep::TestedSystem::of(simulator, &arguments);
     let system = (simulator.clone(), sweep::FurtherProcesses::default());
     #[cfg(feature = "process")]
     let system = process::simulator_for(&arguments.system, &arguments.command)?.unwrap_or(system);
@@ -70,7 +71,7 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
     let mut output = Output::stdout();
     match arguments.command {
         Command::Run(arguments) => run::run(simulator, &arguments, &mut output),
-        Command::Sweep(arguments) => sweep::sweep(simulator, &arguments, further, &mut output),
+        Command::Sweep(arguments) => sweep::sweep(simulator, &tested, &arguments, further, &mut output),
         Command::Merge(arguments) => merge::merge(simulator, &arguments, &mut output),
         Command::Bugs(arguments) => bugs::bugs(simulator, &arguments, &mut output),
         Command::Replay(arguments) => debugger::demand_stop(

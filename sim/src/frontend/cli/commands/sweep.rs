@@ -1,6 +1,8 @@
 //! `seaworthy sweep`: runs scenarios and the mix over many seeds.
 
 mod running_sweep;
+mod counted_runs;
+mod progress;
 mod live_output;
 mod length_notice;
 mod further_processes;
@@ -20,13 +22,16 @@ use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::viewer;
 use crate::search::generators::{EACH_EXCHANGE, each_exchange};
 use crate::search::sweep::{
-    Batch, ExaminedRun, Mix, Outcome, Plan, PlannedRuns, ScenarioFigures, Source, bundled_sources,
+    Batch, Branching, ExaminedRun, Mix, Outcome, Plan, PlannedRuns, ScenarioFigures, Source, bundled_sources,
     find_sources, runs,
 };
 use crate::simulator::Simulator;
+use counted_runs::CountedRuns;
 pub(super) use further_processes::FurtherProcesses;
 use observation::Observation;
-use running_sweep::run_batches;
+use progress::{Budget, ProgressFile, ProgressKeeper, Setup};
+pub(super) use progress::{PROGRESS_FOLDER, TestedSystem};
+use running_sweep::RunningSweep;
 use std::ops::Range;
 
 /// The numbers of seeds if no option sets them.
@@ -49,14 +54,23 @@ const ALL_SEEDS: Range<u64> = 0..u64::MAX;
 /// Runs all seeds of all scenarios, and prints a table and a verdict.
 pub(crate) fn sweep(
     simulator: &Simulator,
+    tested: &TestedSystem,
     arguments: &SweepArguments,
     mut further: FurtherProcesses,
     output: &mut Output,
 ) -> Result<Exit, Error> {
     let reporter = arguments.outcome.format.reporter_of_sweep(arguments.all_rows);
     let known = arguments.known.read().map_err(Error::Input)?;
-    let requested = requested(simulator, arguments)?;
+    let mut file = ProgressFile::of(tested, arguments);
+    let saved = progress::find(&mut file, arguments)?;
+    let budget = saved.as_ref().map_or_else(|| Budget::of(arguments), |saved| saved.setup.budget);
+    let requested = requested(simulator, arguments, budget)?;
     let is_endless = arguments.runs.is_none() && requested.iter().any(|(_, seeds)| *seeds == ALL_SEEDS);
+    if is_endless && budget.time_limit.is_some() && arguments.time_limit.is_none() {
+        return Err(Error::Input(
+            "this sweep was started with --for and has no end, so --resume needs --for too".into(),
+        ));
+    }
     let (planned_runs, scenarios_beyond_runs) = planned_runs(arguments, requested);
     let batches = planned_runs.batches(arguments.shard);
     if runs(&batches) == 0 {
@@ -68,17 +82,54 @@ pub(crate) fn sweep(
         }
     }
     length_notice::about_seeds(arguments).into_iter().for_each(note);
+    let setup = Setup::of(simulator, budget, planned_runs.to_plan(), &known);
+    let mut keeper = ProgressKeeper::new(file, setup, (simulator, tested), &batches, arguments.resume);
+    let stored = saved.map(|saved| keeper.accept(saved)).transpose()?;
     let of_all_shards = planned_runs.batches(None);
-    let mut observation = Observation::begin(simulator, arguments, &of_all_shards);
-    let (mut summary, mut failures) =
-        run_batches(simulator, arguments, (&batches, &mut observation), &known, &mut further, output)?;
-    summary.scenarios_beyond_runs = scenarios_beyond_runs;
-    if arguments.time_limit.is_some() && is_endless {
-        summary.planned = planned_of_endless_sweep(&summary.scenarios, &batches);
+    let observation = match &stored {
+        Some(stored) => Observation::resume(simulator, arguments, &of_all_shards, &stored.observation)?,
+        None => Observation::begin(simulator, arguments, &of_all_shards),
+    };
+    let mut counted = CountedRuns::new(simulator, arguments, &batches, &known, observation);
+    let mut branching = arguments.branch.then(Branching::new);
+    if let Some(stored) = stored {
+        keeper.confirm(&stored)?;
+        counted.restore(stored, simulator, &batches, &mut branching).ok_or_else(|| keeper.misfit())?;
     }
+    for (position, failure) in counted.failures.iter() {
+        reporter.earlier_failure(output, batches[position].source.file(), failure)?;
+    }
+    let running = RunningSweep::new(simulator, arguments, (&batches, &known), &counted, branching);
+    running.make_runs(&mut counted, &mut keeper, &mut further, output)?;
+    running.finish(&mut counted);
+    // Shards only merge if their plans are equal, so a resumed one states its first time limit.
+    let time_limit = budget.time_limit.or(arguments.time_limit.filter(|_| !counted.is_complete(arguments)));
+    counted.summary.scenarios_beyond_runs = scenarios_beyond_runs;
+    if arguments.time_limit.is_some() && is_endless {
+        counted.summary.planned = planned_of_endless_sweep(&counted.summary.scenarios, &batches);
+    }
+    let plan = Plan { time_limit, ..plan(simulator, arguments, &planned_runs) };
+    let exit = report(simulator, arguments, (plan, &batches), counted, further, output)?;
+    keeper.close();
+    Ok(exit)
+}
+
+/// Explains each cause, prints the result, and writes the files that the user has asked for.
+fn report(
+    simulator: &Simulator,
+    arguments: &SweepArguments,
+    (plan, batches): (Plan, &[Batch]),
+    CountedRuns { mut summary, mut failures, observation, .. }: CountedRuns<'_>,
+    further: FurtherProcesses,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let reporter = arguments.outcome.format.reporter_of_sweep(arguments.all_rows);
     let exit = Exit::from(&summary);
     for mut cause in summary.causes() {
-        reporter.cause_of_sweep(output, failures.explaining_run(&mut cause), &cause, &summary)?;
+        match failures.explaining_run(&mut cause) {
+            Some(run) => reporter.cause_of_sweep(output, run, &cause, &summary)?,
+            None => reporter.cause_without_run(output, &cause, &summary)?,
+        }
     }
     output.flush()?;
     let mut added = Vec::new();
@@ -94,7 +145,7 @@ pub(crate) fn sweep(
         cpu_time_output::print_as_note(&summary.cpu_seconds);
     }
     if arguments.html.is_some() || arguments.shard.is_some() {
-        summary.note_tested_files(simulator, &batches);
+        summary.note_tested_files(simulator, batches);
     }
     summary.note_situation_table(simulator.system(), &batches);
     summary.set_features(observation.finish());
@@ -115,10 +166,10 @@ pub(crate) fn sweep(
     let written = arguments
         .html
         .as_ref()
-        .map(|path| sweep_pages::write(path, &page, &|cause| timeline(explaining[cause])));
+        .map(|path| sweep_pages::write(path, &page, &|cause| timeline(explaining[cause]?)));
     let lcov = arguments.lcov.as_ref().map(|path| lcov::write(path, &summary));
     match arguments.shard {
-        Some(shard) => reporter.shard(output, plan(simulator, arguments, planned_runs), shard, summary)?,
+        Some(shard) => reporter.shard(output, plan, shard, summary)?,
         None => reporter.sweep(output, &summary)?,
     }
     output.flush()?;
@@ -133,7 +184,11 @@ fn timeline(run: &ExaminedRun<'_>) -> Option<String> {
 }
 
 /// The scenarios and seeds of all shards. Reads all scenarios, so that a mistake is reported before the first run.
-fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(Source, Range<u64>)>, Error> {
+fn requested(
+    simulator: &Simulator,
+    arguments: &SweepArguments,
+    budget: Budget,
+) -> Result<Vec<(Source, Range<u64>)>, Error> {
     if arguments.lcov.is_some() && simulator.code_observer.is_none() {
         return Err(Error::Input(
             "--lcov needs a system file that does not have `code_coverage = false`".into(),
@@ -158,7 +213,7 @@ fn requested(simulator: &Simulator, arguments: &SweepArguments) -> Result<Vec<(S
             .map(|argument| find(argument, simulator.system()).inspect(|_| print_skipped(argument)));
         (found.collect::<Result<Vec<_>, _>>()?.concat(), defaults.named)
     };
-    let default = |seeds| if arguments.has_budget() { ALL_SEEDS } else { 0..seeds };
+    let default = |seeds| if budget.is_set { ALL_SEEDS } else { 0..seeds };
     let seeds = arguments.seeds.clone().unwrap_or(if arguments.crash_points { 0..1 } else { default(seeds) });
     let mut all: Vec<_> =
         sources.into_iter().inspect(print_warnings).map(|source| (source, seeds.clone())).collect();
@@ -246,13 +301,13 @@ fn planned_runs(arguments: &SweepArguments, requested: Vec<(Source, Range<u64>)>
     (planned, left_out)
 }
 
-fn plan(simulator: &Simulator, arguments: &SweepArguments, runs: PlannedRuns) -> Plan {
+fn plan(simulator: &Simulator, arguments: &SweepArguments, runs: &PlannedRuns) -> Plan {
     Plan {
         version: VERSION.to_owned(),
         system: simulator.system().name_with_unchecked(),
         verify_determinism: arguments.outcome.verify_determinism,
         coverage: arguments.coverage,
         time_limit: arguments.time_limit,
-        batches: runs.into_plan(),
+        batches: runs.to_plan(),
     }
 }

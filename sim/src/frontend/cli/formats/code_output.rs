@@ -4,7 +4,7 @@ use super::human_output::{counted, grouped};
 use super::rows::wrapped_row;
 use crate::base::short_text::{first_items, listed, printable};
 use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE};
-use crate::search::sweep::{CodeReport, FunctionReport, ProgramReport};
+use crate::search::sweep::{CodeReport, FunctionReport, ProgramReport, unmatched_text};
 use seaworthy_protocol::blocks::{LeftOut, Omission};
 use std::collections::BTreeSet;
 use std::io;
@@ -143,6 +143,9 @@ pub(super) fn of_other_programs(report: &CodeReport<'_>) -> Vec<String> {
     let names = |all: &BTreeSet<String>| {
         first_items(&Vec::from_iter(all.iter().map(|name| printable(name, NAME_MAX))), NAMES_WIDTH, "")
     };
+    if !report.unmatched_dependencies.is_empty() {
+        remarks.push(format!("{}.", unmatched_text(&report.unmatched_dependencies)));
+    }
     if !report.libraries.is_empty() {
         remarks.push(format!(
             "Shared libraries are not counted: {}. To include one, link it statically.",

@@ -22,6 +22,8 @@ pub(crate) struct Progress {
     last_logged: Option<Instant>,
     started: Instant,
     done: u64,
+    /// The part of `done` that was done before `started`.
+    earlier: u64,
     /// The value of `done` in the last line.
     logged: u64,
     total: Option<u64>,
@@ -41,7 +43,23 @@ impl Progress {
         let style = style.with_key("rate", rate);
         let bar = ProgressBar::with_draw_target(total, target).with_style(style).with_prefix(units);
         let started = Instant::now();
-        Self { units, bar, last_logged: (!watched).then_some(started), started, done: 0, logged: 0, total }
+        Self {
+            units,
+            bar,
+            last_logged: (!watched).then_some(started),
+            started,
+            done: 0,
+            earlier: 0,
+            logged: 0,
+            total,
+        }
+    }
+
+    /// Continues after `done` units from an earlier process.
+    pub(crate) fn after(self, done: u64) -> Self {
+        self.bar.set_position(done);
+        self.bar.reset_eta();
+        Self { done, earlier: done, ..self }
     }
 
     /// Disables the progress lines that are logged when there is no terminal.
@@ -68,9 +86,9 @@ impl Progress {
         }
     }
 
-    /// The units that are done, and the time that they have taken.
+    /// The units that this process has done, and the time that they have taken.
     pub(crate) fn pace(&self) -> (u64, Duration) {
-        (self.done, self.started.elapsed())
+        (self.done - self.earlier, self.started.elapsed())
     }
 
     /// The most units that a line has shown. The bar leaves no line.

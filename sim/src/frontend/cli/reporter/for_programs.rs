@@ -1,11 +1,11 @@
 //! The reporters whose output a program reads. What a person needs to examine a failure of `run` goes to stderr.
 
 use super::{Reporter, SingleRun, TracePrinter};
-use crate::engine::report::{RunReport, Verdict};
+use crate::engine::report::{RunReport, Verdict, WithEvidence};
 use crate::frontend::cli::Output;
 use crate::frontend::cli::formats::failure::advise;
 use crate::frontend::cli::formats::{github_output, human_output, json_output, junit_output};
-use crate::search::sweep::{ExaminedRun, Plan, Shard, ShardResult, Summary};
+use crate::search::sweep::{ExaminedRun, Failure, Plan, Shard, ShardResult, Summary};
 use std::io;
 
 pub(super) struct Json {
@@ -84,6 +84,15 @@ impl Reporter for Github {
 
     fn swept_run(&self, output: &mut Output, run: &ExaminedRun<'_>) -> io::Result<()> {
         run.failure().iter().try_for_each(|failure| github_output::error(output, run.source.file(), failure))
+    }
+
+    fn earlier_failure(
+        &self,
+        output: &mut Output,
+        file: Option<&str>,
+        failure: &WithEvidence<Failure>,
+    ) -> io::Result<()> {
+        github_output::error(output, file, failure)
     }
 
     fn merged_failures(&self, output: &mut Output, plan: &Plan, summary: &Summary) -> io::Result<()> {

@@ -81,21 +81,27 @@ impl Reporter for Human {
         other_runs(output, cause, summary)
     }
 
+    fn cause_without_run(
+        &self,
+        output: &mut Output,
+        cause: &CauseGroup,
+        summary: &Summary,
+    ) -> io::Result<()> {
+        let failure = &summary.failures[cause.failures[0]];
+        let what = format!(
+            "{} seed {}: {}",
+            failure.argument,
+            failure.seed,
+            failure.headline_from(&summary.evidence_of(failure))
+        );
+        let first_line = printable(what.lines().next().unwrap_or_default(), LINE_MAX);
+        output.line(format_args!("{BAD}FAILED{BAD:#} {first_line}"))?;
+        output.line(format_args!("Replay:  {}", failure.replay_command()))?;
+        other_runs(output, cause, summary)
+    }
+
     fn merged_failures(&self, output: &mut Output, _: &Plan, summary: &Summary) -> io::Result<()> {
-        for cause in summary.causes() {
-            let failure = &summary.failures[cause.failures[0]];
-            let what = format!(
-                "{} seed {}: {}",
-                failure.argument,
-                failure.seed,
-                failure.headline_from(&summary.evidence_of(failure))
-            );
-            let first_line = printable(what.lines().next().unwrap_or_default(), LINE_MAX);
-            output.line(format_args!("{BAD}FAILED{BAD:#} {first_line}"))?;
-            output.line(format_args!("Replay:  {}", failure.replay_command()))?;
-            other_runs(output, &cause, summary)?;
-        }
-        Ok(())
+        summary.causes().iter().try_for_each(|cause| self.cause_without_run(output, cause, summary))
     }
 
     /// Prints the table, the warnings, what was not tested, the verdict and the suspects.

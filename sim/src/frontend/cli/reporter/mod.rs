@@ -5,10 +5,10 @@ mod for_programs;
 
 use super::Output;
 use super::arguments::Format;
-use crate::engine::report::RunReport;
+use crate::engine::report::{RunReport, WithEvidence};
 use crate::engine::trace::TraceLine;
 use crate::search::sweep::ExaminedRun;
-use crate::search::sweep::{CauseGroup, Plan, Shard, Summary};
+use crate::search::sweep::{CauseGroup, Failure, Plan, Shard, Summary};
 use std::io;
 use std::time::Duration;
 
@@ -76,6 +76,21 @@ pub(super) trait Reporter {
         _: &ExaminedRun<'_>,
         _: &CauseGroup,
         _: &Summary,
+    ) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// `sweep` has ended, and has no run that explains this cause, because it found the cause before it was resumed.
+    fn cause_without_run(&self, _: &mut Output, _: &CauseGroup, _: &Summary) -> io::Result<()> {
+        Ok(())
+    }
+
+    /// `sweep` found this failure before it was resumed. `file` is the scenario's.
+    fn earlier_failure(
+        &self,
+        _: &mut Output,
+        _file: Option<&str>,
+        _: &WithEvidence<Failure>,
     ) -> io::Result<()> {
         Ok(())
     }

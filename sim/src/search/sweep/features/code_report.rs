@@ -1,6 +1,6 @@
 //! Turns the blocks that a sweep has reached into functions and lines.
 
-use super::reached_code::{ReachedCode, ReachedProgram, Visits};
+use super::reached_code::{ReachedCode, ReachedProgram, Visits, unmatched_in_all};
 use crate::base::shared_sort::SharedSort;
 use seaworthy_protocol::blocks::{BlockCode, Function, LeftOut};
 use serde::Serialize;
@@ -20,6 +20,9 @@ pub(crate) struct CodeReport<'a> {
     /// The system's tools and the shared libraries that servers have used. Their code is not counted.
     pub(crate) tools: &'a BTreeSet<String>,
     pub(crate) libraries: &'a BTreeSet<String>,
+    /// The names in `covered_dependencies` that match no code.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) unmatched_dependencies: Vec<&'a str>,
 }
 
 /// The coverage of one program, counting only its own code.
@@ -81,7 +84,12 @@ impl ReachedCode {
             unseen,
             tools: &self.tools,
             libraries: &self.libraries,
+            unmatched_dependencies: self.unmatched_dependencies(),
         }
+    }
+
+    pub(super) fn unmatched_dependencies(&self) -> Vec<&str> {
+        unmatched_in_all(self.of_servers().map(|program| &program.code))
     }
 
     /// For each file of the source, whether a run has reached each of its lines with code.
@@ -93,7 +101,7 @@ impl ReachedCode {
         files
     }
 
-    fn of_servers(&self) -> impl Iterator<Item = &ReachedProgram> {
+    fn of_servers(&self) -> impl Iterator<Item = &ReachedProgram> + Clone {
         self.programs.values().filter(|program| !program.names.is_empty())
     }
 }

@@ -1,19 +1,22 @@
 //! The folder with the [marked copies](seaworthy_protocol::blocks) of the programs, for as long as a sweep lasts.
 
 use super::copy_folder::CopyFolder;
-use super::reached_code::ReachedCode;
+use super::reached_code::{ReachedCode, unmatched_in_all};
 use crate::base::catch_panic::catch_panic;
 use crate::base::time::Span;
 use crate::engine::features::{CollectedFeatures, RunFeature, RunFeatures};
 use crate::engine::report::RunReportExt;
+use crate::engine::trace::RecordingExt;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent};
 use crate::scenarios::scalar::Target;
 use crate::simulator::RunRequest;
 use crate::simulator::{CodeObserver, Simulator};
-use seaworthy_protocol::blocks::{Block, DescribeCode, ProgramCode, ProgramId, marked_copy};
+use seaworthy_protocol::blocks::{
+    Block, DescribeCode, ProgramCode, ProgramId, ProgramKind, dependencies_file, marked_copy,
+};
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, Seek, SeekFrom, Write};
 
 const CHANGED_RUN: &str = "breakpoints have changed a run; if the program reads its own code, write `code_coverage = false` in the system file";
@@ -25,6 +28,8 @@ pub(crate) struct MarkedPrograms<'a> {
     unmarked: BTreeSet<(ProgramId, bool, u32)>,
     /// The descriptions that were needed during the runs. Making one reads all debug information of the program.
     described: BTreeMap<ProgramId, Result<ProgramCode, String>>,
+    /// Where the trial run found its programs. The paths in resumed counts may be out of date, as they always are for a pack.
+    real_paths: BTreeMap<ProgramId, String>,
 }
 
 impl<'a> MarkedPrograms<'a> {
@@ -34,19 +39,34 @@ impl<'a> MarkedPrograms<'a> {
             simulator.code_observer.as_deref().ok_or("the system file has `code_coverage = false`")?;
         let folder =
             CopyFolder::create().map_err(|error| format!("cannot make a temporary folder: {error}"))?;
+        let dependencies = serde_json::json!(observer.dependencies()).to_string();
+        // If the disk is full, the hosts cannot make their copies either, and report that for each program.
+        let _ = fs::write(dependencies_file(folder.path()), dependencies);
         let scenario = trial_scenario(simulator);
-        let fingerprint = || {
+        let trial = || {
             let run = || {
                 simulator.execute(RunRequest::new(&scenario, 0).for_sweep(CollectedFeatures::First, false))
             };
-            let (report, _) = catch_panic(run).ok()?;
-            (!report.is_interrupted()).then_some(report.fingerprint)
+            catch_panic(run).ok().filter(|(report, _)| !report.is_interrupted())
         };
-        let plain = fingerprint();
+        let plain = trial();
         observer.use_copies_in(Some(folder.path()));
-        let marked = Self { observer, folder, unmarked: BTreeSet::new(), described: BTreeMap::new() };
-        if plain.zip(fingerprint()).is_some_and(|(plain, marked)| plain != marked) {
-            return Err(CHANGED_RUN.into());
+        let mut marked = Self {
+            observer,
+            folder,
+            unmarked: BTreeSet::new(),
+            described: BTreeMap::new(),
+            real_paths: BTreeMap::new(),
+        };
+        if let Some((report, recording)) = trial() {
+            if plain.is_some_and(|(plain, _)| plain.fingerprint != report.fingerprint) {
+                return Err(CHANGED_RUN.into());
+            }
+            for (_, kind) in &recording.internal().features.programs {
+                if let ProgramKind::Native(id, path) = kind {
+                    marked.real_paths.insert(*id, path.clone());
+                }
+            }
         }
         marked.check()?;
         Ok(marked)
@@ -55,6 +75,11 @@ impl<'a> MarkedPrograms<'a> {
     /// Fails if the system has noticed the breakpoints in some run, after which the runs have gone on without them.
     pub(crate) fn check(&self) -> Result<(), String> {
         if self.observer.uses_copies() { Ok(()) } else { Err(CHANGED_RUN.into()) }
+    }
+
+    /// Goes on without breakpoints, because the system noticed them before the sweep was resumed.
+    pub(crate) fn give_up(&self) {
+        self.observer.use_copies_in(None);
     }
 
     /// Removes the breakpoints that are needless since `code` has counted this run, except those that `stays` names.
@@ -86,10 +111,17 @@ impl<'a> MarkedPrograms<'a> {
         offsets
     }
 
+    /// The `covered_dependencies` that match nothing in the programs that [`own_blocks`](Self::own_blocks) has read.
+    pub(crate) fn unmatched_dependencies(&self) -> Vec<&str> {
+        unmatched_in_all(self.described.values().flatten())
+    }
+
     fn take_code(&mut self, program: ProgramId, real_path: &str) -> Result<ProgramCode, String> {
         self.described.remove(&program).unwrap_or_else(|| {
-            let (path, result) = (real_path.into(), self.folder.path().join("description"));
-            self.observer.describe(&DescribeCode { path, program, result })
+            let path = self.real_paths.get(&program).map_or(real_path, String::as_str).into();
+            let result = self.folder.path().join("description");
+            let folder = self.folder.path().to_owned();
+            self.observer.describe(&DescribeCode { path, program, result, folder })
         })
     }
 

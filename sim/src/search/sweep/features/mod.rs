@@ -27,13 +27,16 @@ pub(crate) use log_lines::LineUnderFaults;
 #[cfg(feature = "system-cli")]
 pub(crate) use marked_programs::MarkedPrograms;
 #[cfg(feature = "system-cli")]
-pub(crate) use rare_features::{Moment, RareFeatures};
+pub(crate) use rare_features::{Moment, RareFeatures, StoredRareFeatures};
 
+use crate::base::short_text::{listed, printable};
 use crate::engine::features::RunFeatures;
 use crate::engine::report::Gap;
 use log_lines::LogLines;
 use reached_code::ReachedCode;
+use seaworthy_protocol::blocks::ProgramId;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct SweepFeatures {
@@ -61,12 +64,35 @@ impl SweepFeatures {
         self.code.iter_mut().for_each(|code| code.add_run(features));
     }
 
+    /// Where the observed programs are on this machine. The JSON leaves that out, because shards are merged elsewhere.
+    pub(crate) fn real_paths(&self) -> BTreeMap<ProgramId, String> {
+        let programs = self.code.iter().flat_map(|code| &code.programs);
+        programs.map(|(id, program)| (*id, program.real_path.clone())).collect()
+    }
+
+    pub(crate) fn set_real_paths(&mut self, mut paths: BTreeMap<ProgramId, String>) {
+        for (id, program) in self.code.iter_mut().flat_map(|code| &mut code.programs) {
+            program.real_path = paths.remove(id).unwrap_or_default();
+        }
+    }
+
     /// `None` unless the user has asked for code coverage, and the sweep had to do without it.
     pub(super) fn gap_of_code(&self) -> Option<Gap> {
         Some(Gap {
             what: format!("code coverage was not measured: {}", self.why_no_code.as_ref()?),
             remedy: "The verdicts do not depend on it. Use the log lines to see what the runs reached."
                 .to_owned(),
+        })
+    }
+
+    /// `None` unless a name in `covered_dependencies` matches no code.
+    pub(super) fn gap_of_dependencies(&self) -> Option<Gap> {
+        let names = self.code.as_ref()?.unmatched_dependencies();
+        (!names.is_empty()).then(|| Gap {
+            what: unmatched_text(&names),
+            remedy:
+                "Check the spelling, link the dependency statically, and build it with debug information."
+                    .to_owned(),
         })
     }
 
@@ -93,4 +119,10 @@ impl SweepFeatures {
             Some(sum)
         })
     }
+}
+
+/// Says that these names in the system file have no effect.
+pub(crate) fn unmatched_text(names: &[&str]) -> String {
+    let names = listed(names.iter().map(|name| format!("`{}`", printable(name, 160))));
+    format!("`covered_dependencies` names {names}, but the programs contain no such code")
 }

@@ -6,6 +6,7 @@ use crate::engine::features::{RunFeature, RunFeatures};
 use crate::search::generators::language::draw::Draw;
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::blocks::ProgramId;
+use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A line with one of these only reports a fault that was injected.
@@ -46,6 +47,29 @@ pub(crate) struct RareFeatures<R> {
     /// The number of those that are lines or marks.
     texts: usize,
     draw: Draw,
+    /// How often [`choose`](Self::choose) has drawn a number.
+    choices: u64,
+}
+
+/// [`RareFeatures`] in the saved progress of a sweep.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct StoredRareFeatures<S> {
+    own_blocks: BTreeMap<ProgramId, BTreeSet<u32>>,
+    runs: u64,
+    /// The runs that have a moment, by their numbers. One run may have thousands.
+    parents: BTreeMap<u64, S>,
+    features: Vec<StoredRarity>,
+    choices: u64,
+}
+
+#[derive(Serialize, Deserialize)]
+struct StoredRarity {
+    feature: RunFeature,
+    runs: u8,
+    limit_at: Option<u64>,
+    /// The number of the run, the time in nanoseconds, and the node.
+    moments: Vec<(u64, u64, NodeId)>,
+    turns: u64,
 }
 
 struct Rarity<R> {
@@ -66,7 +90,59 @@ impl<R: Clone> RareFeatures<R> {
             features: BTreeMap::new(),
             texts: 0,
             draw: Draw::seeded(0),
+            choices: 0,
         }
+    }
+
+    pub(crate) fn to_stored<S>(&self, store: impl Fn(&R) -> S) -> StoredRareFeatures<S> {
+        let mut parents = BTreeMap::new();
+        for (number, moment) in self.features.values().flat_map(|rarity| &rarity.moments) {
+            parents.entry(*number).or_insert_with(|| store(&moment.run));
+        }
+        let features = self.features.iter().map(|(feature, rarity)| StoredRarity {
+            feature: feature.clone(),
+            runs: rarity.runs,
+            limit_at: rarity.limit_at,
+            moments: rarity
+                .moments
+                .iter()
+                .map(|(number, moment)| (*number, moment.at.0, moment.node))
+                .collect(),
+            turns: rarity.turns,
+        });
+        StoredRareFeatures {
+            own_blocks: self.own_blocks.clone(),
+            runs: self.runs,
+            parents,
+            features: features.collect(),
+            choices: self.choices,
+        }
+    }
+
+    /// `None` if `restore` cannot find one of the runs.
+    pub(crate) fn restored<S>(
+        stored: StoredRareFeatures<S>,
+        restore: impl Fn(&S) -> Option<R>,
+    ) -> Option<Self> {
+        let mut parents = BTreeMap::new();
+        for (number, run) in &stored.parents {
+            parents.insert(*number, restore(run)?);
+        }
+        let mut rare =
+            Self { own_blocks: stored.own_blocks, runs: stored.runs, choices: stored.choices, ..Self::new() };
+        for StoredRarity { feature, runs, limit_at, moments, turns } in stored.features {
+            let moment = |(number, at, node)| {
+                Some((number, Moment { run: parents.get(&number)?.clone(), at: Time(at), node }))
+            };
+            let moments = moments.into_iter().map(moment).collect::<Option<_>>()?;
+            rare.texts += usize::from(!matches!(feature, RunFeature::Block(..)));
+            rare.features.insert(feature, Rarity { runs, limit_at, moments, turns });
+        }
+        // Each choice takes one random number, whatever its weights are.
+        for _ in 0..rare.choices {
+            rare.draw.below(WEIGHT_OF_NONE);
+        }
+        Some(rare)
     }
 
     /// `parent` is the run with the end of its faults, if it can have branches.
@@ -109,6 +185,7 @@ impl<R: Clone> RareFeatures<R> {
         let rare =
             self.features.values().filter_map(|rarity| Some((Some(rarity), rarity.weight(self.runs)?)));
         let weighted = rare.chain([(None, WEIGHT_OF_NONE)]).map(|(rarity, weight)| (rarity, weight as u32));
+        self.choices += 1;
         let chosen = self.draw.of(&Vec::from_iter(weighted))?;
         let (number, moment) = chosen.moments[chosen.turns as usize % chosen.moments.len()].clone();
         for rarity in self.features.values_mut() {
@@ -168,6 +245,26 @@ mod tests {
         assert_eq!(Vec::from_iter(turns.keys().copied()), [3, 4, 5]);
         assert!(turns.values().all(|turns| (4..16).contains(turns)), "{turns:?}");
         assert_eq!(turns_by_run(features_of, Span::seconds(1)), BTreeMap::new());
+    }
+
+    #[test]
+    fn restored_features_make_the_same_choices() {
+        let mut rare = RareFeatures::new();
+        for run in 0..30_u64 {
+            let mut shown = RunFeatures::default();
+            shown
+                .after_fault
+                .insert(RunFeature::Line(format!("line {}", run / 2)), (Time(run), NodeId::new(1)));
+            rare.add_run(&shown, Some((run, Span::seconds(1))));
+            rare.choose();
+        }
+        let json = serde_json::to_string(&rare.to_stored(|run| *run)).unwrap();
+        let restored =
+            RareFeatures::restored(serde_json::from_str(&json).unwrap(), |run: &u64| Some(*run)).unwrap();
+        let [original, restored] = [rare, restored].map(|mut rare| {
+            Vec::from_iter((0..50).map(|_| rare.choose().map(|moment| (moment.run, moment.at))))
+        });
+        assert_eq!(original, restored);
     }
 
     #[test]

@@ -126,6 +126,14 @@ impl ReachedCode {
     }
 }
 
+/// The `covered_dependencies` that match nothing in any of the programs. Empty if there is no program.
+pub(super) fn unmatched_in_all<'a>(programs: impl Iterator<Item = &'a ProgramCode> + Clone) -> Vec<&'a str> {
+    let of_first = programs.clone().take(1).flat_map(|code| &code.unmatched_dependencies);
+    let is_unmatched =
+        |name: &&String| programs.clone().all(|code| code.unmatched_dependencies.contains(name));
+    of_first.filter(is_unmatched).map(String::as_str).collect()
+}
+
 impl ReachedProgram {
     fn add(&mut self, offset: u32, visits: Visits) {
         let known = self.blocks.entry(offset).or_default();

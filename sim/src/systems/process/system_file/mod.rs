@@ -94,6 +94,7 @@ struct Content {
     hello: Value,
     commands: Commands,
     allows_breakpoints: bool,
+    covered_dependencies: Vec<String>,
     warnings: Vec<Mistake>,
 }
 
@@ -147,7 +148,9 @@ impl SystemFile {
         system.description.images = containers::used_images(&content.commands);
         let warnings = content.warnings.into_iter().map(|warning| warning.with_code(WARNING_CODE));
         let warnings = Diagnostics::warnings_of_other_file(&self.path, &content.text, warnings);
-        let code_observer = content.allows_breakpoints.then(|| Arc::new(HostObserver::new(&system.pool)));
+        let code_observer = content
+            .allows_breakpoints
+            .then(|| Arc::new(HostObserver::new(&system.pool, content.covered_dependencies)));
         Ok(ProcessSystem { file: Some(self.clone()), warnings, code_observer, ..system })
     }
 }
@@ -269,7 +272,14 @@ impl Content {
             if document.keys.host.packed_inputs.is_none() { warnings::check(&document) } else { Vec::new() };
         warnings.extend(of_requests.warnings);
         let allows_breakpoints = document.keys.code_coverage != Some(false);
-        Ok(Self { text: text.to_owned(), hello, commands: document.keys.host, allows_breakpoints, warnings })
+        Ok(Self {
+            text: text.to_owned(),
+            hello,
+            commands: document.keys.host,
+            allows_breakpoints,
+            covered_dependencies: document.keys.covered_dependencies,
+            warnings,
+        })
     }
 
     /// The environment of the host's first process.

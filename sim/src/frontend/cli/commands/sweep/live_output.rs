@@ -21,20 +21,21 @@ pub(super) struct LiveOutput {
     /// Whether the live lines are shown before the report.
     is_watched: bool,
     has_announced_wait: bool,
-    /// The number of all runs; `None` with a time limit, and once a line has said how long they take.
+    /// The number of runs that this process must make; `None` with a time limit, and once a line has said how long they take.
     runs_to_estimate: Option<u64>,
     jobs: u64,
 }
 
 impl LiveOutput {
-    pub(super) fn new(arguments: &SweepArguments, total: u64, is_server: bool) -> Self {
+    /// `done` is the number of runs from before the sweep was resumed.
+    pub(super) fn new(arguments: &SweepArguments, done: u64, total: u64, is_server: bool) -> Self {
         if let Some(line) =
-            length_notice::before_first_run(total).filter(|_| is_server && !arguments.has_budget())
+            length_notice::before_first_run(total - done).filter(|_| is_server && !arguments.has_budget())
         {
             note(line);
         }
         let total = arguments.time_limit.is_none().then_some(total);
-        let progress = Progress::new(total, "runs");
+        let progress = Progress::new(total, "runs").after(done);
         let is_explained_later = arguments.outcome.format.reporter().explains_causes();
         Self {
             // A test shows all output at the end, where progress would only stand before the report.
@@ -47,7 +48,7 @@ impl LiveOutput {
             is_explained_later,
             is_watched: !arguments.test_defaults,
             has_announced_wait: false,
-            runs_to_estimate: total,
+            runs_to_estimate: total.map(|total| total - done),
             jobs: threads(arguments.jobs).get() as u64,
         }
     }

@@ -2,14 +2,18 @@
 
 use crate::base::time::Span;
 use crate::engine::features::RunFeatures;
+use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::note;
+use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::search::sweep::{
     Batch, Branching, CalmRuns, MarkedPrograms, PlannedRun, SweepFeatures, remove_abandoned_copies,
+    unmatched_text,
 };
 use crate::simulator::Simulator;
-use seaworthy_protocol::blocks::ProgramKind;
+use seaworthy_protocol::blocks::{ProgramId, ProgramKind};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 
 pub(super) struct Observation<'a> {
     calm_runs: CalmRuns<'a>,
@@ -18,21 +22,75 @@ pub(super) struct Observation<'a> {
     features: Option<SweepFeatures>,
 }
 
+/// An [`Observation`] in the saved progress of a sweep.
+#[derive(Serialize, Deserialize)]
+pub(super) struct StoredObservation {
+    features: Option<SweepFeatures>,
+    real_paths: BTreeMap<ProgramId, String>,
+    /// Whether a program has noticed the breakpoints, so that later runs had none.
+    has_lost_breakpoints: bool,
+}
+
 impl<'a> Observation<'a> {
     /// `batches` are those of all shards.
     pub(super) fn begin(simulator: &'a Simulator, arguments: &SweepArguments, batches: &'a [Batch]) -> Self {
-        let is_file = simulator.system().is_file();
         let is_requested = arguments.coverage || arguments.lcov.is_some();
         let is_wanted = is_requested
             || (arguments.html.is_some() || arguments.branch) && simulator.code_observer.is_some();
+        Self::new(simulator, batches, is_wanted)
+    }
+
+    /// Continues to observe what the earlier runs did, whichever output the user asks for now.
+    pub(super) fn resume(
+        simulator: &'a Simulator,
+        arguments: &SweepArguments,
+        batches: &'a [Batch],
+        stored: &StoredObservation,
+    ) -> Result<Self, Error> {
+        let has_code = stored.features.as_ref().is_some_and(|features| features.code.is_some());
+        if !has_code && arguments.lcov.is_some() {
+            return Err(Error::Input(
+                "cannot resume with --lcov, because the earlier runs did not observe the code of the programs".into(),
+            ));
+        }
+        if !has_code && arguments.html.is_some() && simulator.code_observer.is_some() {
+            note("the page will show no code coverage, because the earlier runs did not observe it");
+        }
+        let mut observation = Self::new(simulator, batches, has_code);
+        // Going on would throw away the coverage of all earlier runs.
+        if let Some(why) = observation.features.as_ref().and_then(|features| features.why_no_code.as_ref()) {
+            return Err(Error::Input(format!(
+                "cannot resume without observing the code of the programs: {why}"
+            )));
+        }
+        observation.features.clone_from(&stored.features);
+        observation
+            .features
+            .iter_mut()
+            .for_each(|features| features.set_real_paths(stored.real_paths.clone()));
+        if stored.has_lost_breakpoints {
+            observation.marked.iter().for_each(MarkedPrograms::give_up);
+        }
+        Ok(observation)
+    }
+
+    pub(super) fn to_stored(&self) -> StoredObservation {
+        StoredObservation {
+            features: self.features.clone(),
+            real_paths: self.features.as_ref().map(SweepFeatures::real_paths).unwrap_or_default(),
+            has_lost_breakpoints: self.marked.as_ref().is_some_and(|marked| marked.check().is_err()),
+        }
+    }
+
+    fn new(simulator: &'a Simulator, batches: &'a [Batch], observes_code: bool) -> Self {
         // A signal without a handler would leave the folder of the marked copies behind.
         interrupt::watch_and_end_long_runs();
         let mut observation =
             Self { calm_runs: CalmRuns { simulator, batches }, marked: None, features: None };
-        if is_file {
+        if simulator.system().is_file() {
             remove_abandoned_copies();
-            observation.features = Some(SweepFeatures::new(is_wanted));
-            match is_wanted.then(|| MarkedPrograms::begin(simulator)).transpose() {
+            observation.features = Some(SweepFeatures::new(observes_code));
+            match observes_code.then(|| MarkedPrograms::begin(simulator)).transpose() {
                 Ok(marked) => observation.marked = marked,
                 Err(why) => observation.give_up_code(why),
             }
@@ -57,10 +115,14 @@ impl<'a> Observation<'a> {
         let Some(features) = &mut self.features else { return };
         features.add_run(run.source.argument(), run.seed, shown);
         if let Some(branching) = &mut branching {
+            let had_no_program = branching.rare.own_blocks.is_empty();
             for (_, kind) in &shown.programs {
                 if let (ProgramKind::Native(id, path), Some(marked)) = (kind, &mut self.marked) {
                     branching.rare.own_blocks.entry(*id).or_insert_with(|| marked.own_blocks(*id, path));
                 }
+            }
+            if had_no_program {
+                self.marked.iter().for_each(warn_of_unmatched_dependencies);
             }
             branching.add_run(run, branches_until, shown);
         }
@@ -85,5 +147,13 @@ impl<'a> Observation<'a> {
             marked.describe(code);
         }
         Some(features)
+    }
+}
+
+/// The report says so too, but by then a misspelled name may have wasted hours of branching.
+fn warn_of_unmatched_dependencies(marked: &MarkedPrograms<'_>) {
+    let names = marked.unmatched_dependencies();
+    if !names.is_empty() {
+        stderr_line!("{UNSURE}warning:{UNSURE:#} {}, at least in the first run", unmatched_text(&names));
     }
 }

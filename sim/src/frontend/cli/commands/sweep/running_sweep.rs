@@ -1,9 +1,10 @@
 //! Makes the runs of a sweep, saves those that fail, and counts them in a summary.
 
+use super::counted_runs::CountedRuns;
 use super::further_processes::FurtherProcesses;
 use super::live_output::LiveOutput;
-use super::observation::Observation;
-use crate::base::interruption::end_started_runs;
+use super::progress::{Ending, ProgressKeeper};
+use crate::base::interruption::{end_started_runs, has_ended_a_run};
 use crate::base::time::{Span, Time};
 use crate::engine::features::{CollectedFeatures, RunFeatures};
 use crate::engine::report::{Reached, ReachedExt, RunReport};
@@ -13,140 +14,49 @@ use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::{save, save_first, save_known, save_suspects, warn_of_known};
 use crate::frontend::cli::formats::kept_tests::note_sweep;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
-use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::note;
+use crate::frontend::cli::terminal::interrupt::{self, is_interrupted};
+use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Output, threads};
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::scenarios::Scenario;
 use crate::search::protocol_coverage::Coverage;
-use crate::search::sweep::skipped_scenarios::skipped_scenarios;
 use crate::search::sweep::{
     Batch, Branching, ExaminedRun, Failure, FailuresByCause, KnownExamples, KnownFile, Limits, NumberedRuns,
-    Outcome, PlannedRun, RUNS_AHEAD, Runner, RunsInTurns, Summary, SuspectSources, behind_assertion,
-    branches_until, has_slow_runs, run_seed, runs,
+    Outcome, PlannedRun, RUNS_AHEAD, Repetitions, Runner, RunsInTurns, Source, Summary, behind_assertion,
+    branches_until, has_slow_runs, run_seed, runs, source_in,
 };
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::borrow::Cow;
 use std::io;
+use std::num::NonZeroU64;
 use std::ops::ControlFlow;
-use std::sync::atomic::Ordering;
 use std::sync::{Mutex, MutexGuard, OnceLock};
 use std::time::{Duration, Instant};
 
 /// A sweep that takes so much longer than its time limit says why.
 const OVERRUN: Duration = Duration::from_secs(20);
 
-/// Runs the batches until they end or a limit is reached, and reports each outcome. Also returns the failing runs.
-pub(super) fn run_batches<'a>(
-    simulator: &'a Simulator,
-    arguments: &'a SweepArguments,
-    (batches, observation): (&'a [Batch], &mut Observation<'_>),
-    known: &'a KnownFile,
-    further: &mut FurtherProcesses,
-    output: &mut Output,
-) -> Result<(Summary, FailuresByCause<'a>), Error> {
-    let (total, started) = (runs(batches), Instant::now());
-    let limits = Limits {
-        failures: arguments.max_failures,
-        is_time_up: &|| arguments.time_limit.is_some_and(|limit| started.elapsed() >= limit.into()),
-        interrupt: interrupt::watch_and_end_long_runs(),
-        end_started_runs: &end_started_runs,
-        one_job_for: further.delay,
-        runs_ahead: arguments.branch.then_some(RUNS_AHEAD),
-    };
-    let mut summary = empty_summary(simulator, arguments, batches, known);
-    let live = Mutex::new(LiveOutput::new(arguments, total, simulator.system().declaration.server.is_some()));
-    let branching = arguments.branch.then(|| Mutex::new(Branching::new()));
-    let sweep = RunningSweep {
-        simulator,
-        arguments,
-        known,
-        turns: RunsInTurns::new(batches),
-        branching,
-        live,
-        known_examples: Mutex::default(),
-    };
-    let mut failures = FailuresByCause::default();
-    let mut suspects = SuspectSources::default();
-    let mut written = Ok(());
-    // A signal may end the further process too.
-    let check =
-        |further: &mut FurtherProcesses, summary: &Summary, failures: &FailuresByCause<'_>, has_ended| {
-            let is_interrupted = || limits.interrupt.load(Ordering::Relaxed);
-            let checked =
-                further.check_if_due(simulator, summary, !failures.is_empty() || is_interrupted(), has_ended);
-            if is_interrupted() { Ok(()) } else { checked }
-        };
-    limits.sweep(&sweep, total, threads(arguments.jobs), &mut |run| {
-        observation
-            .add_run((&run.planned, run.branches_until, &run.features), sweep.branching().as_deref_mut());
-        if let Outcome::Finished(report) = &run.outcome {
-            suspects.note(&run.planned.source, report);
-        }
-        let can_use_checkpoints = further.note_run(&run.planned.source, run.planned.seed, &run.outcome);
-        let recording = if can_use_checkpoints { ProcessUse::Any } else { ProcessUse::NewToRecord };
-        written = (sweep.count(run, recording, &mut summary, &mut failures, output).map_err(Error::from))
-            .and_then(|()| check(further, &summary, &failures, false));
-        if written.is_ok() && !summary.stop_if_undecided() {
-            ControlFlow::Continue(())
-        } else {
-            ControlFlow::Break(())
-        }
-    });
-    if arguments.time_limit.is_some_and(|limit| started.elapsed() >= OVERRUN + limit.into()) {
-        note(
-            "--for was exceeded: a sweep waits for a run that has begun, and repeats a failure to explain it",
-        );
-    }
-    written.and_then(|()| check(further, &summary, &failures, true))?;
-    let known_examples = sweep.known_examples.into_inner().expect(NEVER_POISONED);
-    known_examples.save(&mut summary, &arguments.outcome.out, save_known);
-    failures.finish(&mut summary, |run| record_smallest(run, arguments));
-    save_suspects(&suspects, simulator, &mut summary, &arguments.outcome.out);
-    if !limits.interrupt.load(Ordering::Relaxed) {
-        observation.make_calm_runs(Some(summary.tally.runs).filter(|made| *made < total));
-    }
-    summary.hash_in_order();
-    summary.interrupted = limits.interrupt.load(Ordering::Relaxed) && summary.tally.runs < total;
-    summary.set_wall_time(started.elapsed());
-    sweep.live.into_inner().expect(NEVER_POISONED).finish(&summary);
-    warn_of_unused(&summary, batches, 0..batches.len());
-    warn_of_known(known, &summary);
-    note_sweep(&summary, batches);
-    Ok((summary, failures))
-}
-
-fn empty_summary(
-    simulator: &Simulator,
-    arguments: &SweepArguments,
-    batches: &[Batch],
-    known: &KnownFile,
-) -> Summary {
-    let mut summary = Summary::of(batches);
-    summary.shard = arguments.shard;
-    summary.fail_on_suspects = arguments.outcome.fail_on_suspects;
-    summary.coverage = arguments.coverage.then(Coverage::default);
-    summary.branches = arguments.branch.then_some(0);
-    summary.declare(simulator.system());
-    summary.add_known(known);
-    summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
-    summary
-}
-
 /// What the threads of a sweep share.
-struct RunningSweep<'a> {
+pub(super) struct RunningSweep<'a> {
     simulator: &'a Simulator,
     arguments: &'a SweepArguments,
     known: &'a KnownFile,
+    batches: &'a [Batch],
     turns: RunsInTurns<'a>,
+    /// The runs from before the sweep was resumed. [`Limits`] numbers the remaining ones from 0.
+    earlier_runs: u64,
+    earlier_failures: u64,
+    started: Instant,
     branching: Option<Mutex<Branching<'a>>>,
     live: Mutex<LiveOutput>,
     known_examples: Mutex<KnownExamples<'a>>,
 }
 
 /// A run that has a verdict, and is not counted yet.
-struct EndedRun<'a> {
+pub(super) struct EndedRun<'a> {
+    /// Its number in the whole sweep.
+    number: u64,
     planned: PlannedRun<'a>,
     outcome: Outcome,
     /// `None` also if its cause is known.
@@ -157,14 +67,187 @@ struct EndedRun<'a> {
     branches_until: Option<Span>,
     /// See [`behind_assertion`].
     behind: Option<Reached>,
+    /// Whether the end of the sweep may have cut short one of the repetitions that add to this run.
+    may_be_cut_short: bool,
+}
+
+impl<'a> RunningSweep<'a> {
+    /// A sweep that continues after the runs in `counted`.
+    pub(super) fn new(
+        simulator: &'a Simulator,
+        arguments: &'a SweepArguments,
+        (batches, known): (&'a [Batch], &'a KnownFile),
+        counted: &CountedRuns<'a>,
+        branching: Option<Branching<'a>>,
+    ) -> Self {
+        let earlier_runs = counted.summary.tally.runs;
+        let is_server = simulator.system().declaration.server.is_some();
+        Self {
+            simulator,
+            arguments,
+            known,
+            batches,
+            turns: RunsInTurns::new(batches),
+            earlier_runs,
+            earlier_failures: counted.failed,
+            started: Instant::now(),
+            branching: branching.map(Mutex::new),
+            live: Mutex::new(LiveOutput::new(arguments, earlier_runs, runs(batches), is_server)),
+            known_examples: Mutex::default(),
+        }
+    }
+
+    /// Makes runs until the batches end or a limit is reached, and reports each outcome.
+    pub(super) fn make_runs(
+        &self,
+        counted: &mut CountedRuns<'a>,
+        keeper: &mut ProgressKeeper<'_>,
+        further: &mut FurtherProcesses,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let Self { arguments, started, .. } = *self;
+        let failures_left = NonZeroU64::new(arguments.max_failures.get().saturating_sub(counted.failed));
+        let Some(failures) = failures_left.filter(|_| !counted.is_complete(arguments)) else {
+            keeper.note_nothing_left(counted.summary.tally.runs);
+            return Ok(());
+        };
+        let limits = Limits {
+            failures,
+            is_time_up: &|| arguments.time_limit.is_some_and(|limit| started.elapsed() >= limit.into()),
+            interrupt: interrupt::watch_and_end_long_runs(),
+            end_started_runs: &end_started_runs,
+            one_job_for: further.delay,
+            runs_ahead: arguments.branch.then_some(RUNS_AHEAD),
+        };
+        let stored =
+            |counted: &CountedRuns<'a>| counted.to_stored(self.branching.as_ref(), started.elapsed());
+        let mut written = Ok(());
+        limits.sweep(self, runs(self.batches) - self.earlier_runs, threads(arguments.jobs), &mut |run| {
+            // The report counts a run that follows a gap, but a resumed sweep must make the runs in their order.
+            if run.number != counted.summary.tally.runs || run.may_be_cut_short {
+                keeper.save_last(Ending::Stopped, &|| stored(counted));
+            }
+            written = self.add(run, counted, further, output);
+            if written.is_err() || counted.summary.stop_if_undecided() {
+                return ControlFlow::Break(());
+            }
+            keeper.save_if_due(counted.summary.tally.runs, &|| stored(counted));
+            ControlFlow::Continue(())
+        });
+        if arguments.time_limit.is_some_and(|limit| started.elapsed() >= OVERRUN + limit.into()) {
+            note(
+                "--for was exceeded: a sweep waits for a run that has begun, and repeats a failure to explain it",
+            );
+        }
+        written.and_then(|()| self.check_further_process(further, counted, true))?;
+        let ending = if counted.is_complete(arguments) { Ending::Complete } else { Ending::Stopped };
+        keeper.save_last(ending, &|| stored(counted));
+        Ok(())
+    }
+
+    /// Saves the runs that the report names, and completes the summary.
+    pub(super) fn finish(self, counted: &mut CountedRuns<'a>) {
+        let CountedRuns { summary, failures, suspects, observation, earlier_time, .. } = counted;
+        let out = &self.arguments.outcome.out;
+        let total = runs(self.batches);
+        self.save_known_examples(summary);
+        for failure in failures.finish(summary, &self) {
+            stderr_line!(
+                "{UNSURE}warning:{UNSURE:#} {} seed {} failed before the sweep was resumed, but ended differently when it was repeated",
+                failure.argument,
+                failure.seed
+            );
+        }
+        save_suspects(suspects, self.simulator, summary, out);
+        if !is_interrupted() {
+            observation.make_calm_runs(Some(summary.tally.runs).filter(|made| *made < total));
+        }
+        summary.hash_in_order();
+        summary.interrupted = is_interrupted() && summary.tally.runs < total;
+        summary.set_wall_time(*earlier_time + self.started.elapsed());
+        self.live.into_inner().expect(NEVER_POISONED).finish(summary);
+        warn_of_unused(summary, self.batches, 0..self.batches.len());
+        warn_of_known(self.known, summary);
+        note_sweep(summary, self.batches);
+    }
+
+    fn add(
+        &self,
+        run: EndedRun<'a>,
+        counted: &mut CountedRuns<'a>,
+        further: &mut FurtherProcesses,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let PlannedRun { source, seed, .. } = &run.planned;
+        counted
+            .observation
+            .add_run((&run.planned, run.branches_until, &run.features), self.branching().as_deref_mut());
+        if let Outcome::Finished(report) = &run.outcome {
+            counted.note_report(source, *seed, report);
+        }
+        counted.failed += u64::from(run.failure.is_some());
+        let can_use_checkpoints = further.note_run(source, *seed, &run.outcome);
+        let recording = if can_use_checkpoints { ProcessUse::Any } else { ProcessUse::NewToRecord };
+        self.count(run, recording, &mut counted.summary, &mut counted.failures, output)?;
+        self.check_further_process(further, counted, false)
+    }
+
+    fn check_further_process(
+        &self,
+        further: &mut FurtherProcesses,
+        counted: &CountedRuns<'_>,
+        has_ended: bool,
+    ) -> Result<(), Error> {
+        let has_failure = !counted.failures.is_empty() || is_interrupted();
+        let checked = further.check_if_due(self.simulator, &counted.summary, has_failure, has_ended);
+        // A signal may end the further process too.
+        if is_interrupted() { Ok(()) } else { checked }
+    }
+
+    fn save_known_examples(&self, summary: &mut Summary) {
+        let mut examples = std::mem::take(&mut *self.known_examples.lock().expect(NEVER_POISONED));
+        for (argument, seed) in examples.missing(summary) {
+            if let Some(run) = source_in(self.batches, &argument).and_then(|source| self.repeat(source, seed))
+            {
+                examples.add(run, summary);
+            }
+        }
+        examples.save(summary, &self.arguments.outcome.out, save_known);
+    }
+}
+
+impl<'a> Repetitions<'a> for RunningSweep<'a> {
+    fn repeat(&self, source: Cow<'a, Source>, seed: u64) -> Option<ExaminedRun<'a>> {
+        if is_interrupted() {
+            return None;
+        }
+        let outcome = self.outcome(&source, seed, &|scenario, seed| self.observed_run(scenario, seed).0);
+        (!is_interrupted()).then(|| ExaminedRun::unrecorded(self.simulator, (source, seed), outcome))
+    }
+
+    /// The saved run includes its stderr. A signal may have ended the process too, so we don't trust a repetition after one.
+    fn record(&self, run: &ExaminedRun<'a>) -> Option<ExaminedRun<'a>> {
+        if is_interrupted() {
+            return None;
+        }
+        let mut again = repeated(run, ProcessUse::Any);
+        let has_differed = matches!(again.outcome, Outcome::Finished(_))
+            && (again.outcome != run.outcome || again.recording.is_none());
+        if is_interrupted() || has_differed {
+            return None;
+        }
+        save(&mut again, &self.arguments.outcome.out);
+        Some(again)
+    }
 }
 
 impl<'a> NumberedRuns for RunningSweep<'a> {
     type Run = EndedRun<'a>;
 
     fn run(&self, number: u64) -> Option<EndedRun<'a>> {
+        let number = self.earlier_runs + number;
         let planned = match self.branching() {
-            Some(mut branching) => branching.take(number, &self.turns)?,
+            Some(branching) => branching.planned_run(number, &self.turns)?,
             None => self.turns.planned_run(number),
         };
         let covered = OnceLock::new();
@@ -177,11 +260,8 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
             covered.get_or_init(|| (coverage, features, until));
             report
         };
-        let run_again: Runner<'_> =
-            &|scenario, seed| self.simulator.execute(RunRequest::new(scenario, seed).repeated()).0;
-        let second_run = self.arguments.outcome.verify_determinism.then_some(run_again);
         let (source, seed) = (&*planned.source, planned.seed);
-        let outcome = self.known.restore_listed_failure(run_seed(source, seed, second_run, &run));
+        let outcome = self.outcome(source, seed, &run);
         let failure = Failure::of(source.name(), source.argument(), seed, &outcome);
         // A scheduler may send SIGTERM to the process of `--system` too. Its end is no failure of the system.
         if outcome.is_interrupted() || failure.is_some() && interrupt::is_terminated() {
@@ -198,7 +278,18 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
         if let Some(point) = source.branch_point().filter(|_| matches!(planned.source, Cow::Owned(_))) {
             features.keep_after(Time::ZERO + point.at);
         }
-        Some(EndedRun { planned, outcome, failure, behind, coverage, features, branches_until })
+        let may_be_cut_short = has_ended_a_run() || interrupt::is_terminated();
+        Some(EndedRun {
+            number,
+            may_be_cut_short,
+            planned,
+            outcome,
+            failure,
+            behind,
+            coverage,
+            features,
+            branches_until,
+        })
     }
 
     fn has_failed(run: &EndedRun<'a>) -> bool {
@@ -212,11 +303,18 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
             Some(_) => live.announce_wait(),
             None => {}
         }
-        live.advance(failed);
+        live.advance(self.earlier_failures + failed);
     }
 }
 
 impl<'a> RunningSweep<'a> {
+    fn outcome(&self, source: &Source, seed: u64, run: Runner<'_>) -> Outcome {
+        let run_again: Runner<'_> =
+            &|scenario, seed| self.simulator.execute(RunRequest::new(scenario, seed).repeated()).0;
+        let second_run = self.arguments.outcome.verify_determinism.then_some(run_again);
+        self.known.restore_listed_failure(run_seed(source, seed, second_run, run))
+    }
+
     fn observed_run(&self, scenario: &Scenario, seed: u64) -> (RunReport, Option<Coverage>, RunFeatures) {
         let is_covered = self.arguments.coverage;
         // A recording would make the hosts of a system file send all lines of their logs.
@@ -298,23 +396,6 @@ impl<'a> RunningSweep<'a> {
     fn live(&self) -> MutexGuard<'_, LiveOutput> {
         self.live.lock().expect(NEVER_POISONED)
     }
-}
-
-/// Repeats the smallest run of a cause, and saves it with its stderr; `None` after a signal, which may have ended the process too,
-/// and if the run differs without being called nondeterministic.
-fn record_smallest<'a>(run: &ExaminedRun<'a>, arguments: &SweepArguments) -> Option<ExaminedRun<'a>> {
-    let is_interrupted = || interrupt::watch().load(Ordering::SeqCst);
-    if is_interrupted() {
-        return None;
-    }
-    let mut again = repeated(run, ProcessUse::Any);
-    let has_differed = matches!(again.outcome, Outcome::Finished(_))
-        && (again.outcome != run.outcome || again.recording.is_none());
-    if is_interrupted() || has_differed {
-        return None;
-    }
-    save(&mut again, &arguments.outcome.out);
-    Some(again)
 }
 
 fn repeated<'a>(run: &ExaminedRun<'a>, process_use: ProcessUse) -> ExaminedRun<'a> {

@@ -1,0 +1,130 @@
+//! What a sweep has learned from the runs that it has counted so far, and the form in which it saves that.
+
+use super::observation::{Observation, StoredObservation};
+use crate::engine::report::{Fingerprint, RunReport, Verdict};
+use crate::frontend::cli::arguments::SweepArguments;
+use crate::search::protocol_coverage::Coverage;
+use crate::search::sweep::skipped_scenarios::skipped_scenarios;
+use crate::search::sweep::{
+    Batch, Branching, FailuresByCause, KnownFile, Source, StoredBranching, StoredFailure, StoredSummary,
+    Summary, SuspectSources,
+};
+use crate::simulator::Simulator;
+use serde::{Deserialize, Serialize};
+use std::sync::Mutex;
+use std::time::Duration;
+
+pub(super) struct CountedRuns<'a> {
+    pub(super) summary: Summary,
+    pub(super) failures: FailuresByCause<'a>,
+    pub(super) suspects: SuspectSources,
+    pub(super) observation: Observation<'a>,
+    /// The runs that count towards `--max-failures`. Unlike the summary, this ignores what their repetitions showed.
+    pub(super) failed: u64,
+    /// The real time that the sweep took before it was resumed.
+    pub(super) earlier_time: Duration,
+    first_passed: Option<PassedRun>,
+}
+
+/// A run that a resumed sweep repeats, to notice changes that no file shows.
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct PassedRun {
+    pub(super) argument: String,
+    pub(super) seed: u64,
+    pub(super) fingerprint: Fingerprint,
+}
+
+/// The first runs of a sweep, without a gap. Their number is therefore also the number of the next run.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct StoredRuns {
+    pub(super) wall_time: Duration,
+    pub(super) failed: u64,
+    pub(super) first_passed: Option<PassedRun>,
+    pub(super) summary: StoredSummary,
+    failures: Vec<StoredFailure>,
+    pub(super) observation: StoredObservation,
+    branching: Option<StoredBranching>,
+}
+
+impl<'a> CountedRuns<'a> {
+    pub(super) fn new(
+        simulator: &Simulator,
+        arguments: &SweepArguments,
+        batches: &[Batch],
+        known: &KnownFile,
+        observation: Observation<'a>,
+    ) -> Self {
+        let mut summary = Summary::of(batches);
+        summary.shard = arguments.shard;
+        summary.fail_on_suspects = arguments.outcome.fail_on_suspects;
+        summary.coverage = arguments.coverage.then(Coverage::default);
+        summary.branches = arguments.branch.then_some(0);
+        summary.declare(simulator.system());
+        summary.add_known(known);
+        summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
+        Self {
+            summary,
+            failures: FailuresByCause::default(),
+            suspects: SuspectSources::default(),
+            observation,
+            failed: 0,
+            earlier_time: Duration::ZERO,
+            first_passed: None,
+        }
+    }
+
+    /// Takes over the stored runs, apart from their observation. `None` if they don't belong to these batches.
+    pub(super) fn restore(
+        &mut self,
+        stored: StoredRuns,
+        simulator: &Simulator,
+        batches: &'a [Batch],
+        branching: &mut Option<Branching<'a>>,
+    ) -> Option<()> {
+        stored.summary.restore(&mut self.summary, simulator.system());
+        self.failures = FailuresByCause::restored(stored.failures, batches, &mut self.summary)?;
+        self.suspects = SuspectSources::restored(&self.summary, batches)?;
+        self.failed = stored.failed;
+        self.earlier_time = stored.wall_time;
+        self.first_passed = stored.first_passed;
+        if let Some(branching) = branching {
+            *branching = Branching::restored(stored.branching?, batches)?;
+        }
+        Some(())
+    }
+
+    /// `elapsed` is the time that this process has spent on the sweep.
+    pub(super) fn to_stored(
+        &self,
+        branching: Option<&Mutex<Branching<'_>>>,
+        elapsed: Duration,
+    ) -> Result<StoredRuns, String> {
+        Ok(StoredRuns {
+            wall_time: self.earlier_time + elapsed,
+            failed: self.failed,
+            first_passed: self.first_passed.clone(),
+            summary: StoredSummary::of(&self.summary)?,
+            failures: self.failures.to_stored(),
+            observation: self.observation.to_stored(),
+            branching: branching.map(|branching| {
+                branching.lock().expect("nothing panics while it holds the lock").to_stored()
+            }),
+        })
+    }
+
+    pub(super) fn note_report(&mut self, source: &Source, seed: u64, report: &RunReport) {
+        self.suspects.note(source, report);
+        if self.first_passed.is_none() && report.verdict == Verdict::Ok && report.violation.is_none() {
+            let argument = source.argument().to_owned();
+            self.first_passed =
+                Some(PassedRun { argument, seed, fingerprint: Fingerprint(report.fingerprint) });
+        }
+    }
+
+    /// Whether the sweep needs no further run, however much time it gets.
+    pub(super) fn is_complete(&mut self, arguments: &SweepArguments) -> bool {
+        self.summary.planned <= self.summary.tally.runs
+            || arguments.max_failures.get() <= self.failed
+            || self.summary.stop_if_undecided()
+    }
+}

@@ -1,0 +1,130 @@
+//! The parts of a command line that decide which runs a sweep makes, and what it counts. They tell apart the sweeps that share one
+//! `--out`. Options that only affect the speed, the output or when to stop are not among them.
+
+use crate::base::short_text::printable;
+use crate::frontend::cli::arguments::{Arguments, SweepArguments};
+use crate::search::sweep::Shard;
+use crate::simulator::Simulator;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+use std::time::SystemTime;
+use xxhash_rust::xxh3::xxh3_64;
+
+/// The most characters of an option in a message.
+const OPTION_MAX: usize = 200;
+
+/// How the command line selects the system under test.
+pub(crate) struct TestedSystem {
+    /// The values of `--system` and `--upgrade-from`. Empty if the system is linked into this program.
+    pub(super) arguments: Vec<String>,
+    /// A moment before the system's first process started.
+    pub(super) selected_at: SystemTime,
+    options: Vec<(&'static str, String)>,
+}
+
+#[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct SweepCommand {
+    /// Each option that is set, as the user would type it, by its name.
+    options: BTreeMap<String, String>,
+    shard: Option<Shard>,
+}
+
+impl TestedSystem {
+    /// `linked` is the system of this program.
+    pub(crate) fn of(linked: &Simulator, arguments: &Arguments) -> Self {
+        #[cfg(feature = "process")]
+        let [new, old] = [&arguments.system.system, &arguments.system.upgrade_from].map(Option::clone);
+        #[cfg(not(feature = "process"))]
+        let [new, old] = [None::<String>, None];
+        // A wrapper that builds the system may pass another path each time.
+        let wrapper = std::env::var("SEAWORTHY_SYSTEM_COMMAND").ok().filter(|command| !command.is_empty());
+        let system = match (wrapper, &new) {
+            (Some(wrapper), _) => wrapper,
+            (None, Some(new)) => format!("--system {new}"),
+            (None, None) => linked.system().name().to_owned(),
+        };
+        let options = vec![
+            ("--system", system),
+            ("--upgrade-from", old.iter().map(|old| format!("--upgrade-from {old}")).collect()),
+            ("--without", arguments.without.as_options().trim().to_owned()),
+        ];
+        Self { arguments: new.into_iter().chain(old).collect(), selected_at: SystemTime::now(), options }
+    }
+}
+
+impl SweepCommand {
+    pub(super) fn of(tested: &TestedSystem, arguments: &SweepArguments) -> Self {
+        // Listing every field makes the compiler ask whether a new option changes the runs.
+        let SweepArguments {
+            scenarios,
+            runs,
+            seeds,
+            swarm_seeds,
+            test_defaults,
+            no_swarm,
+            crash_points,
+            exchanges,
+            branch,
+            shard,
+            inject,
+            coverage,
+            outcome,
+            time_limit: _,
+            max_failures: _,
+            resume: _,
+            jobs: _,
+            known: _,
+            html: _,
+            lcov: _,
+            all_rows: _,
+        } = arguments;
+        let flag =
+            |name: &'static str, is_set: bool| (name, if is_set { name.to_owned() } else { String::new() });
+        let with_value = |name: &'static str, value: Option<String>| {
+            (name, value.iter().map(|value| format!("{name} {value}")).collect())
+        };
+        let range = |seeds: &Option<Range<u64>>| seeds.as_ref().map(|seeds| format!("{seeds:?}"));
+        let own = [
+            ("SCENARIO", scenarios.join(" ")),
+            with_value("--runs", runs.map(|runs| runs.to_string())),
+            with_value("--seeds", range(seeds)),
+            with_value("--swarm-seeds", range(swarm_seeds)),
+            with_value("--inject", (!inject.bugs.is_empty()).then(|| inject.bugs.join(" --inject "))),
+            flag("--test-defaults", *test_defaults),
+            flag("--no-swarm", *no_swarm),
+            flag("--crash-points", *crash_points),
+            flag("--exchanges", *exchanges),
+            flag("--branch", *branch),
+            flag("--coverage", *coverage),
+            flag("--verify-determinism", outcome.verify_determinism),
+        ];
+        let set = tested.options.iter().cloned().chain(own).filter(|(_, text)| !text.is_empty());
+        Self { options: set.map(|(name, text)| (name.to_owned(), text)).collect(), shard: *shard }
+    }
+
+    /// A name for the command's files.
+    pub(super) fn key(&self) -> String {
+        format!("{:016x}", xxh3_64(&serde_json::to_vec(self).expect("the keys are text")))
+    }
+
+    /// Phrases such as ``had `--runs 5` instead of `--runs 6` ``. Empty for another shard of the same sweep.
+    pub(super) fn differences_of(&self, other: &Self) -> Vec<String> {
+        let names = BTreeSet::from_iter(self.options.keys().chain(other.options.keys()));
+        let mut pairs = Vec::from_iter(
+            names.into_iter().map(|name| [self, other].map(|it| it.options.get(name).cloned())),
+        );
+        if self.shard.map(Shard::count) != other.shard.map(Shard::count) {
+            pairs.push([self, other].map(|it| it.shard.map(|shard| format!("--shard {shard}"))));
+        }
+        let phrase = |pair: [Option<String>; 2]| match pair
+            .map(|text| text.map(|text| printable(&text, OPTION_MAX)))
+        {
+            [Some(ours), Some(theirs)] => Some(format!("had `{theirs}` instead of `{ours}`")),
+            [None, Some(theirs)] => Some(format!("had `{theirs}`")),
+            [Some(ours), None] => Some(format!("did not have `{ours}`")),
+            [None, None] => None,
+        };
+        pairs.into_iter().filter(|[ours, theirs]| ours != theirs).filter_map(phrase).collect()
+    }
+}

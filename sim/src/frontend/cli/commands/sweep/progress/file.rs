@@ -1,0 +1,235 @@
+//! The file with the progress of one command, and the lock that keeps two processes from writing it.
+//!
+//! The file has two lines of JSON: a small [`Header`], which other sweeps read too, and the [`SavedSweep`].
+
+use super::command::{SweepCommand, TestedSystem};
+use super::setup::Setup;
+use crate::base::safe_text::portable_path;
+use crate::base::short_text::{listed, printable};
+use crate::engine::report::{Fingerprint, VERSION};
+use crate::frontend::cli::Error;
+use crate::frontend::cli::arguments::SweepArguments;
+use crate::frontend::cli::commands::sweep::counted_runs::StoredRuns;
+use crate::frontend::cli::formats::human_output::{counted, short_duration};
+use serde::{Deserialize, Serialize};
+use std::fs::{self, File, TryLockError};
+use std::io::{self, BufRead, BufReader, Write};
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+use xxhash_rust::xxh3::xxh3_64;
+
+/// The folder below `--out`. It is hidden, so that `seaworthy.out/*` matches only what it did without it.
+pub(crate) const PROGRESS_FOLDER: &str = ".progress";
+
+const EXTENSION: &str = "sweep";
+
+/// Raise this whenever a stored type changes in a way that would misread an older file.
+const FORMAT: u32 = 1;
+
+/// The worker of a killed process takes a moment to notice, and holds the lock until then.
+const LOCK_ATTEMPTS: u32 = 20;
+const LOCK_PAUSE: Duration = Duration::from_millis(50);
+
+pub(crate) struct ProgressFile {
+    path: PathBuf,
+    command: SweepCommand,
+    /// The system releases the lock however the process ends.
+    lock: Option<File>,
+    /// The folders that didn't exist before we took the lock, the innermost first.
+    created_folders: Vec<PathBuf>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Header {
+    #[serde(flatten)]
+    writer: Writer,
+    command: SweepCommand,
+    runs: u64,
+    pub(super) wall_time: Duration,
+    pub(super) is_complete: bool,
+    /// A hash of the second line.
+    checksum: Fingerprint,
+}
+
+/// The part of the header that every format must keep.
+#[derive(Serialize, Deserialize)]
+struct Writer {
+    format: u32,
+    version: String,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(crate) struct SavedSweep {
+    pub(crate) setup: Setup,
+    pub(super) runs: StoredRuns,
+}
+
+#[derive(Debug, thiserror::Error)]
+pub(super) enum LockError {
+    #[error("another process is running the same sweep")]
+    Taken,
+    #[error(transparent)]
+    Io(#[from] io::Error),
+}
+
+impl ProgressFile {
+    pub(crate) fn of(tested: &TestedSystem, arguments: &SweepArguments) -> Self {
+        let command = SweepCommand::of(tested, arguments);
+        let path = arguments.outcome.out.join(PROGRESS_FOLDER).join(command.key()).with_extension(EXTENSION);
+        Self { path, command, lock: None, created_folders: Vec::new() }
+    }
+
+    pub(super) fn name(&self) -> String {
+        portable_path(&self.path)
+    }
+
+    pub(super) fn refusal(&self, why: &str) -> Error {
+        Error::Input(format!("cannot resume from {}: {why}", self.name()))
+    }
+
+    /// A refusal that only starting from the beginning gets around.
+    pub(super) fn dead_end(&self, why: &str) -> Error {
+        self.refusal(&format!("{why}\nTo start from the beginning, leave out --resume or delete that file."))
+    }
+
+    /// Does nothing if this process already holds the lock.
+    pub(super) fn lock(&mut self) -> Result<(), LockError> {
+        if self.lock.is_some() {
+            return Ok(());
+        }
+        let missing = self.path.ancestors().skip(1).take_while(|folder| *folder != "" && !folder.exists());
+        self.created_folders = missing.map(Path::to_owned).collect();
+        for _ in 0..LOCK_ATTEMPTS {
+            fs::create_dir_all(self.folder())?;
+            let file = match File::create(self.path.with_extension("lock")) {
+                // Another sweep has just removed the empty folder.
+                Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
+                file => file?,
+            };
+            // Some network file systems have no locks, and saving without one is better than not saving.
+            if !matches!(file.try_lock(), Err(TryLockError::WouldBlock)) {
+                self.lock = Some(file);
+                return Ok(());
+            }
+            std::thread::sleep(LOCK_PAUSE);
+        }
+        Err(LockError::Taken)
+    }
+
+    /// `None` if there is no file, or its first line is not valid.
+    pub(super) fn header(&self) -> Option<Header> {
+        header_at(&self.path)
+    }
+
+    /// `None` if there is no file. The error calls the file "it".
+    pub(super) fn read(&self) -> Result<Option<SavedSweep>, String> {
+        match fs::read(&self.path) {
+            Ok(bytes) => parse(&bytes, VERSION).map(Some),
+            Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
+                Ok(None)
+            }
+            Err(error) => Err(format!("it cannot be read: {error}")),
+        }
+    }
+
+    /// Replaces the file in one step, so that a kill or a power loss leaves either the old progress or the new one.
+    pub(super) fn write(&self, saved: &SavedSweep, is_complete: bool) -> io::Result<()> {
+        let body = serde_json::to_vec(saved)?;
+        let header = serde_json::to_vec(&Header {
+            writer: Writer { format: FORMAT, version: VERSION.to_owned() },
+            command: self.command.clone(),
+            runs: saved.runs.summary.runs(),
+            wall_time: saved.runs.wall_time,
+            is_complete,
+            checksum: Fingerprint(xxh3_64(&body)),
+        })?;
+        let unfinished = self.path.with_extension("unfinished");
+        let write = || {
+            fs::create_dir_all(self.folder())?;
+            let mut file = File::create(&unfinished)?;
+            [&header[..], b"\n", &body, b"\n"].iter().try_for_each(|part| file.write_all(part))?;
+            file.sync_all()?;
+            drop(file);
+            fs::rename(&unfinished, &self.path)
+        };
+        // A partial file would keep the disk full.
+        write().inspect_err(|_| drop(fs::remove_file(&unfinished)))
+    }
+
+    /// Gives the file a name that no sweep writes or reads, and returns that name.
+    pub(super) fn set_aside(&self) -> io::Result<String> {
+        let mut names = (1_u64..).map(|number| self.path.with_extension(format!("{EXTENSION}.old-{number}")));
+        let free = names.find(|path| !path.exists()).expect("the names do not end");
+        fs::rename(&self.path, &free).map(|()| portable_path(free))
+    }
+
+    pub(super) fn remove(&self) -> io::Result<()> {
+        fs::remove_file(&self.path)
+    }
+
+    /// How the most similar other sweep with saved progress differs from this one. Its other shards don't count.
+    pub(super) fn differences_from_closest_sweep(&self) -> Option<String> {
+        let paths = self.folder().read_dir().ok()?.flatten().map(|entry| entry.path());
+        let headers = paths
+            .filter(|path| path.extension() == Some(EXTENSION.as_ref()))
+            .filter_map(|path| header_at(&path));
+        let differences = headers.map(|header| self.command.differences_of(&header.command));
+        differences
+            .filter(|phrases| !phrases.is_empty())
+            .min_by_key(|phrases| (phrases.len(), phrases.clone()))
+            .map(listed)
+    }
+
+    fn folder(&self) -> &Path {
+        self.path.parent().expect("the file is in the progress folder")
+    }
+}
+
+impl Drop for ProgressFile {
+    /// Leaves nothing behind unless there is progress. Removing a folder fails if it contains anything.
+    fn drop(&mut self) {
+        if self.lock.is_some() && !self.path.exists() {
+            let _ = fs::remove_file(self.path.with_extension("lock"));
+            self.lock = None;
+            let _ = fs::remove_dir(self.folder());
+            self.created_folders.iter().for_each(|folder| drop(fs::remove_dir(folder)));
+        }
+    }
+}
+
+impl Header {
+    pub(super) fn extent(&self) -> String {
+        extent(self.runs, self.wall_time)
+    }
+}
+
+/// Such as `1,200 runs in 35s`.
+pub(super) fn extent(runs: u64, wall_time: Duration) -> String {
+    format!("{} in {}", counted(runs, "run"), short_duration(wall_time))
+}
+
+fn header_at(path: &Path) -> Option<Header> {
+    let mut line = Vec::new();
+    BufReader::new(File::open(path).ok()?).read_until(b'\n', &mut line).ok()?;
+    serde_json::from_slice(&line).ok()
+}
+
+/// Only the `version` that wrote a file can continue it, because the same seeds give other runs in other versions.
+fn parse(bytes: &[u8], version: &str) -> Result<SavedSweep, String> {
+    let mut lines = bytes.trim_ascii_end().splitn(2, |byte| *byte == b'\n');
+    let first = lines.next().unwrap_or_default();
+    let damaged = |error: serde_json::Error| format!("it is damaged: {error}");
+    let writer: Writer = serde_json::from_slice(first).map_err(damaged)?;
+    if writer.version != version {
+        return Err(format!("Seaworthy {} wrote it, and this is {version}", printable(&writer.version, 40)));
+    }
+    if writer.format != FORMAT {
+        return Err(format!("it has format {}, and this build reads format {FORMAT}", writer.format));
+    }
+    let header: Header = serde_json::from_slice(first).map_err(damaged)?;
+    let body = lines.next().unwrap_or_default();
+    if xxh3_64(body) != header.checksum.0 {
+        return Err("it is damaged: it was cut short or changed".into());
+    }
+    serde_json::from_slice(body).map_err(|error| format!("another build of Seaworthy wrote it: {error}"))
+}

@@ -1,0 +1,266 @@
+//! Decides when a sweep saves its progress, whether it may continue saved progress, and what happens to the progress that an earlier
+//! sweep of the same command has left.
+
+use super::command::TestedSystem;
+use super::file::{ProgressFile, SavedSweep, extent};
+use super::setup::Setup;
+use crate::engine::report::RunReportExt;
+use crate::frontend::cli::Error;
+use crate::frontend::cli::commands::sweep::counted_runs::{PassedRun, StoredRuns};
+use crate::frontend::cli::formats::human_output::counted;
+use crate::frontend::cli::terminal::interrupt::is_interrupted;
+use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
+use crate::search::sweep::{Batch, Outcome, run_seed, shares_state, source_in};
+use crate::simulator::Simulator;
+use std::num::NonZeroU64;
+use std::time::{Duration, Instant};
+
+/// The time before the first save, and the shortest time between two.
+const INTERVAL_MIN: Duration = Duration::from_secs(5);
+
+/// The file grows with the runs, so after a save we wait at least this many times as long as the save took.
+const PAUSE_IN_SAVES: u32 = 50;
+
+/// For tests: makes a sweep save after every so many runs, instead of by the clock.
+const RUNS_PER_SAVE: &str = "SEAWORTHY_RUNS_PER_SAVE";
+
+/// We never delete progress that took this long. Keeping shorter progress too would leave a file for each edit of the system.
+const WORTH_KEEPING: Duration = Duration::from_secs(10 * 60);
+
+/// Returns the runs that are counted so far, or why they cannot be stored.
+type Snapshot<'a> = &'a dyn Fn() -> Result<StoredRuns, String>;
+
+pub(crate) struct ProgressKeeper<'a> {
+    file: ProgressFile,
+    setup: Setup,
+    simulator: &'a Simulator,
+    tested: &'a TestedSystem,
+    batches: &'a [Batch],
+    /// Whether the command has `--resume`, which keeps the progress of a complete sweep too.
+    keeps_result: bool,
+    next_save: Instant,
+    runs_per_save: Option<NonZeroU64>,
+    /// Whether this process has locked the file and found the system's files.
+    is_prepared: bool,
+    content: Content,
+    has_warned: bool,
+    /// `None` until the last save.
+    ending: Option<Ending>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Ending {
+    /// The sweep needs no further run.
+    Complete,
+    /// A signal or `--for` has stopped the sweep.
+    Stopped,
+}
+
+/// What we know about the file.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Content {
+    /// Nothing that `--resume` could use, or we have not looked yet.
+    Nothing,
+    /// This many runs of an earlier sweep of the same system. They include all of ours, until we overtake them.
+    Ahead(u64),
+    /// This many runs of this sweep.
+    Own(u64),
+}
+
+impl<'a> ProgressKeeper<'a> {
+    pub(crate) fn new(
+        file: ProgressFile,
+        setup: Setup,
+        (simulator, tested): (&'a Simulator, &'a TestedSystem),
+        batches: &'a [Batch],
+        keeps_result: bool,
+    ) -> Self {
+        Self {
+            file,
+            setup,
+            simulator,
+            tested,
+            batches,
+            keeps_result,
+            next_save: Instant::now() + INTERVAL_MIN,
+            runs_per_save: std::env::var(RUNS_PER_SAVE).ok().and_then(|runs| runs.parse().ok()),
+            is_prepared: false,
+            content: Content::Nothing,
+            has_warned: false,
+            ending: None,
+        }
+    }
+
+    /// Returns the runs to continue from, unless the setup has changed since they were saved.
+    pub(crate) fn accept(&mut self, saved: SavedSweep) -> Result<StoredRuns, Error> {
+        self.refuse_changes(&self.setup.changes_since(&saved.setup, self.tested))?;
+        self.setup = saved.setup;
+        self.content = Content::Own(saved.runs.summary.runs());
+        Ok(saved.runs)
+    }
+
+    /// Checks that one of the accepted runs still repeats. That may start a survey, so the observation must have begun.
+    pub(crate) fn confirm(&self, runs: &StoredRuns) -> Result<(), Error> {
+        self.refuse_changes(runs.first_passed.as_ref().and_then(|run| self.change_in(run)).as_slice())?;
+        note(format_args!(
+            "resuming after {}, {} failed",
+            extent(runs.summary.runs(), runs.wall_time),
+            runs.failed
+        ));
+        Ok(())
+    }
+
+    fn refuse_changes(&self, changes: &[String]) -> Result<(), Error> {
+        if changes.is_empty() {
+            return Ok(());
+        }
+        Err(self
+            .file
+            .dead_end(&format!("the system has changed since it was saved\n  {}", changes.join("\n  "))))
+    }
+
+    /// The error for accepted runs that name a scenario which this sweep doesn't have.
+    pub(crate) fn misfit(&self) -> Error {
+        self.file.dead_end("its runs do not belong to this sweep")
+    }
+
+    /// Repeats one earlier run. That notices what no hash does, such as another environment or a file that we didn't find.
+    fn change_in(&self, PassedRun { argument, seed, fingerprint }: &PassedRun) -> Option<String> {
+        // The runs of such a system may differ in any case, and its executable has been compared.
+        let source = source_in(self.batches, argument).filter(|_| !shares_state(self.simulator))?;
+        let outcome =
+            run_seed(&source, *seed, None, &|scenario, seed| self.simulator.simulate(scenario, seed));
+        let is_same = matches!(&outcome, Outcome::Finished(report) if report.fingerprint == fingerprint.0 && !report.fails());
+        (!is_same && !is_interrupted()).then(|| {
+            format!(
+                "{argument} seed {seed} now gives another run. The cause may be a file that the system reads, its \
+                 environment, the processor, or another build of Seaworthy."
+            )
+        })
+    }
+
+    pub(crate) fn save_if_due(&mut self, runs: u64, snapshot: Snapshot<'_>) {
+        let is_due = match self.runs_per_save {
+            Some(runs_per_save) => runs % runs_per_save == 0,
+            None => self.next_save <= Instant::now(),
+        };
+        if is_due && self.ending.is_none() {
+            self.save(snapshot);
+        }
+    }
+
+    /// Only the first call counts. A complete sweep is saved too if it is a long one, because its report can take minutes.
+    pub(crate) fn save_last(&mut self, ending: Ending, snapshot: Snapshot<'_>) {
+        if self.ending.is_none() {
+            self.ending = Some(ending);
+            if ending == Ending::Stopped || self.keeps_result || self.is_prepared {
+                self.save(snapshot);
+            }
+        }
+    }
+
+    /// For a sweep that needs no run, because it is empty or was complete when it was saved.
+    pub(crate) fn note_nothing_left(&mut self, runs: u64) {
+        self.ending = Some(Ending::Complete);
+        if 0 < runs {
+            note("this sweep is already complete, so here is its result again");
+        }
+    }
+
+    /// Once the result is printed, says how to continue, or removes progress that nobody needs.
+    pub(crate) fn close(self) {
+        let advice = "to continue, repeat the command with --resume";
+        match (self.ending, self.content) {
+            (Some(Ending::Complete), Content::Own(_)) if !self.keeps_result && !is_interrupted() => {
+                // The user may want to continue a long sweep with a higher `--max-failures`.
+                if self.file.header().is_none_or(|header| header.wall_time < WORTH_KEEPING) {
+                    // A file that stays only takes up space.
+                    let _ = self.file.remove();
+                }
+            }
+            (Some(Ending::Stopped), Content::Own(runs)) => {
+                note(format_args!("saved the progress after {}; {advice}", counted(runs, "run")));
+            }
+            (Some(Ending::Stopped), Content::Ahead(runs)) => {
+                note(format_args!(
+                    "kept the progress of an earlier sweep, which made {}; {advice}",
+                    counted(runs, "run")
+                ));
+            }
+            _ => {}
+        }
+    }
+
+    /// A failure is reported once. We keep trying, because a full disk may get space again.
+    fn save(&mut self, snapshot: Snapshot<'_>) {
+        self.next_save = Instant::now() + INTERVAL_MIN;
+        if let Err(why) = self.try_to_save(snapshot)
+            && !std::mem::replace(&mut self.has_warned, true)
+        {
+            stderr_line!(
+                "{UNSURE}warning:{UNSURE:#} cannot save the progress for --resume in {}: {why}. The sweep goes on.",
+                self.file.name()
+            );
+        }
+    }
+
+    fn try_to_save(&mut self, snapshot: Snapshot<'_>) -> Result<(), String> {
+        let mut started = Instant::now();
+        let runs = snapshot()?;
+        let count = runs.summary.runs();
+        if count == 0 {
+            return Ok(());
+        }
+        if !self.is_prepared {
+            self.prepare(&runs)?;
+            started = Instant::now();
+        }
+        let mut written = Ok(());
+        if !matches!(self.content, Content::Ahead(earlier) if count < earlier) {
+            let saved = SavedSweep { setup: self.setup.clone(), runs };
+            written = self.file.write(&saved, self.ending == Some(Ending::Complete));
+            if written.is_ok() {
+                self.content = Content::Own(count);
+            }
+        }
+        self.next_save = Instant::now() + INTERVAL_MIN.max(started.elapsed() * PAUSE_IN_SAVES);
+        written.map_err(|error| error.to_string())
+    }
+
+    fn prepare(&mut self, own: &StoredRuns) -> Result<(), String> {
+        self.file.lock().map_err(|error| error.to_string())?;
+        if self.content == Content::Nothing {
+            self.protect_earlier_progress(own)?;
+        }
+        self.setup.files.complete(self.simulator, self.tested, self.batches);
+        self.is_prepared = true;
+        Ok(())
+    }
+
+    /// A user who forgets `--resume` must not lose hours of runs.
+    fn protect_earlier_progress(&mut self, own: &StoredRuns) -> Result<(), String> {
+        let fits = |saved: &SavedSweep| {
+            let firsts = saved.runs.first_passed.as_ref().zip(own.first_passed.as_ref());
+            firsts.is_none_or(|(theirs, ours)| theirs == ours)
+                && self.setup.changes_since(&saved.setup, self.tested).is_empty()
+        };
+        match (self.file.read(), self.file.header()) {
+            (Ok(None), _) => {}
+            (Ok(Some(saved)), _) if fits(&saved) => self.content = Content::Ahead(saved.runs.summary.runs()),
+            (_, Some(header)) if header.wall_time < WORTH_KEEPING => {
+                note(format_args!(
+                    "replacing earlier progress that this sweep cannot continue ({})",
+                    header.extent()
+                ));
+            }
+            _ => {
+                let new_name = self.file.set_aside().map_err(|error| error.to_string())?;
+                stderr_line!(
+                    "{UNSURE}warning:{UNSURE:#} moved earlier progress that this sweep cannot continue from {} to {new_name}",
+                    self.file.name()
+                );
+            }
+        }
+        Ok(())
+    }
+}
