@@ -1,6 +1,17 @@
 # A sweep as an Indexed Job, one shard per pod (Kubernetes 1.29 or later). When all pods have ended:
 #
 #   kubectl logs --selector job-name=seaworthy --tail=-1 | grep '^{' | seaworthy merge - --html sweep.html
+#
+# The volume keeps the failures and the progress of all shards. Delete its claim before you test another build.
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: seaworthy
+spec:
+  accessModes: [ReadWriteMany] # Needs a storage class that several nodes can mount.
+  resources:
+    requests: { storage: 10Gi }
+---
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -11,7 +22,7 @@ spec:
   parallelism: 16
   # A shard that finds a bug would find it again, and must not end the other shards.
   backoffLimitPerIndex: 0
-  # A pod that was evicted is started again.
+  # A pod that was evicted is started again, and resumes its shard.
   podFailurePolicy:
     rules:
       - action: Ignore
@@ -20,11 +31,18 @@ spec:
     spec:
       restartPolicy: Never
       automountServiceAccountToken: false
+      securityContext:
+        fsGroup: 65534 # The group of the image's user, who must be able to write to the volume.
+      volumes:
+        - name: out
+          persistentVolumeClaim: { claimName: seaworthy }
       containers:
         - name: sweep
           image: registry.example.com/seaworthy:0.1.7 # Your build of the Containerfile.
           # The log mixes both outputs, so --quiet keeps progress out of the result.
-          args: [sweep, --seeds=0..0, --swarm-seeds=10000, --shard=auto/16, --jobs=4, --format=json, --quiet]
+          args: [sweep, --seeds=0..0, --swarm-seeds=10000, --shard=auto/16, --jobs=4, --resume, --format=json, --quiet]
+          volumeMounts:
+            - { name: out, mountPath: /work/seaworthy.out }
           resources:
             requests: { cpu: 4, memory: 2Gi }
           securityContext:
