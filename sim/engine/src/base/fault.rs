@@ -31,10 +31,9 @@ macro_rules! conversions {
 }
 
 mod kinds;
-mod kind_facts;
 
-pub use kind_facts::CountedAs;
-pub(crate) use kind_facts::{MACHINE_REVISION, ProtocolNeeds, Scope, ServerNeeds};
+pub use kinds::facts::CountedAs;
+pub(crate) use kinds::facts::{MACHINE_REVISION, ProtocolNeeds, Scope, ServerNeeds};
 pub use kinds::{FAULT_KINDS, FaultKind};
 
 use schemars::JsonSchema;

@@ -211,7 +211,7 @@ generators! {
     WINDOWS {
         name: "windows",
         description: "Short random scenarios for a real server: a few faults in one window, such as a catch-up or a file operation.",
-        shares: Shares { surveyed: 45, cluster: 15, ..Shares::NONE },
+        shares: Shares { surveyed: 45, cluster: 20, ..Shares::NONE },
         applies_to: |_| true,
         write: short_runs::write_any_window,
     }
@@ -225,7 +225,7 @@ generators! {
     SITUATIONS {
         name: "situations",
         description: "Short random scenarios for a real cluster: each move in each situation, such as a kill during a transfer.",
-        shares: Shares { cluster: 35, ..Shares::NONE },
+        shares: Shares { cluster: 30, ..Shares::NONE },
         applies_to: |_| true,
         write: short_runs::write_situations,
     }

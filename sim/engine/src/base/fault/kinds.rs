@@ -1,10 +1,10 @@
 //! The table of fault kinds. Each row has the kind's name, its description for the manual, and its [`KindFacts`].
 
+pub(super) mod facts;
+
 use super::frozen;
-use super::kind_facts::{
-    CountedAs as C, KindFacts, MACHINE_REVISION, ProtocolNeeds as P, Scope, ServerNeeds as S,
-};
 use FaultKind as K;
+use facts::{CountedAs as C, KindFacts, MACHINE_REVISION, ProtocolNeeds as P, Scope, ServerNeeds as S};
 
 /// Declares both forms of [`FaultKind`] from its table. A row may leave out the columns that have their default.
 macro_rules! fault_kinds {

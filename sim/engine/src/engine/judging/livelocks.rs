@@ -22,6 +22,9 @@ const REPETITIONS_MIN: u64 = 20;
 const MANY_REPETITIONS: u64 = 200;
 const LONG_TIME: Span = Span::seconds(10);
 
+/// Work that was repeated this often, and faster than heartbeats, is not worth simulating at full speed.
+const RAGING_REPETITIONS: u64 = 500;
+
 /// The most pieces of work that a message names.
 const NAMED_MAX: usize = 3;
 
@@ -53,6 +56,18 @@ impl<R: Replica> Judge<R> {
             text(run, &mut [livelock].into_iter().chain(others))
         );
         Some(AtLimit::Livelock(violation(rule::NO_LIVELOCK, livelock, detail)))
+    }
+
+    /// Whether a livelock is going on that would take most of a sweep's time, if it ran until the time to recover is over.
+    pub(crate) fn has_raging_livelock(&self, run: &Situation<'_, R>) -> bool {
+        let is_raging = |work: &RepeatedWork| {
+            let is_fast = work.duration() * 10 < run.scenario.cluster.heartbeat_interval * work.count();
+            work.is_unusual
+                && RAGING_REPETITIONS <= work.fruitless_count()
+                && is_fast
+                && self.is_unexplained(run, work)
+        };
+        !run.declaration.unchecked.excuses(rule::NO_LIVELOCK) && self.work.repeated(run).iter().any(is_raging)
     }
 
     /// Adds to the violation of a stuck cluster what its nodes were doing instead of recovering.

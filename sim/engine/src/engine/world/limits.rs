@@ -10,6 +10,7 @@ use crate::engine::judging::AtLimit;
 use crate::engine::report::{AfterOverrun, Cutoff};
 use crate::engine::trace::{Record, whole_kind};
 use crate::interface::replica::Replica;
+use crate::scenarios::model::Distribution;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
@@ -20,6 +21,15 @@ pub(super) const LAST_STEPS: u64 = 1_000;
 const SAMPLE: usize = 1_000;
 const KINDS_MAX: usize = 3;
 
+const STEPS_BETWEEN_LOOKS: u64 = 1_000;
+
+/// The state of [`World::slow_down_livelock`].
+#[derive(Default)]
+pub(crate) struct LivelockBrake {
+    next_look: u64,
+    is_applied: bool,
+}
+
 impl<R: Replica> World<'_, R> {
     #[cold]
     pub(super) fn near_limit_of_steps(&mut self) -> Result<(), Stop> {
@@ -27,14 +37,40 @@ impl<R: Replica> World<'_, R> {
         if self.options.max_steps <= self.observers.steps { Err(Stop::Cutoff(Cutoff::Steps)) } else { Ok(()) }
     }
 
+    /// Makes the links as slow as healthy ones can be, if a livelock would otherwise take hundreds of thousands of steps. The checkers
+    /// then see the same stuck cluster at a fraction of the cost. Only Linux programs get this, because other runs keep their fingerprints.
+    pub(super) fn slow_down_livelock(&mut self) {
+        let steps = self.observers.steps;
+        let brake = &mut self.servers().livelock_brake;
+        if brake.is_applied || steps < brake.next_look {
+            return;
+        }
+        brake.next_look = steps + STEPS_BETWEEN_LOOKS;
+        let (judge, run) = self.judge();
+        if run.declaration.has_machine() && judge.has_raging_livelock(&run) {
+            self.servers().livelock_brake.is_applied = true;
+            self.network.set_latency(&Distribution::Constant(self.scenario.cluster.heartbeat_interval / 5));
+            self.observers.judge.note_change_of_links();
+            self.note(Record::LatencyChanged);
+            self.observers.trace.add_to_line(&", to save time in a livelock");
+        }
+    }
+
     /// Turns the early end of a server's run into a violation if the judge finds a livelock. Otherwise also returns what was repeated.
     pub(super) fn with_livelock(&mut self, stop: Stop) -> (Stop, Option<String>) {
-        let (Stop::Cutoff(cutoff @ (Cutoff::Steps | Cutoff::Pending)), Some(servers), false) =
-            (&stop, self.servers.as_ref(), self.is_interrupted)
-        else {
+        let Some(servers) = self.servers.as_ref().filter(|_| !self.is_interrupted) else {
             return (stop, None);
         };
-        let limit = servers.unsupported.clone().unwrap_or_else(|| cutoff.words().to_owned());
+        let limit = match &stop {
+            Stop::Cutoff(cutoff @ (Cutoff::Steps | Cutoff::Pending)) => {
+                servers.unsupported.clone().unwrap_or_else(|| cutoff.words().to_owned())
+            }
+            // At full speed, this run might have hit a limit.
+            Stop::Ended if servers.livelock_brake.is_applied => {
+                "Seaworthy had slowed the links to save time".to_owned()
+            }
+            _ => return (stop, None),
+        };
         let (judge, run) = self.judge();
         match judge.judge_limit(&run, &limit) {
             Some(AtLimit::Livelock(violation)) => {

@@ -110,6 +110,9 @@ impl<R: Replica> World<'_, R> {
 
     /// Continues with the recovery check, or ends the run, if all operations are answered and the nodes have converged.
     pub(super) fn check_settled(&mut self) -> Result<(), Stop> {
+        if Self::MAY_BE_SERVER && self.servers.is_some() {
+            self.slow_down_livelock();
+        }
         if Self::MAY_BE_SERVER
             && self.servers.is_some()
             && (self.makes_last_checks() || self.waits_for_server()?)

@@ -147,7 +147,7 @@ fn report(
     if arguments.html.is_some() || arguments.shard.is_some() {
         summary.note_tested_files(simulator, batches);
     }
-    summary.note_situation_table(simulator.system(), &batches);
+    summary.note_situation_table(simulator.system(), batches);
     summary.set_features(observation.finish());
     if arguments.test_defaults && exit == Exit::Ok {
         not_tested_output::note_for_test(simulator.system().name(), &summary);

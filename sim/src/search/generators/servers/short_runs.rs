@@ -95,13 +95,15 @@ pub(crate) fn has_window(system: &SystemDescription, window: &Window) -> bool {
 
 /// The window of this seed, and how many runs it has had before. The runs of each window are evenly spread.
 fn window_in_turn(run: &ServerRun<'_>) -> (&'static Window, u64) {
+    let is_cluster = run.system.is_file() && situations::is_cluster(run.system);
+    let weight = |window: &Window| if is_cluster { window.cluster_weight } else { window.weight };
     let windows = WINDOWS.iter().filter(|window| (window.needs)(run));
     let mut order =
-        Vec::from_iter(windows.flat_map(|window| (0..window.weight).map(move |number| (window, number))));
-    order.sort_shared_by_key(|(window, number)| (4 * number + 1) * 1_000 / window.weight);
+        Vec::from_iter(windows.flat_map(|window| (0..weight(window)).map(move |number| (window, number))));
+    order.sort_shared_by_key(|(window, number)| (4 * number + 1) * 1_000 / weight(window));
     let (passes, place) = (run.seed / order.len() as u64, run.seed % order.len() as u64);
     let (window, number) = order[place as usize];
-    (window, passes * window.weight + number)
+    (window, passes * weight(window) + number)
 }
 
 fn write(script: &mut Script<'_>, sizes: Sizes, faults: impl FnOnce(&mut ServerRun<'_>)) {

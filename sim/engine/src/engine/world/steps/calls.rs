@@ -32,6 +32,7 @@ use crate::engine::trace::{HostFaultEvent, TraceEvent, logged_text};
 use crate::engine::world::Phase;
 use crate::engine::world::faults::interrupted_exchanges::AwaitedExchange;
 use crate::engine::world::last_checks::LastChecks;
+use crate::engine::world::limits::LivelockBrake;
 use crate::engine::world::operators::command_after_faults::CommandAfterFaults;
 use crate::engine::world::operators::members::Members;
 use crate::engine::world::recording::known_values::KnownValues;
@@ -59,6 +60,7 @@ pub(crate) struct Servers<R: Replica> {
     pub(crate) members: Members,
     pub(crate) tests: Tests,
     pub(crate) last_checks: LastChecks,
+    pub(crate) livelock_brake: LivelockBrake,
     pub(crate) after_faults: CommandAfterFaults,
     /// The links between the hosts of clients and of nodes that are cut, in both directions.
     pub(crate) client_cuts: Vec<(Owner, HostId, HostId)>,
@@ -107,6 +109,7 @@ impl<R: Replica> ServersIfAny<R> {
                 after_faults: CommandAfterFaults::default(),
                 tests: Tests::of(scenario),
                 last_checks: LastChecks::default(),
+                livelock_brake: LivelockBrake::default(),
                 client_cuts: Vec::new(),
                 clogged: Vec::new(),
                 absent: Nodes::MAX,

@@ -19,6 +19,7 @@ use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Output, threads};
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::scenarios::Scenario;
+use crate::search::generators::SITUATIONS;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::{
     Batch, Branching, ExaminedRun, Failure, FailuresByCause, KnownExamples, KnownFile, Limits, NumberedRuns,
@@ -277,6 +278,10 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
         // The sweep has counted the parent of a branch that it has planned itself, but not that of one which the user has named.
         if let Some(point) = source.branch_point().filter(|_| matches!(planned.source, Cow::Owned(_))) {
             features.keep_after(Time::ZERO + point.at);
+        }
+        // A run that waits has no branches, so it must not use up the rare moments that other runs could branch from.
+        if source.is_of_generator(&SITUATIONS) {
+            features.after_fault.clear();
         }
         let may_be_cut_short = has_ended_a_run() || interrupt::is_terminated();
         Some(EndedRun {

@@ -30,6 +30,8 @@ pub(crate) struct ReadyCluster {
     pub(crate) ranking: Vec<u64>,
     /// Whether a node has said that it leads.
     pub(crate) has_leader: bool,
+    /// Whether every node that has clients answers them, rather than being a standby.
+    pub(crate) do_all_answer: bool,
     pub(crate) lacks_packets: bool,
     pub(crate) lacks_datagrams: bool,
     pub(crate) lacks_syncs: bool,

@@ -3,12 +3,14 @@
 use super::moves::{self, Move};
 use super::odds;
 use crate::base::time::Span;
-use crate::scenarios::model::{Action, NodeSituation, Wait};
+use crate::scenarios::model::{Action, Distribution, NodeSituation, Wait};
 use crate::scenarios::scalar::{Target, name_of_target, named_target};
+use crate::search::generators::language::draw::whole_micros;
 use crate::search::generators::servers::parts::load::Load;
 use crate::search::generators::servers::parts::load::Request::{self, Delete, Write, WriteNewKey};
 use crate::search::generators::servers::parts::outages::*;
 use crate::search::generators::servers::parts::{PeriodId, ServerRun};
+use seaworthy_core::types::NodeId;
 
 /// The final reads ask each node for each key, so only this many updates of a run can add one.
 const KEYS_MAX: u64 = 20;
@@ -20,6 +22,7 @@ pub(super) struct Episode<'r, 'a> {
     pub(super) run: &'r mut ServerRun<'a>,
     /// Roughly how long an update takes with this run's links and disks.
     pub(super) pace: Span,
+    latency: Distribution,
     /// The node that the episode is about.
     pub(super) node: Target,
     /// Another node, which stays connected. It is the leader at first, unless `node` is.
@@ -37,13 +40,19 @@ pub(super) struct Episode<'r, 'a> {
 }
 
 impl<'r, 'a> Episode<'r, 'a> {
-    pub(super) fn new(run: &'r mut ServerRun<'a>, pace: Span) -> Self {
+    /// Gives the links and the disks these speeds.
+    pub(super) fn new(run: &'r mut ServerRun<'a>, latency: Span, sync: Span) -> Self {
+        let up_to = |max: Span| Distribution::Uniform { min: whole_micros(max / 4), max };
+        if run.allows(&SLOW_DISK) {
+            run.act(Action::SlowDisk { node: Target::All, sync: up_to(sync) });
+        }
         let [node, other, third] =
             ["$node", "$other", "$third"].map(|name| named_target(name).expect("the name is valid"));
         run.node_with_own_clients = Some(node);
-        Self {
+        let mut episode = Self {
             run,
-            pace,
+            pace: (latency + sync) * 2 + Span::millis(1),
+            latency: up_to(latency),
             node,
             other,
             third,
@@ -53,7 +62,9 @@ impl<'r, 'a> Episode<'r, 'a> {
             has_lost_disk: false,
             has_had_long_outage: false,
             updates_made: 0,
-        }
+        };
+        episode.set_latency(up_to(latency));
+        episode
     }
 
     pub(super) fn write(&mut self, (situation, first): (NodeSituation, Move), is_last: bool) {
@@ -136,21 +147,33 @@ impl<'r, 'a> Episode<'r, 'a> {
 
     /// Waits until the node takes part again, and gives it a few requests.
     fn settle(&mut self) {
+        // A stuck node may exchange messages as fast as its links allow, which would cost far more than the rest of the run.
+        self.set_latency(Distribution::Constant(
+            self.run.slow_packet_time().min(self.run.scenario.cluster.heartbeat_interval / 10),
+        ));
         self.run.load(Load::reads(2).at(&[self.node]));
         let length = self.run.time_to_rejoin() + std::mem::take(&mut self.work_left);
         self.run.wait(length);
         self.update_and_wait(self.node, 2);
         self.end_faults_if_silent(self.node);
         self.end_faults_if_silent(self.other);
+        self.set_latency(self.latency.clone());
+    }
+
+    fn set_latency(&mut self, latency: Distribution) {
+        if self.run.allows(&SLOW_LINKS) {
+            self.run.act(Action::Latency(latency));
+        }
     }
 
     /// A node that doesn't answer may be stuck, and another fault could free it before any checker notices.
     fn end_faults_if_silent(&mut self, node: Target) {
-        // Some servers have standbys that never answer.
-        let do_all_answer = Span::ZERO < self.run.survey.calibration.recovery;
         self.run.wait(INSTANT);
         self.run.load(Load::reads(1).at(&[node]));
-        if !do_all_answer {
+        let roles = self.run.system.declaration.roles;
+        let has_clients =
+            |node: &Target| number_of(*node).is_some_and(|it| roles.has_clients_at(NodeId::new(it)));
+        if !self.run.survey.start.do_all_answer || !self.run.replicas().iter().all(has_clients) {
             return self.run.wait(self.pace * 4);
         }
         self.run.schedule.insist();

@@ -10,12 +10,10 @@ mod entries;
 mod episode;
 
 use super::parts::ServerRun;
-use super::parts::outages::{SLOW_DISK, SLOW_LINKS};
 use crate::base::time::Span;
 use crate::scenarios::SystemDescription;
-use crate::scenarios::model::{Action, Distribution, NodeSituation};
-use crate::scenarios::scalar::{Ppm, Target};
-use crate::search::generators::language::draw::whole_micros;
+use crate::scenarios::model::NodeSituation;
+use crate::scenarios::scalar::Ppm;
 use episode::Episode;
 use moves::Move;
 
@@ -57,10 +55,13 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
     let first = pair_in_turn(run, run.seed * 2, &situations, &moves);
     let second = pair_in_turn(run, run.seed * 2 + 1, &situations, &moves);
     choose_values(run, [first.0, second.0].into_iter().any(entries::needs_large_state));
-    let pace = choose_speeds(run);
+    // Even at the slowest speeds, a healthy cluster keeps its leader.
+    let slowest = (run.scenario.cluster.heartbeat_interval / 4).max(FASTEST);
+    let latency = run.span_of_any_magnitude(FASTEST, slowest);
+    let sync = run.span_of_any_magnitude(FASTEST, slowest);
     let has_second =
         !run.survey.calibration.starts_slowly() || run.draw.happens(odds::SECOND_EPISODE_IF_SLOW);
-    let mut episode = Episode::new(run, pace);
+    let mut episode = Episode::new(run, latency, sync);
     episode.write(first, !has_second);
     if has_second {
         episode.write(second, true);
@@ -99,19 +100,4 @@ fn choose_values(run: &mut ServerRun<'_>, needs_large_state: bool) {
         let bytes = run.draw.any_of(&[1_500, 9_000]);
         run.use_values_of(bytes);
     }
-}
-
-/// Gives the links and the disks any speed at which a healthy cluster keeps its leader. Returns roughly how long an update takes.
-fn choose_speeds(run: &mut ServerRun<'_>) -> Span {
-    let slowest = (run.scenario.cluster.heartbeat_interval / 4).max(FASTEST);
-    let up_to = |max: Span| Distribution::Uniform { min: whole_micros(max / 4), max };
-    let latency = run.span_of_any_magnitude(FASTEST, slowest);
-    let sync = run.span_of_any_magnitude(FASTEST, slowest);
-    if run.allows(&SLOW_LINKS) {
-        run.act(Action::Latency(up_to(latency)));
-    }
-    if run.allows(&SLOW_DISK) {
-        run.act(Action::SlowDisk { node: Target::All, sync: up_to(sync) });
-    }
-    (latency + sync) * 2 + Span::millis(1)
 }

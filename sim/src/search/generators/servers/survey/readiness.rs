@@ -103,6 +103,8 @@ fn cluster_at(run: &ServerRun<'_>, ready: Span, events: &[SurveyEvent]) -> Ready
     let updates = |node| {
         recent.iter().any(|it| it.node == node && it.kind == SurveyEventKind::Answer { is_update: true })
     };
+    let answers =
+        |node| so_far.iter().any(|it| it.node == node && matches!(it.kind, SurveyEventKind::Answer { .. }));
     let takes_all_updates = |node| node_ids(run).all(|other| updates(other) == (other == node));
     let weight = |node: &NodeId| Reverse((leads(*node), packets(*node, None), takes_all_updates(*node)));
     let leader = node_ids(run).min_by_key(weight).expect("a cluster has a node");
@@ -115,6 +117,9 @@ fn cluster_at(run: &ServerRun<'_>, ready: Span, events: &[SurveyEvent]) -> Ready
         shows_suite: events.iter().any(shows_suite),
         suite: None,
         has_leader: leads(leader),
+        do_all_answer: node_ids(run)
+            .filter(|node| run.system.declaration.roles.has_clients_at(*node))
+            .all(answers),
         lacks_packets: lacks(|kind| matches!(kind, SurveyEventKind::PacketTo(_))),
         lacks_datagrams: lacks(|kind| *kind == SurveyEventKind::SocketCall { is_datagram: true }),
         lacks_syncs: lacks(|kind| matches!(kind, SurveyEventKind::FilePoint(CrashPoint::BeforeSync, _))),

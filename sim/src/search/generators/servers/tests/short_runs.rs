@@ -159,7 +159,9 @@ fn the_first_runs_have_each_window_that_suits_the_system() {
     for sizes in [&[3][..], &[1], &[2], &[4, 5]] {
         let system = system_file(sizes);
         let made = BTreeSet::from_iter((0..45).filter_map(|seed| WINDOWS.window_of(seed, &system)));
-        assert_eq!(made, SINGLE_WINDOWS.iter().filter(|it| it.suits(&system)).map(|it| it.name).collect());
+        let is_due =
+            |it: &&Generator| it.suits(&system) && (sizes == [1] || 0 < it.window.unwrap().cluster_weight);
+        assert_eq!(made, SINGLE_WINDOWS.iter().filter(is_due).map(|it| it.name).collect());
         for generator in [WINDOWS, WALK] {
             let all = valid_scenarios(&generator, &system, 2 * generator.share(&system));
             assert_eq!(all.iter().filter(|scenario| scenario.shared_start.is_none()).count(), 2);
@@ -169,9 +171,11 @@ fn the_first_runs_have_each_window_that_suits_the_system() {
 
 #[test]
 fn the_manual_has_the_table_of_windows() {
-    let row =
-        |it: &Generator| format!("| `{}` | {} | {} |\n", it.name, it.window.unwrap().weight, it.description);
-    let head = "| window | weight | what happens |\n|---|---|---|\n";
+    let row = |it: &Generator| {
+        let Window { name, weight, cluster_weight, description, .. } = it.window.unwrap();
+        format!("| `{name}` | {weight} | {cluster_weight} | {description} |\n")
+    };
+    let head = "| window | weight | in a cluster | what happens |\n|---|---|---|---|\n";
     let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/generators.md");
     let page = std::fs::read_to_string(path).unwrap();
     let (before, rest) = page.split_once(head).unwrap();

@@ -39,5 +39,5 @@ fn only_a_cluster_with_clients_gives_runs_to_situations() {
     application.declaration.has_clients = false;
     let shares = [system_file(&[3]), system_file(&[1]), application]
         .map(|system| [WALK, WINDOWS, SITUATIONS].map(|generator| generator.share(&system)));
-    assert_eq!(shares, [[40, 15, 35], [45, 45, 0], [45, 45, 0]]);
+    assert_eq!(shares, [[40, 20, 30], [45, 45, 0], [45, 45, 0]]);
 }
