@@ -1,11 +1,11 @@
 //! Builds the world of a scenario.
 
-use super::expected_violation::StartOfRun;
 use super::operators::Operators;
 use super::operators::after_faults::RecoveryCheck;
 use super::operators::unwritten_changes::UnwrittenChanges;
 use super::recording::Observers;
 use super::setup::{config, founders, host};
+use super::start_of_run::StartOfRun;
 use super::steps::calls::ServersIfAny;
 use super::waits::Waits;
 use super::{Options, Phase, World};

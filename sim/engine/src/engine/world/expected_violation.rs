@@ -4,48 +4,19 @@
 //! without the checker that ended it. Checkers do not influence the events, so this is the same run, only longer. If the
 //! expected violation never comes, the result is that of the first run.
 
+use super::start_of_run::StartOfRun;
 use super::{Options, World};
-use crate::base::declaration::Declaration;
 use crate::base::property::{Property, PropertyExt};
-use crate::base::randomness::Randomness;
-use crate::checking::Visibility;
 use crate::engine::report::{RunReport, RunReportExt, Verdict};
-use crate::engine::specification::Specification;
-use crate::engine::trace::{Recording, RecordingLimit};
+use crate::engine::trace::Recording;
 use crate::engine::world::WorldExt;
 use crate::interface::replica::{Replica, ReplicaType};
-use crate::scenarios::model::{Expectation, Scenario};
+use crate::scenarios::model::Scenario;
 use seaworthy_core::Application;
 use std::any::Any;
 use std::borrow::Cow;
 
-/// What a run is repeated from.
-pub(super) struct StartOfRun<A: Application> {
-    declaration: Declaration,
-    specification: Specification<A>,
-    random: Randomness,
-    /// `None` if the checkers see all that the system shows.
-    pub(super) visibility: Option<Visibility>,
-    pub(super) limit: Option<RecordingLimit>,
-}
-
 impl<A: Application> StartOfRun<A> {
-    /// `None` if the scenario expects no violation.
-    pub(super) fn of(
-        scenario: &Scenario,
-        declaration: &Declaration,
-        specification: &Specification<A>,
-        random: &Randomness,
-    ) -> Option<Self> {
-        scenario.expect.iter().any(Expectation::is_violation).then(|| Self {
-            declaration: declaration.clone(),
-            specification: specification.clone(),
-            random: random.clone(),
-            visibility: None,
-            limit: None,
-        })
-    }
-
     /// The run that goes on after the violation in `first`; `None` if it does not end with an expected violation.
     pub(super) fn run_to_expected_violation<R: Replica<Application = A>>(
         mut self,
