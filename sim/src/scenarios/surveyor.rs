@@ -1,9 +1,9 @@
 //! Lets a generator observe a system before it writes a scenario.
 
 use super::Scenario;
+use super::model::NodeSituation;
 use super::survey_event::SurveyEvent;
 use crate::base::time::Time;
-use crate::engine::report::WaitCounts;
 use crate::interface::replica::MessageFacts;
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -22,7 +22,8 @@ pub(crate) struct SurveyRun {
     pub(crate) events: Vec<SurveyEvent>,
     /// The messages that the nodes of a protocol have sent. Empty for a server.
     pub(crate) messages: Vec<(Time, MessageFacts)>,
-    pub(crate) waits: WaitCounts,
+    /// The situation and the `next_move` of each wait that did not time out.
+    pub(crate) reached_pairs: Vec<(NodeSituation, String)>,
     /// Whether the run reached its end, rather than being cut short by a server crash or a limit.
     pub(crate) is_whole: bool,
 }

@@ -61,7 +61,11 @@ impl Simulator {
             SurveyEvent { at: it.at, node: it.caller, kind: SurveyEventKind::Exchange(Box::new(it)) }
         }));
         events.sort_shared_by_key(|event| event.at);
-        let waits = report.reached.internal().waits.clone();
-        SurveyRun { events, messages, waits, is_whole: scenario.duration <= report.virtual_time }
+        let mut reached_pairs = Vec::new();
+        for (situation, moves) in &report.reached.internal().waits.moves {
+            let reached = moves.iter().filter(|(_, tries)| 0 < tries.succeeded);
+            reached_pairs.extend(reached.map(|(label, _)| (*situation, label.clone())));
+        }
+        SurveyRun { events, messages, reached_pairs, is_whole: scenario.duration <= report.virtual_time }
     }
 }

@@ -32,10 +32,9 @@ pub(crate) fn triggers_of_transfers(start: &ServerRun<'_>) -> Vec<Trigger> {
         scenario.timeline.extend(timeline);
         scenario.duration = duration;
         scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(ready_time(start)));
-        let waits = surveyor.run(&scenario).waits;
-        let has_transfer = |trigger: &Trigger| {
-            0 < waits.of_pair(NodeSituation::ReceivingTransfer, &label(*trigger)).succeeded
-        };
+        let reached = surveyor.run(&scenario).reached_pairs;
+        let has_transfer =
+            |trigger: &Trigger| reached.contains(&(NodeSituation::ReceivingTransfer, label(*trigger)));
         candidates.iter().copied().filter(has_transfer).collect()
     })
 }
