@@ -72,7 +72,8 @@ impl Simulator {
             }
             Ok(report.reached.internal().suite_course.as_deref().cloned().unwrap_or_default())
         };
-        let without_faults = run(&scenario.clone().without_faults(&[Purpose::Load]), without_faults)?;
+        let with_same_times = scenario.with_waits_resolved(&failed.reached.internal().ended_waits);
+        let without_faults = run(&with_same_times.without_faults(&[Purpose::Load]), without_faults)?;
         // A suite that hangs has had ten minutes already.
         let has_hung = failed.evidence().rule.is_some();
         if has_hung || without_faults.failure_without_faults.is_some() {

@@ -6,7 +6,7 @@
 use super::needed_faults::has_passed;
 use crate::base::catch_panic::catch_panic;
 use crate::base::time::Time;
-use crate::engine::report::RunReport;
+use crate::engine::report::{ReachedExt, RunReport};
 use crate::engine::trace::{Recording, RecordingExt};
 use crate::output::explanation::{TOLD_INTERRUPTIONS_MAX, interruptions};
 use crate::scenarios::Scenario;
@@ -25,8 +25,10 @@ pub(super) fn needed_interruption(
     if failed.violation.is_none() || all.len() <= TOLD_INTERRUPTIONS_MAX {
         return None;
     }
+    // The interruptions are listed with the run's times, which are later than the timeline's if it waits.
+    let scenario = scenario.with_waits_resolved(&failed.reached.internal().ended_waits);
     let passing = all.partition_point(|interruption| {
-        let calmer = without_faults_from(interruption.at, scenario, &recording.internal().exchanges);
+        let calmer = without_faults_from(interruption.at, &scenario, &recording.internal().exchanges);
         catch_panic(|| simulator.execute(RunRequest::new(&calmer, failed.seed)).0)
             .is_ok_and(|report| has_passed(&report))
     });

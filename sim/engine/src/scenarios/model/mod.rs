@@ -23,11 +23,14 @@ mod operations;
 mod shared_start;
 mod setup;
 mod waits;
+mod ended_waits;
 
 pub use action_facts::{Lasting, Purpose};
 pub use actions::Action;
 pub use actions_and_faults::{Nemesis, Rule, RuleExt, TimelineEvent, Verdict};
 pub use disk_crash_point::{CRASH_POINTS, CrashPoint};
+pub use ended_waits::EndedWait;
+pub(crate) use ended_waits::NodeNames;
 pub use environment::{Clock, CpuOfNode, Cpus, Disk, Disks, Distribution, Link, Network};
 pub use exchange_fault::ExchangeFault;
 pub use expectations::{Expectation, ExpectationExt, Liveness, Predicate};
@@ -38,8 +41,7 @@ pub use scenario::Scenario;
 pub use setup::Setup;
 pub use shared_start::SharedStart;
 pub use start_fault::StartFault;
-pub(crate) use waits::NodeNames;
-pub use waits::{EndedWait, NodeSituation, Wait};
+pub use waits::{NodeSituation, Wait};
 
 use super::scalar::Ppm;
 pub use crate::base::fault::Fault;

@@ -1,11 +1,8 @@
-//! The situations that a timeline can wait for, and what its waits came to in one run.
+//! The situations that a timeline can wait for.
 
-use super::{Action, Scenario, TimelineEvent};
-use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
-use crate::scenarios::scalar::{Target, is_named, named_target};
+use crate::scenarios::scalar::{Target, named_target};
 use schemars::JsonSchema;
-use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
 
 /// A situation that a node can be in. A node is connected if it runs, and has working links to enough running nodes of its role
@@ -73,6 +70,7 @@ pub struct Wait {
     /// The situation to wait for.
     pub situation: NodeSituation,
     /// The nodes to watch. If several are in the situation, the first one in this list is chosen. The default is all nodes.
+    /// A role such as `"leader"` means the node that has it when the wait begins, and the same goes for `except`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub among: Vec<Target>,
     /// The nodes to ignore.
@@ -89,7 +87,7 @@ pub struct Wait {
     /// How long to wait before the timeline continues anyway.
     pub within: Span,
     /// Whether a timeout ends the faults and skips the rest of the timeline. Use this if later faults could free a stuck node
-    /// before the liveness checks notice it.
+    /// before the liveness checks notice it. Expectations are not skipped.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub or_end_faults: bool,
     /// A label for what the timeline does next. A sweep counts how often it reached each pair of a situation and a label.
@@ -114,73 +112,5 @@ impl Wait {
     /// The target that its `name` stands for.
     pub fn named(&self) -> Option<Target> {
         named_target(self.name.as_deref()?)
-    }
-}
-
-/// How one wait ended.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct EndedWait {
-    pub(crate) length: Span,
-    /// `None` if the situation never arose.
-    pub(crate) node: Option<NodeId>,
-}
-
-impl Scenario {
-    pub fn waits(&self) -> impl Iterator<Item = &Wait> {
-        self.timeline.iter().filter_map(|event| match &event.action {
-            Action::WaitUntil(wait) => Some(&**wait),
-            _ => None,
-        })
-    }
-
-    /// The same run with fixed times and numbered nodes, given how its waits `ended`. If the run stopped before the end of a wait,
-    /// the timeline stops there too.
-    #[must_use]
-    pub fn with_waits_resolved(&self, ended: &[EndedWait]) -> Self {
-        let mut events = self.timeline.clone();
-        events.sort_shared_by_key(|event| event.at);
-        let mut resolved = Self { timeline: Vec::new(), ..self.clone() };
-        let mut ended = ended.iter();
-        let mut names = NodeNames::default();
-        let mut delay = Span::ZERO;
-        for mut event in events {
-            event.at += delay;
-            let Action::WaitUntil(wait) = &event.action else {
-                for action in event.action.map_targets(&mut |target| Vec::from_iter(names.resolve(target))) {
-                    resolved.timeline.push(TimelineEvent { at: event.at, action });
-                }
-                continue;
-            };
-            let end = ended.next();
-            let length = end.map_or(wait.within, |end| end.length);
-            let later = resolved.expect.iter_mut().filter_map(|expectation| expectation.at.as_mut());
-            later.filter(|at| event.at <= **at).for_each(|at| *at += length);
-            delay += length;
-            let Some(end) = end else { break };
-            if wait.or_end_faults && end.node.is_none() {
-                return Self { duration: event.at + length, ..resolved };
-            }
-            names.note(wait, end.node);
-        }
-        resolved.duration += delay;
-        resolved
-    }
-}
-
-/// The node that each name stands for.
-#[derive(Default)]
-pub(crate) struct NodeNames(Vec<(Target, NodeId)>);
-
-impl NodeNames {
-    pub(crate) fn note(&mut self, wait: &Wait, chosen: Option<NodeId>) {
-        self.0.extend(wait.named().zip(chosen));
-    }
-
-    /// Replaces a name with its node, and leaves other targets alone. Returns `None` for a name without a node.
-    pub(crate) fn resolve(&self, target: Target) -> Option<Target> {
-        if !is_named(target) {
-            return Some(target);
-        }
-        self.0.iter().rfind(|(name, _)| *name == target).map(|(_, node)| Target::from(*node))
     }
 }
