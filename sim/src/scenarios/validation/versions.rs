@@ -3,7 +3,7 @@
 use super::Validator;
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
+use crate::scenarios::scalar::{Target, is_named};
 use std::collections::BTreeSet;
 
 impl Validator<'_> {
@@ -12,7 +12,7 @@ impl Validator<'_> {
         for (position, target) in scenario.old_nodes.iter().enumerate() {
             let path = root.index(position);
             match *target {
-                Target::Node(number) => {
+                Target::Node(number) if !is_named(*target) => {
                     self.node(&path, number);
                     self.once(&path, &mut seen, number);
                 }
@@ -65,6 +65,7 @@ mod tests {
             (true, &action("upgrade"), ["no node runs the old version", r#""old_nodes": "all""#]),
             (true, &action("downgrade"), ["downgrading to the old version", "`downgrades`"]),
             (true, r#""old_nodes": "leader""#, ["no node has this role", "E0205"]),
+            (true, r#""old_nodes": "$old""#, ["no node has this role", "E0205"]),
             (true, r#""old_nodes": [1, 4]"#, ["there is no node 4", "E0201"]),
             (false, r#""late_nodes": [1, 2, 3]"#, ["no node would be running", "E0216"]),
             (false, r#""late_nodes": [2, 2]"#, ["listed twice", "E0213"]),

@@ -89,9 +89,15 @@ fn a_cut_off_leader_takes_writes_and_falls_behind() {
 
 #[test]
 fn shrinking_replaces_waits_with_times_and_numbers() {
-    let actions = [(0, OLD_LEADER), (0, r#"{"isolate": "$old"}"#), (0, NEW_LEADER), (90, r#"{"heal": {}}"#)];
-    let workload = r#", "cluster": {"check_quorum": false}, "workload": {"sticky_readers": 2, "keys": 1, "think_time": "1ms"}"#;
-    let directory = with_timeline(&actions, &format!(r#"{workload}, "injected": ["read_unconfirmed"]"#));
+    let actions = [
+        (0, OLD_LEADER),
+        (20, r#"{"isolate": "$old"}"#),
+        (20, NEW_LEADER),
+        (30, r#"{"invoke": {"client": 10, "command": "SET a new", "node": "$new"}}"#),
+        (90, r#"{"invoke": {"client": 11, "command": "GET a", "node": "$old", "stay": true}}"#),
+    ];
+    let fields = r#", "cluster": {"check_quorum": false}, "injected": ["read_unconfirmed"]"#;
+    let directory = with_timeline(&actions, fields);
     directory.run("sweep x.json --max-failures 1").expect(1, "VIOLATION");
     directory
         .run(&format!("shrink {} --candidates 30 -o shrunk.json", directory.artifact().display()))
