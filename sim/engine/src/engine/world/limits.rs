@@ -49,7 +49,7 @@ impl<R: Replica> World<'_, R> {
         let (judge, run) = self.judge();
         if run.declaration.has_machine() && judge.has_raging_livelock(&run) {
             self.servers().livelock_brake.is_applied = true;
-            self.network.set_latency(&Distribution::Constant(self.scenario.cluster.heartbeat_interval / 5));
+            self.network.set_latency(&Distribution::Constant(self.scenario.cluster.heartbeat_interval / 20));
             self.observers.judge.note_change_of_links();
             self.note(Record::LatencyChanged);
             self.observers.trace.add_to_line(&", to save time in a livelock");
