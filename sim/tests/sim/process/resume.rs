@@ -101,6 +101,6 @@ fn stored_progress_is_found_and_read() {
     }
     directory
         .run("sweep walk --branch --coverage --runs 200 --resume")
-        .expect(2, "the system has changed since it was saved")
+        .expect(2, "the system or its inputs have changed")
         .expect(2, "missing files: ");
 }

@@ -71,6 +71,11 @@ pub(crate) fn sweep(
             "this sweep was started with --for and has no end, so --resume needs --for too".into(),
         ));
     }
+    if !budget.is_set && arguments.has_budget() && arguments.swarm_seeds.is_none() {
+        note(
+            "this sweep was started without --for, so --for adds no seeds; for a longer sweep, leave out --resume",
+        );
+    }
     let (planned_runs, scenarios_beyond_runs) = planned_runs(arguments, requested);
     let batches = planned_runs.batches(arguments.shard);
     if runs(&batches) == 0 {
@@ -82,7 +87,7 @@ pub(crate) fn sweep(
         }
     }
     length_notice::about_seeds(arguments).into_iter().for_each(note);
-    let setup = Setup::of(simulator, budget, planned_runs.to_plan(), &known);
+    let setup = Setup::of(simulator, tested, budget, planned_runs.to_plan(), &known);
     let mut keeper = ProgressKeeper::new(file, setup, (simulator, tested), &batches, arguments.resume);
     let stored = saved.map(|saved| keeper.accept(saved)).transpose()?;
     let of_all_shards = planned_runs.batches(None);

@@ -132,7 +132,10 @@ impl<'a> RunningSweep<'a> {
             if written.is_err() || counted.summary.stop_if_undecided() {
                 return ControlFlow::Break(());
             }
-            keeper.save_if_due(counted.summary.tally.runs, &|| stored(counted));
+            // A resumed sweep with no runs left would skip the check in a further process, so the last save waits for that.
+            if !counted.is_complete(arguments) {
+                keeper.save_if_due(counted.summary.tally.runs, &|| stored(counted));
+            }
             ControlFlow::Continue(())
         });
         if arguments.time_limit.is_some_and(|limit| started.elapsed() >= OVERRUN + limit.into()) {

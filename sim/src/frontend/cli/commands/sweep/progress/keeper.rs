@@ -114,9 +114,10 @@ impl<'a> ProgressKeeper<'a> {
         if changes.is_empty() {
             return Ok(());
         }
-        Err(self
-            .file
-            .dead_end(&format!("the system has changed since it was saved\n  {}", changes.join("\n  "))))
+        let list = changes.join("\n  ");
+        Err(self.file.dead_end(&format!(
+            "the system or its inputs have changed\n  {list}\nTo continue, undo these changes."
+        )))
     }
 
     /// The error for accepted runs that name a scenario which this sweep doesn't have.

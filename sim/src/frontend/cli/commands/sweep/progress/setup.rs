@@ -21,7 +21,7 @@ pub(crate) struct Setup {
     batches: Vec<PlannedBatch>,
     known_ids: BTreeSet<String>,
     images: BTreeSet<UsedImage>,
-    /// Empty until the first save, because finding the files takes a run.
+    /// Incomplete until the first save, because finding all the files takes a run.
     pub(super) files: FileHashes,
 }
 
@@ -42,6 +42,7 @@ impl Budget {
 impl Setup {
     pub(crate) fn of(
         simulator: &Simulator,
+        tested: &TestedSystem,
         budget: Budget,
         batches: Vec<PlannedBatch>,
         known: &KnownFile,
@@ -52,7 +53,7 @@ impl Setup {
             batches,
             known_ids: known.ids().cloned().collect(),
             images,
-            files: FileHashes::default(),
+            files: FileHashes::of_system_files(tested),
         }
     }
 

@@ -34,6 +34,15 @@ pub(super) struct FileChanges {
 }
 
 impl FileHashes {
+    /// The files that can be hashed before the first run, so that an edit during the sweep counts as a change. A command's files have
+    /// to wait until it has shown which of them it writes.
+    pub(super) fn of_system_files(tested: &TestedSystem) -> Self {
+        let system_files = tested.arguments.iter().filter(|argument| is_system_file(argument));
+        let mut hashes = Self::default();
+        hashes.add(system_files.flat_map(|argument| files_of_system_file(Path::new(argument))));
+        hashes
+    }
+
     /// Adds the system's files that aren't listed yet.
     pub(super) fn complete(&mut self, simulator: &Simulator, tested: &TestedSystem, batches: &[Batch]) {
         if tested.arguments.is_empty() && self.executable.is_none() {
@@ -49,6 +58,10 @@ impl FileHashes {
             };
             paths.extend(read.filter(|path| path.is_file() && path != LINKER_CACHE && !is_in_image(path)));
         }
+        self.add(paths);
+    }
+
+    fn add(&mut self, paths: impl IntoIterator<Item = PathBuf>) {
         for path in paths {
             let name = stored_name(&path);
             if !self.files.contains_key(&name) {
