@@ -68,7 +68,7 @@ fn a_replay_reports_the_first_difference_between_the_traces() {
     assert_eq!(result.code, 1);
     assert!(result.stdout.contains("same missed expectation, but in a different run"), "{}", result.stdout);
     let event = result.stdout.split("the traces first differ at event ").nth(1).unwrap();
-    let event = event.split(' ').next().unwrap().replace(',', "").parse::<u64>().unwrap();
+    let event = event.split(':').next().unwrap().replace(',', "").parse::<u64>().unwrap();
     assert!(event > 10, "the traces are equal up to the crash at 400 ms, not to event {event}");
 }
 

@@ -34,9 +34,11 @@ fn seconds(time: &Value) -> u64 {
 /// The end of the shared start. No fault is before it.
 fn ready_time(scenario: &Value) -> u64 {
     let ready = seconds(&scenario["shared_start"]["until"]);
-    let mut events = scenario["timeline"].as_array().unwrap().iter();
-    let first_fault = events.find(|event| event["do"]["invoke"].is_null()).unwrap();
-    assert!(ready <= seconds(&first_fault["at"]), "{first_fault}");
+    let events = scenario["timeline"].as_array().unwrap().iter();
+    let faults = events.filter(|event| event["do"]["invoke"].is_null()).map(|event| &event["at"]);
+    let rules = scenario["rules"].as_array().into_iter().flatten().map(|rule| &rule["after"]);
+    let first_fault = faults.chain(rules).map(seconds).min().unwrap();
+    assert!(ready <= first_fault, "{scenario}");
     ready
 }
 

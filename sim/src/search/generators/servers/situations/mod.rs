@@ -52,8 +52,9 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
     if moves.is_empty() {
         return;
     }
-    let first = pair_in_turn(run, run.seed * 2, &situations, &moves);
-    let second = pair_in_turn(run, run.seed * 2 + 1, &situations, &moves);
+    let turn = run.seed.wrapping_mul(2);
+    let first = pair_in_turn(run, turn, &situations, &moves);
+    let second = pair_in_turn(run, turn + 1, &situations, &moves);
     choose_values(run, [first.0, second.0].into_iter().any(entries::needs_large_state));
     // Even at the slowest speeds, a healthy cluster keeps its leader.
     let slowest = (run.scenario.cluster.heartbeat_interval / 4).max(FASTEST);

@@ -159,11 +159,9 @@ fn the_first_runs_have_each_window_that_suits_the_system() {
     for sizes in [&[3][..], &[1], &[2], &[4, 5]] {
         let system = system_file(sizes);
         let made = BTreeSet::from_iter((0..45).filter_map(|seed| WINDOWS.window_of(seed, &system)));
-        let is_due =
-            |it: &&Generator| it.suits(&system) && (sizes == [1] || 0 < it.window.unwrap().cluster_weight);
-        assert_eq!(made, SINGLE_WINDOWS.iter().filter(is_due).map(|it| it.name).collect());
+        assert_eq!(made, SINGLE_WINDOWS.iter().filter(|it| it.suits(&system)).map(|it| it.name).collect());
         for generator in [WINDOWS, WALK] {
-            let all = valid_scenarios(&generator, &system, 2 * generator.share(&system));
+            let all = valid_scenarios(&generator, &system, 2 * 45);
             assert_eq!(all.iter().filter(|scenario| scenario.shared_start.is_none()).count(), 2);
         }
     }

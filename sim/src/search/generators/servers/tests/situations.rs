@@ -2,16 +2,18 @@
 
 use super::short_runs::system_file;
 use crate::scenarios::model::{Action, Distribution};
+use crate::scenarios::surveyor::Surveyor;
 use crate::search::generators::servers::short_runs::situation_table;
 use crate::search::generators::{SITUATIONS, WALK, WINDOWS};
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 #[test]
 fn the_seeds_go_through_every_pair_with_valid_scenarios() {
     for sizes in [&[3][..], &[2], &[5]] {
         let system = system_file(sizes);
         let mut pairs = BTreeSet::new();
-        for scenario in (0..320).map(|seed| SITUATIONS.scenario(seed, &system)) {
+        for scenario in (0..320).chain([u64::MAX]).map(|seed| SITUATIONS.scenario(seed, &system)) {
             assert_eq!(system.validate_scenario(&scenario), Ok(()), "{scenario}");
             let lost_disks = scenario.timeline.iter().filter(|event| matches!(event.action, Action::Wipe(_)));
             assert!(lost_disks.count() <= 1, "{scenario}");
@@ -37,7 +39,10 @@ fn disks_are_as_fast_as_microseconds_and_as_slow_as_milliseconds() {
 fn only_a_cluster_with_clients_gives_runs_to_situations() {
     let mut application = system_file(&[3]);
     application.declaration.has_clients = false;
-    let shares = [system_file(&[3]), system_file(&[1]), application]
-        .map(|system| [WALK, WINDOWS, SITUATIONS].map(|generator| generator.share(&system)));
+    let shares = [system_file(&[3]), system_file(&[1]), application].map(|mut system| {
+        // Only a system file has these shares, and it always comes with a surveyor.
+        system.surveyor = Some(Arc::new(Surveyor::new(|_| unreachable!("the shares need no survey"))));
+        [WALK, WINDOWS, SITUATIONS].map(|generator| generator.share(&system))
+    });
     assert_eq!(shares, [[40, 20, 30], [45, 45, 0], [45, 45, 0]]);
 }
