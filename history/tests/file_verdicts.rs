@@ -223,7 +223,7 @@ fn a_violation_of_the_order_of_revisions_is_explained_with_them() {
             "1,invoke,write,1\n2,invoke,write,2\n1,ok,write,,2\n2,ok,write,,1\n1,invoke,read\n1,ok,read,2\n"
         ),
         "violation after 3 of 3: read 2 of process 1 is impossible: no order that follows the revisions gives \
-         this answer and those of write 1 (revision 2) of process 1 and write 2 (revision 1) of process 2"
+         this answer and the answers of write 1 (revision 2) of process 1 and write 2 (revision 1) of process 2"
     );
     let stale_read = explained("1,invoke,write,1\n1,ok,write,,1\n1,invoke,read\n1,ok,read,,2\n");
     assert!(stale_read.starts_with("violation") && !stale_read.contains("revision"), "{stale_read}");
@@ -325,7 +325,7 @@ fn write_skew_is_explained_by_its_cycle() {
 fn the_member_that_a_large_set_has_lost_is_named() {
     let additions =
         (1..=9).map(|member| format!("1,invoke,add,{member}\n1,ok,add,\n")).collect::<Vec<_>>().concat();
-    for (members, reason) in [("1 2 3 5 6 7 8 9", "it lacks 4,"), ("0 1 2 3 4 5 6 7 8 9", "it has 0,")] {
+    for (members, reason) in [("1 2 3 5 6 7 8 9", "it lacks 4,"), ("0 1 2 3 4 5 6 7 8 9", "it contains 0,")] {
         let verdict = verdict(&format!("{additions}1,invoke,read,\n1,ok,read,[{members}]\n"), usize::MAX);
         assert!(verdict.contains(reason), "{verdict}");
     }

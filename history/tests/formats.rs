@@ -245,21 +245,21 @@ fn a_mistake_is_reported_with_its_place_and_a_correction() {
           {:process 0, :type :invoke, :f «:raed», :value nil}
         1:20: unknown type of an event [a type is `invoke`, `ok`, `fail` (no effect) or `info` (outcome unknown); --outcome TYPE=WORD explains another word]
           {:process 0, :type «:begin», :f :read}
-        1:1: the field `type` is missing [an event has a `process`, a `type` and an operation `f`]
+        1:1: the field `type` is missing [an event needs a `process`, a `type` and an operation `f`]
           «{:process 0, :f :read}»
-        2:1: the field `process` is missing [an event has a `process`, a `type` and an operation `f`]
+        2:1: the field `process` is missing [an event needs a `process`, a `type` and an operation `f`]
           «{:type :invoke, :f :read}»
         3:13: this process has no open operation [write an `invoke` of this process before it; it can do only one operation at a time]
             {:process «1», :type :ok, :f :read, :value 1}
         1:11: this process has no open operation [write an `invoke` before it; if this is a whole operation, name its times with --column start=NAME and --column end=NAME or --column duration=NAME]
           {:process «0», :type :ok, :f :read, :value 1}
-        2:28: the process has started another operation [the end of an operation names the same operation as its start]
+        2:28: the process started a different operation [the end of an operation must name the same operation as its start]
           {:process 0, :type :ok, :f «:write», :value 1}
         1:45: a compare-and-set has two values [write the expected value and the new one, such as [1 2], or name their fields with --column expected=NAME and --column new=NAME]
           {:process 0, :type :invoke, :f :cas, :value «3»}
         1:32: the value is missing [write it after the operation]
           {:process 0, :type :invoke, :f «:write»}
-        1:32: this operation does not belong to the model [a register has `read`, `write`, `cas`, `append` and `delete`]
+        1:32: this operation does not belong to the model [a register supports `read`, `write`, `cas`, `append` and `delete`]
           {:process 0, :type :invoke, :f «:acquire»}
         1:50: a value is missing [write nil if there is none]
           {:process 0, :type :invoke, :f :read, :value [1 2«}»
@@ -267,7 +267,7 @@ fn a_mistake_is_reported_with_its_place_and_a_correction() {
           «{:process 0, :type :ok, :f :read}»
         2:2: this is not an event [write each event as a map, such as {:process 3, :type :invoke, :f :read}]
            «17»]
-        1:39: this is not a value [put texts in double quotes]
+        1:39: this is not a value [put strings in double quotes]
           {"process": 0, "type": "invoke", "f": «read»}
         1:23: the value of the field is missing [write a colon and the value after the name]
           {"process": 0, "type" «"invoke"», "f": "read"}
@@ -277,17 +277,17 @@ fn a_mistake_is_reported_with_its_place_and_a_correction() {
           {"process": 0, "type": "invoke", "f": "«\x"»}
         1:58: this is not a character [write \u and four hexadecimal digits]
           {"process": 0, "type": "invoke", "f": "write", "value": "«\ud800\u0020"»}
-        1:39: the line ends within a value [close its bracket or quote]
+        1:39: the line ends in the middle of a value [close its bracket or quote]
           INFO jepsen.util - 3 :invoke :write [1«»
         2:1: this line is not an operation [write a process, a type, an operation and a value, such as `3 :invoke :write 7`]
           «3» ok :read nil
         2:12: only some events have a time [write the time of all events, or order them by their lines with `--order lines`]
           1,ok,read,5«»
-        2:13: the operation ends before it starts [take all times from one clock that never goes back; --unit NAME=ms gives the unit of a field, and --column duration=NAME says that it has the time since the start]
+        2:13: the operation ends before it starts [take all times from one clock that never goes back; --unit NAME=ms gives the unit of a field, and --column duration=NAME says that the field holds the time since the start]
           1,ok,read,5,«11»
         1:16: this is not a time [write a number in any unit, or a time such as 2030-01-02T03:04:05.678Z; `--order lines` ignores times]
           1,invoke,read,,«noon»
-        1:19: a comma is missing here [write a quote in a text twice]
+        1:19: a comma is missing here [to put a quote inside quoted text, write it twice]
           1,invoke,write,"a"«b»
         1:1: this event does not end [close its bracket or quote]
           «1»,invoke,write,"a

@@ -127,7 +127,7 @@ impl Shortage {
             None => sentence!("it conflicts with {}, and nothing between them makes it possible", blocking),
             Some(enabling) => sentence!(
                 "it needs an operation like {} for each of {} like {}, but at most \
-                 {} can lie between them",
+                 {} can occur between them",
                 enabling,
                 needed,
                 blocking,

@@ -164,14 +164,14 @@ impl Explanation {
                 return sentence!("{}: {} ended before it began, but has a higher revision", answer, others);
             }
             return sentence!(
-                "{}: no order that follows the revisions gives this answer and those of {}",
+                "{}: no order that follows the revisions gives this answer and the answers of {}",
                 answer,
                 others
             );
         }
         if !ends_before(&self.contradicting, self.last) {
             return sentence!(
-                "{}: no order of the operations gives this answer and those of {}",
+                "{}: no order of the operations gives this answer and the answers of {}",
                 answer,
                 others
             );

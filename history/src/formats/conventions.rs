@@ -203,8 +203,11 @@ impl Conventions {
             && same_date(time, last).is_some()
         {
             let help = "write all times in one unit; `--order lines` ignores them";
-            let mistake =
-                Mistake::new(event.places.time, "this time has another unit than the one before it", help);
+            let mistake = Mistake::new(
+                event.places.time,
+                "this time uses a different unit than the one before it",
+                help,
+            );
             return Err(mistake.cut_if(time < last));
         }
         let time = event.time;

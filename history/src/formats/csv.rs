@@ -142,7 +142,9 @@ impl TableReader {
             return Ok(());
         };
         let help = match self.has_header {
-            true => "name each column in the header, and put a text with the separator in double quotes",
+            true => {
+                "name each column in the header, and put double quotes around text that contains the separator"
+            }
             false => "write a header that names the columns, such as `process,type,operation,key,value,time`",
         };
         Err(Mistake::new(cell.at as u32, "the row has more cells than there are columns", help))
@@ -305,7 +307,7 @@ impl CellReader {
             return Err(Mistake::new(
                 after as u32,
                 "a comma is missing here",
-                "write a quote in a text twice",
+                "to put a quote inside quoted text, write it twice",
             )
             .into());
         }

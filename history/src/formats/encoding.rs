@@ -98,7 +98,7 @@ fn take_utf_16(bytes: &mut Vec<u8>, unit: fn([u8; 2]) -> u16) -> io::Result<Vec<
     units.pop_if(|last| (0xd800..0xdc00).contains(last));
     bytes.drain(..2 * units.len());
     let text = String::from_utf16(&units)
-        .map_err(|_| invalid("the file starts as UTF-16, but does not go on so"))?;
+        .map_err(|_| invalid("the file starts as UTF-16, but the rest is not valid UTF-16"))?;
     Ok(text.into_bytes())
 }
 

@@ -164,7 +164,7 @@ impl Envelope {
         match self.first.replace(name.to_owned()) {
             Some(first) if first != name || self.shared().next().is_none() => {
                 let help = format!(
-                    "choose one, such as --column operations={}, or take all as one history with --column operations={}",
+                    "choose one, such as --column operations={}, or treat them all as one history with --column operations={}",
                     shell_quoted(&first),
                     shell_quoted("*")
                 );

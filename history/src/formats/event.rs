@@ -248,7 +248,7 @@ pub(super) fn parse_position(word: &str, at: u32) -> Result<Option<u64>, Mistake
     if matches!(word, "" | "nil" | "null") {
         return Ok(None);
     }
-    let help = "write a whole number from 0 on, or nothing";
+    let help = "write a whole number of 0 or more, or nothing";
     word.parse().map(Some).map_err(|_| Mistake::new(at, "this is not a revision or position", help))
 }
 

@@ -330,7 +330,7 @@ impl<R: Read> Source<R> {
                 Stop::Mistake(mistake) => *mistake,
                 Stop::Incomplete if is_last && rest.is_empty() => return Ok(None),
                 Stop::Incomplete if self.input.is_too_long() => {
-                    let help = "close its bracket or quote; of a large value, record only a hash";
+                    let help = "close its bracket or quote; for a large value, record only its hash";
                     let mistake = Mistake::new(start, "this event is longer than the limit of 32 MiB", help);
                     return Err(ReadError::Format(Box::new(self.input.error(mistake))));
                 }

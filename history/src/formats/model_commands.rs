@@ -50,7 +50,7 @@ impl Recorded for Register {
             _ => {
                 return Err(other_model(
                     event,
-                    "a register has `read`, `write`, `cas`, `append` and `delete`",
+                    "a register supports `read`, `write`, `cas`, `append` and `delete`",
                 ));
             }
         })
@@ -96,7 +96,7 @@ impl Recorded for Lock {
         match event.function {
             Function::Acquire => Ok(LockCommand::Acquire(Value::Nil)),
             Function::Release => Ok(LockCommand::Release(Value::Nil)),
-            _ => Err(other_model(event, "a lock has `acquire` and `release`")),
+            _ => Err(other_model(event, "a lock supports `acquire` and `release`")),
         }
     }
 
@@ -123,7 +123,7 @@ impl Recorded for Set {
             Function::Remove => SetCommand::Remove(value(event)?),
             Function::Contains => SetCommand::Contains(value(event)?),
             Function::Read => SetCommand::Read,
-            _ => return Err(other_model(event, "a set has `add`, `remove`, `contains` and `read`")),
+            _ => return Err(other_model(event, "a set supports `add`, `remove`, `contains` and `read`")),
         })
     }
 
@@ -176,7 +176,7 @@ impl Recorded for Hash {
                 let (field, value) = event.value.as_ref().and_then(Data::to_pair).ok_or_else(|| {
                     Mistake::new(
                         event.places.value,
-                        "`hset` has a field and a value",
+                        "`hset` needs a field and a value",
                         "write both, such as [f 1]",
                     )
                 })?;
@@ -185,7 +185,7 @@ impl Recorded for Hash {
             Function::HashDelete => HashCommand::Set(value(event)?, Value::Nil),
             Function::HashGet => HashCommand::Get(value(event)?),
             Function::HashGetAll => HashCommand::GetAll,
-            _ => return Err(other_model(event, "a hash has `hset`, `hget`, `hdel` and `hgetall`")),
+            _ => return Err(other_model(event, "a hash supports `hset`, `hget`, `hdel` and `hgetall`")),
         })
     }
 
@@ -214,7 +214,7 @@ impl Recorded for Queue {
         match event.function {
             Function::Enqueue => Ok(QueueCommand::Enqueue(value(event)?)),
             Function::Dequeue => Ok(QueueCommand::Dequeue),
-            _ => Err(other_model(event, "a queue has `enqueue` and `dequeue`")),
+            _ => Err(other_model(event, "a queue supports `enqueue` and `dequeue`")),
         }
     }
 
@@ -273,7 +273,7 @@ impl Recorded for Lists {
             Function::Transaction => accesses(event)?.into_iter().map(access).collect(),
             Function::Read => Ok(vec![ListAccess::Read(Value::Nil)]),
             Function::Append => Ok(vec![ListAccess::Append(Value::Nil, value(event)?)]),
-            _ => Err(other_model(event, "lists have `append`, `read`, and `txn` with these")),
+            _ => Err(other_model(event, "lists support `append`, `read`, and a `txn` made of these")),
         }
     }
 
@@ -295,7 +295,7 @@ impl Recorded for Lists {
             Some(Data::Nil) => Ok(Some(Vec::new())),
             Some(Data::List(elements)) => Ok(Some(elements.iter().map(Data::to_any_value).collect())),
             Some(_) => {
-                Err(Mistake::new(event.places.value, "a read has not returned a list", "write it as [1 2]"))
+                Err(Mistake::new(event.places.value, "this read did not return a list", "write it as [1 2]"))
             }
         };
         answers.map(|answers| answers.into_iter().map(elements).collect()).transpose()
@@ -320,7 +320,7 @@ impl Recorded for Counter {
         match event.function {
             Function::Add => Ok(CounterCommand::Add(number(event)?)),
             Function::Read => Ok(CounterCommand::Read),
-            _ => Err(other_model(event, "a counter has `add` and `read`")),
+            _ => Err(other_model(event, "a counter supports `add` and `read`")),
         }
     }
 
@@ -330,7 +330,7 @@ impl Recorded for Counter {
                 if !matches!(answer, Data::Nil | Data::Boolean(true)) && !answer.is(&(*added).into()) =>
             {
                 let help = "repeat the number that was added, or write nothing";
-                Err(Mistake::new(event.places.value, "an addition has no such answer", help))
+                Err(Mistake::new(event.places.value, "this is not a valid answer to an addition", help))
             }
             (CounterCommand::Add(_), Function::Add, _) => Ok(Some(None)),
             (CounterCommand::Read, Function::Read, None) => Err(missing_answer(event)),
@@ -355,7 +355,7 @@ fn accesses<'a>(event: &'a Event<'a>) -> Result<Vec<AccessParts<'a>>, Mistake> {
     };
     accesses.ok_or_else(|| {
         let help = "write a list of reads and writes, such as [[:r x nil] [:w y 2]], or of reads and appends";
-        Mistake::new(event.places.value, "such a transaction is not supported", help)
+        Mistake::new(event.places.value, "this kind of transaction is not supported", help)
     })
 }
 
@@ -377,7 +377,11 @@ fn transaction_answers<'a>(
     };
     if accesses.len() != reads.len() || !accesses.iter().zip(reads).all(is_same) {
         let help = "repeat all of them, with the values that were read";
-        return Err(Mistake::new(event.places.value, "the transaction had other reads and writes", help));
+        return Err(Mistake::new(
+            event.places.value,
+            "the transaction started with different reads and writes",
+            help,
+        ));
     }
     let answers = accesses.into_iter().filter(|(function, ..)| *function == Function::Read);
     Ok(Some(answers.map(|(.., answer)| known(answer, event)).collect()))
@@ -483,6 +487,6 @@ fn other_key(event: &Event<'_>) -> Mistake {
 }
 
 fn other_command(event: &Event<'_>) -> Mistake {
-    let help = "the end of an operation names the same operation as its start";
-    Mistake::new(event.places.function, "the process has started another operation", help)
+    let help = "the end of an operation must name the same operation as its start";
+    Mistake::new(event.places.function, "the process started a different operation", help)
 }

@@ -194,7 +194,7 @@ impl<'a> Notation<'a> {
         };
         if self.is_json && !is_value(word) {
             return Err(
-                Mistake::new(start as u32, "this is not a value", "put texts in double quotes").into()
+                Mistake::new(start as u32, "this is not a value", "put strings in double quotes").into()
             );
         }
         Ok(word)
@@ -213,7 +213,7 @@ impl<'a> Notation<'a> {
             None => return Err(Stop::Incomplete),
         }
         if self.at == start {
-            let help = "write a number, a text or a list";
+            let help = "write a number, a string or a list";
             return Err(Mistake::new(start as u32, "a value is missing here", help).into());
         }
         Ok(&self.text[start..self.at])
@@ -263,7 +263,7 @@ impl<'a> Notation<'a> {
     fn deeper(&mut self) -> Result<(), Stop> {
         if self.depth == DEPTH_MAX {
             let help = format!("at most {DEPTH_MAX} are allowed");
-            return Err(Mistake::new(self.at as u32, "too many lists inside each other", help).into());
+            return Err(Mistake::new(self.at as u32, "lists are nested too deeply", help).into());
         }
         self.depth += 1;
         Ok(())
@@ -390,11 +390,13 @@ fn unicode(rest: &[u8], at: u32) -> Result<(char, usize), Stop> {
 /// The mistake if a value does not end on its line.
 pub(super) fn on_one_line(stop: Stop, line: &str) -> Stop {
     match stop {
-        Stop::Incomplete => {
-            Mistake::new(line.len() as u32, "the line ends within a value", "close its bracket or quote")
-                .cut_if(true)
-                .into()
-        }
+        Stop::Incomplete => Mistake::new(
+            line.len() as u32,
+            "the line ends in the middle of a value",
+            "close its bracket or quote",
+        )
+        .cut_if(true)
+        .into(),
         mistake => mistake,
     }
 }

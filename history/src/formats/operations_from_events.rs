@@ -226,7 +226,7 @@ fn end<M: Interpreter>(
         && time < operation.call
     {
         let help = "take all times from one clock that never goes back; --unit NAME=ms gives the unit of a field, \
-                    and --column duration=NAME says that it has the time since the start";
+                    and --column duration=NAME says that the field holds the time since the start";
         let lacks_digits = time.checked_ilog10() < operation.call.checked_ilog10();
         let mistake = Mistake::new(event.places.time, "the operation ends before it starts", help);
         return Err(mistake.cut_if(lacks_digits));

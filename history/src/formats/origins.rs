@@ -209,10 +209,10 @@ impl Origins {
         };
         let sign = match self.gaps().into_iter().find(is_wide) {
             Some([(.., early), (.., late)]) => {
-                format!("{} starts long after {} has ended", late.name, early.name)
+                format!("{} starts long after {} ends", late.name, early.name)
             }
             None if 1 < files.len() && files.iter().all(|(first, ..)| *first == 0) => {
-                "each file starts at the time 0".to_owned()
+                "each file starts at time 0".to_owned()
             }
             None => return None,
         };

@@ -58,7 +58,7 @@ impl TimeUnit {
         if !self.has_fractions() {
             let room = u64::MAX.ilog10().saturating_sub(whole.max(1).ilog10() + 1);
             self.fraction_digits = room.clamp(1, FRACTION_DIGITS_MAX) as u8;
-            let help = "write a fraction from the first event on, or only whole numbers";
+            let help = "write fractions starting with the first event, or use only whole numbers";
             return Err(Mistake::new(at, "the times before this one have no fraction", help));
         }
         let digits = fraction.bytes().chain(std::iter::repeat(b'0')).take(self.fraction_digits.into());

@@ -150,7 +150,7 @@ impl Fields<'_> {
     }
 
     fn value(self, name: &str) -> Result<Value, Mistake> {
-        self.get(name, present_value, "a number, or a text that is not empty")
+        self.get(name, present_value, "a number, or a non-empty string")
     }
 
     fn get<T>(self, name: &str, read: impl Fn(&Data<'_>) -> Option<T>, right: &str) -> Result<T, Mistake> {

@@ -107,7 +107,7 @@ pub enum EventError {
     #[error("process {0} calls an operation, but its last one has not ended")]
     CallWhileOpen(u64),
     /// An operation ends, but its process has none.
-    #[error("an operation of process {0} ends, but the process has not called one")]
+    #[error("an operation of process {0} ends, but the process never called one")]
     EndWithoutCall(u64),
 }
 

@@ -91,7 +91,7 @@ impl<C, A> Recording<'_, C, A> {
                 has_operations
                     .then(|| format!("it has operations that are not judged without `--workload {name}`"))
             } else if passes && !checker.was_tested(workload) {
-                Some(format!("no answer has tested the workload `{name}`, so any system would pass"))
+                Some(format!("no answer tested the workload `{name}`, so any system would pass"))
             } else if passes && workload == Workload::Lock && self.times.is_none() {
                 Some(format!(
                     "without times that have a unit, as with `--unit {}`, a grant during a lease goes unnoticed",

@@ -185,8 +185,10 @@ impl<'a> ReadChecker<'a> {
         let mut met = BTreeSet::new();
         operations.retain(|transaction| met.insert(*transaction));
         if INVOLVED_MAX < operations.len() {
-            let reason =
-                format!("no order gives its answer and those of {} other transactions", operations.len() - 1);
+            let reason = format!(
+                "no order gives its answer and the answers of {} other transactions",
+                operations.len() - 1
+            );
             return Contradiction::new(operations, reason);
         }
         let mut reason = "it is T1, and no order of all writes gives the reads below.".to_owned();

@@ -61,7 +61,7 @@ impl Rules {
         };
         is_known
             .then_some(())
-            .ok_or_else(|| format!("{option:?} is no option of the named workloads: {known}"))
+            .ok_or_else(|| format!("{option:?} is not an option of the named workloads: {known}"))
     }
 
     /// Whether only the operations after a [`Settle`](crate::workloads::Command::Settle) can show that an update is lost.

@@ -96,7 +96,7 @@ impl Object for Counter {
         let read = self.doubt?.last_read;
         record.report(Rule::CounterLost, || {
             let miss = self.miss_text(record, read, record.call(read));
-            sentence!("{}. No later read has the whole sum, so an addition is lost", miss)
+            sentence!("{}. No later read returned the full sum, so an addition is lost", miss)
         });
         None
     }
@@ -189,7 +189,7 @@ impl Counter {
             self.is_wrong = true;
             record.report(Rule::CounterLost, || {
                 let miss = self.miss_text(record, read, record.settled_before(read));
-                sentence!("{}. The system has had its time to settle, so an addition is lost", miss)
+                sentence!("{}. The system had time to settle, so an addition is lost", miss)
             });
         }
         let is_behind = is_below(self, record.call(read));
@@ -227,13 +227,13 @@ impl Counter {
             };
             let cause = match (0..record.len()).rfind(is_suspect) {
                 Some(other) if record.is_refused(other) => {
-                    sentence!("The difference is that of {}, which was refused", record.name(other))
+                    sentence!("The difference matches {}, which was refused", record.name(other))
                 }
                 Some(other) => sentence!("An addition was applied twice, perhaps {}", record.name(other)),
-                None => sentence!("An addition was applied twice, or although it was refused"),
+                None => sentence!("An addition was applied twice, or was applied despite being refused"),
             };
             sentence!(
-                "{} returned {}, but all additions that can have taken effect give only {}. {}",
+                "{} returned {}, but all the additions that could have taken effect add up to only {}. {}",
                 record.name(read),
                 sum,
                 ceiling,

@@ -183,7 +183,7 @@ impl Lock {
         {
             record.report(Rule::LockTwoHolders, || {
                 sentence!(
-                    "{} has extended the lease of {}, although {} had got the lock since",
+                    "{} extended the lease of {}, although {} had since acquired the lock",
                     record.name(renewal),
                     record.name(grant.acquire),
                     record.name(successor)
@@ -196,8 +196,10 @@ impl Lock {
     /// An acquire or a renewal has succeeded, and says that no time is left.
     fn report_expired(&self, record: &Record, clock: &Clock, operation: usize) {
         record.report(Rule::LockExpired, || {
-            let expired =
-                sentence!("{} has succeeded with a lease that was over", record.name_with_answer(operation));
+            let expired = sentence!(
+                "{} succeeded with a lease that had already expired",
+                record.name_with_answer(operation)
+            );
             let mut others = self.grants.iter().filter(|(process, _)| **process != record.process(operation));
             match others.find(|(_, grant)| clock.error < clock.rest_of(grant.lease)) {
                 Some((_, holder)) => {
@@ -228,11 +230,11 @@ impl Lock {
         if called_at.is_none_or(|time| clock.proves(Rule::LockStuck, time.saturating_sub(self.free_at))) {
             record.report(Rule::LockStuck, || {
                 let why = match self.last_claim {
-                    Some(claim) => sentence!("no lease has begun since that of {}", record.name(claim)),
-                    None => sentence!("no operation has ever got the lock"),
+                    Some(claim) => sentence!("no lease had begun since the one from {}", record.name(claim)),
+                    None => sentence!("no operation had ever acquired the lock"),
                 };
                 sentence!(
-                    "{} was denied after the system had its time to settle, although {}",
+                    "{} was denied after the system had time to settle, although {}",
                     record.name(operation),
                     why
                 )
@@ -247,7 +249,7 @@ impl Lock {
         };
         if let Some(later) = later_use.filter(|later| record.end(*later) < record.call(operation)) {
             record.report(Rule::LockUnfenced, || {
-                let hint = ". The lock gives no fencing token, by which the resource could reject a holder that was paused past its lease";
+                let hint = ". The lock provides no fencing token that would let the resource reject a holder that was paused past its lease";
                 sentence!(
                     "{} was accepted with the lock from {}, although a later holder had already done {}{}",
                     record.name(operation),
@@ -291,13 +293,13 @@ impl Clock {
     fn lease_text(&self, record: &Record, lease: Lease) -> Sentence {
         if let Some((stated, now)) = lease.stated.zip(self.now) {
             return sentence!(
-                "{} had got that answer at most {} ms earlier, and its holder had not released the lock",
+                "{} had received that answer at most {} ms earlier, and its holder had not released the lock",
                 record.name_with_answer(lease.operation),
                 now.saturating_sub(stated.at).as_millis() + 1
             );
         }
         sentence!(
-            "{} had got a lease of {} ms, at most {} ms earlier, and its holder had not released it",
+            "{} had been granted a lease of {} ms at most {} ms earlier, and its holder had not released it",
             record.name(lease.operation),
             lease.length.as_millis(),
             self.age_of(lease).unwrap_or_default().as_millis() + 1
@@ -308,7 +310,7 @@ impl Clock {
 fn report_token(record: &Record, (acquire, token): (usize, u64), (earlier, highest): (usize, u64)) {
     record.report(Rule::LockTokenOrder, || {
         sentence!(
-            "{} got the token {}, although {} had got {} before{}",
+            "{} got the token {}, although {} had already received {}{}",
             record.name(acquire),
             token,
             record.name(earlier),

@@ -206,7 +206,9 @@ impl Log {
             if !record.promises.repeated_log_deliveries {
                 record.report(Rule::LogRepeated, || match other == delivery {
                     true => sentence!("{} after position {}", got(), last),
-                    false => sentence!("{} after {} had got position {}", got(), record.name(other), last),
+                    false => {
+                        sentence!("{} after {} had received position {}", got(), record.name(other), last)
+                    }
                 });
             }
             if subscription.from <= position {
@@ -295,7 +297,7 @@ impl Log {
             record.report_about(Rule::LogLost, &entry.value, || {
                 let known = self.entry_text(record, position);
                 sentence!(
-                    "{}, but {}. The position was given away again, so that entry is lost",
+                    "{}, but {}. The position was assigned again, so that entry is lost",
                     shows(),
                     known
                 )
@@ -361,7 +363,7 @@ impl Log {
         if let Some((lowest, delivery)) = self.trimmed.filter(is_earlier) {
             record.report_about(Rule::LogLost, value, || {
                 sentence!(
-                    "{} got position {}, although {} was told before that the log is trimmed below position {}",
+                    "{} got position {}, although {} had already been told that the log is trimmed below position {}",
                     record.name(append),
                     position,
                     record.name(delivery),
@@ -400,7 +402,7 @@ impl Log {
         let silence = || {
             let (name, known) = (record.name(receive), self.entry_text(record, position));
             sentence!(
-                "{} got nothing from position {} on, although {}, and the system has had its time to settle",
+                "{} got nothing from position {} on, although {}, and the system had time to settle",
                 name,
                 next,
                 known

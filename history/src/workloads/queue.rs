@@ -233,10 +233,10 @@ impl Queue {
                 (1, _) if unconfirmed.is_some() => "The message was not delivered again".to_owned(),
                 (1, _) => "The message is lost".to_owned(),
                 (_, 0) => format!("{copies} messages are lost"),
-                _ => format!("{copies} messages are missing, and takes without an answer explain only {swallowed}"),
+                _ => format!("{copies} messages are missing, and unanswered takes explain only {swallowed}"),
             };
             sentence!(
-                "{} found no message after the system had its time to settle, although {} was acknowledged, and {}. {}",
+                "{} found no message after the system had time to settle, although {} was acknowledged, and {}. {}",
                 record.name(take),
                 record.name(*put),
                 fate,
@@ -284,7 +284,7 @@ impl Message {
                         )
                     }
                     puts => sentence!(
-                        "{}, although {} {}, and all its {} copies are used",
+                        "{}, although {} {}, and all {} of its copies are accounted for",
                         got(),
                         removal,
                         verb,

@@ -133,7 +133,7 @@ impl Object for Register {
             return record.anomaly_about(Self::ORDER, missed.value(record), || {
                 let miss = miss_text(record, first_read, missed);
                 sentence!(
-                    "{}. A later update hides whether the answer was stale or the update was lost",
+                    "{}. Because of a later update, it is unclear whether the answer was stale or the update was lost",
                     miss
                 )
             });
@@ -271,7 +271,7 @@ impl Register {
         let Some(missed) = self.missed(record, read, record.call(read)) else { return false };
         if let Some(lost) = self.missed(record, read, record.settled_before(read)) {
             self.has_lost = true;
-            report_loss(record, read, lost, "The system has had its time to settle");
+            report_loss(record, read, lost, "The system had time to settle");
         }
         if !Self::allows_stale_reads(record) {
             let same = self.doubt.as_ref().filter(|doubt| doubt.missed.update == missed.update);
@@ -294,7 +294,7 @@ impl Register {
             self.has_lost = true;
             record.report(Rule::RegisterDiverged, || {
                 sentence!(
-                    "{}, but {}. The system has had its time to settle, so its copies differ",
+                    "{}, but {}. The system had time to settle, so its copies differ",
                     seen_text(record, read),
                     seen_text(record, other)
                 )
@@ -460,7 +460,7 @@ fn report_stale(record: &Record, read: usize, missed: Effect, other: usize) {
 
 fn report_loss(record: &Record, read: usize, missed: Effect, proof: &str) {
     let (rule, harm) = match written(record, missed.update) {
-        Some(Value::Nil) => (Rule::RegisterResurrected, "the value came back after its delete"),
+        Some(Value::Nil) => (Rule::RegisterResurrected, "the value came back after it was deleted"),
         _ => (Rule::RegisterLost, "the write is lost"),
     };
     record.report_about(rule, missed.value(record), || {

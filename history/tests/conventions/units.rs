@@ -75,7 +75,7 @@ fn a_unit_that_changes_far_into_a_file_is_a_mistake() {
             + &format!("1,invoke,read,,{time}\n1,ok,read,,{time}\n").repeat(501)
     };
     assert_error("--unit time_us=us", &(part("time_ms", 1) + &part("time_us", 2)));
-    assert_error("another unit", &(part("time", 1_700_000_000) + &part("time", 1_700_000_001_000)));
+    assert_error("a different unit", &(part("time", 1_700_000_000) + &part("time", 1_700_000_001_000)));
 }
 
 /// Writes of `a` and `b` and a read as events with these times, as a table, JSON and EDN.

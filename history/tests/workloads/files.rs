@@ -144,7 +144,7 @@ fn a_pass_that_says_little_has_a_warning() {
         checked(lines(&EACH_COMMAND[10..16], false), Rules::new([Workload::Log, Workload::Counter])).unwrap();
     insta::assert_snapshot!(summary(&report), @r"
         ok
-        no answer has tested the workload `counter`, so any system would pass
+        no answer tested the workload `counter`, so any system would pass
         without a `settle` and a read after it, a loss at the end of the workload `log` goes unnoticed
         it has operations that are not judged without `--workload queue`
     ");
@@ -276,5 +276,5 @@ fn an_option_applies_to_the_named_workloads_that_have_it() {
         "transactions, strict_serializable; log, trims; queue, repeated_deliveries"
     );
     let error = Rules::new([Workload::Counter]).allow("trims").unwrap_err();
-    assert_eq!(error, "\"trims\" is no option of the named workloads: they have counter.stale_reads");
+    assert_eq!(error, "\"trims\" is not an option of the named workloads: they have counter.stale_reads");
 }

@@ -154,7 +154,7 @@ impl RecordReader {
             Mistake::new(part.at, format!("the unit of {name:?} {problem}"), help)
         };
         if !clock.converts {
-            return Err(mistake("differs from that of the first times"));
+            return Err(mistake("differs from the unit of the first times"));
         }
         if let Some(time) = date.or(span) {
             let has_whole_seconds = date.is_some() && !part.data.word().contains(['.', ',']);

@@ -345,7 +345,7 @@ impl RecordReader {
                 Err(Mistake::new(record.at(name), "the operation is a number", help))
             }
             (_, None) if self.format != Format::Csv || self.has_operations == Some(true) => {
-                let help = "name the field that has the operation with --column operation=NAME, and explain its words \
+                let help = "name the field that holds the operation with --column operation=NAME, and explain its words \
                             with --operation, such as read=fetch";
                 Err(Mistake::new(record.start, "the field `f` is missing", help))
             }
@@ -373,7 +373,7 @@ impl RecordReader {
             }
             _ => "the field `type` is",
         };
-        let mut help = "an event has a `process`, a `type` and an operation `f`".to_owned();
+        let mut help = "an event needs a `process`, a `type` and an operation `f`".to_owned();
         let ignored: Vec<_> = self.names.ignored().map(|field| format!("{:?}", field.name)).collect();
         if !ignored.is_empty() {
             let ignored = ignored.join(", ");

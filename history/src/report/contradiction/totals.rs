@@ -18,11 +18,13 @@ pub(in crate::report) fn in_counter(
     Some(match decide_counter(start, operations)?.err()? {
         Refutation::Bounds { read, least, most } => Contradiction::new(
             [read],
-            format!("the additions that it must and may have seen give at least {least} and at most {most}"),
+            format!(
+                "given the additions that it must or may have seen, the sum is at least {least} and at most {most}"
+            ),
         ),
         Refutation::Decrease { read, earlier } => Contradiction::new(
             [read, earlier],
-            "a read of a higher sum ended before it began, and nothing is subtracted".to_owned(),
+            "a read that returned a higher sum ended before it began, and nothing is subtracted".to_owned(),
         ),
         Refutation::Window(mut window) => {
             let last = window
@@ -30,7 +32,7 @@ pub(in crate::report) fn in_counter(
                 .rposition(|number| *operations[*number as usize].command == CounterCommand::Read)?;
             window.swap(0, last);
             let reason = "it is within the bounds that Jepsen checks, but no order of the additions around it gives this \
-                          answer and those of the reads before it";
+                          answer and the answers of the reads before it";
             Contradiction::new(window, reason.to_owned())
         }
     })
@@ -73,7 +75,7 @@ pub(in crate::report) fn in_set(
             members.iter().find(|member| first_calls.get(member).is_none_or(|call| operation.end < *call))
         {
             let reason = format!(
-                "it has {}, which no operation added before its end, or only one that failed",
+                "it contains {}, which no operation added before this read ended, or only one that failed",
                 shown(extra)
             );
             return Some(Contradiction::new([number], reason));

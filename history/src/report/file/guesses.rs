@@ -145,7 +145,7 @@ impl<'a> Guesses<'a> {
                 let denies_writes =
                     |other: &Doubt| matches!(other, Doubt::Word { field: same, .. } if same == field);
                 if self.is_linearizable && !self.pass.observed.doubts.iter().any(denies_writes) {
-                    let convention = format!("a read whose {field:?} is false has failed");
+                    let convention = format!("a read whose {field:?} is false counts as failed");
                     self.add(convention, column(Role::Found, field), column(Role::Outcome, field));
                 }
             }
@@ -162,8 +162,7 @@ impl<'a> Guesses<'a> {
             }
             Doubt::FailedCas if self.is_linearizable => {
                 let convention = Convention::FailedCasComparedNothing;
-                self.add_convention("a cas without success has compared nothing", convention).is_one_way =
-                    true;
+                self.add_convention("a failed cas did not compare anything", convention).is_one_way = true;
             }
             Doubt::Units([(start, coarse), (end, fine)]) if self.is_linearizable && start != end => {
                 let convention = format!("{start:?} and {end:?} have the same unit");
@@ -241,7 +240,7 @@ impl<'a> Guesses<'a> {
             Workload::Counter => "counters start at 0",
             Workload::Standard(StandardModel::Register | StandardModel::Transactions) => match initial {
                 Value::Nil => "registers start without a value",
-                _ => "registers start with the empty text",
+                _ => "registers start as the empty string",
             },
             _ => return,
         };
@@ -281,13 +280,13 @@ impl<'a> Guesses<'a> {
         {
             let convention = match is_unknown {
                 true => "a read of nil counts as one whose answer is not known",
-                false => "a read of nil has found no value",
+                false => "a read of nil found no value",
             };
             self.add(convention, Choice::IsNilUnknown(!is_unknown), Choice::IsNilUnknown(is_unknown))
                 .is_one_way = true;
         }
         if observed.has_digit_texts && !reading.are_digits_text && !self.pass.survey.has_appends {
-            self.add_convention("a text of digits counts as that number", Convention::DigitsAreNumbers);
+            self.add_convention("a string of digits counts as that number", Convention::DigitsAreNumbers);
         }
         if observed.has_spaces && !reading.keeps_spaces {
             self.add_convention("spaces around a cell are left out", Convention::SpacesAreTrimmed);

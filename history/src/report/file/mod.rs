@@ -309,7 +309,7 @@ fn signs_of_misreading(pass: &Pass, options: &FileOptions) -> Option<String> {
     for doubt in pass.observed.doubts.iter().filter(|_| !pass.observed.is_of_jepsen) {
         if let Doubt::NoTime(field) = doubt {
             return Some(format!(
-                "the field {field:?} has something else than times, so the lines order the events; correct it, or say \
+                "the field {field:?} contains values that are not times, so events are ordered by line; correct it, or pass \
                  `--order lines`"
             ));
         }
@@ -331,7 +331,7 @@ fn unchecked_fields(pass: &Pass) -> impl Iterator<Item = String> {
     let doubts = pass.observed.doubts.iter().filter(|_| pass.is_linearizable() == Some(true));
     doubts.filter_map(|doubt| match doubt {
         Doubt::Unchecked { field, function } => Some(format!(
-            "the field {field:?} of a {} is not checked; if it tells the value before it, record a `cas`",
+            "the field {field:?} of a {} is not checked; if it holds the previous value, record a `cas`",
             Function::NAMES[*function as usize][0]
         )),
         _ => None,

@@ -105,7 +105,7 @@ impl List {
             self.last_read = Some((reader, values.len()));
         }
         if let Some(lost) = self.missed(record, values.len(), record.settled_before(reader)) {
-            self.report_loss(record, reader, lost, "The system has had its time to settle");
+            self.report_loss(record, reader, lost, "The system had time to settle");
         }
         let missed = self.missed(record, values.len(), record.call(reader));
         let stale = self.update_doubt(record, reader, values.len(), missed);
