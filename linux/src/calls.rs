@@ -68,7 +68,7 @@ macro_rules! entry {
 table! {
     // Descriptors
     open(path, flags, mode) => older::open,
-    #[partly("`O_TMPFILE` on the disk, pseudo-terminals", "The call fails, as on a Linux without it.")]
+    #[partly("`O_TMPFILE` on the disk, pseudo-terminals", "The call fails, as it would on a kernel without it.")]
     openat(at, path, flags, mode) => opening::openat,
     creat(path, mode) => older::creat,
     memfd_create(name, flags) => opening::memfd_create,
@@ -80,7 +80,7 @@ table! {
     dup2(fd, new_fd) => opening::dup2,
     dup3(fd, new_fd, flags) => opening::dup3,
     #[partly("leases, `F_NOTIFY`", "The run ends undecided.")]
-    #[partly("seals", "The call fails, as on a Linux without it.")]
+    #[partly("seals", "The call fails, as it would on a kernel without it.")]
     fcntl(fd, command, argument) => control::fcntl,
     #[partly("`SIOCOUTQ`", "It counts only the bytes beyond the 128 KiB that a peer buffers. `SO_LINGER` waits for the same bytes.")]
     ioctl(fd, command, argument) => control::ioctl,
@@ -112,7 +112,7 @@ table! {
     // Sizes and syncs
     truncate(path, size) => space::truncate,
     ftruncate(fd, size) => space::ftruncate,
-    #[partly("collapsing or inserting a range", "The call fails, as on a Linux without it.")]
+    #[partly("collapsing or inserting a range", "The call fails, as it would on a kernel without it.")]
     fallocate(fd, mode, offset, length) => space::fallocate,
     fsync(fd) => space::fsync,
     fdatasync(fd) => space::fdatasync,
@@ -137,7 +137,7 @@ table! {
     unlinkat(at, path, flags) => names::unlinkat,
     rename(path, new_path) => older::rename,
     renameat(at, path, new_at, new_path) => older::renameat,
-    #[partly("`RENAME_EXCHANGE`", "The call fails, as on a Linux without it.")]
+    #[partly("`RENAME_EXCHANGE`", "The call fails, as it would on a kernel without it.")]
     renameat2(at, path, new_at, new_path, flags) => names::renameat2,
     readlink(path, buffer, count) => older::readlink,
     readlinkat(at, path, buffer, count) => names::readlinkat,
@@ -175,7 +175,7 @@ table! {
     listxattr(path) => extended_attributes::list,
     llistxattr(path) => extended_attributes::list_of_link,
     flistxattr(fd) => extended_attributes::list_of_open,
-    #[partly("extended attributes, access control lists", "The call fails, as on a Linux without it.")]
+    #[partly("extended attributes, access control lists", "The call fails, as it would on a kernel without it.")]
     setxattr(path, name) => extended_attributes::set,
     lsetxattr(path, name) => extended_attributes::set,
     fsetxattr(fd, name) => extended_attributes::set,
@@ -221,10 +221,10 @@ table! {
     #[partly("`SO_RCVLOWAT`", "It is at most 64 KiB.")]
     #[partly("multicast", "The run ends undecided.")]
     setsockopt(fd, level, name, value, length) => option_calls::setsockopt,
-    #[partly("`TCP_INFO`", "It has the state, the size of a segment and a congestion window of 10. Times and counters are 0.")]
+    #[partly("`TCP_INFO`", "It reports the state, the segment size and a congestion window of 10. Times and counters are 0.")]
     getsockopt(fd, level, name, value, length) => option_calls::getsockopt,
     #[partly("multicast, broadcast, urgent data", "The run ends undecided.")]
-    #[partly("TCP Fast Open", "The call fails, as on a Linux without it.")]
+    #[partly("TCP Fast Open", "The call fails, as it would on a kernel without it.")]
     sendto(fd, buffer, count, flags, address, length) => message_calls::sendto,
     sendmsg(fd, message, flags) => message_calls::sendmsg,
     sendmmsg(fd, messages, count, flags) => message_calls::sendmmsg,
@@ -347,7 +347,7 @@ table! {
     alarm(seconds) => timers::alarm,
     getitimer(kind, old) => timers::getitimer,
     setitimer(kind, new, old) => timers::setitimer,
-    #[partly("a timer of CPU time", "It counts system calls, readings of the clock and spin loops, but no computing. Each reading counts as 1 ms.")]
+    #[partly("a timer of CPU time", "It counts system calls, clock reads and spin loops, but not computation. Each read counts as 1 ms.")]
     timer_create(clock, event, id) => timers::timer_create,
     timer_settime(id, flags, new, old) => timers::timer_settime,
     timer_gettime(id, old) => timers::timer_gettime,

@@ -54,7 +54,7 @@ fn dependencies(folder: &Path) -> io::Result<Vec<String>> {
 pub(crate) fn describe_code(DescribeCode { path, program, result, folder }: &DescribeCode) -> io::Result<()> {
     let bytes = FileView::of(File::open(path)?.as_fd())?;
     let code = Code::parse(&bytes).filter(|_| id_of(&bytes) == *program);
-    let code = code.ok_or_else(|| io::Error::other("its file has changed during the sweep"))?;
+    let code = code.ok_or_else(|| io::Error::other("its file changed during the sweep"))?;
     let described = code.describe(path, &dependencies(folder)?);
     fs::write(result, serde_json::to_vec(&described)?).map_err(|error| {
         io::Error::other(format!("cannot write its description: {error}. Set TMPDIR to another folder"))

@@ -45,7 +45,7 @@ pub(super) fn kind_of(file: &MappedFile) -> Option<ProgramKind> {
     if name == "busybox" || is_of_system && SHELLS.contains(&&*name) {
         return None;
     } else if !file.is_input {
-        return Some(ProgramKind::Unmarked("a command has written its file during the run".into()));
+        return Some(ProgramKind::Unmarked("a command wrote to its file during the run".into()));
     }
     let program = search_cache::remembered(file, &[], || {
         let bytes = FileView::of(file.real.as_fd()).ok()?;
