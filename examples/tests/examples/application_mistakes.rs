@@ -24,7 +24,10 @@ impl Application for BankWithHashMap {
 #[test]
 fn the_order_of_a_hash_map_in_an_answer() {
     let found = Sweep::<Raft<BankWithHashMap>>::swarm().assert_violates(Property::DeterministicApplication);
-    assert!(found.detail.contains("only the order differs, as that of a HashMap"), "{found}");
+    assert!(
+        found.detail.contains("only the order differs, as it does when iterating over a HashMap"),
+        "{found}"
+    );
 }
 
 /// Begins a lease by the clock of the node.
@@ -74,7 +77,7 @@ impl Application for LocksWithSkippedField {
 fn a_field_that_is_missing_in_the_snapshot() {
     let sweep = Sweep::<Raft<LocksWithSkippedField>>::swarm;
     let found = sweep().assert_violates(Property::CompleteEncoding);
-    assert!(found.detail.contains("a field is missing in the snapshot"), "{found}");
+    assert!(found.detail.contains("a field is missing from the snapshot"), "{found}");
     sweep().seeds(0..100).without(Property::CompleteEncoding).assert_violates(Property::ReplicasAgree);
 }
 

@@ -131,12 +131,12 @@ impl Declaration {
             return Err(InvalidField::new("unsupported_faults", message));
         }
         if design.server.is_none() && design.cluster_sizes.iter().max() == Some(&1) {
-            let message = "one of `cluster_sizes` must be above 1, unless the system is a server";
+            let message = "`cluster_sizes` must include a size above 1, unless the system is a server";
             return Err(InvalidField::new("cluster_sizes", message));
         }
         if design.server.is_none() && FIXED_NODES_MAX + 1 < self.roles.min_nodes() {
             let message =
-                format!("the roles with a fixed number may have at most {FIXED_NODES_MAX} nodes together");
+                format!("roles with a fixed count can have at most {FIXED_NODES_MAX} nodes in total");
             return Err(InvalidField::new("roles", message));
         }
         let capabilities = &mut self.capabilities;
@@ -144,7 +144,7 @@ impl Declaration {
         capabilities.min_voters = design.cluster_sizes.iter().copied().min().unwrap_or(least);
         if capabilities.min_voters < least {
             let message =
-                format!("`cluster_sizes` must be at least {least}, as `min_voters` or the roles demand");
+                format!("`cluster_sizes` must be at least {least}, as `min_voters` or the roles require");
             return Err(InvalidField::new("cluster_sizes", message));
         }
         if !design.always_on.iter().all(|feature| capabilities.has(*feature)) {
@@ -157,7 +157,7 @@ impl Declaration {
                 .try_for_each(Workload::validate)
                 .map_err(InvalidField::named("workloads"))?;
             if !server.workloads.is_empty() && (self.converges || !self.has_clients) {
-                let message = "`workloads` need clients, and do not go with `convergence`";
+                let message = "`workloads` need clients, and cannot be combined with `convergence`";
                 return Err(InvalidField::new("workloads", message));
             }
             if server.changes_members && !self.roles.0.is_empty() {
@@ -166,7 +166,7 @@ impl Declaration {
             let is_allowed = |feature: &Feature| *feature == Feature::MinorityDown;
             if capabilities.shows_raft_state() || !capabilities.features.iter().all(is_allowed) {
                 let message =
-                    "a server shows no state of a Raft, and can have only the feature `minority_down`";
+                    "a server does not expose Raft state, and supports only the feature `minority_down`";
                 return Err(InvalidField::new("features", message));
             }
             capabilities.shows = Shows::Answers;

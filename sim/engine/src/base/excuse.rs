@@ -40,41 +40,42 @@ macro_rules! excuses {
     };
 }
 
-const CALM_TIME: &str = "Leave ten to twenty election timeouts without it, or sweep random scenarios too.";
+const CALM_TIME: &str =
+    "Leave a quiet period of ten to twenty election timeouts, or sweep random scenarios too.";
 const ADD_WORKLOAD: &str = "Add a `workload` to the scenario, or sweep random scenarios too.";
 
 excuses! {
     NotApplicable = "not for this kind of system",
-        "This kind of system has nothing that the check is about.", "Nothing needs to change.";
+        "The check does not apply to this kind of system.", "Nothing needs to change.";
     ShortRun = "too short a run",
-        "The run has ended before a system that stands still would have been noticed.",
+        "The run ended too soon to detect a system that has stopped making progress.",
         "Give the scenario a longer `duration`.";
     NoOccasion = "nothing to judge",
-        "Nothing has happened that the check is about, such as a restart, a snapshot or an assertion that is reached.",
+        "Nothing happened that the check applies to, such as a restart, a snapshot or reaching an assertion.",
         "Run more seeds, or write a scenario in which it happens.";
     Settings = "ruled out by the scenario's settings",
-        "The scenario rules the check out, for example with `liveness.check`, or by lacking `recovery_check`.",
+        "The scenario disables the check, for example with `liveness.check`, or by leaving out `recovery_check`.",
         "Change that setting, or sweep random scenarios too.";
     NoWorkload = "the scenario has no workload",
-        "All clients are those of the timeline. They give up, so they do not show that a cluster has stopped answering.",
+        "The only clients are the ones in the timeline. They give up, so they do not show that a cluster has stopped answering.",
         ADD_WORKLOAD;
     FrequentFaults = "too little time between faults",
-        "No time between two faults was long enough to demand progress.",
+        "No gap between two faults was long enough to require progress.",
         "Make the faults rarer, or give the scenario a longer `duration`.";
     LeaderChanges = "no steady leader",
-        "No leader has lasted long enough to demand progress.",
+        "No leader lasted long enough to require progress.",
         "Let the leader work undisturbed for ten to twenty election timeouts.";
     MembershipChange = "a membership change",
-        "The members have changed too often to demand progress.", CALM_TIME;
+        "The membership changed too often to require progress.", CALM_TIME;
     NoQuorum = "no working quorum",
-        "Too many nodes were down, cut off or without their disks to demand progress.",
+        "Too many nodes were down, cut off or without their disks to require progress.",
         "Let the faults spare a majority of the nodes.";
     LostDisk = "a lost disk",
-        "A node that the check relies on has lost its disk.", "Also run scenarios that don't wipe or damage disks.";
+        "A node that the check relies on lost its disk.", "Also run scenarios that don't wipe or damage disks.";
     HostDown = "a node down or paused",
         "A node that the check relies on was down or paused for at least a fifth of the run.", CALM_TIME;
     FaultPoint = "a fault point that keeps firing",
-        "A fault point has disturbed a node for at least a fifth of the run.", CALM_TIME;
+        "A fault point disturbed a node for at least a fifth of the run.", CALM_TIME;
     SlowHost = "a slow host or disk",
         "A host or its disk was slow for at least a fifth of the run.", CALM_TIME;
     CutLink = "a cut link",
@@ -84,54 +85,54 @@ excuses! {
     LostMessages = "lost messages",
         "Messages were lost for at least a fifth of the run.", CALM_TIME;
     DiskFault = "a server exited after a disk fault",
-        "A server may exit when its disk fails, so its exit was no violation.",
+        "A server may exit when its disk fails, so its exit was not a violation.",
         "Also run scenarios without disk faults.";
     OpenRequest = "an operator's request never finished",
-        "A change of the members has never ended.", "Replay the run with --trace to see what the change waits for.";
+        "A membership change never finished.", "Replay the run with --trace to see what the change waits for.";
     NoClients = "no client sent a request",
-        "No client has sent a request.", ADD_WORKLOAD;
+        "No client sent a request.", ADD_WORKLOAD;
     NoAnswer = "no client got an answer",
-        "Clients have sent requests, and each has failed or stayed unanswered.",
+        "Clients sent requests, but all of them failed or went unanswered.",
         "Run a scenario without faults, and use --trace to see where its requests end.";
     NotShown = "the system does not show what the check needs",
-        "The simulator cannot see what the check needs, such as the single requests to a server.",
-        "For `leader_stability`, a process declares `persisted` or `blocking_sync`. Otherwise nothing needs to change.";
+        "The simulator cannot see what the check needs, such as the individual requests to a server.",
+        "For `leader_stability`, a process must declare `persisted` or `blocking_sync`. Otherwise nothing needs to change.";
     NoFollowers = "the leader shows no `followers`",
-        "The leader does not tell the simulator the match and next index of its followers.",
+        "The leader does not report the match and next index of its followers.",
         "Add `followers` to the state that the leader reports.";
     Undecided = "the run is undecided",
-        "The run has reached a limit first.", "Replay the run to see which limit that is.";
+        "The run reached a limit first.", "Replay the run to see which limit it reached.";
     NeedsLiveness = "needs `liveness.answers`, which is off",
         "The check relies on the rule `liveness.answers`, which is switched off.", "Switch that rule on.";
     BrokenRule = "needs a rule that is broken and switched off",
-        "The check relies on a rule that is switched off, and that the run has broken.",
+        "The check relies on a rule that is switched off, and the run broke that rule.",
         "Switch the rule on, and fix its violation.";
     SwitchedOff = "switched off",
-        "The system or the user has switched the check off.",
+        "The system or the user switched the check off.",
         "Switch it on: see --without, --harms-only and what the system declares as unchecked.";
     Supervised = "a supervised server exited",
-        "The server declares `supervised`, so its exit was no violation.",
+        "The server declares `supervised`, so its exit was not a violation.",
         "Replay a run with --trace to see why it exits.";
     NoReadBack = "not read back",
-        "An acknowledged update was not read at the end, so its loss would not have shown.",
+        "An acknowledged update was not read at the end, so its loss would have gone unnoticed.",
         "Set `read_back` in the scenario. If it is set, use --trace to see why the last reads end early.";
     UnknownTake = "a take without an answer",
         "A message is missing, and a take whose outcome is unknown may have swallowed it.",
-        "If the client certainly gives the message back after an error, let it refuse the take.";
+        "If the client always gives the message back after an error, have it report the take as refused.";
     Standby = "a node that does not serve without faults",
-        "A node has not answered at the end, and not every node answers that request in a run without faults.",
+        "A node did not answer at the end, but some nodes do not answer that request even without faults.",
         "If every node is meant to serve, run `process check` to see why one does not.";
     AwaitsOperator = "a node may await its operator",
-        "A node has not answered at the end, and its disk has failed, been full or been damaged.",
+        "A node did not answer at the end, but its disk had failed, filled up or been damaged.",
         "Also run scenarios without disk faults.";
     Damage = "a damaged disk that the cluster cannot spare",
-        "The server declares `detects_damage`, so it may stop answering, and lack updates that the damage has destroyed.",
+        "The server declares `detects_damage`, so it may stop answering, and may lose updates that the damage destroyed.",
         "Also run scenarios without `corrupt_disk`.";
     WrongClock = "a wrong clock",
-        "A lease has ended too early or too late, by no more than the clocks of the nodes were wrong.",
+        "A lease ended too early or too late, but by no more than the error in the nodes' clocks.",
         "Also run scenarios without clock faults.";
     LastUpdatesLost = "a power loss destroyed the last updates",
-        "Acknowledged updates are missing. The server declares `power_loss_keeps_prefix`, and a prefix has remained.",
+        "Acknowledged updates are missing, but the server declares `power_loss_keeps_prefix`, and a prefix survived.",
         "Also run scenarios without power losses.";
 }
 

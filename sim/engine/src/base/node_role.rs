@@ -166,17 +166,18 @@ impl NodeRoles {
         let Some((last, others)) = self.0.split_last() else { return Ok(()) };
         for (position, NodeRole { name, .. }) in self.0.iter().enumerate() {
             if !is_well_formed(name) {
-                return Err(format!("the name of a role has 1 to {NAME_MAX} letters, digits, `_` and `-`"));
+                return Err(format!(
+                    "a role name must consist of 1 to {NAME_MAX} letters, digits, `_` and `-`"
+                ));
             }
             if RESERVED.contains(name) || self.0[..position].iter().any(|earlier| earlier.name == *name) {
                 return Err(format!("a role cannot be named `{name}`: that name stands for other nodes"));
             }
         }
         if last.count.is_some() || others.iter().any(|role| role.count.unwrap_or(0) == 0) {
-            Err("the last role is that of all remaining nodes, and each other role has a number above 0"
-                .into())
+            Err("the last role takes all remaining nodes, and every other role needs a count above 0".into())
         } else if MAX_NODES < self.min_nodes() {
-            Err(format!("the roles may have at most {MAX_NODES} nodes together"))
+            Err(format!("the roles can have at most {MAX_NODES} nodes in total"))
         } else if !self.0.iter().any(|role| role.has_clients) {
             Err("no role has clients".into())
         } else if !self.0.iter().any(|role| role.has_state) {

@@ -209,7 +209,8 @@ impl<A: Application> CommandText for Specification<A> {
 
     fn help(&self) -> String {
         if self.has_store_commands {
-            return "write a command as at the prompt: `SET k v`, `GET k`, `HSET h f v`".into();
+            return "write a command as you would at the store's prompt: `SET k v`, `GET k`, `HSET h f v`"
+                .into();
         }
         format!(
             "write a command of the application, such as {}",

@@ -141,7 +141,7 @@ fn action_needs(system: &Declaration, action: &Action) -> Option<Need> {
         Action::ChangeMembership { learn, node, .. }
             if system.server.is_some() && (!learn.is_empty() || node.is_some()) =>
         {
-            Some(Need::Other("`learn` and `node` in a change of the members".into()))
+            Some(Need::Other("`learn` and `node` in a membership change".into()))
         }
         Action::InterruptStart { fault, .. } => fault_needs(system, fault.kind()),
         Action::InterruptExchange { fault, .. } => fault_needs(system, fault.kind()),
@@ -158,7 +158,7 @@ fn nemesis_needs(system: &Declaration, fault: Fault) -> Option<Need> {
     let is_blind = system.server.is_some() && kinds.contains(&FaultKind::ChangeMembership);
     let needs = kinds.iter().find_map(|kind| fault_needs(system, *kind));
     needs.or_else(|| {
-        is_blind.then(|| Need::Other("changes of the members by a nemesis, but only on the timeline".into()))
+        is_blind.then(|| Need::Other("membership changes by a nemesis, only ones in the timeline".into()))
     })
 }
 
@@ -166,7 +166,7 @@ fn rule_needs(system: &Declaration, rule: &Rule) -> Option<Need> {
     let raft_kind = rule.kind.filter(|kind| !matches!(kind, MessageKind::Other(_)));
     if let Some(kind) = raft_kind.filter(|_| !system.capabilities.shows_raft_state()) {
         return Some(Need::Other(format!(
-            "Raft's message {kind}; one of its own is written {{ \"other\": \"{kind}\" }}"
+            "Raft's message {kind}; for one of its own messages, write {{ \"other\": \"{kind}\" }}"
         )));
     }
     let holds_links = matches!(rule, Rule { kind: None, term: None, with_entries: None, nth: None, .. });

@@ -106,7 +106,7 @@ pub fn span_in_any_spelling(text: &str) -> Option<Span> {
 
 fn parse_duration(text: &str) -> Result<Span, String> {
     const RIGHT: &str =
-        "a duration is a number and a unit, as in \"150ms\" or \"2.5s\" (ns, us, ms, s, min, h)";
+        "write a duration as a number and a unit, such as \"150ms\" or \"2.5s\" (ns, us, ms, s, min, h)";
     let split = text.find(|c: char| !c.is_ascii_digit() && c != '.').ok_or(RIGHT)?;
     let (number, unit) = text.split_at(split);
     let unit: u64 = match unit {
@@ -127,10 +127,10 @@ fn parse_duration(text: &str) -> Result<Span, String> {
     let part: u64 = part.parse().map_err(|_| RIGHT)?;
     let (unit, scale) = (u128::from(unit), u128::from(scale));
     if u128::from(part) * unit % scale != 0 {
-        return Err("a duration is a whole number of nanoseconds".into());
+        return Err("a duration must be a whole number of nanoseconds".into());
     }
     let nanos = u128::from(whole) * unit + u128::from(part) * unit / scale;
-    u64::try_from(nanos).map(Span).map_err(|_| "a duration is at most about 584 years".into())
+    u64::try_from(nanos).map(Span).map_err(|_| "a duration can be at most about 584 years".into())
 }
 
 impl Serialize for Span {

@@ -175,19 +175,19 @@ pub const ADVICE_ON_MARKS: [(&str, &str, &str); 3] = [
     (
         CERTIFICATE_OUT_OF_DATE,
         "date",
-        "A program has logged that a certificate has expired, or is not valid yet. A host does not have today's \
-         date: it is 2030-07-23 there, unless the key `date` of the system file names another day.",
+        "A program logged that a certificate has expired or is not valid yet. Simulated hosts do not use today's \
+         date: theirs is 2030-07-23, unless you set `date` in the system file.",
     ),
     (
         CERTIFICATE_REFUSED,
         "date",
-        "A program has logged that it cannot verify a certificate. One possible cause is the date of its host: it is \
-         2030-07-23 there, unless the key `date` of the system file names another day.",
+        "A program logged that it cannot verify a certificate. One possible cause is the date on its host, which is \
+         2030-07-23 unless you set `date` in the system file.",
     ),
     (
         OUT_OF_DESCRIPTORS,
         "max_descriptors",
-        "A call has failed because its process has too many open files. Unless the program leaks them, raise the \
-         limit with the key `max_descriptors` of the system file.",
+        "A call failed because its process had too many open files. Unless the program leaks them, raise \
+         `max_descriptors` in the system file.",
     ),
 ];

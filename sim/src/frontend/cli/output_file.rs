@@ -55,11 +55,11 @@ impl OutputKind {
         match self {
             _ if content.is_empty() => Ok(()),
             Self::Page if !is_page(&content) && !is_sweep_page(&content) => {
-                refusal("is no page that --html has written")
+                refusal("is not a page written by --html")
             }
             Self::ShrunkScenario if !is_shrunk_scenario(&content) => refusal("is no result of `shrink`"),
             Self::Lcov if !content.starts_with(LCOV_START.as_bytes()) => {
-                refusal("is no file that --lcov has written")
+                refusal("is not a file written by --lcov")
             }
             Self::Page | Self::ShrunkScenario | Self::Lcov => Ok(()),
         }

@@ -97,7 +97,7 @@ fn only_a_server_can_be_a_single_node_and_it_is_told_how_to_lose_a_disk() {
     let declare =
         |design: Design| Declaration::new(Capabilities::BASIC).with_design(design.cluster_sizes([1]));
     assert!(declare(Design::new().server(ServerDesign::new())).is_ok());
-    assert!(declare(Design::new()).unwrap_err().message.contains("must be above 1"));
+    assert!(declare(Design::new()).unwrap_err().message.contains("must include a size above 1"));
     let wipe = with_action(r#"{"wipe": 1}"#);
     assert!(server(ServerDesign::new().survives_lost_disk()).parse_scenario("x.json", &wipe).is_ok());
     let refusal = server(ServerDesign::new()).parse_scenario("x.json", &wipe).unwrap_err().to_string();

@@ -126,28 +126,28 @@ generators! {
     }
     LEADER_CHANGES {
         name: "leader-changes",
-        description: "Small random scenarios, in which one leader after the other has a quorum of its own.",
+        description: "Small random scenarios, in which each successive leader has a different quorum.",
         shares: Shares { raft: 6, other: 30, ..Shares::NONE },
         applies_to: |_| true,
         write: leader_changes::write,
     }
     RECONFIGURATIONS {
         name: "reconfigurations",
-        description: "Small random scenarios, in which nodes miss changes of the membership.",
+        description: "Small random scenarios, in which nodes miss membership changes.",
         shares: Shares { raft: 17, other: 4, ..Shares::NONE },
         applies_to: |system| system.has(Feature::MembershipChanges),
         write: reconfigurations::write,
     }
     AFTERMATHS {
         name: "aftermaths",
-        description: "Random scenarios of few nodes, with one long fault, under which the cluster must make progress.",
+        description: "Random scenarios with a few nodes and one long fault, under which the cluster must make progress.",
         shares: Shares { raft: 4, other: 1, ..Shares::NONE },
         applies_to: |_| true,
         write: aftermaths::write,
     }
     STORMS {
         name: "storms",
-        description: "Random scenarios of few nodes under loss, with busy clients, or with partitions and crashes that overlap.",
+        description: "Random scenarios with a few nodes under message loss, with busy clients, or with partitions and crashes that overlap.",
         shares: Shares { raft: 1, other: 10, ..Shares::NONE },
         applies_to: |_| true,
         write: storms::write,
@@ -168,7 +168,7 @@ generators! {
     }
     RECOVERIES {
         name: "recoveries",
-        description: "Random scenarios of few nodes under load, which must be as fast after short outages as before.",
+        description: "Random scenarios with a few nodes under load, which must be as fast after short outages as before.",
         shares: Shares { raft: 1, other: 1, ..Shares::NONE },
         applies_to: |_| true,
         write: recoveries::write,
@@ -203,7 +203,7 @@ generators! {
     }
     UPGRADES {
         name: "upgrades",
-        description: "Random scenarios for a system with two versions: the old one works, and then nodes become the new one.",
+        description: "Random scenarios for a system with two versions: the old one runs first, and then nodes are upgraded.",
         shares: Shares::NONE,
         applies_to: |_| true,
         write: upgrades::write,
@@ -266,14 +266,14 @@ generators! {
     }
     DISKS {
         name: "crash-test/disks",
-        description: "Random scenarios with faults of disks.",
+        description: "Random scenarios with disk faults.",
         shares: Shares::NONE,
         applies_to: |system| system.allows(FaultKind::SlowDisk),
         write: fault_classes::disks,
     }
     CLOCKS {
         name: "crash-test/clocks",
-        description: "Random scenarios with errors of clocks.",
+        description: "Random scenarios with clock errors.",
         shares: Shares::NONE,
         applies_to: |system| system.allows(FaultKind::ClockJump),
         write: fault_classes::clocks,

@@ -17,7 +17,7 @@ impl Source {
     /// The error explains why the scenario has no crash points.
     pub(crate) fn with_crash_point(&self, nth: u32, system: &SystemDescription) -> Result<Self, String> {
         if system.declaration.server.is_none() {
-            return Err(format!("only a server has crash points, and {} is none", system.name));
+            return Err(format!("only a server has crash points, and {} is not a server", system.name));
         }
         let Some(fault) =
             [FileFault::Crash, FileFault::Kill].into_iter().find(|it| system.supports(it.kind()))

@@ -249,7 +249,7 @@ impl<'a> ExaminedRun<'a> {
         if let Some(window) = self.window() {
             lines.insert(
                 0,
-                format!("This is a run of `{window}`. To make only such runs, give that name to `sweep`."),
+                format!("This is a run of `{window}`. To run only these, pass that name to `sweep`."),
             );
         }
         if let Some(point) = source.branch_point() {
@@ -327,11 +327,11 @@ fn not_deterministic(
             Some(difference) => difference.to_string(),
             None => match newest_input(&other) {
                 Some(path) => format!(
-                    "two further runs have equal traces, so a real file may have changed. The newest one that they read is {}",
+                    "two more runs had identical traces, so a real file may have changed. The newest one that they read is {}",
                     printable(path, 300)
                 ),
                 None => {
-                    "the traces of two recorded runs are equal: the difference is not in the trace".into()
+                    "the traces of two recorded runs are identical: the difference is not in the trace".into()
                 }
             },
         }

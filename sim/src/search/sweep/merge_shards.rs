@@ -116,9 +116,9 @@ fn one_of_each(results: &[(String, ShardResult)]) -> Result<Vec<&ShardResult>, V
     let (mut found, mut problems) = (SortedMap::new(), Vec::new());
     for (file, result) in results {
         if let Some(difference) = difference(reference, result) {
-            problems.push(format!("{file} is of another sweep than {reference_file}: {difference}"));
+            problems.push(format!("{file} is from a different sweep than {reference_file}: {difference}"));
         } else if let Some((earlier, _)) = found.insert(result.shard.number.get(), (file, result)) {
-            problems.push(format!("shard {} is there twice: in {earlier} and in {file}", result.shard));
+            problems.push(format!("shard {} appears twice: in {earlier} and in {file}", result.shard));
         }
     }
     let of = reference.shard.of.get();

@@ -60,7 +60,9 @@ impl Plan {
                 "it differs in --runs or --crash-points".into()
             }
             Some((ours, _)) => format!("its {} has another content", ours.argument),
-            None if self.batches.len() != other.batches.len() => "it has another number of scenarios".into(),
+            None if self.batches.len() != other.batches.len() => {
+                "it has a different number of scenarios".into()
+            }
             None => "it differs in --for, --coverage or --verify-determinism".into(),
         })
     }

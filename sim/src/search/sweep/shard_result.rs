@@ -126,7 +126,7 @@ impl ShardResult {
         let stated = summary.fingerprint;
         summary.hash_in_order();
         if summary.fingerprint != stated {
-            return Err("it is damaged: its fingerprint is not that of its runs".into());
+            return Err("it is damaged: its fingerprint does not match its runs".into());
         }
         let result = Self::new(plan, shard, summary);
         if result.adds_up() { Ok(result) } else { Err("it is damaged: its counts do not add up".into()) }

@@ -22,7 +22,7 @@ pub(crate) fn difference_after_start(simulator: &Simulator, scenario: &Scenario)
         (simulator.simulate(&sample, 0), simulator.execute(RunRequest::new(&sample, 0).repeated()).0)
     }) {
         Ok(reports) => reports,
-        Err(panic) => return Some(format!("a repetition of a shared start has panicked: {panic}")),
+        Err(panic) => return Some(format!("a repetition of a shared start panicked: {panic}")),
     };
     let is_cut_short =
         first.is_interrupted() || second.is_interrupted() || first.settled_with(&second).is_some();

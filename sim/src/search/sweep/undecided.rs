@@ -46,7 +46,7 @@ impl Summary {
             "the sweep"
         };
         self.stopped_undecided.then(|| {
-            format!("{sweep} stopped early: its first {UNDECIDED_KEPT} runs are all undecided for one cause")
+            format!("{sweep} stopped early: its first {UNDECIDED_KEPT} runs were all undecided for the same reason")
         })
     }
 }

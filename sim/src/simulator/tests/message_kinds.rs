@@ -163,7 +163,7 @@ fn an_expectation_names_a_kind_as_a_rule_does() {
     for (kind, missed) in [
         ("Message", None),
         ("Message(Append)", None),
-        ("Message(Vote)", Some("one was sent, but none has arrived")),
+        ("Message(Vote)", Some("one was sent, but none arrived")),
         ("Append", Some("none was sent; write `Message(Append)`")),
     ] {
         let report = run(&format!(r#"{rules}, "expect": {{ "delivered": {{ "other": "{kind}" }} }}"#)).report;

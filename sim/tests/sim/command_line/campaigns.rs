@@ -53,7 +53,7 @@ fn the_shard_is_taken_from_the_index_of_a_scheduler() {
         ("JOB_COMPLETION_INDEX=0", 0, "shard 1/3"),
         ("PARALLEL_SEQ=3 JOB_COMPLETION_INDEX=", 0, "shard 3/3"),
         ("JOB_COMPLETION_INDEX=3", 2, "JOB_COMPLETION_INDEX is 3, but there is no shard 4 of 3"),
-        ("PARALLEL_SEQ=-1", 2, "which is no index"),
+        ("PARALLEL_SEQ=-1", 2, "which is not an index"),
         ("PARALLEL_SEQ=1 JOB_COMPLETION_INDEX=1", 2, "both JOB_COMPLETION_INDEX and PARALLEL_SEQ"),
         ("", 2, "none of SLURM_ARRAY_TASK_ID"),
     ] {
@@ -269,7 +269,7 @@ fn sigterm_ends_a_shard_with_a_partial_result_which_merge_does_not_take_for_a_wh
     let merged = directory.run("merge part.json").expect(130, "INTERRUPTED: ");
     merged.expect(130, "shard 1/1 in part.json was interrupted");
     directory.run("merge part.json --format junit").expect(130, "<skipped ");
-    directory.run("merge part.json part.json").expect(2, "shard 1/1 is there twice");
+    directory.run("merge part.json part.json").expect(2, "shard 1/1 appears twice");
 }
 
 #[test]
@@ -281,7 +281,9 @@ fn a_shard_that_was_run_again_replaces_its_partial_result() {
     directory.run("merge results/1.json part.json").expect(130, "shard 2/2 in part.json was interrupted");
     assert_eq!(directory.run("merge part.json results").expect(0, "ok: 2 runs").stderr, "");
     directory.shell("seaworthy sweep calm.json --seeds 4 --shard 2/2 --format json > other.json");
-    directory.run("merge results/1.json part.json other.json").expect(2, "other.json is of another sweep");
+    directory
+        .run("merge results/1.json part.json other.json")
+        .expect(2, "other.json is from a different sweep");
 }
 
 #[test]
@@ -307,7 +309,7 @@ fn merge_refuses_anything_but_each_shard_once() {
     let sweep = |options: &str| format!("seaworthy sweep --format json {options}");
     let edit = |script: &str| format!("sed -E '{script}' results/1.json");
     for (first_shard, problem) in [
-        ("cat results/2.json".to_owned(), "shard 2/3 is there twice"),
+        ("cat results/2.json".to_owned(), "shard 2/3 appears twice"),
         ("true".to_owned(), "it has no result"),
         ("head -c 500 results/1.json".to_owned(), "it is not complete JSON"),
         (sweep("calm.json --seeds 3"), "without --shard"),
@@ -323,7 +325,7 @@ fn merge_refuses_anything_but_each_shard_once() {
         (edit(r#"s/"version":"/&9/"#), "its version is 9"),
         (edit(r#"s/"ok":1,/"ok":2,/g"#), "do not add up"),
         (edit(r#"s/"steps":[0-9]+/"steps":18446744073709551615/g"#), "too large"),
-        (edit(r#"s/"fingerprints":\[/&null,/"#), "its fingerprint is not that of its runs"),
+        (edit(r#"s/"fingerprints":\[/&null,/"#), "its fingerprint does not match its runs"),
     ] {
         let result = directory.shell(&format!("{first_shard} | seaworthy merge - results/[23].json"));
         assert_eq!(result.expect(2, problem).expect(2, "shard 1/3 is missing").stdout, "");

@@ -65,7 +65,7 @@ fn shrink_explains_why_it_cannot_shrink() {
         ),
         ("shrink calm.json --seed 1", "there is nothing to shrink: the run at seed 1 violates no property"),
         ("shrink nowhere", "there is no file and no bundled scenario \"nowhere\""),
-        ("shrink stormy.json --seed 0 --budget soon", "a duration is a number and a unit"),
+        ("shrink stormy.json --seed 0 --budget soon", "write a duration as a number and a unit"),
         ("shrink stormy.json --seed 0 --candidates 0", "this must be a whole number, at least 1"),
     ] {
         let result = directory.run(arguments);

@@ -70,12 +70,12 @@ fn a_bad_path_is_refused_before_the_first_run() {
         fs::write(directory.path(file), "mine\n").unwrap();
     }
     for (path, reason) in [
-        ("calm.json", "is no page"),
+        ("calm.json", "is not a page"),
         ("failing.json", "is an input"),
         ("folder", "is a directory"),
         ("missing/", "is a directory"),
         ("missing/sweep.html", "cannot write"),
-        ("mine.html", "7.html is no page"),
+        ("mine.html", "7.html is not a page"),
         ("file.html", "cannot write file-causes"),
     ] {
         for command in ["sweep", "merge"] {

@@ -47,7 +47,7 @@ fn the_report_has_the_code_that_never_ran_and_the_code_that_needs_a_fault() {
         page.contains("<code>send_snapshot</code>") && page.contains("are unlikely to reach new code"),
         "{page}"
     );
-    directory.run("sweep x.json --lcov server.c").expect(2, "is no file that --lcov has written");
+    directory.run("sweep x.json --lcov server.c").expect(2, "is not a file written by --lcov");
 }
 
 #[test]
@@ -89,13 +89,13 @@ fn a_sweep_says_of_which_programs_it_sees_only_the_logs() {
     require!(linux_host);
     let directory = server("start = 'exec ./server checks'");
     let command = "sweep x.json --seeds 1 --coverage";
-    directory.run(command).expect(0, "breakpoints have changed a run");
+    directory.run(command).expect(0, "breakpoints changed a run");
     for (keys, message) in [
         (
             "start = 'exec ./server checks'\ncode_coverage = false",
             "the system file has `code_coverage = false`",
         ),
-        ("start = 'cp server /tmp; /tmp/server'", "Only logs are used for server: a command has written"),
+        ("start = 'cp server /tmp; /tmp/server'", "Only logs are used for server: a command wrote to"),
         ("start = 'exec ./python3.11'", "Only logs are used for python3.11"),
         ("start = 'exec ./node1'", "code of node1: reached"),
         ("start = 'sleep 1'", "System tools are not counted: sleep."),
@@ -276,10 +276,8 @@ fn breakpoints_never_make_a_run_fail() {
     let events = [(300, "kill"), (400, "restart"), (700, "kill"), (800, "restart")]
         .map(|(time, action)| format!(r#"{{"at": "{time}ms", "do": {{"{action}": [1]}}}}"#));
     write_scenario(&directory, &format!(r#""timeline": [{}]"#, events.join(",")));
-    directory.run("sweep x.json --seeds 2 --html page.html").expect(0, "breakpoints have changed a run");
-    assert!(
-        fs::read_to_string(directory.path("page.html")).unwrap().contains("breakpoints have changed a run")
-    );
+    directory.run("sweep x.json --seeds 2 --html page.html").expect(0, "breakpoints changed a run");
+    assert!(fs::read_to_string(directory.path("page.html")).unwrap().contains("breakpoints changed a run"));
 }
 
 #[test]

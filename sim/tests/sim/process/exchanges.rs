@@ -129,7 +129,7 @@ fn only_a_lost_reply_makes_a_retry_do_its_work_twice() {
         ("lose_reply", "CREDIT", 1, "Before: api → ledger \"DEBIT"),
         ("lose_request", "CREDIT", 0, "finally_balanced 1 of 1"),
         ("delay_reply", "CREDIT", 0, "finally_balanced 1 of 1"),
-        ("lose_reply", "REFUND", 4, "no test command has met a fault"),
+        ("lose_reply", "REFUND", 4, "no test command was exposed to a fault"),
     ] {
         let action = format!(
             r#"{{"interrupt_exchange": {{"callers": [2], "callees": [1], "fault": "{fault}", "request": "{request}", "nth": 1, "for": "9s"}}}}"#

@@ -49,11 +49,11 @@ fn the_answer_to_a_repeated_read_is_judged() {
     phantom.expect(
         SWEEP,
         1,
-        &["register.phantom", "This is about a late answer", "answered 666 to `read a`"],
+        &["register.phantom", "This concerns a late answer", "answered 666 to `read a`"],
     );
     let without = format!("{SWEEP} --without liveness.late_reads");
     phantom.expect(&without, 0, &["1 late answer to a read was not judged"]);
-    run(3, "echo 1000000").expect(SWEEP, 1, &["This is about a late answer"]);
+    run(3, "echo 1000000").expect(SWEEP, 1, &["This concerns a late answer"]);
     run(35, "echo 666").expect(SWEEP, 1, &["register.phantom"]);
     // A slow read may see a write that began after its repetition had ended.
     run(3, "cat /tmp/value").expect(SWEEP, 0, &[]);

@@ -98,7 +98,7 @@ fn a_node_that_answers_few_requests_gets_a_warning() {
         .replace("= '", "= 'echo >>/run/count; [ $(($(wc -l </run/count) % 15)) = 0 ] || exit 111; ");
     let fields =
         r#""duration": "1ms", "workload": {"clients": 1}, "read_back": true, "liveness": {"within": "60s"}"#;
-    has(&output(&file, fields, "run x.json", 0), &["most requests had no answer after the last fault"]);
+    has(&output(&file, fields, "run x.json", 0), &["most requests went unanswered after the last fault"]);
     assert!(!output(OWN_VALUES, fields, "run x.json", 0).contains("most requests"));
 }
 
@@ -174,16 +174,16 @@ fn a_standstill_names_its_operation_and_the_updates_that_were_last_seen_missing(
     has(
         &output(&file, &fields, "run x.json", 1),
         &[
-            "Client 1 has last asked n1 for `read ",
+            "Client 1 last asked n1 for `read ",
             " asks read ",
             "n1 is asked by c1",
-            "has missed an acknowledged update after a power loss. Its last update was `write z 7`",
+            "missed an acknowledged update after a power loss. Its last update was `write z 7`",
         ],
     );
     let write = invoke("0.5s", r#"{"type": "write", "key": "z", "value": 7}"#);
     let fields = format!(r#""duration": "1s", "read_back": true, "timeline": [{write}]"#);
     let text = output(&file.replace("[ $CLIENT = 2 ]", "sleep 9"), &fields, "run x.json", 1);
-    has(&text, &["no node has answered `read z`", " asks read z"]);
+    has(&text, &["no node answered `read z`", " asks read z"]);
 }
 
 /// The first run of a process does not know yet whether n2 is a standby, and its repetition does.
@@ -225,7 +225,8 @@ fn the_read_back_waits_as_long_as_a_queue_may_take_to_redeliver() {
     };
     let put = r#"{"invoke": {"client": 1, "command": {"type": "put", "value": 7}}}"#;
     let fields = format!(r#""duration": "2s", "read_back": true, "timeline": [{{"at": "1s", "do": {put}}}]"#);
-    let hint = "The final reads have waited 60s. If the queue redelivers later than that, declare `redelivers_within`";
+    let hint =
+        "The final reads waited 60s. If the queue redelivers later than that, declare `redelivers_within`";
     has(&output(&file(""), &fields, "run x.json", 1), &[hint]);
     output(&file(", redelivers_within = '90s'"), &fields, "run x.json", 0);
 }

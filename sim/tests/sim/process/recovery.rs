@@ -31,7 +31,7 @@ fn a_health_check_must_pass_again_after_the_faults() {
     let stuck = api(100_000);
     run(&stuck, &restart(), "")
         .expect(1, "liveness.health")
-        .expect(1, "`ready` has not succeeded on api")
+        .expect(1, "`ready` command did not succeed on api")
         .expect(1, "exits with 7: no database");
     run(&stuck, &restart(), "--without liveness.health").expect(0, "");
 }
@@ -43,7 +43,7 @@ fn a_health_check_also_runs_again_on_a_node_that_has_had_no_fault() {
     }
     require!(linux_host);
     let api = "start = ': >/run/up; sleep 5; rm /run/up; exec sleep 100000'\nready = 'test -e /run/up'";
-    run(&services("", &[ASSERTS, ("api", api)]), &restart(), "").expect(1, "has not succeeded on api");
+    run(&services("", &[ASSERTS, ("api", api)]), &restart(), "").expect(1, "did not succeed on api");
 }
 
 #[test]
@@ -76,8 +76,8 @@ fn a_server_whose_ready_never_succeeds_is_told_so() {
     let file = "start = 'exec sleep 1000'\ncluster_sizes = [1]\nready = 'echo no such page; exit 3'\noperations.ask = 'true'";
     system(file)
         .run("process check")
-        .expect(1, "`ready` never succeeds on n1. It exits with 3: no such page");
-    run(&system(file), &timeline(1, &[]), "").expect(0, "`ready` never succeeds on n1");
+        .expect(1, "`ready` command never succeeded on n1. It exits with 3: no such page");
+    run(&system(file), &timeline(1, &[]), "").expect(0, "`ready` command never succeeded on n1");
 }
 
 #[test]
@@ -115,7 +115,7 @@ fn a_service_may_end_with_0_only_if_it_does_so_without_faults() {
     for keys in ["", "restart = 'on-failure'"] {
         run(&worker(keys, gives_up), &restart(), "")
             .expect(1, "liveness.services")
-            .expect(1, "worker has ended with 0");
+            .expect(1, "worker exited with 0");
         run(&worker(keys, "sleep 40"), &restart(), "").expect(0, "");
     }
     run(&worker("", gives_up), &restart(), "--without liveness.services").expect(0, "");

@@ -58,7 +58,7 @@ fn the_check_shows_why_leads_has_never_succeeded() {
 #[test]
 fn the_check_tries_to_add_and_to_remove_a_member() {
     require!(linux_host);
-    for (remove, result) in [("true", "ok       members"), ("false", "has not been able to remove n2")] {
+    for (remove, result) in [("true", "ok       members"), ("false", "was unable to remove n2")] {
         let keys = format!(
             "cluster_sizes = [1]\nstart = 'exec sleep 1000'\nmembers = {{ add = 'true', remove = '{remove}' }}"
         );

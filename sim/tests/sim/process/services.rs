@@ -69,7 +69,7 @@ fn a_service_that_never_starts_or_a_job_that_fails_is_a_violation() {
     stuck
         .run("process check")
         .expect(1, "FAILED   start")
-        .expect(1, "app has never started, because db has not become ready");
+        .expect(1, "app could not start, because db has not become ready");
     let failing = services("", &[("db", ""), ("migrate", "job = true\nstart = 'exit 3'")]);
     run(&failing, &timeline(2, &[]), "").expect(1, "migrate has ended: exit code 3");
 }
@@ -222,7 +222,7 @@ fn the_notes_and_the_warnings_of_a_sweep_use_the_names_of_services() {
     directory
         .run("sweep x.json --seeds 1 --jobs 1 --without liveness.health")
         .expect(4, "--node 2  # db at 2")
-        .expect(4, "`ready` never succeeds on api");
+        .expect(4, "`ready` command never succeeded on api");
 }
 
 #[test]

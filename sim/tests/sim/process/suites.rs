@@ -50,7 +50,7 @@ fn a_suite_that_fails_without_faults_is_no_finding() {
             "fails without any fault, so it cannot judge the application. It exits with 2: no such table",
         ),
         ("mkdir /data/alice", "passes once, and then fails without any fault"),
-        ("sleep 9999", "It has not ended within 600s"),
+        ("sleep 9999", "It did not finish within 600s"),
     ] {
         let suite = with_suite(script);
         suite.scenario(&OUTAGE).expect("sweep x.json --seeds 1", 3, &[reason]);
@@ -71,7 +71,7 @@ fn a_suite_gets_further_attempts_and_must_end() {
     with_suite("read now </dev/tcp/10.0.0.1/7000").scenario(&OUTAGE).expect(
         "sweep x.json --seeds 1 --inject forgets",
         1,
-        &["`suite` has not ended within"],
+        &["`suite` did not finish within"],
     );
 }
 

@@ -164,7 +164,8 @@ while True:
     with(&format!("after_faults = '{rejoin}'"))
         .expect(0, "`after_faults` for n1 has failed")
         .expect(0, "`after_faults` for n1 has succeeded");
-    with(&format!("after_faults = '{rejoin}; false'")).expect(1, "`after_faults` has not succeeded for n1");
+    with(&format!("after_faults = '{rejoin}; false'"))
+        .expect(1, "`after_faults` command did not succeed for n1");
 }
 
 #[test]

@@ -145,7 +145,7 @@ fn faults_spare_the_setup_the_first_command_and_the_host_of_the_tests() {
     let suite = Suite::new(STORE, &[("first_a", "sleep 2"), ("serial_driver_a", once)]);
     let (kill, driver) = (r#"{"kill": ["all"]}"#, "serial_driver_a");
     suite.scenario(&[(0, driver), (5, kill), (10, kill), (20, driver)]);
-    suite.expect("sweep x.json --seeds 1", 4, &["no test command has met a fault"]);
+    suite.expect("sweep x.json --seeds 1", 4, &["no test command was exposed to a fault"]);
     suite.scenario(&[(0, driver), (15, kill), (20, driver)]).expect(
         "sweep x.json --seeds 1",
         1,
@@ -175,11 +175,11 @@ fn commands_that_never_end_are_no_success() {
     suite.expect(
         "sweep windows --seeds 2",
         4,
-        &["no test command has ended", "`parallel_driver_a` never exited with 0"],
+        &["no test command finished", "`parallel_driver_a` never exited with 0"],
     );
     let suite =
         Suite::new(STORE, &[("anytime_a", "true"), ("eventually_a", "echo job 7 is open; sleep 9999")]);
-    let parts = ["`eventually_a` has not ended within 600s on tester: job 7 is open"];
+    let parts = ["`eventually_a` did not finish within 600s on tester: job 7 is open"];
     suite.expect("sweep windows --seeds 1", 1, &["liveness.checks", parts[0], "Replay:"]);
     suite.expect("replay", 1, &parts);
     suite.expect("sweep windows --seeds 1 --without liveness.checks", 3, &parts);
@@ -194,7 +194,11 @@ fn a_last_command_that_never_begins_leaves_the_sweep_unchecked() {
     let commands = [("parallel_driver_a", "true"), ("anytime_a", "sleep 9999"), ("finally_a", "exit 1")];
     let suite = Suite::new(STORE, &commands);
     suite.scenario(&[(10, "parallel_driver_a"), (10, "anytime_a"), (29, "finally_a")]);
-    suite.expect("sweep x.json --seeds 1", 4, &["has never begun", "`finally_a` never started"]);
+    suite.expect(
+        "sweep x.json --seeds 1",
+        4,
+        &["`finally_` command never started", "`finally_a` never started"],
+    );
     suite.expect("sweep x.json --seeds 1 --without finally_a", 0, &[]);
     suite.expect("sweep windows --seeds 6 --max-failures 1 --jobs 1", 1, &["finally_a"]);
 }
@@ -214,7 +218,7 @@ fn a_driver_must_end_again_after_the_faults() {
     suite.expect(
         "sweep x.json --seeds 1 --inject forgets --without liveness.drivers",
         4,
-        &["has met a fault"],
+        &["was exposed to a fault"],
     );
 }
 

@@ -87,7 +87,7 @@ fn a_hint_prefers_the_fields_of_the_place_of_the_mistake() {
         (nemesis(r#""every": "2s..4s", "for": "1s""#), uniform),
         (nemesis(r#""every": "1s", "for": "2s - 4s""#), uniform),
         (nemesis(r#""every": ["2s", "4s"], "for": "1s""#), r#"for example, `"150ms"` or `{ "uniform""#),
-        (r#""duration": "2s..4s""#.into(), "a duration is a number and a unit"),
+        (r#""duration": "2s..4s""#.into(), "write a duration as a number and a unit"),
         (r#""timeline": [{ "at": "1s", "do": { "request": "SET a 1" } }]"#.into(), r#"write `{ "invoke": "#),
     ] {
         let help = help(&lines);

@@ -27,7 +27,7 @@ fn a_duration_gets_its_right_spelling() {
         assert_eq!(help(right, r#""heal""#), None);
     }
     for doubtful in ["1,500ms", "1 500ms", "1s 2s", "1-2s", "1m30", "-1s", "ms"] {
-        assert!(help(doubtful, r#""heal""#).unwrap().starts_with("a duration is"), "{doubtful}");
+        assert!(help(doubtful, r#""heal""#).unwrap().starts_with("write a duration as"), "{doubtful}");
     }
 }
 

@@ -244,7 +244,7 @@ fn an_update_that_no_node_reads_back_is_a_standstill() {
     ] {
         written(ServerDesign::new().workload(workload), "never reads", &after(command), |sweep| {
             let found = sweep.assert_violates(Property::Liveness);
-            assert!(found.detail.starts_with(&format!("no node has answered `{read}`")), "{}", found.detail);
+            assert!(found.detail.starts_with(&format!("no node answered `{read}`")), "{}", found.detail);
         });
     }
 }
@@ -285,10 +285,6 @@ fn the_operator_grows_shrinks_and_replaces() {
     }
     written(design(), "never promotes", fields, |sweep| {
         let found = sweep.assert_violates(Property::Liveness);
-        assert!(
-            found.detail.ends_with("has not been able to promote n4 [liveness.operators]"),
-            "{}",
-            found.detail
-        );
+        assert!(found.detail.ends_with("was unable to promote n4 [liveness.operators]"), "{}", found.detail);
     });
 }

@@ -157,5 +157,5 @@ fn the_operator_starts_one_join_over_but_no_second() {
         );
     };
     join("3", &Sweep::assert_holds);
-    join("3, 4", &|sweep| violates("liveness.operators", "not been able to promote n4")(sweep));
+    join("3, 4", &|sweep| violates("liveness.operators", "was unable to promote n4")(sweep));
 }

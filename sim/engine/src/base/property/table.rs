@@ -166,14 +166,14 @@ properties! {
         /// The log, messages in flight and pending reads of a node stay within the configured limits. Recovery deletes the
         /// files that it has replaced.
         BoundedResources = "bounded_resources", needs [],
-            without_raft: Some("The figures that a node reports stay within the configured limits.");
+            without_raft: Some("The resource use that a node reports stays within the configured limits.");
         /// All answers are consistent with one order of the operations that respects real time (Herlihy & Wing 1990).
         Linearizability = "linearizability", needs [Linearizability], judges_answers: true;
         /// A stale read may return an old value, but never one that the key did not hold.
         StaleReads = "stale_reads", needs [Linearizability], judges_answers: true;
         /// After the last fault there is soon a leader, every operation ends, and all members catch up.
         Liveness = "liveness", needs [],
-            without_raft: Some("After the last fault every operation soon ends, and all nodes catch up.");
+            without_raft: Some("Soon after the last fault, every operation finishes, and all nodes catch up.");
         /// During faults, requests are still answered as long as a majority of the voters is working and can reach each other
         /// (Raft §2). Raft needs CheckQuorum for this, so the check runs only if CheckQuorum is on.
         Availability = "availability", needs [RaftState, CheckQuorum], needs_requests: true;
@@ -194,7 +194,7 @@ properties! {
         /// In a healthy cluster, each follower and learner that keeps up with the log answers reads (thesis §6.4). Only
         /// for a system with the feature `follower_reads`.
         NODE_AVAILABILITY = "node_availability", needs [AppliedEntries, FollowerReads], needs_requests: true,
-            without_raft: Some("Each healthy node answers reads, if the system has reads at all nodes.");
+            without_raft: Some("Each healthy node answers reads, if the system serves reads from every node.");
         /// While clients write, a healthy member that reaches its leader gets the entries that it lacks, and does not
         /// need one slow snapshot after another (thesis §4.2.1, §5.1). It also catches up over a lossy link.
         CATCH_UP = "catch_up", needs [RaftState], needs_requests: true;

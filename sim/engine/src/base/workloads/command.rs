@@ -228,7 +228,7 @@ pub impl Command {
     fn parse(text: &str) -> Result<Command, String> {
         let json = serde_json::from_str::<serde_json::Value>(text).unwrap_or_default();
         match Self::deserialize(json).map_err(|error| error.to_string().replace(", `settle`", ""))? {
-            Self::Settle {} => Err("only the simulator says when a server has had its time".into()),
+            Self::Settle {} => Err("only the simulator decides when a server has had time to settle".into()),
             Self::Transaction { accesses } if accesses.is_empty() => {
                 Err("a transaction needs an access".into())
             }

@@ -258,10 +258,13 @@ impl Workload {
         ];
         if let Some((option, _)) = given.iter().find(|(option, is_set)| *is_set && !allowed.contains(option))
         {
-            Err(format!("the workload `{name}` has no option `{option}`, but: {}", allowed.join(", ")))
+            Err(format!(
+                "the workload `{name}` has no option `{option}`; its options are: {}",
+                allowed.join(", ")
+            ))
         } else if let Some(operation) = options.without.iter().find(|it| !optional.contains(&it.as_str())) {
             Err(format!(
-                "the workload `{name}` cannot be without {operation:?}, but without: {}",
+                "the workload `{name}` cannot do without {operation:?}; its optional operations are: {}",
                 optional.join(", ")
             ))
         } else if options.redelivers && self.lacks("confirm") {
@@ -269,9 +272,9 @@ impl Workload {
         } else if (options.held_messages.is_some() || options.confirms_anywhere) && self.lacks("confirm") {
             Err("`held_messages` and `confirms_anywhere` need `confirm`".into())
         } else if options.redelivers_within.is_some_and(|time| REDELIVERY_MAX < time.get()) {
-            Err("`redelivers_within` is at most an hour".into())
+            Err("`redelivers_within` must be at most an hour".into())
         } else if options.lease.is_some_and(|lease| !LEASES.contains(&lease)) {
-            Err("`lease` is from 10ms to 30s".into())
+            Err("`lease` must be from 10ms to 30s".into())
         } else {
             Ok(())
         }

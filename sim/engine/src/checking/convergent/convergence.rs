@@ -60,7 +60,8 @@ impl<A: Application> ConvergentHistory<A> {
                 let crashed = replicas.last_crashed_with(answered.pair());
                 let cause = match (crashed, first_holder) {
                     (None, Some(node)) => {
-                        format!("; {node} had it then, and has dropped it without a crash").about(&[&node])
+                        format!("; {node} had it at the time, and dropped it without crashing")
+                            .about(&[&node])
                     }
                     _ => crash_text(crashed),
                 };

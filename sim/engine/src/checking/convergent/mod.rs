@@ -127,9 +127,10 @@ impl<A: Application> ConvergentHistory<A> {
             let (earlier, later) = (both[0], both[1].describe(&self.text));
             let crash = convergence::crash_text(replicas.last_crashed_with(earlier.pair()));
             let (earlier, id) = (earlier.describe(&self.text), printable(&id, QUOTED_MAX));
-            let detail =
-                format!("{earlier} was acknowledged, and is lost: {later} has got the same id, {id}{crash}")
-                    .about(&[&earlier, &later, &Quoted(&id), &crash]);
+            let detail = format!(
+                "{earlier} was acknowledged, but is lost: {later} was given the same id, {id}{crash}"
+            )
+            .about(&[&earlier, &later, &Quoted(&id), &crash]);
             return Err(Violation {
                 node: first_holder,
                 ..Violation::new(Property::NO_LOST_UPDATES, detail)

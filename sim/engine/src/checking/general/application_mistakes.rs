@@ -23,7 +23,7 @@ const SNAPSHOT_INTERVAL: usize = 64;
 const REPETITIONS: usize = 16;
 
 const HASH_MAP: &str =
-    "only the order differs, as that of a HashMap or HashSet does: use a BTreeMap or BTreeSet";
+    "only the order differs, as it does when iterating over a HashMap or HashSet: use a BTreeMap or BTreeSet";
 const CLOCK: &str =
     "the application reads a clock, random numbers or a global variable: pass such values in the command";
 const ATTRIBUTES: &str =
@@ -164,7 +164,7 @@ fn check_snapshot<A: Application + PartialEq>(state: &A, command: &A::Command) -
     let finding = match A::restore(&mut PieceReader::new(&mut state.encode_in_pieces().fuse())) {
         Ok(restored) if restored == *state => return Ok(()),
         Ok(_) => {
-            "restores a different state; a field is missing in the snapshot, as one with `#[serde(skip)]` is"
+            "restores a different state; a field is missing from the snapshot, for example because of `#[serde(skip)]`"
                 .into()
         }
         Err(error) => format!("cannot be restored ({error}); {ATTRIBUTES}"),

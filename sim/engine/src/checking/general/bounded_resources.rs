@@ -119,7 +119,7 @@ pub(crate) fn on_step(
     if let Some((reported, held, what)) = underreported_usage(observed, limits, outside, view) {
         let detail = if what == PENDING_READS {
             format!(
-                "has dropped a read without an answer, or does not count it: it has left {held} unanswered, but reports {reported} {what}"
+                "dropped a read without answering it, or does not count it: it left {held} unanswered, but reports {reported} {what}"
             )
         } else {
             format!("reports {reported} {what}, but has at least {held}")

@@ -132,7 +132,7 @@ impl WithoutRaftState {
         if *last < self.acknowledged {
             return Some(
                 format!(
-                    "{} was acknowledged, but no running node has got that far",
+                    "{} was acknowledged, but no running node has applied that far",
                     nth_applied(self.acknowledged)
                 )
                 .about(&[&self.acknowledged]),
@@ -171,7 +171,7 @@ impl WithoutRaftState {
         .about(&[&named, &index, &first_node]);
         Err(if index <= self.acknowledged {
             let detail =
-                format!("{detail}, and clients have answers up to {}", nth_applied(self.acknowledged))
+                format!("{detail}, and clients received answers up to {}", nth_applied(self.acknowledged))
                     .about(&[&detail, &self.acknowledged]);
             rule::ANSWERED_IS_KEPT.violation(node, detail)
         } else {

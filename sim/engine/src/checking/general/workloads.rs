@@ -108,7 +108,7 @@ impl<A: Application> WorkloadChecker<A> {
                     missing.operations.push(witness);
                 }
                 let gap = format!(
-                    ". The power loss at {} may take the last updates, but no prefix of them fits both that and the answer to `{}` ({})",
+                    ". The power loss at {} may discard the last updates, but no prefix of them fits both that and the answer to `{}` ({})",
                     at.since_start(),
                     losses.command(witness),
                     self.name(witness)
@@ -150,7 +150,7 @@ impl<A: Application> WorkloadChecker<A> {
         };
         let mut detail = anomaly.sentence(&name) + more;
         if anomaly.rule == Rule::QueueLost {
-            detail += &format!(". The final reads have waited {}", self.time_limit);
+            detail += &format!(". The final reads waited {}", self.time_limit);
             if self.settings.promises.redelivers {
                 detail += ". If the queue redelivers later than that, declare `redelivers_within`";
             }

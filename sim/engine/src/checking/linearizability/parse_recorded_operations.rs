@@ -8,12 +8,16 @@ use seaworthy_history::formats::{Data, Event, Function, Mistake, Recorded};
 impl Recorded for Store {
     fn command(event: &Event<'_>) -> Result<Command, Mistake> {
         let wrong = |message: String| {
-            Mistake::new(event.places.value, message, "write it as at the prompt, such as `SET a 1`")
+            Mistake::new(
+                event.places.value,
+                message,
+                "write it as you would at the store's prompt, such as `SET a 1`",
+            )
         };
         match (event.function, &event.value) {
             (Function::Command, Some(Data::Text(command))) if command.starts_with('{') => Err(Mistake::new(
                 event.places.value,
-                "this is no command of our store, but an operation of a server",
+                "this is a server operation, not a command of the built-in store",
                 "name its workload, as in `--workload register`, or judge its saved failure with `replay`",
             )),
             (Function::Command, Some(Data::Text(command))) => match Command::parse(command) {

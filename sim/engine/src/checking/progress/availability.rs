@@ -172,7 +172,7 @@ impl Availability {
         let (working, remark) = (name_nodes(working.iter().copied()), obsolete_leader::remark(observed));
         let kind = if matches!(asks, RequestKind::Read(_)) { "read" } else { "write" };
         let detail = format!(
-            "{working} work and reach each other, and no fault has begun or ended for {}, but no node has answered a {kind} \
+            "the healthy nodes ({working}) can reach each other, and no fault has begun or ended for {}, but no node has answered a {kind} \
              for {}{remark}",
             now - unchanged_since,
             now - progress.answered_at,

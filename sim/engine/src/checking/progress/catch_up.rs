@@ -175,7 +175,7 @@ impl CatchUp {
             watch.snapshots = Some(Snapshots { count, first_at, latest_at: at });
             if SNAPSHOTS <= count {
                 let detail = format!(
-                    "{} does not catch up: it has installed {count} snapshots in {} and no entry in between, the last \
+                    "{} does not catch up: it installed {count} snapshots in {} with no entries in between, the last \
                      up to {}; {} compacts the entries behind each one before it has arrived",
                     node.id,
                     at - first_at,
@@ -218,7 +218,7 @@ impl CatchUp {
         }
         if SEARCH_STEPS <= *needless_steps {
             let detail = format!(
-                "{} does not catch up: its log has ended at {} for {}; {} has gone back {needless_steps} times through \
+                "{} does not catch up: its log has been stuck at {} for {}; {} has gone back {needless_steps} times through \
                  entries that it appended after it first addressed the member, and is only at index {offered_after}",
                 node.id,
                 node.last_view.last,

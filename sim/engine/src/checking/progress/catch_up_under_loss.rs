@@ -132,7 +132,7 @@ impl CatchUpUnderLoss {
             return Ok(());
         }
         let detail = format!(
-            "{} does not catch up: its log has ended at {} for {}; but {} has committed up to index {}, and at most one in \
+            "{} does not catch up: its log has been stuck at {} for {}; but {} has committed up to index {}, and at most one in \
              five messages between them is lost",
             node.id,
             node.last_view.last,

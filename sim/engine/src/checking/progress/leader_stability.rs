@@ -83,7 +83,8 @@ fn check(observed: &ObservedCluster, view: &View, at: Time, settling: Span) -> R
         format!("{me} replaced {former}").about(&[&me, &former])
     };
     let detail = format!(
-        "{what}, although no fault, no operator and no change of the membership has disturbed any node for {calm_for}"
-    ).about(&[&what]);
+        "{what}, although no fault, operator or membership change has disturbed any node for {calm_for}"
+    )
+    .about(&[&what]);
     Err(rule::LEADER_IS_STABLE.violation(view.node, detail))
 }

@@ -156,7 +156,7 @@ impl NodeAvailability {
         }
         let cluster = leader.map_or("other nodes answer".into(), |leader| format!("it follows {leader}"));
         let detail = format!(
-            "{id} has been asked for reads for {}, and has answered none; but it is a member, it has applied the log, \
+            "{id} has been receiving reads for {} and has answered none, although it is a member, it has applied the log, \
              {cluster}, and no message is lost or late",
             at - first_at
         ).about(&[&leader]);

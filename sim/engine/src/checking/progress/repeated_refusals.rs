@@ -65,8 +65,8 @@ impl Refusals {
             return Ok(());
         }
         let detail = format!(
-            "{node} has refused the same request of client {} again and again for {}; but it has carried out other writes \
-             meanwhile, and no message is lost or late",
+            "{node} has refused the same request of client {} again and again for {}, although it performed other writes in \
+             that time, and no message is lost or late",
             client.0,
             at - series.first.at,
         );

@@ -278,8 +278,8 @@ impl RequestsAnswered {
                 // If the rule is switched off, the run goes on, and must not wait for this request.
                 self.open[place].is_owed = false;
                 let detail = format!(
-                    "{} has neither answered nor refused the {} of client {} that arrived at {}; but the cluster works, \
-                     the node does not lag, and no message has been lost or late for {}",
+                    "{} has neither answered nor refused the {} of client {} that arrived at {}, although the cluster is \
+                     working, the node is not lagging, and no message has been lost or late for {}",
                     request.node,
                     if request.is_write { "write" } else { "read" },
                     request.client.0,

@@ -59,7 +59,7 @@ pub(crate) fn check_quorum(observed: &ObservedCluster, view: &View, term: Term) 
     }
     let (holders, all) = (list_voters(observed, voters, holds), Voters(voters));
     let detail = format!(
-        "{me} committed {entry}, but the nodes that have it on disk ({holders}) are no quorum of {all}"
+        "{me} committed {entry}, but the nodes that have it on disk ({holders}) are not a quorum of {all}"
     )
     .about(&[&me, &entry, &holders, &all]);
     Err(rule::COMMIT_ON_QUORUM

@@ -50,7 +50,7 @@ pub(crate) fn on_loss(
     let holders = list_voters(observed, voters, holds);
     let detail = format!(
         "the disk of {node} lost {lost}, which was committed, \
-         and the nodes that still have it on disk ({holders}) are no quorum"
+         and the nodes that still have it on disk ({holders}) are not a quorum"
     )
     .about(&[&node, &lost, &holders]);
     let is_other_quorum = observed.could_declare_commit_quorum(voters, holds);

@@ -31,7 +31,7 @@ pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(),
     let (granted, all) = (list_voters(observed, voters, granted), Voters(voters));
     let me = NodeAtTerm(view.node, view.term);
     let detail =
-        format!("{me} became leader, but the nodes that voted for it ({granted}) are no quorum of {all}")
+        format!("{me} became leader, but the nodes that voted for it ({granted}) are not a quorum of {all}")
             .about(&[&me, &granted, &all]);
     let violation = rule::VOTES_OF_QUORUM.violation(view.node, detail);
     Err(violation.allowed_if_declared(is_other_quorum).or_allowed_by("blocking_sync", is_alone))

@@ -75,7 +75,7 @@ impl LogMatching {
             let id = EntryId { term: link.term, index };
             if link.term < previous {
                 let detail =
-                    format!("{node} has {id} in its log, but the entry before it is of term {previous}")
+                    format!("{node} has {id} in its log, but the entry before it is from term {previous}")
                         .about(&[&id]);
                 observed.unchecked.report(rule::TERMS_ASCEND, node, detail)?;
             }

@@ -14,7 +14,7 @@ pub(crate) fn on_step(observed: &ObservedCluster, view: &View) -> Result<(), Vio
         return Ok(());
     };
     let (me, peer) = (NodeAtTerm(view.node, view.term), follower.node);
-    let detail = format!("{me} has given up {peer}, as if that had lost its disk, but it never did")
+    let detail = format!("{me} gave up on {peer} as if that node had lost its disk, but it never did")
         .about(&[&me, &peer]);
     Err(rule::ONLY_LOST_IS_GIVEN_UP.violation(view.node, detail))
 }

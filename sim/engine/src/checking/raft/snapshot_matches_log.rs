@@ -140,7 +140,7 @@ fn compare(
         failure(
             rule::SNAPSHOT_MEMBERS,
             format!(
-                "the snapshot of {node} up to {last} has {}, but that of {holder} has {}",
+                "the snapshot of {node} up to {last} has {}, but the snapshot of {holder} has {}",
                 MembershipText(snapshot.membership),
                 MembershipText(&known.membership)
             )
@@ -150,8 +150,10 @@ fn compare(
     if known.data != snapshot.data {
         failure(
             rule::SNAPSHOTS_ARE_EQUAL,
-            format!("the snapshot of {node} up to {last} contains a different state than that of {holder}")
-                .about(&[&last, &holder]),
+            format!(
+                "the snapshot of {node} up to {last} contains a different state than the snapshot of {holder}"
+            )
+            .about(&[&last, &holder]),
         )?;
     }
     Ok(())

@@ -57,7 +57,7 @@ fn a_connected_majority_that_answers_nothing_is_a_violation() {
     ask(&mut cluster, 1_109, &[1], READ);
     cluster.assert_no_violation();
     ask(&mut cluster, 1_110, &[1], READ);
-    cluster.assert_violation(Availability, "n2, n3, n4 work and reach each other");
+    cluster.assert_violation(Availability, "the healthy nodes (n2, n3, n4) can reach each other");
     cluster.assert_violation(
         Availability,
         "n1@1 still leads, and should have stepped down: no quorum can answer",

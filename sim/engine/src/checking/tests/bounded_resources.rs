@@ -193,10 +193,8 @@ fn an_up_to_date_leader_reports_all_reads_that_it_has_not_answered() {
     cluster.assert_no_violation();
     cluster.node(1).usage = reporting(0);
     cluster.step(1);
-    cluster.assert_violation(
-        BoundedResources,
-        "n1@1 has dropped a read without an answer, or does not count it",
-    );
+    cluster
+        .assert_violation(BoundedResources, "n1@1 dropped a read without answering it, or does not count it");
 
     // A confirmed read is no longer pending while it waits for committed entries to be applied.
     let mut cluster = with_requests(&[(1, read)], reporting(1));

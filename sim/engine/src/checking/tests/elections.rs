@@ -113,7 +113,7 @@ fn two_votes_of_four_elect_no_leader() {
     cluster.elect(1, &[2]);
     cluster.assert_violation(
         LeaderQuorum,
-        "n1@1 became leader, but the nodes that voted for it (n1, n2) are no quorum of n1, n2, n3, n4",
+        "n1@1 became leader, but the nodes that voted for it (n1, n2) are not a quorum of n1, n2, n3, n4",
     );
     let mut cluster = ScriptedCluster::new(4);
     cluster.elect(1, &[2, 3]);

@@ -130,7 +130,7 @@ fn terms_in_a_log_never_decrease_and_never_exceed_the_term_of_its_node() {
     cluster.adopt(3, 2, None);
     cluster.append(3, &[entry(0, 2, 0)]);
     cluster.step(3);
-    cluster.assert_violation(LogMatching, "n3 has 2@0 in its log, but the entry before it is of term 1");
+    cluster.assert_violation(LogMatching, "n3 has 2@0 in its log, but the entry before it is from term 1");
     let mut cluster = divergent();
     let log = cluster.node(1).log.clone();
     cluster.append(3, &log);
@@ -188,7 +188,7 @@ fn a_commit_needs_a_quorum_of_disks() {
     cluster.step(1);
     cluster.assert_violation(
         CommitJustified,
-        "n1@1 committed 1@1, but the nodes that have it on disk (n1) are no quorum of n1, n2, n3",
+        "n1@1 committed 1@1, but the nodes that have it on disk (n1) are not a quorum of n1, n2, n3",
     );
 }
 
@@ -199,7 +199,7 @@ fn a_leader_counts_its_own_log_only_when_it_is_durable() {
     cluster.catch_up(1, 2);
     cluster.node(1).commit = 1;
     cluster.step(1);
-    cluster.assert_violation(CommitJustified, "the nodes that have it on disk (n2) are no quorum");
+    cluster.assert_violation(CommitJustified, "the nodes that have it on disk (n2) are not a quorum");
     let mut cluster = ScriptedCluster::new(3);
     cluster.elect(1, &[2]);
     cluster.catch_up(1, 2);
@@ -234,7 +234,7 @@ fn a_commit_in_a_joint_configuration_needs_both_majorities_even_while_leaving_it
         } else {
             cluster.assert_violation(
                 CommitJustified,
-                "the nodes that have it on disk (n1, n2, n4) are no quorum of n1, n2, n3 & n3, n4, n5",
+                "the nodes that have it on disk (n1, n2, n4) are not a quorum of n1, n2, n3 & n3, n4, n5",
             );
         }
     }
@@ -355,7 +355,7 @@ fn a_committed_entry_stays_on_a_quorum_of_disks() {
     cluster.sync(2);
     cluster.assert_violation(
         Durability,
-        "the disk of n2 lost 1@2, which was committed, and the nodes that still have it on disk (n1) are no quorum",
+        "the disk of n2 lost 1@2, which was committed, and the nodes that still have it on disk (n1) are not a quorum",
     );
 }
 

@@ -115,7 +115,7 @@ fn a_lost_disk_does_not_count_for_entries_that_it_never_held() {
     cluster.commit(1, 3);
     cluster.assert_violation(
         CommitJustified,
-        "n1@1 committed 3@1, but the nodes that have it on disk (n1) are no quorum of n1, n2, n3",
+        "n1@1 committed 3@1, but the nodes that have it on disk (n1) are not a quorum of n1, n2, n3",
     );
 }
 
@@ -135,7 +135,7 @@ fn a_lost_disk_does_not_excuse_lost_entries_on_another_disk() {
     cluster.sync(2);
     cluster.assert_violation(
         Durability,
-        "the disk of n2 lost 2@1, which was committed, and the nodes that still have it on disk (n1) are no quorum",
+        "the disk of n2 lost 2@1, which was committed, and the nodes that still have it on disk (n1) are not a quorum",
     );
 }
 
@@ -185,5 +185,5 @@ fn only_a_follower_that_has_lost_its_disk_may_be_given_up() {
     cluster.assert_no_violation();
     cluster.node(1).given_up = Some(3);
     cluster.step(1);
-    cluster.assert_violation(LostDisks, "n1@1 has given up n3");
+    cluster.assert_violation(LostDisks, "n1@1 gave up on n3");
 }

@@ -217,7 +217,7 @@ fn the_old_quorum_may_commit_the_entries_before_a_change_but_not_the_change() {
     cluster.boot(3);
     cluster.assert_no_violation();
     cluster.commit(1, 3);
-    cluster.assert_violation(CommitJustified, "(n1, n2) are no quorum of n1, n2, n3, n4");
+    cluster.assert_violation(CommitJustified, "(n1, n2) are not a quorum of n1, n2, n3, n4");
 }
 
 #[test]
@@ -232,7 +232,7 @@ fn a_single_voter_may_commit_the_addition_of_a_second_one_but_nothing_after_it()
     cluster.commit(1, 2);
     cluster.assert_no_violation();
     cluster.commit(1, 3);
-    cluster.assert_violation(CommitJustified, "(n1) are no quorum of n1, n2");
+    cluster.assert_violation(CommitJustified, "(n1) are not a quorum of n1, n2");
 }
 
 #[test]
@@ -337,8 +337,10 @@ fn learners_do_not_count_towards_a_commit() {
         cluster.catch_up(1, node);
     }
     cluster.commit(1, 2);
-    cluster
-        .assert_violation(CommitJustified, "the nodes that have it on disk (n1) are no quorum of n1, n2, n3");
+    cluster.assert_violation(
+        CommitJustified,
+        "the nodes that have it on disk (n1) are not a quorum of n1, n2, n3",
+    );
 }
 
 #[test]
@@ -361,7 +363,7 @@ fn a_candidate_needs_both_majorities_of_a_joint_configuration() {
         } else {
             cluster.assert_violation(
                 LeaderQuorum,
-                "n5@2 became leader, but the nodes that voted for it (n3, n4, n5) are no quorum of",
+                "n5@2 became leader, but the nodes that voted for it (n3, n4, n5) are not a quorum of",
             );
         }
     }

@@ -154,7 +154,7 @@ fn two_snapshots_at_one_index_are_equal() {
     cluster.take_snapshot(2);
     cluster.assert_violation(
         SnapshotMatchesLog,
-        "the snapshot of n2 up to 3@1 contains a different state than that of n1",
+        "the snapshot of n2 up to 3@1 contains a different state than the snapshot of n1",
     );
 }
 
@@ -173,7 +173,7 @@ fn a_node_that_starts_from_a_snapshot_is_in_the_state_of_its_last_entry() {
     cluster.boot(3);
     cluster.assert_violation(
         SnapshotMatchesLog,
-        "the snapshot of n3 up to 3@1 contains a different state than that of n1",
+        "the snapshot of n3 up to 3@1 contains a different state than the snapshot of n1",
     );
 
     // The snapshots are equal, but the node restores a different state from it.

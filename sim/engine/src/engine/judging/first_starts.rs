@@ -33,7 +33,7 @@ impl<R: Replica> Situation<'_, R> {
         let [name, other] = [waiting, awaited.id].map(|node| self.name_of(node.into()));
         let failure = awaited.failure_of_check().filter(|_| milestone == Milestone::Ready);
         let failure = failure.map_or_else(String::new, |text| format!(". Its command `ready` {text}"));
-        let detail = format!("{name} has never started, because {other} has not {what}{failure}")
+        let detail = format!("{name} could not start, because {other} has not {what}{failure}")
             .about(&[&awaited.id, &Quoted(&failure)]);
         let violation = Violation { node: Some(awaited.id), ..Violation::new(Property::Liveness, detail) };
         self.declaration.unchecked.filter(Err(violation))

@@ -87,8 +87,8 @@ impl<A: Application> LateAnswers<A> {
             None => (text.command)(&known.command),
         };
         violation.detail += &format!(
-            "\nThis is about a late answer: at {}, {} answered {} to `{}` (operation {} of client {}), after the client had repeated or \
-             given up that read. Client {} stands for that attempt. To ignore late answers, pass `--without {}`.",
+            "\nThis concerns a late answer: at {}, {} answered {} to `{}` (operation {} of client {}), after the client had \
+             retried or abandoned that read. Client {} stands for that attempt. To ignore late answers, pass `--without {}`.",
             late.at.since_start(),
             name_of(late.from),
             printable(&(text.answer)(&late.answer), TEXT_MAX),

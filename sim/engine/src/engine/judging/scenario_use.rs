@@ -120,7 +120,7 @@ impl ScenarioUse {
             }
             Predicate::Delivered(kind) => (!kinds_delivered.iter().any(|it| kind.covers(*it))).then(|| {
                 let found = match kind {
-                    _ if unused.was_sent(*kind) => "one was sent, but none has arrived".to_owned(),
+                    _ if unused.was_sent(*kind) => "one was sent, but none arrived".to_owned(),
                     MessageKind::Other(name) => format!("none was sent; {}", unused.instead_of_kind(*name)),
                     _ => "none was sent".to_owned(),
                 };

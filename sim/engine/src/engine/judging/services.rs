@@ -65,7 +65,7 @@ impl<R: Replica> Judge<R> {
             }
             if declaration.calm_ends.of(&(run.scenario.calm_cluster(), host.id)) == Some(false) {
                 let detail = format!(
-                    "{} has ended with 0 at {} and stays down, although it keeps running without faults",
+                    "{} exited with 0 at {} and stayed down, although it keeps running without faults",
                     run.name_of(host.id.into()),
                     end - Time::ZERO
                 );
@@ -84,7 +84,7 @@ impl<R: Replica> Judge<R> {
         let place = if hosts.len() == 1 { "It".into() } else { format!("On {} it", name(&host)) };
         let failure = host.failure_of_check().map_or_else(String::new, |text| format!(". {place} {text}"));
         let detail = format!(
-            "after the last fault, the command `ready` has not succeeded on {names} for {limit}{failure}"
+            "after the last fault, the `ready` command did not succeed on {names} for {limit}{failure}"
         );
         let output = host.failed_check.as_ref().map_or("", |check| &check.output);
         let mut violation =

@@ -23,7 +23,7 @@ impl<R: Replica> Judge<R> {
         if *count <= TIMEOUTS_MAX {
             return Ok(());
         }
-        let detail = format!("{node} times out again and again: a timeout must move its deadline on");
+        let detail = format!("{node} times out again and again: a timeout must move its deadline forward");
         Err(rule::NO_ENDLESS_LOOP.violation(node, detail).into())
     }
 
@@ -32,7 +32,7 @@ impl<R: Replica> Judge<R> {
         if corrupted {
             return Ok(());
         }
-        let detail = format!("{node} cannot start: {why}; its disk had no faults but crashes");
+        let detail = format!("{node} cannot start: {why}; its disk had no faults other than crashes");
         Err(rule::DISK_IS_READABLE.violation(node, detail).into())
     }
 }

@@ -130,7 +130,7 @@ impl<R: Replica> Judge<R> {
         };
         let (name, output_text) = (run.name_of(node.into()), quoted(output));
         let detail = format!(
-            "the test command `{command}` has not ended within {limit} on {name}{circumstances}{output_text}"
+            "the test command `{command}` did not finish within {limit} on {name}{circumstances}{output_text}"
         );
         rule.violation(node, detail.about(&[&node, &Quoted(&output_text)]))
             .with_dual_templates(templates_of_exit(output).after(command))
@@ -157,7 +157,7 @@ fn with_output_of_suite(violation: Violation, output: &str) -> Violation {
 }
 
 fn end_of_suite(end: Result<i32, Span>) -> String {
-    end.map_or_else(|limit| format!("has not ended within {limit}"), |code| format!("exits with {code}"))
+    end.map_or_else(|limit| format!("did not finish within {limit}"), |code| format!("exits with {code}"))
 }
 
 /// The end of a sentence about a suite that has printed this.

@@ -136,7 +136,7 @@ impl Activity {
     pub fn gap_of_readiness(&self) -> Option<Gap> {
         let failure = self.unready_nodes.values().next()?;
         Some(Gap {
-            what: format!("the command `ready` never succeeds on {}", self.names_in(&self.unready_nodes)),
+            what: format!("the `ready` command never succeeded on {}", self.names_in(&self.unready_nodes)),
             remedy: format!("It {}", printable(failure, 1_000)),
         })
     }
@@ -170,7 +170,10 @@ impl Activity {
         if 0 < self.unreliable_runs {
             let Tries { tried, succeeded } = self.unreliable_requests;
             add(
-                format!("most requests had no answer after the last fault{}", of_runs(self.unreliable_runs)),
+                format!(
+                    "most requests went unanswered after the last fault{}",
+                    of_runs(self.unreliable_runs)
+                ),
                 &format!(
                     "The nodes that were serving again answered {} of {}. Use --trace to see how the others end.",
                     grouped(succeeded),
@@ -207,11 +210,11 @@ impl Activity {
                 let name = printable(name, NAME_MAX);
                 add(
                     format!(
-                        "`{name}` was answered in only {} of {} tries",
+                        "`{name}` was answered in only {} of {} attempts",
                         grouped(*succeeded),
                         grouped(*tried)
                     ),
-                    "The checkers learn little from the other tries. Replay a run with --trace to see how they end.",
+                    "The checkers learn little from the other attempts. Replay a run with --trace to see how they end.",
                 );
             }
         }

@@ -95,11 +95,12 @@ impl TestCounts {
         } else if self.ended == 0 && self.commands.contains_key(SUITE) {
             Some("the suite never reached a verdict after the faults")
         } else if self.ended == 0 && !self.has_main_process_checked {
-            Some("no test command has ended, apart from any `first_`")
+            Some("no test command finished, apart from any `first_`")
         } else if self.due_checks.iter().any(|name| self.commands.get(name).is_some_and(|it| it.tried == 0)) {
-            Some("an `eventually_` or `finally_` command has never begun")
+            Some("an `eventually_` or `finally_` command never started")
         } else {
-            (0 < self.runs_for_faults && self.after_fault == 0).then_some("no test command has met a fault")
+            (0 < self.runs_for_faults && self.after_fault == 0)
+                .then_some("no test command was exposed to a fault")
         }
     }
 

@@ -258,7 +258,7 @@ impl FinalNodeCheck {
         if let Purpose::OldKey(OldKey { key, operation, .. }) = purpose {
             let operation = operation.map_or_else(|| service.to_string(), |it| it.row().name.to_owned());
             let detail = format!(
-                "after the last fault, no node has answered a `{operation}` of the old key {} for {time_limit}, although updates of new keys \
+                "after the last fault, no node answered a `{operation}` of the old key {} for {time_limit}, although updates of new keys \
                  were answered",
                 printable(key, KEY_MAX)
             );

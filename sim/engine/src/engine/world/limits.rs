@@ -90,16 +90,14 @@ impl<R: Replica> World<'_, R> {
             return None;
         }
         let (judge, run) = self.judge();
-        Some(Box::new(
-            match judge.judge_limit(&run, "a host exceeded its limit of memory, time or output")? {
-                AtLimit::Livelock(violation) => {
-                    let verdict = Stop::from(violation.clone()).verdict(&self.scenario);
-                    let (violation, evidence) = self.found_now(violation);
-                    AfterOverrun::Livelock { verdict, violation, evidence }
-                }
-                AtLimit::Undecided(repeated) => AfterOverrun::Undecided(repeated),
-            },
-        ))
+        Some(Box::new(match judge.judge_limit(&run, "a host exceeded its memory, time or output limit")? {
+            AtLimit::Livelock(violation) => {
+                let verdict = Stop::from(violation.clone()).verdict(&self.scenario);
+                let (violation, evidence) = self.found_now(violation);
+                AfterOverrun::Livelock { verdict, violation, evidence }
+            }
+            AtLimit::Undecided(repeated) => AfterOverrun::Undecided(repeated),
+        }))
     }
 
     /// The most frequent of the last inputs if the steps have run out, and else of the messages in flight.

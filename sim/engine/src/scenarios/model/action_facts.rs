@@ -136,7 +136,7 @@ impl Action {
                 repair.unless("the node was running, or was shut down permanently; `crash` stops a node")
             }
             Self::Resume(_) => repair
-                .unless("the node was not paused; a role can stand for another node than at the `pause`"),
+                .unless("the node was not paused; a role may now refer to a different node than it did at the `pause`"),
             Self::FreeDisk(_) => repair.unless("the disk was not full"),
             Self::SlowDisk { node, .. } => setting.lasting(Lasting::SlowDisk(*node)),
             Self::Latency(_) => setting.lasting(Lasting::Latency),

@@ -215,7 +215,7 @@ impl Child {
                 },
                 NoLine::Closed(None) => "closed its stdout".into(),
                 NoLine::TimedOut(_) => format!(
-                    "printed no whole line within {timeout:?}: it hangs, or does not flush stdout. If it is only slow, raise --system-timeout"
+                    "did not print a complete line within {timeout:?}: it hangs, or does not flush stdout. If it is only slow, raise --system-timeout"
                 ),
                 NoLine::TooLong => format!("printed a line of more than {} MiB", self.pipes.allowance.line >> 20),
                 NoLine::OutOfMemory => "exceeded its limit of memory".into(),

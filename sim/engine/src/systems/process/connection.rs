@@ -374,5 +374,5 @@ impl Connection {
 }
 
 fn failure_in_batch() -> Violation {
-    Violation::new(Property::ProcessProtocol, "the process has failed in a batch".to_owned())
+    Violation::new(Property::ProcessProtocol, "the process failed in a batch".to_owned())
 }

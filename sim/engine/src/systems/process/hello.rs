@@ -188,7 +188,12 @@ impl Hello {
             let field = if is_name(&self.name) { "bugs" } else { "name" };
             (field, "`name` and each of `bugs` must be one line of 1 to 100 bytes".into())
         } else if let Some((field, _)) = lists.iter().find(|(_, names)| !are_names(names)) {
-            (*field, format!("`{field}` has up to {NAMES_MAX} different names: one line of 1 to 100 bytes"))
+            (
+                *field,
+                format!(
+                    "`{field}` can list up to {NAMES_MAX} different names, each one line of 1 to 100 bytes"
+                ),
+            )
         } else if !(1..=MAX_NODES).contains(&self.min_voters()) {
             ("min_voters", format!("`min_voters` must be from 1 to {MAX_NODES}"))
         } else if self.has(ProcessFeature::FollowerReads) && !self.has(ProcessFeature::Reads) {
@@ -207,11 +212,14 @@ impl Hello {
             .any(|feature| ![ProcessFeature::Persisted, ProcessFeature::MinorityDown].contains(feature))
         {
             let message =
-                "a system that is no Raft can have only the features `persisted` and `minority_down`";
+                "a system other than Raft can have only the features `persisted` and `minority_down`";
             return Err(InvalidField::new("features", message));
         }
         if !self.workloads().is_empty() && promises.has_commands() {
-            return Err(InvalidField::new("commands", "a server with `workloads` has no `commands`"));
+            return Err(InvalidField::new(
+                "commands",
+                "a server with `workloads` cannot also have `commands`",
+            ));
         }
         promises.validate()
     }

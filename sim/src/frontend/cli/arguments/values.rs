@@ -57,7 +57,8 @@ pub(crate) fn shard(text: &str) -> Result<Shard, String> {
         }
         (Some((one, ..)), Some((other, ..))) => Err(format!("both {one} and {other} are set; write K/N")),
         (Some((name, index, from_0)), None) => {
-            let index: u32 = index.parse().map_err(|_| format!("{name} is {index:?}, which is no index"))?;
+            let index: u32 =
+                index.parse().map_err(|_| format!("{name} is {index:?}, which is not an index"))?;
             let number = u64::from(index) + u64::from(from_0);
             parse(&format!("{number}/{of}")).map_err(|error| format!("{name} is {index}, but {error}"))
         }
@@ -67,7 +68,7 @@ pub(crate) fn shard(text: &str) -> Result<Shard, String> {
 /// A node: `1` or `n1`.
 pub(crate) fn node(text: &str) -> Result<NodeId, String> {
     let number = text.strip_prefix('n').unwrap_or(text).parse().ok().and_then(NodeId::try_new);
-    number.ok_or_else(|| "a node is a number from 1 on, such as 1 or n1".to_owned())
+    number.ok_or_else(|| "a node is a number starting at 1, such as 1 or n1".to_owned())
 }
 
 #[cfg(test)]

@@ -249,7 +249,7 @@ fn each_interruption(
         if system.declaration.has_services() { each_exchange::listing(system) } else { (0, Vec::new()) };
     if runs == 0 {
         return Err(Error::Input(
-            "--exchanges has found no exchange to interrupt. It needs a system file with roles, and a driver or a suite that \
+            "--exchanges found no exchange to interrupt. It needs a system file with roles, and a driver or a suite that \
              makes requests over TCP; `process check` tries those"
                 .into(),
         ));

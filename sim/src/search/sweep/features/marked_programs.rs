@@ -19,7 +19,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Seek, SeekFrom, Write};
 
-const CHANGED_RUN: &str = "breakpoints have changed a run; if the program reads its own code, write `code_coverage = false` in the system file";
+const CHANGED_RUN: &str = "breakpoints changed a run; if the program reads its own code, write `code_coverage = false` in the system file";
 
 pub(crate) struct MarkedPrograms<'a> {
     observer: &'a dyn CodeObserver,

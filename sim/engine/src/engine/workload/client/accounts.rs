@@ -27,7 +27,7 @@ impl<A: Application> Clients<A> {
             open.or(client.unanswered_probe.as_ref().map(|(operation, command)| (*operation, command)))?;
         let words = self.shared.commands.words(command).unwrap_or_else(|| text(command));
         let sentence = format!(
-            "Client {} has last asked {} for `{}`",
+            "Client {} last asked {} for `{}`",
             client.id.0,
             name_of(node),
             printable(&words, COMMAND_MAX)

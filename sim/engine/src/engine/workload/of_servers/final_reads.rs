@@ -245,7 +245,7 @@ impl FinalReads {
         if task.insists_since.is_some_and(|since| since + time_limit <= now) {
             let command = task.command(false, self.lock.as_ref()).checked();
             let detail = format!(
-                "no node has answered `{command}` for {time_limit}, in the final reads after the last fault"
+                "no node answered `{command}` for {time_limit}, in the final reads after the last fault"
             );
             return Some(rule::OPERATIONS_END.violation(None, detail).with_unanswered(task.last_operation));
         }
@@ -257,7 +257,7 @@ impl FinalReads {
         }
         let message = self.drain.blocking_message(now, time_limit).filter(|_| task.kind == Kind::Queue)?;
         let detail = format!(
-            "for {time_limit} after the last fault, takes have got no new message, but {} again and again. Acknowledged messages were \
+            "for {time_limit} after the last fault, takes returned no new message, only {} again and again. Acknowledged messages were \
              never delivered",
             printable(message, MESSAGE_MAX)
         );

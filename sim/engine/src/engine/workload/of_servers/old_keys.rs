@@ -123,7 +123,7 @@ impl OldKeys {
         };
         let when = if misses.iter().all(|miss| miss.follows_power_loss) { " after a power loss" } else { "" };
         Some(format!(
-            "Data may be lost too: the last read of {keys} has missed an acknowledged update{when}. {last} {}",
+            "Data may be lost too: the last read of {keys} missed an acknowledged update{when}. {last} {}",
             first_items(&updates, UPDATES_WIDTH, "")
         ))
     }

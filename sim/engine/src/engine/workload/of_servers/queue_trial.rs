@@ -105,7 +105,7 @@ impl QueueTrial {
         let ((node, take), (message, put)) = batch.suspect.zip(batch.missing.iter().next())?;
         let detail = format!(
             "takes swallow messages without a fault: {time_limit} after the last one, `put {message}` was acknowledged, a take at {node} \
-             had no answer, and no take has got the message in another {time_limit}"
+             went unanswered, and no take returned the message for another {time_limit}"
         );
         let evidence = Evidence { operations: vec![take, *put], ..Evidence::default() };
         Some(

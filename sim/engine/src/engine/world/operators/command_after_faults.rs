@@ -59,7 +59,7 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn open_task_of_operator(&self) -> Option<Sentence> {
         let name_of = |node| self.declaration.name_of(node, self.hosts.len());
         let command = |node| {
-            format!("the command `after_faults` has not succeeded for {}", name_of(node)).about(&[&node])
+            format!("the `after_faults` command did not succeed for {}", name_of(node)).about(&[&node])
         };
         self.members()?.outstanding(&name_of).or_else(|| self.node_awaiting_command().map(command))
     }

@@ -51,7 +51,7 @@ impl Members {
     /// The step that is under way, in words.
     pub(crate) fn outstanding(&self, name_of: &dyn Fn(NodeId) -> String) -> Option<Sentence> {
         self.steps.front().map(|(step, node)| {
-            format!("the operator has not been able to {} {}", step.name(), name_of(*node)).about(&[node])
+            format!("the operator was unable to {} {}", step.name(), name_of(*node)).about(&[node])
         })
     }
 

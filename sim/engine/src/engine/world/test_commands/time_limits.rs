@@ -72,7 +72,7 @@ impl<R: Replica> World<'_, R> {
             match () {
                 () if is_killed => {
                     return Err(self.undecided(format!(
-                        "the test command `{command}` has not ended although it was killed"
+                        "the test command `{command}` did not exit even after it was killed"
                     )));
                 }
                 () if is_alone => self.kill_overdue_test(0),

@@ -104,7 +104,7 @@ impl CachedRun {
                 self.cache.stop_using();
                 return Err(Violation::new(
                     Property::ProcessProtocol,
-                    "the process has not repeated its steps".to_owned(),
+                    "the process did not repeat its steps".to_owned(),
                 ));
             }
             unsaved += step.time;

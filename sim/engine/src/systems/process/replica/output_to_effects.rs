@@ -65,7 +65,7 @@ impl ProcessReplica {
             return Ok(Rc::clone(chain_length));
         }
         let detail = format!(
-            "{} and {} answer each other endlessly: one step has led to {} messages and no change of a disk; the last is {}",
+            "{} and {} answer each other endlessly: one step led to {} messages without any change to a disk; the last is {}",
             facts.from,
             facts.to,
             chain_length.get(),

@@ -30,7 +30,7 @@ pub(crate) struct Window {
 pub(crate) static WINDOWS: [Window; 15] = [
     Window {
         name: "windows/service-outage",
-        description: "Each service of an application with tests has each kind of outage in turn.",
+        description: "Each service of an application with tests suffers each kind of outage in turn.",
         weight: 48,
         cluster_weight: 48,
         needs: services::has_services,
@@ -78,7 +78,7 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/catch-up",
-        description: "A node misses writes, deletions and commands. As it returns, it meets a command or a fault, or its transfer breaks off.",
+        description: "A node misses writes, deletions and commands. As it returns, it is hit by a command or a fault, or its transfer is interrupted.",
         weight: 6,
         cluster_weight: 0,
         needs: |run| run.has_peers() && !run.allowed(&ABSENCES).is_empty(),
@@ -94,7 +94,7 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/late-messages",
-        description: "The messages of a node arrive after the others have gone on without it.",
+        description: "A node's messages arrive after the others have moved on without it.",
         weight: 1,
         cluster_weight: 3,
         needs: |run| run.allows(&LATE_PACKETS),
