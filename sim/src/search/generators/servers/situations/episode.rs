@@ -1,6 +1,5 @@
-//! One episode: the way into a situation, the moves, and the requests that would expose their damage.
+//! The nodes that an episode is about, and the waits, outages and requests from which it is built.
 
-use super::moves::{self, Move};
 use super::odds;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, Distribution, NodeSituation, Wait};
@@ -67,60 +66,6 @@ impl<'r, 'a> Episode<'r, 'a> {
         episode
     }
 
-    pub(super) fn write(&mut self, (situation, first): (NodeSituation, Move), is_last: bool) {
-        self.has_quorum_without_node = self.run.tolerates_node_loss() || 2 < self.run.replicas().len();
-        self.work_left = Span::ZERO;
-        // A second lost disk could destroy the last copy, so that pair has to wait for another turn.
-        let is_lost_disk = |chosen| matches!(chosen, Move::LostDisk);
-        if is_lost_disk(first) && self.has_lost_disk {
-            return;
-        }
-        self.has_lost_disk |= is_lost_disk(first);
-        let (mut wait, target) = self.enter(situation);
-        wait.next_move = Some(first.name(self.run));
-        self.wait_until(wait);
-        self.make(first, target);
-        if self.run.draw.happens(odds::SECOND_MOVE) {
-            let ending =
-                self.run.any_allowed(&ENDINGS).filter(|_| self.run.draw.happens(odds::SECOND_MOVE_RESTARTS));
-            let second = ending.map_or_else(|| self.run.draw.any_of(&moves::allowed(self.run)), Move::Out);
-            self.wait_a_moment();
-            self.run.wait_between(Span::ZERO, self.work_left / 2);
-            if !(is_lost_disk(second) && self.has_lost_disk) {
-                let target = self.run.draw.of(&[(target, 4), (self.node, 1), (self.other, 1)]);
-                self.make(second, target);
-            }
-        }
-        // Further faults bring out what the node has lost, but they also free a node that is stuck.
-        if is_last && self.run.draw.happens(odds::ENDS_AFTER_MOVES) {
-            self.end_outages();
-            self.settle();
-        } else {
-            self.expose_damage();
-        }
-    }
-
-    fn expose_damage(&mut self) {
-        let can_swap = self.run.tolerates_node_loss() || 2 < self.run.replicas().len();
-        if can_swap && self.run.draw.happens(odds::SWAPS_AT_ONCE) {
-            return self.depend_on_node();
-        }
-        let of_third = Vec::from_iter(self.outages.extract_if(.., |(_, node)| *node == self.third));
-        self.end_outages();
-        self.outages = of_third;
-        let was_bare = !self.outages.is_empty();
-        self.settle();
-        if !was_bare && self.make_quorum_bare_sometimes() {
-            self.update_and_wait(self.node, 2);
-        }
-        if let Some(ending) =
-            self.run.any_allowed(&ENDINGS).filter(|_| self.run.draw.happens(odds::RESTARTS_AGAIN))
-        {
-            self.run.during(ending, &[self.node], |_| {});
-        }
-        if self.outages.is_empty() { self.settle() } else { self.depend_on_node() }
-    }
-
     /// May take the third node out, so that every acknowledgement depends on the other two. Returns whether it did.
     pub(super) fn make_quorum_bare_sometimes(&mut self) -> bool {
         let is_bare = self.run.tolerates_node_loss() && self.run.draw.happens(odds::BARE_QUORUM);
@@ -131,22 +76,8 @@ impl<'r, 'a> Episode<'r, 'a> {
         is_bare
     }
 
-    /// Swaps the minority, so that what the node has lost or misses decides what the cluster answers.
-    fn depend_on_node(&mut self) {
-        self.end_outages();
-        self.begin_absence(self.other, true);
-        self.run.load(Load::reads(2).at(&[self.node, self.third]));
-        let length = self.run.time_to_return();
-        self.run.load(Load::reads(3).at(&[self.node, self.third]).over(length));
-        self.run.load(Load::reads(2).at(&[self.node]));
-        self.update(self.node, 1);
-        self.run.wait(self.pace * 4);
-        self.end_faults_if_silent(self.node);
-        self.end_outages();
-    }
-
     /// Waits until the node takes part again, and gives it a few requests.
-    fn settle(&mut self) {
+    pub(super) fn settle(&mut self) {
         // A stuck node may exchange messages as fast as its links allow, which would cost far more than the rest of the run.
         self.set_latency(Distribution::Constant(
             self.run.slow_packet_time().min(self.run.scenario.cluster.heartbeat_interval / 10),
@@ -167,7 +98,7 @@ impl<'r, 'a> Episode<'r, 'a> {
     }
 
     /// A node that doesn't answer may be stuck, and another fault could free it before any checker notices.
-    fn end_faults_if_silent(&mut self, node: Target) {
+    pub(super) fn end_faults_if_silent(&mut self, node: Target) {
         self.run.wait(INSTANT);
         self.run.load(Load::reads(1).at(&[node]));
         let roles = self.run.system.declaration.roles;

@@ -5,9 +5,10 @@
 //! nodes inside the quorum, and its later restarts free the nodes that it left stuck, so the two find different bugs.
 
 mod odds;
-mod moves;
-mod entries;
 mod episode;
+mod entries;
+mod moves;
+mod course;
 
 use super::parts::ServerRun;
 use crate::base::time::Span;
