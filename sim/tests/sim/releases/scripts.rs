@@ -45,6 +45,12 @@ const CORRECTED: &[&str] = &[
     "seaworthy new --help: stdout --message-orders is written --message-orders VALUE",
     "seaworthy new --help: stdout --swarm is written --swarm VALUE",
     "seaworthy new --help: stdout --transitions is written --transitions VALUE",
+    // These defaults are described in other words.
+    "--model has the default recognised by its operations",
+    "--initial has the default nil, or 0",
+    "--order has the default time; in EDN only if times go back",
+    "--nil-read has the default absent; for registers in EDN unknown",
+    "--failed-timeout has the default info; fail if that is its type",
 ];
 
 /// Commands that contain one of these texts search, compile a server, or simulate other processes.

@@ -124,7 +124,7 @@ fn a_message_that_comes_again_and_again_does_not_hide_the_others() {
         queue(),
         "repeats its head",
         &[put("1s", 1), put("2s", 2)],
-        violates("queue.lost", "but 1 again and again"),
+        violates("queue.lost", "only 1 again and again"),
     );
     run(queue(), "repeats its head", &[put("1s", 1)], Sweep::assert_holds);
 }

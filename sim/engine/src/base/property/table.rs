@@ -149,7 +149,7 @@ properties! {
         Durability = "durability", needs [AppliedEntries];
         /// Each client request is executed at most once (thesis §6.3).
         ExactlyOnce = "exactly_once", needs [AppliedEntries], needs_requests: true;
-        /// A session is open until the limits end it. While it is open each new request in it runs, and afterwards none does
+        /// A session stays open until it reaches a limit. New requests in an open session run, and those in a closed one don't
         /// (thesis §6.3).
         SessionLifetime = "session_lifetime", needs [RaftState], needs_requests: true;
         /// Replicas that have applied the same entries are in the same state (Raft §2).
@@ -171,7 +171,7 @@ properties! {
         Linearizability = "linearizability", needs [Linearizability], judges_answers: true;
         /// A stale read may return an old value, but never one that the key did not hold.
         StaleReads = "stale_reads", needs [Linearizability], judges_answers: true;
-        /// After the last fault there is soon a leader, every operation ends, and all members catch up.
+        /// Soon after the last fault, the cluster has a leader, every operation ends, and all members catch up.
         Liveness = "liveness", needs [],
             without_raft: Some("Soon after the last fault, every operation finishes, and all nodes catch up.");
         /// During faults, requests are still answered as long as a majority of the voters is working and can reach each other

@@ -38,7 +38,7 @@ pub(crate) struct CheckArguments {
     /// Histories to check: files, folders, or "-" for standard input
     #[arg(value_name = "FILE", required = true)]
     pub(crate) files: Vec<String>,
-    /// Data type to check against [default: recognised by its operations]
+    /// Data type to check against [default: inferred from the operations]
     #[arg(long, help_heading = CHECKS)]
     pub(crate) model: Option<ModelName>,
     /// Check against this workload's rules, and report which rule is broken
@@ -53,7 +53,7 @@ pub(crate) struct CheckArguments {
     #[arg(long, value_name = "LEVEL", group = "by_rules", value_parser = named(Isolation::ALL, Isolation::name))]
     #[arg(help_heading = CHECKS)]
     isolation: Option<Isolation>,
-    /// Initial value of every register or counter [default: nil, or 0]
+    /// Initial value of every register or counter [default: nil for registers, 0 for counters]
     #[arg(long, value_name = "VALUE", allow_hyphen_values = true, help_heading = CHECKS)]
     pub(crate) initial: Option<String>,
     /// Assume that every register already held some value before the recording began
@@ -90,10 +90,10 @@ pub(crate) struct CheckArguments {
     /// How to order a client's operations when one ends at the same time as the next starts [default: concurrent]
     #[arg(long, value_name = "HOW", help_heading = READING)]
     same_time: Option<SameTime>,
-    /// Order events by time or by line; Jepsen's own files use lines [default: time; in EDN only if times go back]
+    /// Order events by time or by line; Jepsen's own files use lines [default: time, except for an EDN file whose times never decrease]
     #[arg(long, value_name = "BY", help_heading = READING)]
     order: Option<Order>,
-    /// What a read that returns nil means; Jepsen logs are treated like EDN [default: absent; for registers in EDN unknown]
+    /// What a read that returns nil means; Jepsen logs are treated like EDN [default: absent, but unknown for registers in EDN]
     #[arg(long, value_name = "AS", help_heading = READING)]
     nil_read: Option<NilRead>,
     /// How to read a string of digits, such as "4" [default: number]
@@ -105,7 +105,7 @@ pub(crate) struct CheckArguments {
     /// Whether a cas compared the value, if it failed in a Jepsen log or reported no success [default: nothing]
     #[arg(long, value_name = "AS", help_heading = READING)]
     failed_cas: Option<FailedCas>,
-    /// Outcome of an operation that failed with a timeout or a lost connection [default: info; fail if that is its type]
+    /// Outcome of an operation that failed with a timeout or a lost connection [default: info, unless the record says fail]
     #[arg(long, value_name = "AS", help_heading = READING)]
     failed_timeout: Option<FailedTimeout>,
     /// Maximum number of search steps per key before the result is "undecided"

@@ -32,7 +32,7 @@ pub(crate) struct InspectionArguments {
     /// the failure, or at the end]
     #[arg(long, value_name = "STEP|T", value_parser = moment, requires = "tool", conflicts_with = "break_at", help_heading = HEADING)]
     pub(crate) at: Option<Moment>,
-    /// Node to inspect, such as 1, n1 or a service name [default: that of the step or of the failure, or n1]
+    /// Node to inspect, such as 1, n1 or a service name [default: the node that ran the step or failed, otherwise n1]
     #[arg(long, value_name = "N", requires = "on_node", help_heading = HEADING)]
     pub(crate) on: Option<String>,
     /// Process to attach gdb to [default: the one that fails, or the server that runs next]

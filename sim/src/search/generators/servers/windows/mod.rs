@@ -38,7 +38,7 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/exchanges",
-        description: "A request between two services is lost, its reply is lost or late, or its caller dies. The exchanges of the drivers take turns.",
+        description: "A request between two services is lost, its reply is lost or late, or its caller dies. Each request that the drivers cause is targeted in turn.",
         weight: 64,
         cluster_weight: 64,
         needs: |run| !exchanges::interruptions(run).is_empty(),
@@ -62,7 +62,7 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/transactions",
-        description: "Up to eight transactions begin at nearly the same moment, again and again. Often each reads what the next one changes.",
+        description: "Up to eight transactions begin at nearly the same moment, again and again. Often, each one reads a key that the next one changes.",
         weight: 5,
         cluster_weight: 5,
         needs: contention::has_transactions,
@@ -70,7 +70,7 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/file-operation",
-        description: "A fault waits for one kind of operation on one file, during writes, a command, a stop or a start.",
+        description: "A fault hits a particular operation on one file, while clients write, a command runs, or the node stops or starts.",
         weight: 6,
         cluster_weight: 5,
         needs: |run| !disks::file_faults(run).is_empty(),
