@@ -163,7 +163,10 @@ impl Summary {
         let runs = self.scenarios.iter().find(|figures| figures.scenario == LATE_MESSAGES.name)?.tally.runs;
         (0 < runs && runs < pairs).then(|| {
             gap(
-                format!("{} of {pairs} pairs of a late message and a change of the cluster", pairs - runs),
+                format!(
+                    "{} of the {pairs} ways to combine a late message with a cluster change",
+                    pairs - runs
+                ),
                 &format!("Make {} times as many runs to try them all.", pairs.div_ceil(runs)),
             )
         })

@@ -59,8 +59,10 @@ impl Summary {
             never_reached.extend(tries.is_some_and(|it| it.succeeded == 0).then(|| format!("`{name}`")));
         }
         let count = missing.len();
-        let what =
-            format!("{count} of {pairs} pairs of a move and a situation: {}", lists.of(missing.into_iter())?);
+        let what = format!(
+            "{count} of the {pairs} ways to combine a situation with a move: {}",
+            lists.of(missing.into_iter())?
+        );
         let mut remedy = "Make more runs. The page that --html writes shows the whole table.".to_owned();
         if !never_reached.is_empty() {
             remedy += &format!(

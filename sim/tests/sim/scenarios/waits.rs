@@ -82,7 +82,7 @@ fn a_cut_off_leader_takes_writes_and_falls_behind() {
     assert_eq!(reached, [3, 3, 0].map(Some), "{waits}");
     directory
         .run("sweep x.json --seeds 3 --html x.html")
-        .expect(0, "1 of 2 pairs of a move and a situation: late at follower");
+        .expect(0, "1 of the 2 ways to combine a situation with a move: late at follower");
     let page = fs::read_to_string(directory.path("x.html")).unwrap();
     assert!(page.contains("Moves in each situation") && page.contains("&lt;b&gt;"), "{page}");
 }

@@ -20,7 +20,7 @@ fn a_sweep_says_how_many_pairs_it_has_not_tried() {
             directory.run(&format!("sweep late-messages --seeds {seeds} --format json")).expect(0, "");
         let result = json(output.stdout.lines().last().unwrap());
         let gaps = result["not_tested"].as_array().unwrap().iter().map(|gap| gap["what"].as_str().unwrap());
-        gaps.filter(|what| what.contains("pairs of a late message")).map(str::to_owned).next()
+        gaps.filter(|what| what.contains("combine a late message")).map(str::to_owned).next()
     };
     let text = untried(10).unwrap();
     let numbers = Vec::from_iter(text.split(' ').filter_map(|word| word.parse::<u64>().ok()));
