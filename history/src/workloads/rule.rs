@@ -43,7 +43,7 @@ rules! {
     RegisterLost, Register, "register.lost", "An acknowledged write persists until another update replaces it.";
     RegisterStale, Register, "register.stale", "A read reflects every update that was acknowledged before the read began.";
     RegisterResurrected, Register, "register.resurrected", "A deleted value does not come back.";
-    RegisterPhantom, Register, "register.phantom", "A read returns only a value that was written to its key by a write that was not refused.";
+    RegisterPhantom, Register, "register.phantom", "Every value that a read returns was written to the same key, and that write was not refused.";
     RegisterOrder, Register, "register.order", "The operations on a key are linearizable, apart from any stale reads that are allowed.";
     CounterLost, Counter, "counter.lost", "An acknowledged addition is never lost from the sum.";
     CounterStale, Counter, "counter.stale", "A sum includes every addition that was acknowledged before the read began.";
@@ -62,7 +62,7 @@ rules! {
     TransactionsLostUpdate, Transactions, "transactions.lost_update", "No other append comes between a transaction's read of a list and its append to it (G-cursor).";
     TransactionsReadSkew, Transactions, "transactions.read_skew", "A transaction sees every append from the transactions that it depends on (G-single).";
     TransactionsLongFork, Transactions, "transactions.long_fork", "All transactions see the others commit in the same order (G-nonadjacent).";
-    TransactionsWriteSkew, Transactions, "transactions.write_skew", "Transactions do not miss each other's appends in a cycle (G2-item).";
+    TransactionsWriteSkew, Transactions, "transactions.write_skew", "No cycle of transactions arises from reads that miss appends, as when two transactions each miss the other's append (G2-item).";
     LogLost, Log, "log.lost", "An acknowledged entry stays at its position.";
     LogDiverged, Log, "log.diverged", "All clients see the same entry at a given position.";
     LogSkipped, Log, "log.skipped", "A subscription never skips an entry between two that it receives.";
@@ -70,19 +70,19 @@ rules! {
     LogEarlyStart, Log, "log.early_start", "A subscription receives no entries from before the position that it asked for.";
     LogRepeated, Log, "log.repeated", "A subscription receives entries in increasing order of position.";
     LogAppliedTwice, Log, "log.applied_twice", "An append is stored at only one position.";
-    LogPhantom, Log, "log.phantom", "A subscription receives only entries from appends that were not refused.";
-    LogOrder, Log, "log.order", "An append is assigned a higher position than every entry that was known before it began.";
+    LogPhantom, Log, "log.phantom", "Every entry that a subscription receives was appended by a client, and that append was not refused.";
+    LogOrder, Log, "log.order", "An append is assigned a higher position than every entry that was acknowledged or delivered before the append began.";
     LogStalled, Log, "log.stalled", "A subscription eventually receives every acknowledged entry.";
     QueueLost, Queue, "queue.lost", "Every acknowledged message is eventually delivered.";
-    QueuePhantom, Queue, "queue.phantom", "A take returns only a message from a put that was not refused.";
+    QueuePhantom, Queue, "queue.phantom", "Every message that a take returns was put by a client, and that put was not refused.";
     QueueRepeated, Queue, "queue.repeated", "A message is not delivered again after it was removed.";
     RegisterDiverged, Register, "register.diverged", "Once the system has had time to settle, stale reads of a key agree.";
     LockTwoHolders, Lock, "lock.two_holders", "A lock is not granted during another holder's lease, and is not renewed after someone else has acquired it.";
     LockLost, Lock, "lock.lost", "A holder can renew its lock during its lease.";
     LockTokenOrder, Lock, "lock.token_order", "Every grant of a lock carries a higher fencing token than the earlier grants.";
-    LockUnfenced, Lock, "lock.unfenced", "The resource that a lock protects never accepts an earlier holder after a later one.";
-    LockStuck, Lock, "lock.stuck", "A lock whose leases have expired is eventually granted again.";
-    LockExpired, Lock, "lock.expired", "A grant or renewal that states how long it is valid has not already expired.";
+    LockUnfenced, Lock, "lock.unfenced", "Once a holder has used the resource that a lock protects, the resource never accepts an earlier holder.";
+    LockStuck, Lock, "lock.stuck", "Once all leases on a lock have expired, the lock is eventually granted again.";
+    LockExpired, Lock, "lock.expired", "If a grant or renewal reports how much of its lease is left, that time is greater than zero.";
 }
 
 impl Rule {

@@ -72,7 +72,8 @@ pub struct Commands {
 
     /// The command that starts a node, both the first time and on every restart. The node's disk is mounted at /data, and the
     /// command can use $ID, $IP, $IDS, $IPS and $ROLE. To run a program without a shell, give a list of the program and its
-    /// arguments. By default, nodes run `entrypoint` and `command`, or each role must say how its nodes start.
+    /// arguments. By default, nodes run `entrypoint` and `command`. If there is nothing to run at the top level, each role must
+    /// say how its nodes start.
     #[schemars(extend("examples" = ["my-server --dir /data --listen $IP"]))]
     pub start: Option<CommandLine>,
     /// A command that prepares a blank disk before `start` runs. Everything that it writes is immediately durable. By default, the
@@ -80,7 +81,7 @@ pub struct Commands {
     #[schemars(length(min = 1), extend("examples" = ["cp server.conf /data"]))]
     pub install: Option<String>,
     /// Groups of nodes that do the same job. Nodes are numbered in the order of the roles, and every role except the last needs a
-    /// `count`. A role's name resolves to its nodes.
+    /// `count`. Programs can use a role's name as a hostname, which resolves to the addresses of the role's nodes.
     #[schemars(length(min = 1))]
     #[schemars(extend("examples" = [[{"name": "proxy", "count": 1, "start": "my-proxy"}, {"name": "server", "clients": false}]]))]
     pub roles: Vec<Role>,
@@ -108,8 +109,9 @@ pub struct Commands {
     pub max_descriptors: Option<u64>,
 
     /// A command or a request for each type of operation. It can use $IP and $ID for the node to contact, and the operation's
-    /// fields, such as $KEY and $VALUE. A command prints the answer, or exits with 111 if the operation was refused. Any other
-    /// failure leaves the outcome unknown, unless the client sent no data, in which case it also counts as refused.
+    /// fields, such as $KEY and $VALUE. A command prints the answer, or exits with 111 if the operation was refused. If a command
+    /// fails in any other way, the outcome is unknown. The exception is a command that fails without sending any data, which also
+    /// counts as refused.
     #[schemars(extend("minProperties" = 1))]
     #[schemars(extend("examples" = [{"read": "my-client $IP get $KEY", "write": "my-client $IP set $KEY $VALUE"}]))]
     pub operations: BTreeMap<String, Task>,
@@ -120,14 +122,15 @@ pub struct Commands {
     /// default, clients use `operations` instead. You cannot set both.
     #[schemars(length(min = 1), extend("examples" = ["python3 client.py"]))]
     pub client: Option<String>,
-    /// The time limit for an operation, plus its `wait_ms` if it has one. When the time is up, Seaworthy kills the operation's
-    /// command or the `client`, or abandons the request. The default is twice `election_timeout_max`, and at least 1s. If you set
-    /// this key, clients wait this long for an answer even if the scenario's `workload` has shorter timeouts.
+    /// The time limit for an operation. If the operation has a `wait_ms`, as a `take` does, that time is added to the limit. When
+    /// the time is up, Seaworthy kills the operation's command or the `client`, or abandons the request. The default is twice
+    /// `election_timeout_max`, and at least 1s. If you set this key, it overrides any shorter timeouts in the scenario's
+    /// `workload`.
     #[schemars(with = "String", extend("format" = "time", "examples" = ["5s"]))]
     pub client_timeout: Option<u64>,
-    /// The consistency model to check the system against. With `none`, Seaworthy does not check the answers. Operations with
-    /// custom names imply `none`, unless the file also defines `write` or `cas`. For a file with clients but no workloads, the
-    /// default is `linearizability`.
+    /// The consistency model to check the system against. With `none`, Seaworthy does not check the answers. For a file with
+    /// clients but no workloads, the default is `linearizability`. However, if the file defines operations with custom names, and
+    /// neither `write` nor `cas`, the default is `none`.
     #[schemars(extend("examples" = ["convergence"]))]
     pub guarantee: Option<Guarantee>,
 
@@ -145,13 +148,13 @@ pub struct Commands {
     #[schemars(extend("examples" = [{"add": "my-admin $IP add $NODE_IP", "remove": "my-admin $IP remove $NODE_IP"}]))]
     pub members: Option<Members>,
 
-    /// A readiness check, which runs on each node after it starts, and is retried until it exits with 0. Random scenarios hold off
-    /// their faults until all nodes are ready, except in a few runs that test the first start. By default, they wait for the nodes
-    /// to answer instead.
+    /// A readiness check, which runs on each node after it starts, and is retried until it exits with 0. Random scenarios hold
+    /// off their faults until all nodes are ready, except in a few runs that test the first start. By default, there is no check,
+    /// and the faults wait until the nodes answer clients.
     #[schemars(extend("examples" = ["my-client $IP status | grep -q 'members: 3'"]))]
     pub ready: Option<CommandLine>,
     /// How long the `ready` command may run before it is killed and counts as failed. The default is the timeout of the image's
-    /// health check. If neither is set, the limit grows from `client_timeout` to 30s.
+    /// health check. If neither is set, the limit starts at `client_timeout`, and doubles after each timeout, up to 30s.
     #[schemars(with = "String", extend("format" = "time", "examples" = ["5s"]))]
     pub ready_timeout: Option<u64>,
     /// A command or a request that checks whether a node is the leader, so that faults can target it. Seaworthy runs it
@@ -163,9 +166,10 @@ pub struct Commands {
     /// required with the `convergence` guarantee, and not allowed with any other. There is no default.
     #[schemars(length(min = 1), extend("examples" = ["my-client $IP list | sort"]))]
     pub value: Option<String>,
-    /// The folder that contains your test commands, or templates of them, as seen from a node. The commands run inside the node,
-    /// which is never killed, and report failure through their exit codes. Use "" to disable them. The default is
-    /// /opt/antithesis/test/v1 with `root` or `mounts`, and otherwise none.
+    /// The folder that contains your test commands, as a path on the node. Each subfolder is a template: a set of commands that
+    /// run together. The commands run inside the node, and report failure through their exit codes. Seaworthy never kills that
+    /// node. Use "" to disable test commands. The default is /opt/antithesis/test/v1 if you set `root` or `mounts`, and no folder
+    /// otherwise.
     #[schemars(extend("examples" = ["tests"]))]
     pub tests: Option<String>,
     /// Your own properties. Seaworthy runs each `check` periodically on every node. Exit code 0 means true, 1 means false, and any
@@ -198,7 +202,8 @@ pub struct Role {
     /// The role's name, which its nodes can read from $ROLE.
     #[schemars(length(min = 1))]
     pub name: String,
-    /// The number of nodes with this role. Only the last role may omit it, and then takes all remaining nodes by default.
+    /// The number of nodes with this role. Only the last role may omit this key. By default, that role gets all the remaining
+    /// nodes.
     #[schemars(range(min = 1, max = 15))]
     pub count: Option<u64>,
     /// Whether the role's nodes keep their disks across restarts. With `false`, they always start with a blank disk. The default

@@ -16,11 +16,12 @@ pub struct CodePlace {
     /// The offset from the start of the function, in bytes. If you omit it, the seed chooses a place anywhere in the function.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub offset: Option<u64>,
-    /// The size of the whole function, in bytes. If the actual size differs, the seed chooses a place near `offset`.
+    /// The expected size of the whole function, in bytes. If the actual size differs, for example after a rebuild, the seed
+    /// chooses a place near `offset` instead of using `offset` exactly.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub size: Option<u64>,
-    /// How long the thread stalls, up to half of `election_timeout_max`. The seed chooses the length if you omit this, and for one
-    /// seed in four even if you set it.
+    /// How long the thread stalls, up to half of `election_timeout_max`. If you omit this, the seed chooses the length. Even if
+    /// you set it, one seed in four ignores it and chooses its own length.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub microseconds: Option<u64>,
 }

@@ -122,8 +122,8 @@ faults! {
     Sever { min_nodes: 3, swarm_weight: 2, counted_as: &[FaultKind::Sever] },
     /// Splits the nodes into two halves, and leaves one node connected to both.
     Bridge { min_nodes: 3, counted_as: &[FaultKind::Sever] },
-    /// Cuts the link between a voter and the leader. The voter later campaigns just as another fault hits the leader or another
-    /// voter.
+    /// Cuts the link between a voter and the leader. That voter later starts an election, at the same moment as a second fault
+    /// hits the leader or another voter.
     RivalCampaign { min_nodes: 3, swarm_weight: 4, counted_as: &[FaultKind::Sever, FaultKind::Campaign] },
     /// Holds back all of a random node's messages for a while.
     Clog { min_nodes: 2, counted_as: &[FaultKind::Clog] },
@@ -175,8 +175,8 @@ faults! {
     Wipe { min_nodes: 3, counted_as: &[FaultKind::Wipe, FaultKind::ChangeMembership] },
     /// Crashes a random node at a random kind of disk operation, whether it is running or starting up.
     CrashAt { needs_files: true, counted_as: &[FaultKind::CrashAt] },
-    /// Kills a random node's process at a random kind of disk operation, once while it is running and again while it is starting
-    /// up. The host often also crashes during the start that follows a kill.
+    /// Kills a random node's process at a random kind of disk operation, and then again during up to twelve of its restarts.
+    /// While the node is restarting after a kill, its host often loses power too.
     KillAt { needs_files: true, counted_as: &[FaultKind::KillAt] },
     /// Makes a random node's next sync fail, which stops the node.
     FailSync { needs_files: true, counted_as: &[FaultKind::FailSync] },

@@ -38,7 +38,7 @@ macro_rules! host_faults {
 host_faults! {
     RenameBeforeData: "A rename over another file can become durable before the file's data does, so a power loss can leave the name without \
      the data.",
-    SyncWithoutNames: "A sync makes no file names durable unless the file's size or other metadata changed.",
+    SyncWithoutNames: "Syncing a file makes pending directory changes durable only if that file's size or other metadata changed.",
     RangeSync: "`msync` and writes with `O_DSYNC` make only their own pages durable.",
     ZeroTail: "After a power loss, a file can have its new size but not its new data, so that it ends in zeros.",
     SplitRead: "A write of more than 1,448 bytes to a stream can arrive in several reads.",
@@ -54,8 +54,8 @@ host_faults! {
     SmallBuffers: "A TCP connection can buffer as little as 256 KiB before its writer blocks.",
     CoarseFileTimes: "File timestamps advance in steps of 4 ms, so two changes can have the same timestamp.",
     ReusedInodes: "A new file can reuse the inode number of a deleted one.",
-    UnorderedNames: "As on btrfs, a sync makes only that file's or directory's own names durable, and other names can be lost for up to 30 s.",
-    ContainerDns: "As with Docker, the names of an application's service resolve only to the nodes that are running.",
+    UnorderedNames: "As on btrfs, syncing a file or directory makes only its own directory entries durable. A power loss can undo changes to other entries for up to 30 s.",
+    ContainerDns: "As with Docker, a service's hostnames resolve only to those of its nodes that are running.",
 }
 
 impl HostFault {

@@ -44,12 +44,12 @@ pub struct Container {
     /// The arguments to append to `entrypoint`. The default is the image's Cmd, unless `entrypoint` is set.
     #[schemars(extend("examples" = [["redis-server", "--appendonly", "yes"]]))]
     pub command: Option<Vec<String>>,
-    /// Whether to run an init process as PID 1, like `docker run --init`. By default, a node's first process is PID 1 if the node
-    /// uses an image and starts from an entrypoint or a list.
+    /// Whether to run an init process as PID 1, like `docker run --init`. By default, the node's own first process is PID 1, as
+    /// long as the node uses an image and its `start` is either omitted or a list.
     #[schemars(extend("examples" = [true]))]
     pub init: Option<bool>,
-    /// Mounts that each cover a path in the root with a `source`, a `volume`, a `tmpfs` or a `file`. Setting this key makes the
-    /// whole root writable. By default, there are no mounts.
+    /// Files and folders to mount into the file system that programs see. Each mount takes its contents from a `source`, a
+    /// `volume`, a `tmpfs` or a `file`. Setting this key makes that whole file system writable. By default, there are no mounts.
     #[schemars(extend("examples" = [[{"target": "/app", "source": "app"}, {"target": "/var/lib/app", "volume": "data"}]]))]
     pub mounts: Option<Vec<Mount>>,
 }

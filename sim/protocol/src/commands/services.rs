@@ -30,16 +30,17 @@ pub struct Service {
     /// `on-failure:N`. With `no` or `on-failure`, a node that exits with 0 is not restarted. By default, `supervised` decides.
     #[schemars(with = "String", extend("format" = "restart-policy", "examples" = ["on-failure:3"]))]
     pub restart: Option<RestartPolicy>,
-    /// Whether a supervisor restarts the role's nodes after they exit. `true` is the same as `restart = "always"`. Unlike the
-    /// top-level key, it also allows an uncaught exception or a panic during a fault. The default is the top-level `supervised`.
+    /// Whether a supervisor restarts the role's nodes after they exit. `true` is the same as `restart = "always"`. Setting this
+    /// key on a role also allows an uncaught exception or a panic during a fault, which the top-level `supervised` does not. The
+    /// default is the top-level `supervised`.
     #[schemars(example = true)]
     pub supervised: Option<bool>,
     /// Faults to never inject into the role's nodes, in addition to the top-level list. Use `network` to rule out all faults on
     /// their links. By default, the nodes are subject to every fault that the top level allows.
     #[schemars(extend("examples" = [["kill", "crash", "network"]]))]
     pub unsupported_faults: Vec<String>,
-    /// A command that exits with 0 once a node with this role is ready. Use an empty list to disable the check. The default is the
-    /// top-level `ready`, except for a job.
+    /// A command that exits with 0 once a node with this role is ready. Use an empty list to disable the check. The default is
+    /// the top-level `ready`, but a job does not inherit that check.
     #[schemars(extend("examples" = ["pg_isready"]))]
     pub ready: Option<CommandLine>,
     /// How long the role's `ready` command may run before it is killed and counts as failed. The default is the top-level
@@ -54,8 +55,8 @@ pub struct Service {
     /// nodes start immediately.
     #[schemars(extend("examples" = [{"db": "ready", "migrate": "finished", "cache": "started"}]))]
     pub after: BTreeMap<String, Milestone>,
-    /// Whether the role's command may exit with 0, after which the node is never restarted. This implies `clients = false` and
-    /// `state = false`.
+    /// Whether the role is a one-off job, such as a migration. A job's command may exit with 0, after which its node is never
+    /// restarted. This implies `clients = false` and `state = false`.
     #[schemars(example = true)]
     pub job: bool,
     /// A command that runs an ordinary test suite inside the role's node. The suite must pass before and after the faults, and
@@ -69,8 +70,8 @@ pub struct Service {
     /// The hostname that the role's nodes see for themselves, which also resolves to them. The default is n1, n2 and so on.
     #[schemars(extend("examples" = ["db1"]))]
     pub hostname: Option<String>,
-    /// The IP address of the role's only node. If another host would have had this address, it is given a different one. The
-    /// default is 10.0.0.$ID.
+    /// The IP address of the role's only node. If this is another host's default address, Seaworthy moves that other host to a
+    /// different one. The default is 10.0.0.$ID.
     #[schemars(extend("examples" = ["10.20.20.2"]))]
     pub address: Option<Ipv4Addr>,
 }

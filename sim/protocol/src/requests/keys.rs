@@ -37,8 +37,8 @@ pub struct Request {
     #[schemars(range(min = 1, max = 65_535), example = 8080)]
     pub port: Option<u16>,
 
-    /// A JSON Pointer to the answer within the reply. If there is nothing at that location, the key has no value. Use `""` for the
-    /// whole JSON document. By default, the answer is the raw reply.
+    /// A JSON Pointer to the answer within the reply. If the reply contains nothing at that location, Seaworthy takes that to
+    /// mean that the requested key has no value. Use `""` for the whole JSON document. By default, the answer is the raw reply.
     #[schemars(extend("format" = "json-pointer", "examples" = ["/items/0/value"]))]
     pub answer: Option<String>,
     /// The encoding that the server uses for the answer. By default, the answer is not decoded.
@@ -82,8 +82,8 @@ pub struct Message {
     /// A plain-text body for an `http` request. By default, the request has no body.
     #[schemars(extend("examples" = ["$VALUE"]))]
     pub body: Option<String>,
-    /// A JSON body for an `http` request. Variables inside quotes are escaped, and any others become a number, a string or null.
-    /// By default, the request has no body.
+    /// A JSON body for an `http` request. If a variable appears inside a JSON string, its value is escaped. A variable outside of
+    /// quotes becomes a JSON number, a string or null. By default, the request has no body.
     #[schemars(length(min = 1), extend("examples" = [r#"{"value": "$VALUE"}"#]))]
     pub json: Option<String>,
     /// A form body for an `http` request. Variable values are percent-encoded. By default, the request has no body.
@@ -102,7 +102,8 @@ pub struct Connection {
     /// The port that the nodes listen on. The default is 80 for HTTP, 6379 for Redis and 5432 for PostgreSQL.
     #[schemars(range(min = 1, max = 65_535), example = 8080)]
     pub port: Option<u16>,
-    /// The user name that clients log in with. For PostgreSQL, the default is `user`, whom `initdb` creates on a host.
+    /// The user name that clients log in with. For PostgreSQL, the default is `user`, which is the account that `initdb` creates
+    /// when it runs on a simulated host.
     #[schemars(length(min = 1), extend("examples" = ["admin"]))]
     pub user: Option<String>,
     /// The password for HTTP Basic authentication, Redis's `AUTH`, or the PostgreSQL login. Variables are not expanded. By

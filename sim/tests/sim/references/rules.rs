@@ -17,7 +17,7 @@ fn each_rule_is_listed() {
     others.retain(|rule| Rule::ALL.iter().all(|listed| listed.name() != rule.name));
     others.sort_by_key(|rule| rule.name.split('.').next());
     let row = |rule: &PropertyRule| {
-        let switch = if rule.is_essential { " It cannot be switched off." } else { "" };
+        let switch = if rule.is_essential { " This rule cannot be switched off." } else { "" };
         let risk = rule.risk.unwrap_or("a harm in itself");
         [
             format!("`{}`", rule.name),

@@ -55,15 +55,17 @@ fn in_current_words(released: &str) -> &str {
         "the `install` of the file" => "the top-level `install`",
         "the `tests` of the file" => "the top-level `tests`",
         "the `supervised` of the file" => "the top-level `supervised`",
-        "the `ready` of the file, except for a job" => "the top-level `ready`, except for a job",
+        "the `ready` of the file, except for a job" => {
+            "the top-level `ready`, but a job does not inherit that check"
+        }
         "the `ready_timeout` of the file, or else the timeout of its image's health check" => {
             "the top-level `ready_timeout`, or otherwise the timeout of the image's health check"
         }
         "/opt/antithesis/test/v1 with `root` or `mounts`, and else none" => {
-            "/opt/antithesis/test/v1 with `root` or `mounts`, and otherwise none"
+            "/opt/antithesis/test/v1 if you set `root` or `mounts`, and no folder otherwise"
         }
         "the keys of `operations`, or else read and write" => {
-            "the keys of `operations`, or otherwise read and write"
+            "every operation that `operations` defines, or read and write if it defines none"
         }
         "the user of the image, or 1000 without an image" => "the image's user, or 1000 without an image",
         "that of the image, or the folder of the system file without an image" => {
@@ -74,6 +76,9 @@ fn in_current_words(released: &str) -> &str {
         "the Cmd of the image, unless `entrypoint` is set" => "the image's Cmd, unless `entrypoint` is set",
         "the user of the role" => "the role's user",
         "that of the role" => "the role's working directory",
+        "`user`, whom `initdb` creates on a host" => {
+            "`user`, which is the account that `initdb` creates when it runs on a simulated host"
+        }
         unchanged => unchanged,
     }
 }

@@ -194,7 +194,7 @@ rules! {
     LEADER_COMMITS_FIRST = StateMachineSafety, "state_machine_safety.leader_first",
         "No node commits an entry before a leader does.", or(LOST_ENTRY), leaves(AppliedEntries);
     COMMIT_OWN_TERM = CommitJustified, "commit_justified.own_term",
-        "A leader counts replicas only for entries from its own term.", or(LOST_ENTRY);
+        "A leader commits an entry by counting its replicas only if the entry is from the leader's own term.", or(LOST_ENTRY);
     COMMIT_LATEST_TERM = CommitJustified, "commit_justified.latest_term",
         "A leader commits nothing new after a later leader has committed.", or(OTHER_ENTRIES);
     COMMIT_ON_QUORUM = CommitJustified, "commit_justified.quorum",
@@ -233,7 +233,7 @@ rules! {
     DURABLE_VOTE = PersistBeforeSend, "persist_before_send.vote",
         "A vote is durable before it is sent.", or(TWO_LEADERS), unless("early_vote_requests");
     DURABLE_CAMPAIGN_LOG = PersistBeforeSend, "persist_before_send.campaign_log",
-        "A candidate advertises only the durable part of its log.", or("it can win an election with entries that it then loses");
+        "A candidate advertises only the durable part of its log.", or("the candidate can win an election with entries that it then loses");
     DURABLE_TERM = PersistBeforeSend, "persist_before_send.term",
         "A term is durable before any entries are acknowledged in that term.", or(LOST_ENTRY);
     DURABLE_ENTRIES = PersistBeforeSend, "persist_before_send.entries",
@@ -259,9 +259,9 @@ rules! {
     SESSION_ENDS = SessionLifetime, "session_lifetime.ended",
         "No request runs in a session that has ended.", or("a request can run twice");
     SESSION_LASTS = SessionLifetime, "session_lifetime",
-        "While a session is open, all of its new requests run, and no others do.";
+        "While a client's session is open, every new request in it is executed, and no repeated or outdated request is.";
     ONLY_LOST_IS_GIVEN_UP = LostDisks, "lost_disks",
-        "A leader gives up on a follower only if the follower has lost its disk.", or("a healthy node stops receiving entries");
+        "A leader stops replicating to a follower only if the follower has lost its disk.", or("a healthy node stops receiving entries");
     CONFIGURATION_IN_USE = MembershipSafety, "membership_safety.in_use",
         "A node uses the latest configuration that has taken effect in its log.", or(TWO_QUORUMS), unless("activation");
     ONE_CHANGE = MembershipSafety, "membership_safety.one_change",
@@ -275,7 +275,7 @@ rules! {
     REMOVED_STEPS_DOWN = MembershipSafety, "membership_safety.steps_down",
         "A leader steps down once it has committed and applied its own removal.", or("the cluster depends on a node that is not a voter");
     REMOVED_IS_SILENT = MembershipSafety, "membership_safety.no_campaign",
-        "A node does not campaign once it knows that its removal is committed.", or("it can depose one leader after another");
+        "A node does not campaign once it knows that its removal is committed.", or("the removed node can depose one leader after another");
     ONLY_VOTERS_CAMPAIGN = MembershipSafety, "membership_safety.only_voters",
         "A node campaigns only if it might be a voter.", or("a node without a vote can become the leader"), unless("learners_campaign");
     SNAPSHOT_IS_COMMITTED = SnapshotMatchesLog, "snapshot_matches_log.committed",
@@ -295,7 +295,7 @@ rules! {
     LEASE_ENDS = LeaseExclusivity, "lease_exclusivity.extension",
         "A leader does not extend its lease after another leader is elected.", or(STALE_READ);
     READ_NEEDS_LEASE = LeaseExclusivity, "lease_exclusivity.read",
-        "A read is answered immediately only under a lease.", or(STALE_READ);
+        "A node answers a read without waiting for confirmation only while it holds a lease.", or(STALE_READ);
     MESSAGE_SIZE = BoundedResources, "bounded_resources.message_size",
         "The entries in a message stay within `max_batch_bytes`.", or("a message can be too large to arrive");
     INFLIGHT_MESSAGES = BoundedResources, "bounded_resources.inflight",
@@ -336,7 +336,7 @@ rules! {
     CATCHES_UP_UNDER_LOSS = Property::CATCH_UP, "catch_up.lossy_link",
         "A member catches up even if its link drops up to a fifth of the messages.";
     NO_LATER_ENTRIES = Property::APPENDS_IN_TERM, "appends_in_term.entries",
-        "A former leader does not send later entries under its old term.", or(OTHER_ENTRIES);
+        "A former leader does not use its old term to send entries that were added to its log after that term.", or(OTHER_ENTRIES);
     NO_LATE_MESSAGES = Property::APPENDS_IN_TERM, "appends_in_term.late",
         "A former leader soon stops sending messages under its old term.", or(OTHER_ENTRIES);
     REPLY_IS_SENT = Property::REQUESTS_ANSWERED, "requests_answered.reply",
@@ -361,7 +361,7 @@ rules! {
     EXIT_FOLLOWS_FAULT = NoPanic, "no_panic.unrelated_exit",
         "A node exits after a disk fault only if it actually ran into the fault, and does so soon afterwards.";
     NO_FAILED_CHILD = NoPanic, "no_panic.child",
-        "A running node's processes never crash, and panic only after SIGTERM or a disk fault.";
+        "No process on a running node crashes. A process may panic only after SIGTERM or a disk fault.";
     NO_SURVIVED_CRASH = NoPanic, "no_panic.survived_crash",
         "No program logs a crash such as a nil dereference, even if it recovers and keeps running.";
     NO_DEADLOCK = NoPanic, "no_panic.deadlock",
@@ -372,7 +372,7 @@ rules! {
     /// The parts of `liveness` that follow the final reads of a server.
     OF_FINAL_NODE_CHECK:
     MEMBERS_SERVE = Liveness, "liveness.members",
-        "Soon after the last fault, every running node of a server answers the requests that all nodes answer without faults.";
+        "Soon after the last fault, every running node of a server answers again. This applies only to the kinds of requests that all nodes answer in a run without faults.";
     OLD_KEYS_CHANGE = Liveness, "liveness.old_keys",
         "Soon after the last fault, a server accepts updates to the keys that it stored earlier.";
     LATE_READS_ARE_RIGHT = Liveness, "liveness.late_reads",
@@ -405,27 +405,26 @@ rules! {
     HEALTH_CHECKS_PASS = Liveness, "liveness.health",
         "Every service's `ready` command succeeds again soon after the last fault.";
     DRIVERS_END = Liveness, "liveness.drivers",
-        "After the last fault, every driver and `anytime_` command that finished earlier can finish again.";
+        "If a test command that is a driver or an `anytime_` command finished earlier in the run, it can finish again after the last fault.";
     CHECKS_END = Liveness, "liveness.checks",
-        "A `first_`, `eventually_` or `finally_` command finishes within its time limit.";
+        "A `first_`, `eventually_` or `finally_` test command finishes within its time limit.";
     SUITE_KEEPS_PASSING = Liveness, "liveness.suite_streak",
-        "A suite that fails after the last fault then passes several times in a row, and with every replica that was \
-         involved in a failure.";
+        "If a suite fails after the last fault, it then passes several times in a row. Every replica that was involved in a failure serves a passing attempt.";
     SUITE_RUNS_TESTS = Liveness, "liveness.suite_tests",
-        "A suite that passes after the last fault ran at least one test and reached a service. Otherwise the run is unchecked.";
+        "After the last fault, a suite's pass counts only if the suite ran at least one test and reached a service. Otherwise, the run counts as unchecked.";
 }
 
 rules! {
     /// The kinds of suspects, in the order in which a sweep ranks them.
     OF_SUSPECTS:
     HALF_DONE_REQUEST = Property::SUSPECT, "suspect.half_done_request",
-        "A request that fails makes either all of its usual writes or none.", or("stored data can stay inconsistent");
+        "A request that fails makes either all or none of the writes that such a request makes when it succeeds.", or("stored data can stay inconsistent");
     LOGGED_EXCEPTION = Property::SUSPECT, "suspect.logged_exception",
         "No program logs an exception that points to a mistake in its code, such as `KeyError`.", or("work can be dropped unnoticed");
     FAILED_STOP = Property::SUSPECT, "suspect.failed_stop",
         "After SIGTERM, a server soon exits without an error.", or("a routine restart can lose work");
     TWO_LEADERS_OF_TERM = Property::SUSPECT, "suspect.two_leaders",
-        "A term has one leader, even if the system does not declare that.", or(OTHER_ENTRIES);
+        "A term has at most one leader. This rule applies to systems that do not declare one leader per term.", or(OTHER_ENTRIES);
     REPEATED_WORK = Property::SUSPECT, "suspect.repeated_work",
         "When a run ends, no node is still sending or writing the same data again and again.", or("a node may never catch up");
 }

@@ -70,8 +70,9 @@ pub enum MessageKind {
     Stale,
     /// Tells the leader that the sender's disk is blank.
     Blank,
-    /// A kind that is not part of Raft, given by its name in traces, such as `{"other": "Prepare"}`. `"Message(Append)"` matches an
-    /// `Append` inside a `Message`, and `"Message"` matches everything that it wraps.
+    /// A kind that is not part of Raft, given by its name in traces, such as `{"other": "Prepare"}`. If your protocol wraps its
+    /// messages in a type named `Message`, for example, `"Message(Append)"` matches a wrapped `Append`, and `"Message"` matches
+    /// every wrapped message.
     #[serde(rename = "other")]
     Other(MessageName),
 }

@@ -117,7 +117,7 @@ actions! {
     /// Frees up space on a node's disk.
     FreeDisk(Target),
     /// Stops a node, damages one of its durable files, and restarts it. The damage is a flipped bit, a zeroed sector, a truncated
-    /// file or a deleted file. If recovery needs the damaged data, it rejects the disk and the node stays down.
+    /// file or a deleted file. If the node needs the damaged data to recover, it refuses to start and stays down.
     CorruptDisk(Target),
     /// Starts nodes that are down.
     Restart(Vec<Target>),
@@ -125,9 +125,9 @@ actions! {
     Pause(Target),
     /// Resumes a paused node.
     Resume(Target),
-    /// Makes a node's election timeout expire immediately. If a system that exposes no Raft state ignores this, Seaworthy moves
-    /// the node's clock forward until its timer fires, unless the system does not support `clock_jump` or the scenario uses
-    /// leases.
+    /// Makes a node's election timeout expire immediately. A system that exposes no Raft state may ignore this request. Seaworthy
+    /// then moves the node's clock forward until its timer fires. It leaves the clock alone if the system does not support
+    /// `clock_jump`, or if the scenario uses leases.
     Campaign(Target),
     /// Moves a node's clock forward. On a server, this also moves the monotonic clock, which never happens on real Linux.
     JumpClock {
@@ -255,16 +255,18 @@ actions! {
         node: Target,
         /// The fault to inject at that operation.
         fault: FileFault,
-        /// Which operation triggers the fault, counting from 1. Each kind of operation counts once per file, except that a write
-        /// counts twice: just before it, and halfway through. In a numbered series of files, whose paths differ only in words that
-        /// contain digits, only three files count.
+        /// Which operation triggers the fault, counting from 1. Unless you set `counts_all`, only the first operation of each
+        /// kind on each file counts. A write counts twice: once just before it starts, and once halfway through. Files whose
+        /// paths differ only in words that contain digits, such as `1.log` and `2.log`, form a series. For each kind of
+        /// operation, only the first three files of a series count.
         #[schemars(range(min = 1))]
         nth: u32,
-        /// Whether to count repeated operations too, and to keep counting after a restart.
+        /// Whether `nth` counts every operation, instead of only the first one of each kind on each file. The count then also
+        /// continues after a restart.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         counts_all: bool,
-        /// Whether to count only the start of a sync on a file whose new, larger size is not yet durable, for example after
-        /// `ftruncate` or `fallocate`.
+        /// Whether `nth` counts only syncs of a file that has grown, for example through `ftruncate` or `fallocate`, and whose
+        /// new size is not yet durable. The fault then triggers as the sync begins.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         after_growth: bool,
     },
@@ -272,12 +274,14 @@ actions! {
     HangSync {
         /// The target node.
         node: Target,
-        /// How long the sync hangs. It completes early at the next `slow_disk`, or when the process or the faults end.
+        /// How long the sync hangs. The hang ends early at the next `slow_disk` action, when the process ends, or when all faults
+        /// are healed.
         #[serde(rename = "for")]
         duration: Span,
     },
-    /// Cuts a node's power during a write, so that the file keeps the write only up to a 512-byte sector boundary. It is armed
-    /// like a `file_fault`, and replaces any that is already armed. Servers only.
+    /// Cuts a node's power during a write, so that the file keeps the write only up to a 512-byte sector boundary. Like a
+    /// `file_fault`, this fault is armed now and triggers later. It replaces any `file_fault` that is already armed on the node.
+    /// Servers only.
     TearWrite {
         /// The target node.
         node: Target,
@@ -313,7 +317,8 @@ actions! {
         #[schemars(range(min = 1))]
         nth: Option<u32>,
     },
-    /// Starts a test command as soon as the setup and the rules for that kind of command allow it. System files only.
+    /// Starts a test command. The command waits until the setup is complete, and until the scheduling rules for its kind, such as
+    /// `serial_driver_`, allow it to run. System files only.
     Test {
         /// The command's file name, prefixed with its template's name and a slash if it belongs to a template.
         command: String,
@@ -331,7 +336,7 @@ actions! {
         /// `/data` count.
         #[schemars(range(min = 1))]
         nth: u32,
-        /// Whether to count the command's other system calls too.
+        /// Whether `nth` also counts the `start` command's system calls that do not involve `/data`.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
         counts_all: bool,
         /// How long after the fault the node is resumed or restarted.
@@ -353,8 +358,8 @@ actions! {
         #[serde(default, skip_serializing_if = "String::is_empty")]
         previous: String,
         /// Matches only requests that contain these words anywhere in their first 16 KiB. For PostgreSQL and Redis, Seaworthy
-        /// searches the statements that the request executes or commits, so prepared statements match too. This requires a system
-        /// file with roles.
+        /// searches the statements that the request executes or commits, so prepared statements match too. The `text` field
+        /// requires a system file with `roles`.
         #[serde(default, skip_serializing_if = "String::is_empty")]
         text: String,
         /// Matches only replies whose first packet contains at least this many bytes. This does not apply to `lose_request`.
@@ -367,7 +372,8 @@ actions! {
         #[serde(rename = "for")]
         duration: Span,
     },
-    /// Holds the timeline until a node is in a situation, and can give that node a name. Later events, expectations and the end
-    /// of `duration` all move back by the length of the wait.
+    /// Suspends the timeline until some node is in a given situation, such as lagging behind. You can name that node, so that
+    /// later actions can target it. Later events, expectations and the end of `duration` are all postponed by the length of the
+    /// wait.
     WaitUntil(Box<Wait>),
 }

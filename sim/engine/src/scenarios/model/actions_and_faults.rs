@@ -80,8 +80,9 @@ pub enum Verdict {
     Deliver,
     /// The message is lost.
     Drop,
-    /// The message arrives after exactly this delay. If the system assumes ordered links, the rule must match every message on its
-    /// links during its time range, and later messages queue behind the delayed ones.
+    /// The message arrives after exactly this delay. If the system assumes ordered links, later messages queue behind the delayed
+    /// ones. For such a system, the rule cannot single out messages: it must match all messages on the affected links between
+    /// `after` and `before`.
     Delay(Span),
     /// The message arrives as usual, and a copy arrives after exactly this delay.
     Duplicate(Span),

@@ -14,8 +14,8 @@ pub struct Liveness {
     pub check: bool,
     /// How long the cluster may take to elect a leader, answer every operation, and bring all replicas to the same state.
     pub within: Span,
-    /// Whether to bring back only a quorum: a random set of nodes that is just large enough for every known configuration. The
-    /// other nodes stay down. If `false`, all nodes come back.
+    /// Whether to bring back only a quorum: a random set of nodes that is just large enough to form a quorum in every known
+    /// membership configuration. The other nodes stay down. If `false`, all nodes come back.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub surviving_quorum: bool,
     /// Whether to check that operator requests succeed once the cluster has recovered. Seaworthy transfers leadership to another
@@ -93,7 +93,8 @@ pub enum Predicate {
         /// The terms, starting at index 1 or after the node's snapshot.
         terms: Vec<u64>,
     },
-    /// Whether all running members have identical logs, and have applied every entry.
+    /// Whether all running members agree. They must have identical logs, have applied every entry, and be in the same state. For
+    /// a system with the `convergence` guarantee, the nodes' values must be equal.
     Converged(bool),
     /// The leader's configuration is committed, is not joint, and lists exactly these nodes as voters.
     Voters(Vec<u64>),
@@ -129,9 +130,10 @@ pub enum Predicate {
     /// Every operation so far was answered within this time. The run stops as soon as an operation waits longer, or ends without
     /// an answer. Operations that still have time left when the run ends are ignored.
     AnsweredWithin(Span),
-    /// The cluster has never been without a leader for longer than this, including before the first election. A leader counts only
-    /// while it is running and connected to a majority of its voters, which must themselves be running and unaware of any higher
-    /// term. A link that drops only some messages still counts as connected. The run stops as soon as the limit is exceeded.
+    /// The cluster has never been without a leader for longer than this, including before the first election. A leader counts
+    /// only while it is running and connected to a majority of its voters. Those voters must be running too, and must not know of
+    /// a higher term. A link that drops only some messages still counts as connected. The run stops as soon as the limit is
+    /// exceeded.
     LeaderlessAtMost(Span),
     /// The run must violate this property, and fails if it does not.
     Violated(Property),

@@ -14,10 +14,10 @@ pub enum FileFault {
     Kill,
     /// The sync fails. With this fault, `nth` counts only syncs.
     FailSync,
-    /// The sync hangs, as do later syncs of the same file, until the next `slow_disk` or until the process or the faults end. With
-    /// this fault, `nth` counts only syncs.
+    /// The sync hangs, as do later syncs of the same file. The hang ends at the next `slow_disk` action, when the process ends,
+    /// or when all faults are healed. With this fault, `nth` counts only syncs.
     HangSync,
-    /// The disk is full until `free_disk`. The program finds out in its next step.
+    /// The disk fills up, and stays full until `free_disk`. The program does not notice until it handles its next input.
     FillDisk,
 }
 

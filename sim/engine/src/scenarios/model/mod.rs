@@ -124,8 +124,8 @@ pub struct Cluster {
     pub snapshot_interval: u64,
     /// How many entries to keep in the log after a snapshot covers them, for followers that are slightly behind.
     pub trailing_entries: u64,
-    /// The maximum total size of the entries applied between snapshots, in bytes. It also limits the entries that stay in the log
-    /// behind a snapshot. With 0, there is no size limit.
+    /// The maximum total size of the entries applied between snapshots, in bytes. It also limits the total size of the
+    /// `trailing_entries`. With 0, there is no size limit.
     #[serde(skip_serializing_if = "is_zero")]
     pub snapshot_bytes: u64,
     /// The maximum size of a snapshot chunk, in bytes.

@@ -15,20 +15,21 @@ pub struct Operations {
     /// How many keys, counters and lists the clients compete for at any time.
     #[schemars(range(min = 1, max = 26))]
     pub keys: u32,
-    /// The probability that a register or log operation uses a write-once key, or that a transaction uses new lists.
+    /// The probability that a register or log operation uses a write-once key, which is created for a single value, instead of a
+    /// shared key. For a transaction, this is the probability that it uses new lists.
     pub fresh_keys: Ppm,
     /// Whether to name write-once keys with letters. Otherwise, a key contains the digits of its value, so searching for the value
     /// also finds the key.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub letter_keys: bool,
-    /// Whether a timeline client that gives up on an operation skips the ones that came due while it waited, except for the
-    /// newest. This keeps its later operations on schedule.
+    /// Whether a client that the timeline drives drops its backlog after it gives up on an operation. Of the operations that came
+    /// due while the client was waiting, it sends only the newest. This keeps its later operations on schedule.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub skips_backlog: bool,
     /// The maximum size of a value in a register, log or queue, in bytes. With 0, all values are numbers.
     pub value_size: u64,
-    /// Whether clients only put messages into the queue, and leave it to the final reads to take them. This way, no fault can
-    /// interrupt a take, which would excuse a lost message.
+    /// Whether clients only put messages into the queue, and leave it to the final reads to take them. An interrupted take may
+    /// have removed a message, so Seaworthy cannot report that message as lost. With this option, no fault can interrupt a take.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub only_puts: bool,
 }

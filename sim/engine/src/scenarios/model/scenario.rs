@@ -105,8 +105,8 @@ scenario! {
     /// Conditions that must hold at given times, or at the end of the run.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     expect: Vec<Expectation>,
-    /// Custom properties that the scenario tests. If the program does not define one of them, it rejects the scenario instead of
-    /// passing it.
+    /// Custom properties that the scenario tests. If the system under test does not define all of them, Seaworthy rejects the
+    /// scenario, so that it cannot pass without checking them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     needs_properties: Vec<String>,
     /// The bugs to inject, by their names in the catalogue (`seaworthy bugs`).
@@ -138,11 +138,12 @@ scenario! {
     /// The operations that the `workload` clients send. This applies only to servers that declare workloads.
     #[serde(default, skip_serializing_if = "Operations::is_default")]
     operations: Operations,
-    /// Whether to finish the run by healing all faults and reading back every acknowledged update through every node. The faults
-    /// end early if an answer is missing an update. Servers only.
+    /// Whether to finish the run by healing all faults and reading back every acknowledged update through every node. If a read
+    /// misses an update during the faults, Seaworthy ends the faults early and starts reading back. Servers only.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     read_back: bool,
-    /// Whether clients update old keys again after the final reads, and send every kind of request to every node. Servers only.
+    /// Whether to check that the server still accepts updates after the final reads. Clients update keys from earlier in the run
+    /// again, and send every kind of request to every node. Servers only.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     last_updates: bool,
     /// Skips faults and holds back test commands until the setup is complete. If the timeline contains a `test`, the default is
@@ -156,12 +157,14 @@ scenario! {
     /// after the system's timing changes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     varied_times: bool,
-    /// The suspects that fail the run, each given by its id or by the name of its rule, such as `suspect.failed_stop`. When
-    /// Seaworthy saves a suspect's run, it lists the suspect here.
+    /// The suspects to treat as failures. A suspect is a likely bug that normally does not fail a run. Give each one by its id or
+    /// by the name of its rule, such as `suspect.failed_stop`. When Seaworthy saves a run that shows a suspect, it lists the
+    /// suspect here.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     fail_on_suspects: Vec<String>,
-    /// Whether every run checks the suite thoroughly after the faults. Only a scenario with a `shared_start` needs this, because
-    /// its runs are otherwise checked like random ones.
+    /// Whether every run is thorough, which means that it repeats the test suite after the faults to reach every replica. You
+    /// need this only in a scenario with a `shared_start` and no `expect`, where one run in 16 is thorough otherwise, as in a
+    /// random scenario.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     thorough_suite: bool,
 }

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 pub struct SharedStart {
     /// The seed to use during the shared start, in place of the run's seed.
     pub seed: u64,
-    /// When the shared start ends. With `faults_after_first_answer`, it extends to the first answer if that comes later, and any
-    /// timeline events in between are skipped.
+    /// When the shared start ends. With `faults_after_first_answer`, the shared start continues past this time until a client
+    /// receives its first answer. Timeline events that fall within that extension are skipped.
     pub until: Span,
 }

@@ -26,8 +26,8 @@ pub(super) struct Keys {
     #[schemars(extend("examples" = [{"register": {"stale_reads": true}, "counter": {}}, ["register", "counter"]]))]
     pub(super) workloads: Value,
     /// The operations that clients choose from if the file sets no `workloads`. Each one is read, write, cas, or a table with a
-    /// `type`, which can use the placeholders $key, $small and $random. The default is the keys of `operations`, or otherwise read
-    /// and write.
+    /// `type`, which can use the placeholders $key, $small and $random. The default is every operation that `operations` defines,
+    /// or read and write if it defines none.
     #[schemars(length(min = 1), extend("examples" = [["read", "write", "cas"]]))]
     #[schemars(extend("items" = {
         "type": ["string", "object"], "required": ["type"], "additionalProperties": {},
@@ -69,13 +69,14 @@ pub(super) struct HelloKeys {
     #[schemars(extend("items" = {"type": "string", "enum": ["read_your_writes", "monotonic_reads"]}))]
     #[schemars(extend("examples" = [["read_your_writes"]]))]
     session_guarantees: Option<Vec<String>>,
-    /// Whether a system with `convergence` promises that no two acknowledged updates have the same `versions`. This catches a lost
-    /// update whose version is reused.
+    /// Whether a system with `convergence` promises that no two acknowledged updates have the same `versions`. This catches a
+    /// system that loses an update and then assigns its version to another one.
     #[schemars(example = true)]
     unique_versions: Option<bool>,
     /// The timeouts that your server is configured with, each from 1ms to 120s. Seaworthy scales its faults and deadlines to
-    /// match. By default, random scenarios use 100ms, 1s and 2s, while a scenario file uses 50ms, 150ms and 300ms unless it sets
-    /// its own. The defaults for `client_timeout` and `recovery_time` are derived from these timeouts.
+    /// match. By default, random scenarios assume a heartbeat every 100ms and an election timeout of 1s to 2s. A scenario file
+    /// that sets no timeouts of its own assumes 50ms, and 150ms to 300ms. The defaults for `client_timeout` and `recovery_time`
+    /// are derived from these timeouts.
     #[schemars(extend("examples" = [{"heartbeat_interval": "100ms", "election_timeout_min": "1s", "election_timeout_max": "2s"}]))]
     timeouts: Option<Timeouts>,
     /// Additional promises that the system makes. With `minority_down`, it must make progress while a minority of its nodes is
@@ -92,7 +93,8 @@ pub(super) struct HelloKeys {
     /// Whether a node may be rolled back to the old version after an upgrade.
     #[schemars(example = true)]
     downgrades: Option<bool>,
-    /// Whether every node promises to reply to every request. This makes the property `requests_answered` stricter.
+    /// Whether every node promises to reply to every request. Without this promise, the `requests_answered` property requires
+    /// replies only from a stable leader.
     #[schemars(example = true)]
     answers_every_request: Option<bool>,
     /// Whether the system promises to return to roughly its earlier speed soon after the faults end. This enables the
@@ -120,7 +122,8 @@ pub(super) struct ServerKeys {
     #[schemars(example = true)]
     supervised: Option<bool>,
     /// Whether the server promises to detect damaged files. It may then refuse to start or to answer, but must not make up a
-    /// value. With this promise, a sweep damages disks in any cluster, even one that cannot afford to lose a node.
+    /// value. Without this promise, a sweep damages a node's disk only if the cluster can spare that node. With it, a sweep may
+    /// damage any node's disk.
     #[schemars(example = true)]
     detects_damage: Option<bool>,
     /// Whether a node may restart with a blank disk. A random run then wipes the disk of at most one node.
@@ -145,7 +148,7 @@ pub(super) struct ServerKeys {
     #[schemars(range(min = 4096, max = 1_u64 << 50), example = 1 << 30)]
     disk_size: Option<u64>,
     /// Whether a new directory entry becomes durable only after its directory is synced, which is all that POSIX promises. The
-    /// default is what ext4 promises.
+    /// default is what ext4 promises. That is a stronger guarantee.
     #[schemars(example = true)]
     posix_names: Option<bool>,
 }

@@ -39,7 +39,7 @@ pub(super) fn declared(workloads: &Value, commands: &Commands) -> Map<String, Va
 pub(super) fn schema(_: &mut SchemaGenerator) -> Schema {
     let tables = Value::from_iter(Kind::ALL.map(|kind| {
         let operations = Vec::from_iter(kind.operations().map(|operation| operation.name));
-        let description = format!("Options for the workload whose operations are {}. Without it, the workload is disabled.", operations.join(", "));
+        let description = format!("Enables this workload, and sets its options. Without it, the workload is disabled. The workload's operations are: {}.", operations.join(", "));
         (kind.name(), json!({"description": description, "type": "object", "examples": [{}], "properties": options(kind)}))
     }));
     json_schema!({
@@ -53,8 +53,7 @@ fn options(kind: Kind) -> Value {
     let without = |description: &str| {
         let optional = Vec::from_iter(kind.operations().filter(|it| it.is_optional).map(|it| it.name));
         let description = format!(
-            "{description} By default, these are the optional operations that are missing from `operations`, or none if you \
-             use a `client`."
+            "{description} By default, an optional operation counts as supported if `operations` defines it. If you use a `client`, all of them do."
         );
         json!({
             "description": description, "type": "array", "items": {"type": "string", "enum": optional},
