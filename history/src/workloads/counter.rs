@@ -249,16 +249,23 @@ impl Counter {
     fn miss_text(&self, record: &Record, read: usize, since: u64) -> Sentence {
         let Floor { sum: least, base, addition, .. } = self.floor(since);
         let returned = |read| sentence!("{} returned {}", record.name(read), sum(record, read).unwrap_or(0));
-        let additions =
-            addition.map(|last| sentence!("the acknowledged additions up to {}", record.name(last)));
-        let known = match (base.map(returned), additions) {
-            (Some(base), Some(additions)) => {
-                sentence!("{}, and {} raised that to {}", base, additions, least)
-            }
-            (Some(base), None) => base,
-            (None, additions) => sentence!("{} gave {}", additions.unwrap_or_default(), least),
-        };
-        sentence!("{}, although {} before it began", returned(read), known)
+        let (miss, last) = (returned(read), addition.map(|last| record.name(last)));
+        match (base.map(returned), last) {
+            (Some(base), Some(last)) => sentence!(
+                "{}, although the sum was at least {} before this read began: {}, and then more additions were acknowledged, ending with {}",
+                miss,
+                least,
+                base,
+                last
+            ),
+            (Some(base), None) => sentence!("{}, although it began after {}", miss, base),
+            (None, last) => sentence!(
+                "{}, although the acknowledged additions, ending with {}, added up to {} before this read began",
+                miss,
+                last.unwrap_or_default(),
+                least
+            ),
+        }
     }
 }
 

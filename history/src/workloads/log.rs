@@ -255,10 +255,10 @@ impl Log {
         if is_start {
             record.report_about(Rule::LogLateStart, value, || {
                 sentence!(
-                    "{} began a subscription from position {} with position {}, but {}",
+                    "{} got position {} as the first entry of a subscription from position {}, but {}",
                     name(),
-                    from,
                     after,
+                    from,
                     entry()
                 )
             });
@@ -297,7 +297,7 @@ impl Log {
             record.report_about(Rule::LogLost, &entry.value, || {
                 let known = self.entry_text(record, position);
                 sentence!(
-                    "{}, but {}. The position was assigned again, so that entry is lost",
+                    "{}, but {}. The position was assigned again, so the original entry is lost",
                     shows(),
                     known
                 )
@@ -323,7 +323,9 @@ impl Log {
             {
                 record.report_about(Rule::LogAppliedTwice, value, || {
                     let origin = match &appends[..] {
-                        [append] => sentence!("only {} appended that", record.name(*append)),
+                        [append] => {
+                            sentence!("that value was appended only once, by {}", record.name(*append))
+                        }
                         _ => {
                             sentence!(
                                 "{} appends cannot make {} such entries",
@@ -350,7 +352,7 @@ impl Log {
         self.disorder = record.anomaly(Rule::LogOrder, || {
             let text =
                 |witness, position| witness_text(record, witness, position, &self.entries[&position].value);
-            let began = if witness == append { sentence!("it") } else { record.name(append) };
+            let began = record.name(append);
             sentence!("{}, although {} before {} began", text(witness, position), text(other, higher), began)
         });
     }
@@ -461,7 +463,7 @@ fn report_phantom(record: &Record, delivery: usize, position: u64, value: &Value
         let why = match refused {
             Some(append) if record.is_refused(append) => sentence!("{} was refused", record.name(append)),
             Some(append) => sentence!("{} answered that it made no entry", record.name(append)),
-            None => sentence!("no operation had appended that"),
+            None => sentence!("no operation had appended that value"),
         };
         sentence!("{}, but {}", witness_text(record, delivery, position, value), why)
     });

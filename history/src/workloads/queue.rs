@@ -233,7 +233,7 @@ impl Queue {
                 (1, _) if unconfirmed.is_some() => "The message was not delivered again".to_owned(),
                 (1, _) => "The message is lost".to_owned(),
                 (_, 0) => format!("{copies} messages are lost"),
-                _ => format!("{copies} messages are missing, and unanswered takes explain only {swallowed}"),
+                _ => format!("{copies} messages are missing, and takes that went unanswered could have removed only {swallowed} of them"),
             };
             sentence!(
                 "{} found no message after the system had time to settle, although {} was acknowledged, and {}. {}",
@@ -267,16 +267,16 @@ impl Message {
         if self.puts.is_empty() {
             record.report(Rule::QueuePhantom, || match self.refused {
                 Some(put) => sentence!("{}, but {} was refused", got(), record.name(put)),
-                None => sentence!("{}, but no operation had put that", got()),
+                None => sentence!("{}, but no operation had put that message", got()),
             });
         } else if !record.promises.repeated_queue_deliveries {
             record.report(Rule::QueueRepeated, || {
                 let removal = record.name(self.removals[removed - 1]);
-                let verb = if record.promises.takes_remove { "got it too" } else { "had removed it before" };
+                let verb = if record.promises.takes_remove { "got it too" } else { "had already removed it" };
                 match &self.puts[..] {
                     [put] => {
                         sentence!(
-                            "{}, although {} {}, and only {} put it",
+                            "{}, although {} {}, and the message was put only once, by {}",
                             got(),
                             removal,
                             verb,
@@ -284,7 +284,7 @@ impl Message {
                         )
                     }
                     puts => sentence!(
-                        "{}, although {} {}, and all {} of its copies are accounted for",
+                        "{}, although {} {}, and the message was put only {} times, which does not explain another delivery",
                         got(),
                         removal,
                         verb,

@@ -331,8 +331,8 @@ impl Register {
                 Some(update) if record.is_refused(update) => sentence!("{} was refused", record.name(update)),
                 Some(update) => sentence!("{} answered that it did not swap", record.name(update)),
                 None => match elsewhere() {
-                    Some(update) => sentence!("{} wrote that to another key", record.name(update)),
-                    None => sentence!("no operation had written that"),
+                    Some(update) => sentence!("{} wrote that value to another key", record.name(update)),
+                    None => sentence!("no operation had written that value"),
                 },
             };
             sentence!("{} returned {}, but {}", record.name(read), shown(value), why)
@@ -443,9 +443,9 @@ fn seen_text(record: &Record, operation: usize) -> Sentence {
 fn miss_text(record: &Record, read: usize, Effect { update, witness }: Effect) -> Sentence {
     let known = match witness == update {
         true => sentence!("{} was acknowledged", record.name(update)),
-        false => sentence!("{} had shown {}", record.name(witness), record.name(update)),
+        false => sentence!("{} had seen the effect of {}", record.name(witness), record.name(update)),
     };
-    sentence!("{}, although {} before it began", seen_text(record, read), known)
+    sentence!("{}, although it began after {}", seen_text(record, read), known)
 }
 
 fn report_stale(record: &Record, read: usize, missed: Effect, other: usize) {

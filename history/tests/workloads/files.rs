@@ -129,7 +129,7 @@ fn the_report_has_the_lines_however_the_file_was_saved() {
         let report = checked(bytes, Rules::new([Workload::Queue])).unwrap();
         assert_eq!(
             summary(&report),
-            "queue.phantom: `take` (line 5, process 1) got 9, but no operation had put that"
+            "queue.phantom: `take` (line 5, process 1) got 9, but no operation had put that message"
         );
         let ReportedVerdict::NotLinearizable(found) = &report.report.verdict else { unreachable!() };
         let shown = found.operations.iter().zip(&report.places);
@@ -220,7 +220,7 @@ fn times_order_whole_operations_and_joined_files_but_not_those_of_one_client() {
     assert!(judged(&(second.clone() + &first), Workload::Queue).starts_with("queue.repeated"));
     let mut files = [NamedFile::new("a", || opened(&first)), NamedFile::new("b", || opened(&second))];
     let report = check_joined(&mut files, &options(Rules::new([Workload::Queue]))).unwrap();
-    insta::assert_snapshot!(summary(&report), @"queue.repeated: `take` (b:1, process 2) got 6, although `confirm` (a:3, process 1) had removed it before, and only `put 6` (a:1, process 1) put it");
+    insta::assert_snapshot!(summary(&report), @"queue.repeated: `take` (b:1, process 2) got 6, although `confirm` (a:3, process 1) had already removed it, and the message was put only once, by `put 6` (a:1, process 1)");
 }
 
 #[test]

@@ -210,5 +210,5 @@ fn a_text_stays_text_and_a_long_one_is_shortened() {
     let mut checker = Checker::new(Promises::default(), &[]);
     let read = checker.call(1, Command::Read { key: "a\u{0}7\u{0}\n\u{1b}[2J".into() });
     checker.end(read, Outcome::Ok(Answer::Value(Value::from(&*"long_".repeat(1_000)))));
-    insta::assert_snapshot!(checker.check().unwrap_err().sentence(&|_| "it".into()), @r#"`read "a\07\0\n\u{1b}[2J"` (it) returned long_long_long_l…long_long_long_ (5000 bytes), but no operation had written that"#);
+    insta::assert_snapshot!(checker.check().unwrap_err().sentence(&|_| "it".into()), @r#"`read "a\07\0\n\u{1b}[2J"` (it) returned long_long_long_l…long_long_long_ (5000 bytes), but no operation had written that value"#);
 }

@@ -24,7 +24,7 @@ pub(super) fn anomaly(record: &Record, lists: &Lists, rule: Rule, mut cycle: Vec
         None => record.name(transaction),
     };
     let mut text = sentence!(
-        "{}: each of {} transactions must come before the next, in a cycle",
+        "{}: {} transactions form a cycle, in which each must come before the next",
         title(rule),
         cycle.len()
     );
@@ -54,7 +54,7 @@ fn title(rule: Rule) -> &'static str {
         Rule::TransactionsReadSkew => "read skew (G-single)",
         Rule::TransactionsLongFork => "long fork (G-nonadjacent)",
         Rule::TransactionsWriteSkew => "write skew (G2-item)",
-        _ => "against real time",
+        _ => "real-time order violated",
     }
 }
 
@@ -67,31 +67,39 @@ fn reason(lists: &Lists, edge: &Edge, label: &dyn Fn(usize) -> Sentence) -> Sent
     };
     match edge.kind {
         Kind::Time | Kind::Link => sentence!("{} ended before {} began", before, after),
-        Kind::Read => sentence!("{} read {} with {}'s {}", after, name, before, value(edge.earlier)),
-        Kind::Miss => sentence!("{} read {} without {}'s {}", before, name, after, value(edge.later)),
+        Kind::Read => {
+            sentence!("{} read {} and saw {}, which {} appended", after, name, value(edge.earlier), before)
+        }
+        Kind::Miss => sentence!(
+            "{} read {} without seeing {}, which {} appended",
+            before,
+            name,
+            value(edge.later),
+            after
+        ),
         Kind::Write | Kind::AssumedWrite => {
             let (earlier, later) = (value(edge.earlier), value(edge.later));
             match (reader(edge.earlier), reader(edge.later)) {
                 (_, Some(reader)) => {
                     sentence!(
-                        "{} read {} with {}'s {} before {}'s {}",
+                        "{} read {} and saw {} (from {}) before {} (from {})",
                         reader,
                         name,
-                        before,
                         earlier,
-                        after,
-                        later
+                        before,
+                        later,
+                        after
                     )
                 }
                 (Some(reader), None) => {
                     sentence!(
-                        "{} read {} with {}'s {} and without {}'s {}",
+                        "{} read {} and saw {} (from {}) but not {} (from {})",
                         reader,
                         name,
-                        before,
                         earlier,
-                        after,
-                        later
+                        before,
+                        later,
+                        after
                     )
                 }
                 (None, None) => sentence!(

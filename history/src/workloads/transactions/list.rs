@@ -118,7 +118,7 @@ impl List {
 
     pub(super) fn decide_doubt(&self, record: &Record) {
         if let Some(Doubt { element, last_reader, .. }) = self.doubt {
-            self.report_loss(record, last_reader, element, "No later read shows it");
+            self.report_loss(record, last_reader, element, "No later read shows that element");
         }
     }
 
@@ -175,14 +175,18 @@ impl List {
     fn judge_copies(&self, record: &Record, reader: usize, number: usize) {
         let Element { writers, copies, aborted, .. } = &self.elements[number];
         let read = |reader| {
-            sentence!("{} read {} with {}", record.name(reader), self.name(), shown(self.value(number)))
+            sentence!("{} read {} and saw {}", record.name(reader), self.name(), shown(self.value(number)))
         };
         match (&writers[..], aborted) {
             ([], Some(writer)) => record.report(Rule::TransactionsAbortedRead, || {
-                sentence!("aborted read (G1a): {}, but {} was aborted", read(reader), record.name(*writer))
+                sentence!(
+                    "aborted read (G1a): {}, but that element came from {}, which was aborted",
+                    read(reader),
+                    record.name(*writer)
+                )
             }),
             ([], None) => record.report(Rule::TransactionsPhantom, || {
-                sentence!("{}, but no transaction had appended that to it", read(reader))
+                sentence!("{}, but no transaction had appended that element to the list", read(reader))
             }),
             _ if writers.len() < *copies => {
                 record.report_about(Rule::TransactionsAppliedTwice, self.value(number), || {
@@ -191,13 +195,13 @@ impl List {
                     match &writers[..] {
                         [writer] => {
                             sentence!(
-                                "{} twice, but only {} appended it",
+                                "{} twice, but that element was appended only once, by {}",
                                 read(last.reader),
                                 record.name(*writer)
                             )
                         }
                         _ => sentence!(
-                            "{} {} times, but it was appended {} times",
+                            "{} in {} places, but that element was appended only {} times",
                             read(last.reader),
                             copies,
                             writers.len()
@@ -221,11 +225,11 @@ impl List {
             let [value, other_value] = elements.map(|element| shown(self.value(element)));
             let place = match position.checked_sub(1) {
                 Some(before) => format!("directly after {}", shown(self.value(self.order[before].element))),
-                None => "at its start".to_owned(),
+                None => "as the first element".to_owned(),
             };
             let (name, other_name) = (record.name(reader), record.name(other.reader));
             sentence!(
-                "{} read {} with {} {}, but {} read {} there",
+                "{} read {} and saw {} {}, but {} saw {} in that position",
                 name,
                 self.name(),
                 value,
@@ -245,13 +249,14 @@ impl List {
         record.anomaly(Rule::TransactionsInternal, || {
             let (value, earlier) = (shown(value), shown(earlier));
             sentence!(
-                "{} read {} with {} and no {} before it, but {} appended {} first",
+                "{} read {} and saw {} without {} ahead of it, although {} appended {} first and then {}",
                 record.name(reader),
                 self.name(),
                 value,
                 earlier,
                 record.name(writer),
-                earlier
+                earlier,
+                value
             )
         })
     }
@@ -262,7 +267,7 @@ impl List {
         let later = self.appends_of(record, writer).skip_while(|other| *other != value).nth(1)?;
         record.anomaly(Rule::TransactionsIntermediateRead, || {
             sentence!(
-                "intermediate read (G1b): {} read {} up to {}, but {} appended that and then {} at once",
+                "intermediate read (G1b): {} read {} only up to the element {}, but {} appended that element and then {} in one transaction",
                 record.name(reader),
                 self.name(),
                 shown(value),
@@ -336,11 +341,14 @@ impl List {
         let known = match element.acknowledged.filter(|writer| record.end(*writer) < record.call(reader)) {
             Some(writer) => sentence!("{} was acknowledged", record.name(writer)),
             None => {
-                sentence!("{} had read that", record.name(element.first_reader.expect("it had a witness")))
+                sentence!(
+                    "{} had seen that element",
+                    record.name(element.first_reader.expect("it had a witness"))
+                )
             }
         };
         let (name, value) = (record.name(reader), shown(self.value(number)));
-        sentence!("{} read {} without {}, although {} before it began", name, self.name(), value, known)
+        sentence!("{} read {} without seeing {}, although it began after {}", name, self.name(), value, known)
     }
 }
 

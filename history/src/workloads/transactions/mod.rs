@@ -193,11 +193,19 @@ impl<'a> View<'a> {
         let internal = Rule::TransactionsInternal;
         let Some(snapshot) = elements.strip_suffix(&self.appended[..]) else {
             return report(internal, &|| {
-                format!(", which does not end with its own {}", shown_list(&self.appended))
+                format!(
+                    ", but the list should end with this transaction's own appends, {}",
+                    shown_list(&self.appended)
+                )
             });
         };
         if let Some(earlier) = self.snapshot {
-            let why = || format!(", but it had found {} there before its own appends", shown_list(earlier));
+            let why = || {
+                format!(
+                    ", but an earlier read in the same transaction found {}, not counting the transaction's own appends",
+                    shown_list(earlier)
+                )
+            };
             return if earlier == snapshot { None } else { report(internal, &why) };
         }
         let own =
@@ -205,7 +213,9 @@ impl<'a> View<'a> {
         let mut own = own.filter(|element| list.only_writer(element) == Some(transaction));
         match own.find(|element| snapshot.contains(element)) {
             Some(element) if self.appended.contains(element) => {
-                report(Rule::TransactionsAppliedTwice, &|| format!(", with its own {} twice", shown(element)))
+                report(Rule::TransactionsAppliedTwice, &|| {
+                    format!(", which contains the transaction's own element {} twice", shown(element))
+                })
             }
             Some(element) => report(internal, &|| format!(" before it appended {}", shown(element))),
             None => Some(*self.snapshot.insert(snapshot)),

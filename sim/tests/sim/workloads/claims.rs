@@ -70,7 +70,7 @@ const CLAIMS: &[(&str, Check)] = &[
         Some(it.proof?.node == f[1] && !it.was_safe(it.node)? && it.synced_at(f[0])? <= it.proof?.left_at)
     }),
     (" only after {} had answered", |it, f| Some(it.proof?.node == f[0] && it.proof?.left_at <= it.records.lines[it.writes[0]].at)),
-    (", and its process ended before a sync ({})", |it, f| {
+    (", and its process ended ({}) before a sync", |it, f| {
         let (end, line) = it.records.of(it.node).find(|(at, line)| it.writes[0] < *at && line.text.starts_with("crashed"))?;
         Some(line.text.ends_with(f[0]) && it.records.sync_of(it.writes[0]).is_none_or(|sync| end < sync))
     }),
@@ -88,14 +88,16 @@ const CLAIMS: &[(&str, Check)] = &[
     }),
     ("It never reached another node", |it, _| it.has_reached_only(it.node, usize::MAX)),
     ("The power loss at {} destroyed it", |it, f| it.is_destroyed_by(f[0], "{}power loss")),
-    ("But it had not synced {}, which the power loss at {} undid", |it, f| it.is_destroyed_by(f[1], &format!("loses {}", f[0]))),
+    ("But {} had not synced {}, which the power loss at {} undid", |it, f| {
+        Some(f[0] == it.node && it.is_destroyed_by(f[2], &format!("loses {}", f[1]))?)
+    }),
     ("Damage to the disk at {} destroyed it ({})", |it, f| it.is_destroyed_by(f[0], &format!("disk data damaged: {}", f[1]))),
     ("{} lost its disk at {}", |it, f| Some(f[0] == it.node && it.is_destroyed_by(f[1], "disk wiped")?)),
-    ("At {}, after the power loss at {}, {} itself destroyed {}: it {}", |it, f| {
+    ("At {}, after the power loss at {}, {} itself destroyed {}, in the file operation that {}", |it, f| {
         it.records.find(f[2], f[1], "loses {}")?;
         it.has_destroyed(f[0], f[2], f[4])
     }),
-    ("At {}, {} itself destroyed {}: it {}", |it, f| it.has_destroyed(f[0], f[1], f[3])),
+    ("At {}, {} itself destroyed {}, in the file operation that {}", |it, f| it.has_destroyed(f[0], f[1], f[3])),
     ("{} lost it too", |it, f| {
         it.follow(f[0], it.value?)?;
         Some(!it.is_found_after(*it.writes.last()?)?)
@@ -111,19 +113,19 @@ const CLAIMS: &[(&str, Check)] = &[
         (it.node, it.value) = (f[0], Some(f[1]));
         Some(it.is_found_after(it.records.find(f[0], f[3], &format!("loses the removal of {}", f[2]))?)? && has(it.wrong?.answer, f[1]))
     }),
-    ("{} had {} in {}, synced, when it answered without it", |it, f| Some(it.had_in_file(f)? && it.synced_at(f[0])? <= it.wrong?.left_at)),
-    ("{} had {} in {} when it answered without it", |it, f| it.had_in_file(f)),
+    ("{} had {} in {}, synced, but its answer did not include that value", |it, f| Some(it.had_in_file(f)? && it.synced_at(f[0])? <= it.wrong?.left_at)),
+    ("{} had {} in {} but its answer did not include that value", |it, f| it.had_in_file(f)),
     ("{} reached {} at {}, but that node answered without it", |it, f| {
         it.follow(f[1], f[0])?;
         let wrong = it.wrong?;
         let (start, _) = it.records.starts(f[1]).into_iter().rfind(|(line, _)| *line < wrong.ended)?;
         Some(wrong.node == f[1] && it.records.receipts(f[1], f[0]).iter().any(|line| start < *line && it.records.is_at(*line, f[2])))
     }),
-    ("{} confirmed {} to a client, but it had reached no other node when {} answered without it", |it, f| {
+    ("{} confirmed {} to a client, but the value had reached no other node when {} answered without it", |it, f| {
         it.follow(f[0], f[1])?;
         Some((it.proof?.node, it.wrong?.node) == (f[0], f[2]) && it.has_reached_only(f[0], it.wrong?.began)?)
     }),
-    ("{} confirmed {} to a client, but it had not reached {} when that node answered without it", |it, f| {
+    ("{} confirmed {} to a client, but the value had not reached {} when that node answered without it", |it, f| {
         it.follow(f[0], f[1])?;
         let wrong = it.wrong?;
         Some((it.proof?.node, wrong.node) == (f[0], f[2]) && it.records.receipts(f[2], f[1]).iter().all(|line| wrong.began < *line))
@@ -131,7 +133,7 @@ const CLAIMS: &[(&str, Check)] = &[
     ("{} itself answered with the update at {}, so its earlier answer was stale", |it, f| {
         Some(it.wrong?.node == f[0] && it.has_later_answer(f[0], f[1])?)
     }),
-    ("The answer with the update at {} came from {}", |it, f| Some(it.wrong?.node != f[1] && it.has_later_answer(f[1], f[0])?)),
+    ("The later answer at {}, which included the update, came from {}", |it, f| Some(it.wrong?.node != f[1] && it.has_later_answer(f[1], f[0])?)),
     ("That does not show whether {} ever receives the update", |it, f| Some(it.wrong?.node == f[0])),
     ("{} came from the client only once, so the server itself duplicated it", |it, f| {
         let answers = it.operations.iter().map(|operation| operation.answer);

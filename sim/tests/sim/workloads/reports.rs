@@ -125,7 +125,7 @@ fn a_message_that_does_not_come_again_is_told_from_its_take() {
     let panic = std::panic::catch_unwind(sweep).unwrap_err();
     let text = Vec::from_iter(panic.downcast_ref::<String>().unwrap().split_whitespace()).join(" ");
     assert!(text.contains("but did not confirm it. It was not redelivered during the final reads"), "{text}");
-    assert!(!text.contains("answered without it"), "{text}");
+    assert!(!text.contains("answered without it") && !text.contains("did not include that value"), "{text}");
 }
 
 #[test]

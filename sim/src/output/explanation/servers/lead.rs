@@ -174,7 +174,7 @@ impl Case<'_> {
         if let Some(copy) = copies.max_by_key(|copy| is_synced(copy)) {
             let synced = if is_synced(copy) { ", synced," } else { "" };
             return Some(format!(
-                "{node} had {value} in {}{synced} when it answered without it.",
+                "{node} had {value} in {}{synced} but its answer did not include that value.",
                 copy.last_path
             ));
         }
@@ -192,8 +192,8 @@ impl Case<'_> {
             .nodes_reached(value, self.left)
             .filter(|nodes| missed.node != node && !nodes.contains(&node))?;
         let way = match reached.iter().all(|other| *other == missed.node) {
-            true => format!("it had reached no other node when {node}"),
-            false => format!("it had not reached {node} when that node"),
+            true => format!("the value had reached no other node when {node}"),
+            false => format!("the value had not reached {node} when that node"),
         };
         Some(format!("{} confirmed {value} to a client, but {way} answered without it.", missed.node))
     }
@@ -220,7 +220,7 @@ impl Case<'_> {
                 format!("{own} itself answered with the update at {at}, so its earlier answer was stale.")
             }
             false => format!(
-                "The answer with the update at {at} came from {node}. That does not show whether {own} ever receives the update."
+                "The later answer at {at}, which included the update, came from {node}. That does not show whether {own} ever receives the update."
             ),
         })
     }

@@ -122,7 +122,7 @@ impl Case<'_> {
                 format!("{wrote} only after {node} had {answered}.")
             }
             _ if ends < answer && *node == lost.node => format!(
-                "{wrote}, and its process ended before a sync ({how}). After its restart, {node} {answered}, still before any sync."
+                "{wrote}, and its process ended ({how}) before a sync. After its restart, {node} {answered}, still before any sync."
             ),
             _ => format!("{wrote}, and {who}{answered} before any sync."),
         }
@@ -166,7 +166,7 @@ impl Case<'_> {
                     .map_or(String::new(), |line| format!(", after the power loss at {}", self.time(line)));
                 let what =
                     if trail.value.is_some() { "the last copy visible in its files" } else { "these bytes" };
-                format!("At {at}{after}, {node} itself destroyed {what}: it {call}.")
+                format!("At {at}{after}, {node} itself destroyed {what}, in the file operation that {call}.")
             }
             (_, Some(TraceEvent::Ended(Ending::PowerLoss))) => {
                 let mut undone =
@@ -174,7 +174,7 @@ impl Case<'_> {
                 match undone.next().filter(|_| copy.synced.is_some()) {
                     Some((line, loss)) => {
                         lines.push(line);
-                        format!("But it had not synced {loss}, which the power loss at {at} undid.")
+                        format!("But {node} had not synced {loss}, which the power loss at {at} undid.")
                     }
                     None => format!("The power loss at {at} destroyed it."),
                 }
