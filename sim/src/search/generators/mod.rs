@@ -218,14 +218,14 @@ generators! {
     WALK {
         name: "walk",
         description: "Short random scenarios for a real server: a series of outages, commands and requests at its own pace.",
-        shares: Shares { surveyed: 45, cluster: 40, ..Shares::NONE },
+        shares: Shares { surveyed: 45, cluster: 45, ..Shares::NONE },
         applies_to: |_| true,
         write: short_runs::write_walk,
     }
     SITUATIONS {
         name: "situations",
         description: "Short random scenarios for a real cluster: each move in each situation, such as a kill during a transfer.",
-        shares: Shares { cluster: 30, ..Shares::NONE },
+        shares: Shares { cluster: 25, ..Shares::NONE },
         applies_to: |_| true,
         write: short_runs::write_situations,
     }

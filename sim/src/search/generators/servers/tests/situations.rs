@@ -44,5 +44,5 @@ fn only_a_cluster_with_clients_gives_runs_to_situations() {
         system.surveyor = Some(Arc::new(Surveyor::new(|_| unreachable!("the shares need no survey"))));
         [WALK, WINDOWS, SITUATIONS].map(|generator| generator.share(&system))
     });
-    assert_eq!(shares, [[40, 20, 30], [45, 45, 0], [45, 45, 0]]);
+    assert_eq!(shares, [[45, 20, 25], [45, 45, 0], [45, 45, 0]]);
 }
