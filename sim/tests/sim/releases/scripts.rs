@@ -51,6 +51,7 @@ const CORRECTED: &[&str] = &[
     "--order has the default time; in EDN only if times go back",
     "--nil-read has the default absent; for registers in EDN unknown",
     "--failed-timeout has the default info; fail if that is its type",
+    "--on has the default that of the step or of the failure, or n1",
 ];
 
 /// Commands that contain one of these texts search, compile a server, or simulate other processes.
