@@ -15,7 +15,12 @@ use crate::engine::host::limits::ServerLimits;
 use crate::engine::host::storage::files::extent_store;
 use seaworthy_protocol::host::shared_extents::STORE_VARIABLE;
 use serde_json::{Map, Value, json};
+use std::process::ExitStatus;
 use std::time::Duration;
+
+/// A scheduler sends SIGTERM to all processes of a job, and the child may die before our own handler has run. We wait this long, so
+/// that a sweep knows about the signal by the time it sees the failure.
+const SIGTERM_LAG: Duration = Duration::from_millis(250);
 
 /// The most bytes in a line of stdout, except for the host of a server.
 const LINE_BYTES_MAX: u64 = 16 << 20;
@@ -204,6 +209,10 @@ impl Child {
             self.overrun = self.describe_overrun(&cause, timeout);
             let property = if let NoLine::Closed(_) = cause { Property::NoPanic } else { Property::ProcessProtocol };
             let has_ended = matches!(cause, NoLine::Closed(Some(_)));
+            if matches!(cause, NoLine::Closed(Some(status)) if is_from_sigterm(status)) {
+                #[allow(clippy::disallowed_methods, reason = "no run sees this time")]
+                std::thread::sleep(SIGTERM_LAG);
+            }
             let stderr = has_ended.then(|| String::from_utf8_lossy(self.pipes.stderr()).into_owned());
             let printed = stderr.as_deref().and_then(last_panic);
             let (panic, place, signature) = printed.map(|(text, place, signature)| (Some(text), place, signature)).unwrap_or_default();
@@ -258,4 +267,14 @@ impl Child {
         violation.detail.extend(last.iter().map(|line| quote("stderr", line)));
         violation
     }
+}
+
+/// A shell reports the signal that killed its command as 128 plus the signal's number.
+fn is_from_sigterm(status: ExitStatus) -> bool {
+    const SIGTERM: i32 = 15;
+    #[cfg(unix)]
+    if std::os::unix::process::ExitStatusExt::signal(&status) == Some(SIGTERM) {
+        return true;
+    }
+    status.code() == Some(128 + SIGTERM)
 }
