@@ -7,6 +7,7 @@ use crate::engine::trace::RecordingExt;
 use crate::scenarios::SystemDescription;
 use crate::scenarios::model::{Action, FileFault, TimelineEvent};
 use crate::scenarios::scalar::Target;
+#[cfg(any(test, feature = "system-cli"))]
 use crate::simulator::RunRequest;
 
 /// After the name of a scenario file, and before a number, this selects the scenario with a crash at that point.
