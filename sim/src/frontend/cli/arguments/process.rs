@@ -27,7 +27,7 @@ pub(crate) struct SystemArguments {
     /// Test upgrades from this older version to --system; takes a system file or a shell command
     #[arg(long, value_name = "OLD", global = true, help_heading = SYSTEM)]
     pub(crate) upgrade_from: Option<String>,
-    /// CPU time or idle time that one step may take; a system file defaults to 20s [default: 5s]
+    /// CPU time or idle time that one step may take [default: 5s] [default with a system file: 20s]
     #[arg(long, value_name = "T", env = "SEAWORTHY_SYSTEM_TIMEOUT", hide_env_values = true)]
     #[arg(global = true, help_heading = SYSTEM)]
     system_timeout: Option<Span>,

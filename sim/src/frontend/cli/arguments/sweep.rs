@@ -71,7 +71,7 @@ pub(crate) struct SweepArguments {
     #[arg(long, value_name = "N", default_value = "10", value_parser = positive::<NonZeroU64>)]
     #[arg(default_value_if("test_defaults", "true", "1"), help_heading = AMOUNT)]
     pub(crate) max_failures: NonZeroU64,
-    /// Use the same defaults as a test: --max-failures 1, with --seeds 1 --swarm-seeds 2, or with --seeds 20 if you name scenarios
+    /// Use the defaults of a test, which are --max-failures 1 --seeds 1 --swarm-seeds 2. If you name scenarios, they are --max-failures 1 --seeds 20
     #[arg(long, help_heading = AMOUNT)]
     pub(crate) test_defaults: bool,
     /// Continue where the same command stopped, or start from the beginning if it has saved no progress under --out
