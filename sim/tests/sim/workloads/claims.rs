@@ -89,15 +89,17 @@ const CLAIMS: &[(&str, Check)] = &[
     ("It never reached another node", |it, _| it.has_reached_only(it.node, usize::MAX)),
     ("The power loss at {} destroyed it", |it, f| it.is_destroyed_by(f[0], "{}power loss")),
     ("But {} had not synced {}, which the power loss at {} undid", |it, f| {
-        Some(f[0] == it.node && it.is_destroyed_by(f[2], &format!("loses {}", f[1]))?)
+        let loss = format!("loses {}", f[1]);
+        Some(f[0] == it.node && (it.is_destroyed_by(f[2], &loss)? || it.is_moved_back_by(f[2], &loss)?))
     }),
+    ("{} had not synced {}, which the power loss at {} undid", |it, f| Some(f[0] == it.node && it.is_moved_back_by(f[2], &format!("loses {}", f[1]))?)),
     ("Damage to the disk at {} destroyed it ({})", |it, f| it.is_destroyed_by(f[0], &format!("disk data damaged: {}", f[1]))),
     ("{} lost its disk at {}", |it, f| Some(f[0] == it.node && it.is_destroyed_by(f[1], "disk wiped")?)),
-    ("At {}, after the power loss at {}, {} itself destroyed {}, in the file operation that {}", |it, f| {
+    ("At {}, after the power loss at {}, {} itself destroyed {} by {}", |it, f| {
         it.records.find(f[2], f[1], "loses {}")?;
         it.has_destroyed(f[0], f[2], f[4])
     }),
-    ("At {}, {} itself destroyed {}, in the file operation that {}", |it, f| it.has_destroyed(f[0], f[1], f[3])),
+    ("At {}, {} itself destroyed {} by {}", |it, f| it.has_destroyed(f[0], f[1], f[3])),
     ("{} lost it too", |it, f| {
         it.follow(f[0], it.value?)?;
         Some(!it.is_found_after(*it.writes.last()?)?)
@@ -276,7 +278,21 @@ impl<'a> Reader<'a> {
         Some(self.has_lasted_until(line)? && !self.is_found_after(line)?)
     }
 
-    fn has_destroyed(&self, time: &str, node: &str, call: &str) -> Option<bool> {
+    /// Whether a loss undoes a rename, after which the node finds the subject under the old name.
+    fn is_moved_back_by(&self, time: &str, loss: &str) -> Option<bool> {
+        let old_name = fields("loses the renaming of {} to {}", loss)?[0];
+        let line = self.records.find(self.node, time, loss)?;
+        let (_, files) = self.records.starts(self.node).into_iter().find(|(start, _)| line < *start)?;
+        self.is_in(&Vec::from_iter(files.iter().filter(|(path, _)| path == old_name).cloned()))
+    }
+
+    fn has_destroyed(&self, time: &str, node: &str, act: &str) -> Option<bool> {
+        let call = match act.split(' ').collect::<Vec<_>>()[..] {
+            ["truncating", path, "to", size, "bytes"] => format!("sets the size of {path} to {size}"),
+            ["removing", path] => format!("removes {path}"),
+            ["renaming", path, "to", to] => format!("renames {path} to {to}"),
+            _ => panic!("nothing checks the act {act:?}"),
+        };
         Some(
             node == self.node
                 && self.has_lasted_until(self.records.find(node, time, &format!("files: {call}"))?)?,

@@ -13,6 +13,8 @@ pub enum DataFlow {
     Addition { from: HostId, to: HostId, has_arrived: bool, additions: Vec<(String, i64)> },
     /// Copies in one file have changed their state.
     File { node: NodeId, path: String, copies: Vec<FileCopy> },
+    /// The file that holds the copies with these ids is now at `path`, because a rename was made or undone.
+    Moved { path: String, copies: Vec<u64> },
 }
 
 /// The bytes of a value at one place of a file.
@@ -35,6 +37,7 @@ impl DataFlow {
             Self::Packet { values, .. } => size_of_val(&values[..]),
             Self::Addition { additions, .. } => size_of_val(&additions[..]),
             Self::File { path, copies, .. } => path.len() + size_of_val(&copies[..]),
+            Self::Moved { path, copies } => path.len() + size_of_val(&copies[..]),
         }
     }
 }

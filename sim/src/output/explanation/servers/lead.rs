@@ -96,10 +96,9 @@ pub(super) fn lead<'a>(
     if lead.sentences.is_empty() && rule == Some(Rule::QueueLost) {
         lead.sentences.extend(case.unconfirmed_take(others));
     }
-    if lead.sentences.is_empty() {
-        lead.sentences.extend(
-            missed.iter().flat_map(|missed| [case.whereabouts(missed), case.other_copies(missed)]).flatten(),
-        );
+    if let Some(missed) = missed.as_ref().filter(|_| lead.sentences.is_empty()) {
+        lead.sentences.extend(case.whereabouts(missed, &mut lead.lines));
+        lead.sentences.extend(case.other_copies(missed));
     }
     if mistake == (Mistake::Lacks { is_stale: true }) {
         lead.sentences.extend(case.later_answer(others));
@@ -164,7 +163,7 @@ impl Case<'_> {
     }
 
     /// Where the update was, if it was not destroyed.
-    fn whereabouts(&self, missed: &Missed) -> Option<String> {
+    fn whereabouts(&self, missed: &Missed, lines: &mut Vec<usize>) -> Option<String> {
         let (trail, node) = (&missed.trail, self.node);
         let value = trail.value?;
         // The answer may have been under way while the update arrived.
@@ -173,8 +172,10 @@ impl Case<'_> {
         let is_synced = |copy: &CopyLife| copy.synced.is_some_and(before);
         if let Some(copy) = copies.max_by_key(|copy| is_synced(copy)) {
             let synced = if is_synced(copy) { ", synced," } else { "" };
+            let cause =
+                self.undone_rename(copy, self.left, lines).map_or(String::new(), |it| format!(" {it}"));
             return Some(format!(
-                "{node} had {value} in {}{synced} but its answer did not include that value.",
+                "{node} had {value} in {}{synced} but its answer did not include that value.{cause}",
                 copy.last_path
             ));
         }

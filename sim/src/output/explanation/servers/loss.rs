@@ -159,14 +159,9 @@ impl Case<'_> {
                 format!("At {at}, {node} was removed from the cluster, and its disk was erased.")
             }
             (_, Some(TraceEvent::File(call))) => {
-                let crash = (copy.written..gone)
-                    .rfind(|line| trace[*line].node == Some(node) && is_lossy_crash(trace, *line));
-                lines.extend(crash);
-                let after = crash
-                    .map_or(String::new(), |line| format!(", after the power loss at {}", self.time(line)));
-                let what =
-                    if trail.value.is_some() { "the last copy visible in its files" } else { "these bytes" };
-                format!("At {at}{after}, {node} itself destroyed {what}, in the file operation that {call}.")
+                let what = if trail.value.is_some() { "its last known copy" } else { "that data" };
+                let when = self.time_of_own_destruction(copy, gone, lines);
+                format!("{when}, {node} itself destroyed {what} by {}.", destructive_act(call))
             }
             (_, Some(TraceEvent::Ended(Ending::PowerLoss))) => {
                 let mut undone =
@@ -174,7 +169,7 @@ impl Case<'_> {
                 match undone.next().filter(|_| copy.synced.is_some()) {
                     Some((line, loss)) => {
                         lines.push(line);
-                        format!("But {node} had not synced {loss}, which the power loss at {at} undid.")
+                        format!("But {}", not_synced(node, loss, &at))
                     }
                     None => format!("The power loss at {at} destroyed it."),
                 }
@@ -182,13 +177,75 @@ impl Case<'_> {
             _ => return None,
         })
     }
+
+    /// When a node destroyed its own copy, and the power loss that may have led it to do so.
+    fn time_of_own_destruction(&self, copy: &CopyLife, gone: usize, lines: &mut Vec<usize>) -> String {
+        let at = self.time(gone);
+        // A server is right to discard a temporary file. Its mistake is the rename that it never synced.
+        if let Some(cause) = self.undone_rename(copy, gone, lines) {
+            return format!("But {cause} At {at}");
+        }
+        let Some(crash) = self.lossy_crashes(copy, gone).next() else { return format!("At {at}") };
+        lines.push(crash);
+        format!("At {at}, after the power loss at {}", self.time(crash))
+    }
+
+    /// The sentence about a power loss before the line `end` that moved a copy back to its last path, by undoing a rename.
+    pub(super) fn undone_rename(
+        &self,
+        copy: &CopyLife,
+        end: usize,
+        lines: &mut Vec<usize>,
+    ) -> Option<String> {
+        let (crash, line, loss) = self.lossy_crashes(copy, end).find_map(|crash| {
+            let since_write =
+                self.trace[copy.written..crash].iter().filter(|line| line.node == Some(copy.node));
+            let calls = Vec::from_iter(since_write.filter_map(file_call));
+            let (line, loss) = losses(&self.trace, crash).find(|(_, loss)| {
+                let Loss::Rename { path, to } = loss else { return false };
+                let rename = FileCall::Rename { path: path.clone(), to: to.clone() };
+                is_within(copy.last_path, path) && calls.contains(&&rename)
+            })?;
+            Some((crash, line, loss))
+        })?;
+        lines.extend([crash, line]);
+        Some(not_synced(copy.node, loss, &self.time(crash)))
+    }
+
+    /// The power losses that destroyed something on a copy's node, between its write and the line `end`. The latest comes first.
+    fn lossy_crashes(&self, copy: &CopyLife, end: usize) -> impl Iterator<Item = usize> {
+        let node = copy.node;
+        (copy.written..end)
+            .rev()
+            .filter(move |line| self.trace[*line].node == Some(node) && is_lossy_crash(&self.trace, *line))
+    }
+}
+
+fn not_synced(node: NodeId, loss: &Loss, time: &str) -> String {
+    format!("{node} had not synced {loss}, which the power loss at {time} undid.")
+}
+
+/// How a file operation destroyed data, as the words that follow "by".
+fn destructive_act(call: &FileCall) -> String {
+    match call {
+        FileCall::Resize { path, size } => format!("truncating {path} to {size} bytes"),
+        FileCall::Remove(path) => format!("removing {path}"),
+        FileCall::Rename { path, to } => format!("renaming {path} to {to}"),
+        FileCall::Write { path, .. } => format!("writing over it in {path}"),
+        _ => format!("a file operation that {call}"),
+    }
+}
+
+/// Whether `path` is the file `name`, or lies in the folder `name`.
+fn is_within(path: &str, name: &str) -> bool {
+    path.strip_prefix(name).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
 }
 
 /// Whether a loss undoes the name or the size of the file at `path`, or the name of a folder above it.
 fn takes_file_away(loss: &Loss, path: &str) -> bool {
     match loss {
         Loss::Name(name) | Loss::Rename { to: name, .. } | Loss::Size { path: name, .. } => {
-            path.strip_prefix(name.as_str()).is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
+            is_within(path, name)
         }
         Loss::Writes { .. } | Loss::Mode(_) | Loss::Removal(_) | Loss::More(_) => false,
     }

@@ -133,8 +133,16 @@ fn lives<'a>(
     end: usize,
     is_wanted: &dyn Fn(usize, NodeId, &FileCopy) -> bool,
 ) -> Vec<CopyLife<'a>> {
-    let mut lives = SortedMap::new();
+    let mut lives = SortedMap::<u64, CopyLife>::new();
     for (line, flow) in recording.flows(end) {
+        if let DataFlow::Moved { path, copies } = flow {
+            for id in copies {
+                // A report names the place from which a copy vanished, even if its file moves later.
+                if let Some(life) = lives.get_mut(id).filter(|life| life.gone.is_none()) {
+                    life.last_path = path;
+                }
+            }
+        }
         let DataFlow::File { node, path, copies } = flow else { continue };
         let loses_power = is_power_loss(&recording.line(line));
         for copy in copies {

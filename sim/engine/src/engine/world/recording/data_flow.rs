@@ -38,6 +38,17 @@ struct FollowedFile {
     copies: BTreeMap<(u64, u64), (FileCopy, Vec<u8>)>,
 }
 
+impl FollowedFile {
+    /// Updates the path, and reports the move if the file had a different one before.
+    fn move_to(&mut self, path: String) -> Option<DataFlow> {
+        let old = std::mem::replace(&mut self.path, path);
+        (!old.is_empty() && old != self.path && !self.copies.is_empty()).then(|| DataFlow::Moved {
+            path: self.path.clone(),
+            copies: self.copies.values().map(|(copy, _)| copy.id).collect(),
+        })
+    }
+}
+
 /// What may have changed on a disk.
 #[derive(Clone)]
 pub(crate) enum Scope {
@@ -83,7 +94,7 @@ impl FollowedData {
         for ((_, number), file) in self.files.range_mut((node, *numbers.start())..=(node, *numbers.end())) {
             let is_named = named.as_ref().map_or(file.is_named, |named| named.contains(number));
             if is_named {
-                file.path = printable_path(&disk.path(*number));
+                changes.extend(file.move_to(printable_path(&disk.path(*number))));
             }
             if std::mem::replace(&mut file.is_named, is_named) == is_named && matches!(scope, Scope::Names) {
                 continue;
