@@ -118,7 +118,7 @@ fn a_node_that_never_catches_up_is_behind() {
         directory
             .run("run x.json --inject deaf")
             .expect(1, &format!("n{node} is stuck behind the other nodes"))
-            .expect(1, "It lacks `write a 7654321` (operation 0), from 1s")
+            .expect(1, "It lacks `write a 7654321` (operation 0), which began at 1s")
             .expect(1, "out of date since 4")
             .expect(1, "[register.behind]");
     }

@@ -282,7 +282,7 @@ impl DoubtedLoss {
             self.proofs().find(|(_, it)| !it.command.is_read() && self.rule_of_lag != rule::COUNTER_BEHIND);
         sentences.extend(update.map(|(number, update)| {
             format!(
-                "It lacks `{}` (operation {number}), from {}",
+                "It lacks `{}` (operation {number}), which began at {}",
                 update.command.checked(),
                 seconds(update.began)
             )
@@ -299,7 +299,10 @@ impl DoubtedLoss {
         let others = (1..self.reads.len()).filter(|read| self.nodes(*read, true).contains(&last.node));
         let others = Vec::from_iter(others.map(|read| format!("`{}`", self.reads[read].checked())));
         if !others.is_empty() {
-            sentences.push(format!("So is its answer to {}", first_items(&others, OTHER_READS_WIDTH, "")));
+            sentences.push(format!(
+                "It also gave out-of-date answers to {}",
+                first_items(&others, OTHER_READS_WIDTH, "")
+            ));
         }
         let also_lagging = Vec::from_iter(self.nodes(0, true).into_iter().filter(|node| *node != last.node));
         if !also_lagging.is_empty() {
