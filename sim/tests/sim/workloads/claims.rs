@@ -162,6 +162,11 @@ const CLAIMS: &[(&str, Check)] = &[
         let last = it.operations.iter().rfind(|operation| Some(operation.answer) == it.value)?;
         Some(last.ended < it.wrong?.ended)
     }),
+    ("{} failed {}ms after restarting", |it, f| {
+        it.node = f[0];
+        let [.., _, (start, _)] = it.records.starts(f[0])[..] else { return None };
+        Some(f[1].parse() == Ok((it.records.lines.last()?.at - it.records.lines[start].at) / 1_000_000))
+    }),
     ("{} failed while restarting", |it, f| {
         it.node = f[0];
         let starts = it.records.starts(f[0]);
@@ -170,6 +175,15 @@ const CLAIMS: &[(&str, Check)] = &[
     ("Before that start, at {}, its sync of {} failed", |it, f| it.is_before_start(f[0], &format!("host: the sync of {} fails", f[1]))),
     ("Before that start, at {}, a power loss undid what it had not synced: {}", |it, f| it.is_before_start(f[0], &format!("loses {}", f[1]))),
     ("Before that start, at {}, its process ended ({})", |it, f| it.is_before_start(f[0], &format!("crashed: {}", f[1]))),
+    ("Earlier, at {}, its sync of {} failed", |it, f| {
+        let failed = it.records.find(it.node, f[0], &format!("host: the sync of {} fails", f[1]))?;
+        let [.., (earlier, _), (last, _)] = it.records.starts(it.node)[..] else { return None };
+        let (power_loss, _) = it.records.of(it.node).find(|(at, line)| failed < *at && line.text.ends_with("power loss"))?;
+        Some(failed < earlier && (earlier..last).contains(&power_loss))
+    }),
+    ("Data from a failed sync can stay readable until the power fails, and then vanish", |it, _| {
+        Some(it.records.of(it.node).any(|(_, line)| fields("host: the sync of {} fails", line.text).is_some()))
+    }),
     ("Its last file operation: {}", |it, f| {
         let (_, last) = it.records.of(it.node).rfind(|(_, line)| line.text.starts_with("files: ") || line.text.contains("the sync of"))?;
         Some(last.text.strip_prefix("files: ") == Some(f[0]))

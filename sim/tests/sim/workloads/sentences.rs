@@ -72,6 +72,8 @@ pub(super) const SCRIPTS: &[(&str, &[&str])] = &[
     ("nothing but a restart", &[SYNCED, "n1 delete b: reply", "kill 1", RESTART, "n1 read b: reply 7000001"]),
     ("a start fails after a kill", &["at a restart: panic", SYNCED, "kill 1", RESTART]),
     ("a start fails after a failed sync", &["at a restart: panic", SYNCED, "fail_sync 1", "n1 write a 7000002: append log, sync log, reply", "kill 1", RESTART]),
+    ("a power loss reveals an old failed sync", &[SYNCED, "fail_sync 1", "n1 write a 7000002: append log, sync log, reply unknown", "kill 1", RESTART, CRASH, RESTART, "n1 read b: panic"]),
+    ("an earlier power loss has revealed a failed sync", &[SYNCED, "fail_sync 1", "n1 write a 7000002: append log, sync log, reply unknown", CRASH, RESTART, CRASH, RESTART, "n1 read b: panic"]),
     ("a start fails after a power loss", &["at a restart: panic", VISIBLE, UNSYNCED, CRASH, RESTART]),
     ("a panic long after a start", &[SYNCED, "kill 1", RESTART, "n1 read b: reply 7000001", "n1 read b: panic"]),
     ("a key with digits", &["n1 write user1000001 7654321: append log user1000001=7654321, reply", CRASH, RESTART, "n1 read user1000001: reply nil"]),

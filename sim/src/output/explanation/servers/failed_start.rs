@@ -3,7 +3,7 @@
 use super::super::summary::rounded;
 use super::exit_loops::ExitLoop;
 use super::lead::Lead;
-use super::lines::{ending, file_call, is_lossy_crash, losses, time};
+use super::lines::{ending, file_call, is_lossy_crash, is_power_loss, losses, time};
 use crate::base::history::{Completion, HistoryEvent};
 use crate::base::property::Property;
 use crate::base::time::Span;
@@ -11,6 +11,7 @@ use crate::engine::report::FoundViolation;
 use crate::engine::trace::{EventLine, HostFaultEvent, Record, Recording, RecordingExt, TraceEvent};
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 /// The most losses that are named.
 const NAMED_MAX: usize = 2;
@@ -41,7 +42,8 @@ pub(super) fn lead(
     if faults.is_empty() && !has_served(recording, trace, node, start) {
         faults.extend(last_call(trace, &before, node, &mut lead.lines));
     }
-    faults.first()?;
+    let old_failed_sync = failed_sync_of_earlier_process(trace, node, earlier..start);
+    faults.first().or(old_failed_sync.as_ref())?;
     lead.sentences.push(match failed_at - trace[start].at {
         Span::ZERO => format!("{node} failed while restarting."),
         time => format!("{node} failed {} after restarting.", rounded(time)),
@@ -50,6 +52,12 @@ pub(super) fn lead(
     for (position, (line, what)) in faults.into_iter().enumerate() {
         let when = if position == 0 { "Before that start, at" } else { "At" };
         lead.sentences.push(format!("{when} {}, {what}.", time(&trace[line])));
+        lead.lines.push(line);
+    }
+    if let Some((line, what)) = old_failed_sync {
+        lead.sentences.push(format!("Earlier, at {}, {what}.", time(&trace[line])));
+        lead.sentences
+            .push("Data from a failed sync can stay readable until the power fails, and then vanish.".into());
         lead.lines.push(line);
     }
     if has_lost_writes && !recording.internal().services.is_empty() {
@@ -67,12 +75,7 @@ fn faults_of_files(trace: &[EventLine], lines: &[usize]) -> Vec<(usize, String)>
         TraceEvent::Damage(damage) => Some((line, format!("its disk was damaged ({damage})"))),
         _ => None,
     });
-    let failed_sync = events().rev().find_map(|(line, event)| match event {
-        TraceEvent::Fault(HostFaultEvent::SyncFails(target)) => {
-            Some((line, format!("its sync of {target} failed")))
-        }
-        _ => None,
-    });
+    let failed_sync = lines.iter().rev().find_map(|line| failed_sync(trace, *line));
     // Damage comes with a power loss.
     let power_loss =
         lines.iter().find(|line| damage.is_none() && is_lossy_crash(trace, **line)).map(|crash| {
@@ -82,6 +85,30 @@ fn faults_of_files(trace: &[EventLine], lines: &[usize]) -> Vec<(usize, String)>
             (*crash, format!("a power loss undid what it had not synced: {named}{more}"))
         });
     [failed_sync, power_loss, damage].into_iter().flatten().collect()
+}
+
+fn failed_sync(trace: &[EventLine], line: usize) -> Option<(usize, String)> {
+    let TraceEvent::Fault(HostFaultEvent::SyncFails(target)) = trace[line].event? else { return None };
+    Some((line, format!("its sync of {target} failed")))
+}
+
+/// A failed sync whose data outlived restarts in the page cache, if the process at the lines `life` was the first to lose power since.
+fn failed_sync_of_earlier_process(
+    trace: &[EventLine],
+    node: NodeId,
+    life: Range<usize>,
+) -> Option<(usize, String)> {
+    let is_own = |line: &usize| trace[*line].node == Some(node);
+    let older = (0..life.start).rev().filter(is_own);
+    life.filter(is_own).find(|line| is_power_loss(&trace[*line]))?;
+    older.take_while(|line| !empties_cache(&trace[*line])).find_map(|line| failed_sync(trace, line))
+}
+
+/// Whether a node loses its page cache at this line, because its power fails or its disk is replaced.
+fn empties_cache(line: &EventLine) -> bool {
+    is_power_loss(line)
+        || matches!(line.record, Some(Record::Wiped { .. }))
+        || matches!(line.event, Some(TraceEvent::Fault(HostFaultEvent::DiskLost | HostFaultEvent::Removed)))
 }
 
 /// The end of the process at these lines, which are in reverse order, with its last call on a file. That call is added to `shown`.
