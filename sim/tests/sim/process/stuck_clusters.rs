@@ -11,7 +11,7 @@ const SYSTEM: &str = r#"
 cluster_sizes = [3]
 start = "exec ./node $ID $IPS"
 max_value_size = 0
-bugs = ["deaf", "slow", "loops", "tidy", "leaks", "huge", "backup_job", "late_job", "twice"]
+bugs = ["deaf", "slow", "loops", "tidy", "leaks", "huge", "backup_job", "late_job", "twice", "skips_a"]
 workloads = { register.stale_reads = true, counter.stale_reads = true }
 [operations]
 read.redis = "GET $KEY"
@@ -40,6 +40,10 @@ fn scenario(directory: &TestDirectory, update: Value, killed: &[u32]) {
         {"at": "1s", "do": {"invoke": {"client": 1, "node": 2, "stay": true, "command": update}}},
         {"at": "3s", "do": {"kill": killed}},
     ]);
+    write_timeline(directory, &timeline);
+}
+
+fn write_timeline(directory: &TestDirectory, timeline: &Value) {
     let fields =
         format!(r#""duration": "4s", "cluster": {{"nodes": 3}}, "read_back": true, "timeline": {timeline}"#);
     write_scenario(directory, &fields);
@@ -126,6 +130,23 @@ fn a_node_that_never_catches_up_is_behind() {
     directory.run("run x.json --inject slow").expect(0, "ok");
     scenario(&directory, add(), &[3]);
     directory.run("run x.json --inject deaf").expect(1, "n1 and n2 returned 2").expect(1, "[counter.behind]");
+}
+
+#[test]
+fn a_node_that_returns_a_later_write_has_lost_the_update_and_is_not_behind() {
+    require!(linux_host);
+    let Some(directory) = cluster(write(), &[3]) else { return };
+    let later = json!({"type": "write", "key": "b", "value": 8_765_432});
+    for stuck in [3, 1] {
+        let timeline = json!([
+            {"at": "1s", "do": {"invoke": {"client": 1, "node": 2, "stay": true, "command": write()}}},
+            {"at": "2s", "do": {"invoke": {"client": 1, "node": 2, "stay": true, "command": later}}},
+            {"at": "3s", "do": {"kill": [stuck]}},
+        ]);
+        write_timeline(&directory, &timeline);
+        directory.run("run x.json --inject skips_a").expect(1, "[register.lost]");
+        directory.run("run x.json --inject deaf").expect(1, "[register.behind]");
+    }
 }
 
 #[test]

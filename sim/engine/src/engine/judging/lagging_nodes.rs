@@ -2,7 +2,7 @@
 //!
 //! A checker sees answers but not nodes, so it calls an update lost when the last read misses it. The world then asks every node again.
 //! The verdict only changes if most nodes still return the update, and if the history is correct apart from the reads that were out of date.
-//! The run fails either way.
+//! A node that returns a later write is not behind, but has skipped the update, so the loss stands. The run fails either way.
 
 use super::late_answers::{CheckerInput, LateAnswers};
 use super::{Judge, Situation};
@@ -42,8 +42,9 @@ pub(crate) struct DoubtedLoss {
     /// The client that got the wrong answer, and the node that gave it.
     pub(crate) client: ClientId,
     node: NodeId,
-    /// The read with the wrong answer, followed by the other reads whose last answer was out of date.
+    /// The read with the wrong answer, the other reads whose last answer was out of date, and the read of the `later_write`.
     pub(crate) reads: Vec<Command>,
+    later_write: Option<LaterWrite>,
     /// Until when a node that lacks an update may still catch up.
     deadline: Time,
     /// The latest answer of each node to each of the `reads`.
@@ -54,10 +55,19 @@ struct PastOperation {
     client: ClientId,
     command: Command,
     began: Time,
+    ended: Option<Time>,
     /// The node that has answered it.
     node: Option<NodeId>,
     answer: Option<Answer>,
     is_behind: bool,
+}
+
+/// A write that began after the missing update had taken effect. A node that is merely behind cannot return it.
+struct LaterWrite {
+    read: Command,
+    answer: Answer,
+    /// The node that acknowledged it, which may have stored it without being up to date.
+    node: NodeId,
 }
 
 struct SecondRead {
@@ -108,6 +118,9 @@ impl<R: Replica> Judge<R> {
         let may_lag = unchecked.names(row_of(rule_of_delay))
             || workloads.any(|it| Some(it.kind) == wrong.command.kind() && it.may_lag());
         let time_limit = run.declaration.final_reads_time_limit(run.scenario.liveness.within);
+        let later_write = later_write(&operations, loss, node);
+        let mut reads = reads_to_repeat(&operations, &wrong.command);
+        reads.extend(later_write.as_ref().map(|it| it.read.clone()).filter(|read| !reads.contains(read)));
         Some(DoubtedLoss {
             loss: loss.clone(),
             rule_of_lag,
@@ -117,7 +130,8 @@ impl<R: Replica> Judge<R> {
             names: run.hosts.iter().map(|host| run.name_of(host.id.into())).collect(),
             client: wrong.client,
             node,
-            reads: reads_to_repeat(&operations, &wrong.command),
+            reads,
+            later_write,
             deadline: if may_lag { run.now } else { run.now + time_limit },
             answers: vec![SecondRead { read: 0, node, answer, at: wrong.began, is_behind: true }],
             operations,
@@ -174,12 +188,19 @@ impl<A: Application> LateAnswers<A> {
                 client: *client,
                 command,
                 began: *at,
+                ended: None,
                 node: known.answered_by,
                 answer,
                 is_behind,
             })
         };
-        self.inputs.iter().filter_map(describe).collect()
+        let mut operations = Vec::from_iter(self.inputs.iter().filter_map(describe));
+        for input in &self.inputs {
+            if let CheckerInput::Client(HistoryEvent::Completed { operation, at, .. }) = input {
+                operations[operation.0 as usize].ended = Some(*at);
+            }
+        }
+        operations
     }
 }
 
@@ -194,6 +215,23 @@ fn reads_to_repeat(operations: &[PastOperation], wrong: &Command) -> Vec<Command
         }
     }
     reads
+}
+
+/// The last write that a node other than `lagging` acknowledged, if it began after the operations that prove the loss had ended.
+fn later_write(operations: &[PastOperation], loss: &Violation, lagging: NodeId) -> Option<LaterWrite> {
+    let proofs = loss.evidence.operations[1..].iter().map(|id| &operations[id.0 as usize]);
+    let proven_at = proofs.filter_map(|proof| proof.ended).max()?;
+    let (earlier, later) = operations.split_at(operations.partition_point(|it| it.began <= proven_at));
+    later.iter().rev().find_map(|operation| {
+        let Command::Write { key, value } = &operation.command else { return None };
+        let node = operation.node.filter(|node| *node != lagging && operation.answer.is_some())?;
+        let is_new = earlier.iter().all(|other| other.command != operation.command);
+        is_new.then(|| LaterWrite {
+            read: Command::Read { key: key.clone() },
+            answer: Answer::Value(Some(value.clone())),
+            node,
+        })
+    })
 }
 
 impl DoubtedLoss {
@@ -232,11 +270,19 @@ impl DoubtedLoss {
         }
         let lagging = self.answers.iter().filter(|it| it.read == 0 && it.is_behind);
         let (rule, node, detail) = match lagging.min_by_key(|it| (it.node != self.node, it.node)) {
+            Some(last) if self.has_skipped_update(last.node) => return None,
             Some(last) => (self.rule_of_lag, last.node, self.lag_text(last)),
             None => (row_of(self.rule_of_delay?), self.node, self.delay_text()?),
         };
         let evidence = Evidence { subjects: Subjects::default(), ..(*self.loss.evidence).clone() };
         Some(rule.violation(node, detail).with_evidence(evidence).formerly(self.loss))
+    }
+
+    fn has_skipped_update(&self, node: NodeId) -> bool {
+        let Some(write) = self.later_write.as_ref().filter(|write| write.node != node) else { return false };
+        self.answers
+            .iter()
+            .any(|it| it.node == node && self.reads[it.read] == write.read && it.answer == write.answer)
     }
 
     fn nodes(&self, read: usize, is_behind: bool) -> Vec<NodeId> {
