@@ -1,6 +1,6 @@
 //! The faults of a disk whose harm stays in the files, so that they can destroy a much later update.
 
-use super::lines::{file_call, is_lossy_crash, losses};
+use super::lines::{file_call, losses, lossy_crashes};
 use super::trail::Trail;
 use crate::engine::trace::{EventLine, FileCall, HostFaultEvent, Record, TraceEvent};
 use seaworthy_core::types::NodeId;
@@ -25,10 +25,7 @@ pub(super) fn last_before(trace: &[EventLine], node: NodeId, end: usize) -> Vec<
 pub(super) fn earlier_power_loss(trace: &[EventLine], trail: &Trail, node: NodeId) -> Option<Vec<usize>> {
     let copy = trail.loss_at(node)?;
     file_call(&trace[copy.gone?])?;
-    let mut crashes = (0..copy.written)
-        .rev()
-        .filter(|line| trace[*line].node == Some(node) && is_lossy_crash(trace, *line));
-    crashes.find_map(|crash| {
+    lossy_crashes(trace, node, 0..copy.written).find_map(|crash| {
         let own = losses(trace, crash).filter(|(_, loss)| loss.paths().any(|path| path == copy.path));
         let lines = Vec::from_iter(own.map(|(line, _)| line).take(LOSSES_MAX));
         (!lines.is_empty()).then(|| [vec![crash], lines].concat())

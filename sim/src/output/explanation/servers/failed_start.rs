@@ -3,7 +3,7 @@
 use super::super::summary::rounded;
 use super::exit_loops::ExitLoop;
 use super::lead::Lead;
-use super::lines::{ending, file_call, is_lossy_crash, is_power_loss, losses, time};
+use super::lines::{ending, file_call, is_loss_of_disk, is_lossy_crash, is_power_loss, losses, time};
 use crate::base::history::{Completion, HistoryEvent};
 use crate::base::property::Property;
 use crate::base::time::Span;
@@ -101,14 +101,8 @@ fn failed_sync_of_earlier_process(
     let is_own = |line: &usize| trace[*line].node == Some(node);
     let older = (0..life.start).rev().filter(is_own);
     life.filter(is_own).find(|line| is_power_loss(&trace[*line]))?;
-    older.take_while(|line| !empties_cache(&trace[*line])).find_map(|line| failed_sync(trace, line))
-}
-
-/// Whether a node loses its page cache at this line, because its power fails or its disk is replaced.
-fn empties_cache(line: &EventLine) -> bool {
-    is_power_loss(line)
-        || matches!(line.record, Some(Record::Wiped { .. }))
-        || matches!(line.event, Some(TraceEvent::Fault(HostFaultEvent::DiskLost | HostFaultEvent::Removed)))
+    let keeps_cache = |line: &usize| !is_power_loss(&trace[*line]) && !is_loss_of_disk(&trace[*line]);
+    older.take_while(keeps_cache).find_map(|line| failed_sync(trace, line))
 }
 
 /// The end of the process at these lines, which are in reverse order, with its last call on a file. That call is added to `shown`.

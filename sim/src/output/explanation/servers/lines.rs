@@ -4,10 +4,11 @@ use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{
-    Ending, EventLine, FileCall, Loss, Recording, RecordingExt, TraceEvent, TraceLine,
+    Ending, EventLine, FileCall, HostFaultEvent, Loss, Record, Recording, RecordingExt, TraceEvent, TraceLine,
 };
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 /// A run goes on after a crash that its server survives, but the rest of the run does not explain that crash.
 pub(super) fn lines_until_failure<'a>(report: &RunReport, recording: &'a Recording) -> Vec<EventLine<'a>> {
@@ -33,6 +34,21 @@ pub(super) fn losses<'a>(
 /// Whether a line is a power loss that has destroyed something.
 pub(super) fn is_lossy_crash(trace: &[EventLine], line: usize) -> bool {
     is_power_loss(&trace[line]) && losses(trace, line).next().is_some()
+}
+
+/// The power losses among `lines` that destroyed something on `node`. The latest comes first.
+pub(super) fn lossy_crashes(
+    trace: &[EventLine],
+    node: NodeId,
+    lines: Range<usize>,
+) -> impl Iterator<Item = usize> {
+    lines.rev().filter(move |line| trace[*line].node == Some(node) && is_lossy_crash(trace, *line))
+}
+
+/// Whether a node's disk is replaced or erased at this line.
+pub(super) fn is_loss_of_disk(line: &EventLine) -> bool {
+    matches!(line.record, Some(Record::Wiped { .. }))
+        || matches!(line.event, Some(TraceEvent::Fault(HostFaultEvent::DiskLost | HostFaultEvent::Removed)))
 }
 
 pub(super) fn is_power_loss(line: &EventLine) -> bool {

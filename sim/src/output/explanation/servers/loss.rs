@@ -1,10 +1,10 @@
 //! The sentences about an update that was destroyed: how safe it was when a client learned of it, and what destroyed it.
 
 use super::case::{Case, Missed};
-use super::lines::{ending, file_call, is_lossy_crash, losses};
+use super::lines::{ending, file_call, is_loss_of_disk, losses, lossy_crashes};
 use super::trail::{CopyLife, Trail, keeps_writes};
 use crate::checking::list_nodes;
-use crate::engine::trace::{Ending, FileCall, HostFaultEvent, Loss, Record, SyncTarget, TraceEvent};
+use crate::engine::trace::{Ending, FileCall, HostFaultEvent, Loss, SyncTarget, TraceEvent};
 use seaworthy_core::types::NodeId;
 
 /// The sentences, and further lines of the trace that they mention.
@@ -148,22 +148,20 @@ impl Case<'_> {
         lines: &mut Vec<usize>,
     ) -> Option<String> {
         let (trace, at, node) = (&self.trace[..], self.time(gone), copy.node);
-        Some(match (trace[gone].record, trace[gone].event) {
-            (_, Some(TraceEvent::Damage(damage))) => {
+        Some(match trace[gone].event {
+            Some(TraceEvent::Damage(damage)) => {
                 format!("Damage to the disk at {at} destroyed it ({damage}).")
             }
-            (Some(Record::Wiped { .. }), _) | (_, Some(TraceEvent::Fault(HostFaultEvent::DiskLost))) => {
-                format!("{node} lost its disk at {at}.")
-            }
-            (_, Some(TraceEvent::Fault(HostFaultEvent::Removed))) => {
+            Some(TraceEvent::Fault(HostFaultEvent::Removed)) => {
                 format!("At {at}, {node} was removed from the cluster, and its disk was erased.")
             }
-            (_, Some(TraceEvent::File(call))) => {
+            _ if is_loss_of_disk(&trace[gone]) => format!("{node} lost its disk at {at}."),
+            Some(TraceEvent::File(call)) => {
                 let what = if trail.value.is_some() { "its last known copy" } else { "that data" };
                 let when = self.time_of_own_destruction(copy, gone, lines);
                 format!("{when}, {node} itself destroyed {what} by {}.", destructive_act(call))
             }
-            (_, Some(TraceEvent::Ended(Ending::PowerLoss))) => {
+            Some(TraceEvent::Ended(Ending::PowerLoss)) => {
                 let mut undone =
                     losses(trace, gone).filter(|(_, loss)| takes_file_away(loss, copy.last_path));
                 match undone.next().filter(|_| copy.synced.is_some()) {
@@ -185,7 +183,9 @@ impl Case<'_> {
         if let Some(cause) = self.undone_rename(copy, gone, lines) {
             return format!("But {cause} At {at}");
         }
-        let Some(crash) = self.lossy_crashes(copy, gone).next() else { return format!("At {at}") };
+        let Some(crash) = lossy_crashes(&self.trace, copy.node, copy.written..gone).next() else {
+            return format!("At {at}");
+        };
         lines.push(crash);
         format!("At {at}, after the power loss at {}", self.time(crash))
     }
@@ -197,7 +197,8 @@ impl Case<'_> {
         end: usize,
         lines: &mut Vec<usize>,
     ) -> Option<String> {
-        let (crash, line, loss) = self.lossy_crashes(copy, end).find_map(|crash| {
+        let mut crashes = lossy_crashes(&self.trace, copy.node, copy.written..end);
+        let (crash, line, loss) = crashes.find_map(|crash| {
             let since_write =
                 self.trace[copy.written..crash].iter().filter(|line| line.node == Some(copy.node));
             let calls = Vec::from_iter(since_write.filter_map(file_call));
@@ -210,14 +211,6 @@ impl Case<'_> {
         })?;
         lines.extend([crash, line]);
         Some(not_synced(copy.node, loss, &self.time(crash)))
-    }
-
-    /// The power losses that destroyed something on a copy's node, between its write and the line `end`. The latest comes first.
-    fn lossy_crashes(&self, copy: &CopyLife, end: usize) -> impl Iterator<Item = usize> {
-        let node = copy.node;
-        (copy.written..end)
-            .rev()
-            .filter(move |line| self.trace[*line].node == Some(node) && is_lossy_crash(&self.trace, *line))
     }
 }
 
