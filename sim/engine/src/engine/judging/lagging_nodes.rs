@@ -217,10 +217,17 @@ fn reads_to_repeat(operations: &[PastOperation], wrong: &Command) -> Vec<Command
     reads
 }
 
+/// The operations that show what the wrong answer is missing, each with its number.
+fn proofs<'a>(
+    loss: &Violation,
+    operations: &'a [PastOperation],
+) -> impl Iterator<Item = (u64, &'a PastOperation)> {
+    loss.evidence.operations[1..].iter().map(|id| (id.0, &operations[id.0 as usize]))
+}
+
 /// The last write that a node other than `lagging` acknowledged, if it began after the operations that prove the loss had ended.
 fn later_write(operations: &[PastOperation], loss: &Violation, lagging: NodeId) -> Option<LaterWrite> {
-    let proofs = loss.evidence.operations[1..].iter().map(|id| &operations[id.0 as usize]);
-    let proven_at = proofs.filter_map(|proof| proof.ended).max()?;
+    let proven_at = proofs(loss, operations).filter_map(|(_, proof)| proof.ended).max()?;
     let (earlier, later) = operations.split_at(operations.partition_point(|it| it.began <= proven_at));
     later.iter().rev().find_map(|operation| {
         let Command::Write { key, value } = &operation.command else { return None };
@@ -278,6 +285,7 @@ impl DoubtedLoss {
         Some(rule.violation(node, detail).with_evidence(evidence).formerly(self.loss))
     }
 
+    /// The later write was chosen for the node with the wrong answer, so it proves nothing about another node that acknowledged it.
     fn has_skipped_update(&self, node: NodeId) -> bool {
         let Some(write) = self.later_write.as_ref().filter(|write| write.node != node) else { return false };
         self.answers
@@ -295,7 +303,8 @@ impl DoubtedLoss {
     /// A minority is not enough, because a deposed leader may still return an update that the cluster has dropped. In a tie, a node that has
     /// vouched for the update counts as having lost it.
     fn do_most_nodes_keep_updates(&self) -> bool {
-        let has_vouched = |node: &NodeId| self.proofs().any(|(_, proof)| proof.node == Some(*node));
+        let has_vouched =
+            |node: &NodeId| proofs(&self.loss, &self.operations).any(|(_, proof)| proof.node == Some(*node));
         (0..self.reads.len()).all(|read| {
             let (current, lagging) = (self.nodes(read, false), self.nodes(read, true));
             match lagging.len().cmp(&current.len()) {
@@ -304,11 +313,6 @@ impl DoubtedLoss {
                 Ordering::Greater => false,
             }
         })
-    }
-
-    /// The operations that show what the wrong answer is missing.
-    fn proofs(&self) -> impl Iterator<Item = (u64, &PastOperation)> {
-        self.loss.evidence.operations[1..].iter().map(|id| (id.0, &self.operations[id.0 as usize]))
     }
 
     fn names(&self, nodes: Vec<NodeId>) -> String {
@@ -324,8 +328,8 @@ impl DoubtedLoss {
             seconds(last.at)
         )];
         // For a counter, the checker only knows that some addition is missing.
-        let update =
-            self.proofs().find(|(_, it)| !it.command.is_read() && self.rule_of_lag != rule::COUNTER_BEHIND);
+        let update = proofs(&self.loss, &self.operations)
+            .find(|(_, it)| !it.command.is_read() && self.rule_of_lag != rule::COUNTER_BEHIND);
         sentences.extend(update.map(|(number, update)| {
             format!(
                 "It lacks `{}` (operation {number}), which began at {}",
