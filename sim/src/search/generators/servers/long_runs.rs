@@ -168,7 +168,7 @@ fn mixed_faults(run: &mut ServerRun<'_>) {
             run.repeat(disks::unsynced_data)
         }
         (3..10, Some(outage)) => run.repeat(|run| outage_of_busy_nodes(run, outage)),
-        _ => run.repeat(|run| walk::make_steps(run, 4)),
+        _ => run.repeat(|run| walk::make_rounds(run, 4)),
     }
     add_nemeses(run, nemeses);
     choose_final_checks(run);

@@ -1,10 +1,10 @@
-//! A random series of moves. It knows the pace of the server, and no bug.
+//! Generates a random series of moves, timed to the server's measured speed. It does not target any particular bug.
 //!
 //! Each run draws a few kinds of moves, because faults mask each other (swarm testing). The gaps between them have every order of
 //! magnitude, from the time of a packet to far more than any timeout.
 //!
-//! A cluster hides most mistakes of one node. So the moves of a step mostly aim at the same node, which then often restarts. In most
-//! runs a minority is out all the time, and a step ends with a new quorum that depends on that node.
+//! A cluster hides most mistakes of one node. So the moves of a round mostly aim at the same node, which then often restarts. In most
+//! runs a minority is out all the time, and a round ends with a new quorum that depends on that node.
 
 mod odds;
 
@@ -62,7 +62,7 @@ static MOVES: [(Move, u32); 26] = [
     (LostDisk, 6),
 ];
 
-/// Outages that last for many steps, and hardly mask other faults. Each is in one run of so many.
+/// Outages that last for many rounds, and hardly mask other faults. `(outage, n)` occurs in one run in `n`.
 static CONDITIONS: [(&Outage, u64); 5] =
     [(&SLOW_LINKS, 3), (&DUPLICATES, 2), (&LOST_PACKETS, 5), (&SLOW_DISK, 5), (&NARROW_LINKS, 8)];
 
@@ -81,25 +81,25 @@ static INTERRUPTIONS: [&[&Outage]; 4] =
 const UPDATES: [&[Request]; 5] =
     [&[Write], &[Write], &[Write, WriteNewKey], &[WriteNewKey], &[WriteNewKey, WriteNewKey, Delete]];
 
-/// Only so many updates of a run can add a key, because the final reads ask each node for each key.
+/// How many of the first updates in a run can add a key. The number is limited because the final reads ask each node for each key.
 const EARLY_UPDATES: usize = 18;
 
 struct Walk {
     odds: WalkOdds,
     kinds: Vec<(Move, u32)>,
-    /// How the node of a step restarts.
+    /// How the node of a round restarts.
     endings: Vec<&'static Outage>,
     /// How a minority is out.
     absence: Option<&'static Outage>,
     updates: &'static [Request],
     updates_made: usize,
-    /// The node at which the current step aims.
+    /// The node at which the current round aims.
     focus: Target,
     /// The nodes that are not in the minority.
     quorum: Vec<Target>,
     minority: Option<PeriodId>,
     /// The number of rounds remaining, including the current one.
-    steps_left: u64,
+    rounds_left: u64,
     /// A long outage costs as much as many other moves, so a run has at most one.
     awaits_long_outage: bool,
 }
@@ -124,12 +124,12 @@ pub(super) fn write(run: &mut ServerRun<'_>) {
         run.draw.take_turn(run.seed / runs_per_idle_one);
         return long_outage_of_idle_system(run);
     }
-    // The cost of a step grows with the cluster, and a step without an election is cheap.
+    // The cost of a round grows with the cluster, and a round without an election is cheap.
     let of_cluster = if run.is_leaderless() { 60 } else { 36 } / run.scenario.cluster.nodes.clamp(3, 9);
     let of_server = if is_slow { 5 } else { of_cluster };
     let most = if has_clients { of_server } else { 3 };
-    let (start, steps) = (run.schedule.now, run.draw.between(most / 2, most));
-    make_steps(run, steps);
+    let (start, rounds) = (run.schedule.now, run.draw.between(most / 2, most));
+    make_rounds(run, rounds);
     if run.can_change_members() && run.draw.happens(odds.changes_members) {
         run.starting_at(start, ServerRun::change_members);
     } else if has_clients && run.draw.happens(odds.audit) {
@@ -162,24 +162,24 @@ fn long_outage_of_idle_system(run: &mut ServerRun<'_>) {
     run.load(Load::mixed(6).over(run.updates(6)));
 }
 
-/// Draws the kinds of moves, and makes so many steps of them. All their outages end.
-pub(super) fn make_steps(run: &mut ServerRun<'_>, steps: u64) {
-    let mut walk = Walk::new(run, steps);
+/// Draws the kinds of moves, makes the given number of rounds, and ends all their outages.
+pub(super) fn make_rounds(run: &mut ServerRun<'_>, rounds: u64) {
+    let mut walk = Walk::new(run, rounds);
     run.load(Load::of(walk.updates, 3).over(run.updates(3)));
     walk.change_quorum(run);
     let mut conditions = Vec::new();
     for (outage, runs) in CONDITIONS {
         if run.allows(outage) && run.draw.one_in(runs) {
-            conditions.push((outage, run.draw.between(steps.div_ceil(2), steps)));
+            conditions.push((outage, run.draw.between(rounds.div_ceil(2), rounds)));
         }
     }
     let mut periods = Vec::new();
-    while 0 < walk.steps_left {
-        for (outage, _) in conditions.iter().filter(|(_, steps)| *steps == walk.steps_left) {
+    while 0 < walk.rounds_left {
+        for (outage, _) in conditions.iter().filter(|(_, rounds)| *rounds == walk.rounds_left) {
             periods.push(run.begin(outage, &run.nodes_for(outage)));
         }
-        walk.step(run);
-        walk.steps_left -= 1;
+        walk.round(run);
+        walk.rounds_left -= 1;
     }
     periods.into_iter().chain(walk.minority).for_each(|period| run.end(period));
 }
@@ -189,14 +189,14 @@ pub(super) fn go_on(run: &mut ServerRun<'_>, node: Target, outages: Vec<PeriodId
     // Further faults bring out what a node has lost. But they also free one that is stuck.
     let (interruptions, has_further_faults) =
         (run.draw.in_turn(&INTERRUPTIONS), run.draw.in_turn(&[false, true]));
-    let steps = if has_further_faults { run.draw.of(&[(0, 1), (1, 3), (2, 2), (3, 1)]) } else { 0 };
-    let mut walk = Walk { awaits_long_outage: false, ..Walk::new(run, steps) };
+    let rounds = if has_further_faults { run.draw.of(&[(0, 1), (1, 3), (2, 2), (3, 1)]) } else { 0 };
+    let mut walk = Walk { awaits_long_outage: false, ..Walk::new(run, rounds) };
     let odds = walk.odds;
     let present = run.nodes_but(&run.nodes_with(&MINORITIES));
     walk.quorum = if present.is_empty() { run.all_nodes() } else { present };
     walk.focus =
         if run.draw.happens(odds.branch_at_other_node) { run.draw.any_of(&walk.quorum) } else { node };
-    // A feature is mostly the beginning of some work that takes several steps.
+    // A coverage point usually marks the start of some work that takes several steps.
     if run.draw.happens(odds.branch_waits) {
         let gap = run.moment();
         run.wait(gap);
@@ -213,16 +213,16 @@ pub(super) fn go_on(run: &mut ServerRun<'_>, node: Target, outages: Vec<PeriodId
         }
     }
     outages.into_iter().for_each(|period| run.end(period));
-    if 0 < steps {
+    if 0 < rounds {
         walk.change_quorum(run);
     }
     let length = run.failover() + run.survey.calibration.restart;
     walk.update(run, &walk.quorum.clone(), 1, length);
     Walk::read(run, &walk.quorum, 2);
-    (0..steps).for_each(|_| walk.step(run));
+    (0..rounds).for_each(|_| walk.round(run));
     walk.minority.into_iter().for_each(|period| run.end(period));
     let can_audit = run.system.declaration.has_clients && !run.has_changed_members();
-    if can_audit && has_further_faults && run.draw.one_in(steps + 1) {
+    if can_audit && has_further_faults && run.draw.one_in(rounds + 1) {
         audit_quorums(run, usize::MAX);
     }
 }
@@ -250,7 +250,7 @@ fn allows(run: &ServerRun<'_>, kind: Move) -> bool {
 }
 
 impl Walk {
-    fn new(run: &mut ServerRun<'_>, steps: u64) -> Self {
+    fn new(run: &mut ServerRun<'_>, rounds: u64) -> Self {
         let odds = WalkOdds::of(run);
         let restarts = run.draw.happens(odds.restarts);
         let has_minority = 2 < run.replicas().len() && run.draw.happens(odds.minority_out);
@@ -264,13 +264,13 @@ impl Walk {
             focus: run.leader,
             quorum: run.all_nodes(),
             minority: None,
-            steps_left: steps,
+            rounds_left: rounds,
             awaits_long_outage: run.draw.happens(odds.long_outage),
         }
     }
 
     /// Up to two moves, often a restart, often another quorum, and then reads.
-    fn step(&mut self, run: &mut ServerRun<'_>) {
+    fn round(&mut self, run: &mut ServerRun<'_>) {
         if run.draw.happens(self.odds.new_focus) {
             self.focus = run.draw.any_of(&self.quorum);
         }
@@ -299,7 +299,7 @@ impl Walk {
         if run.draw.happens(self.odds.changes_quorum) {
             self.change_quorum(run);
         }
-        // Otherwise the next step meets the election or the recovery.
+        // Otherwise the next round meets the election or the recovery.
         if run.draw.happens(self.odds.skips_recovery) {
             return run.wait(run.survey.calibration.restart);
         }
@@ -369,7 +369,7 @@ impl Walk {
 
     fn take_out(&mut self, run: &mut ServerRun<'_>, outage: &'static Outage, nodes: &[Target]) {
         let has_clients = run.system.declaration.has_clients;
-        let is_long = self.awaits_long_outage && outage != &RESET && run.draw.one_in(self.steps_left);
+        let is_long = self.awaits_long_outage && outage != &RESET && run.draw.one_in(self.rounds_left);
         let outlasts_failover = match outage.process {
             Process::Ends => self.odds.ending_outlasts_failover,
             Process::GoesOn | Process::MayEnd => self.odds.outage_outlasts_failover,
@@ -428,7 +428,7 @@ impl Walk {
             let count = if is_one { 1 } else { run.draw.any_of(&[3, 9]) };
             run.load(Load::of(&[Write], count.into()).at(&nodes[..1]).by_clients(count));
         }
-        // The next step often meets a node that is catching up.
+        // The next round often meets a node that is catching up.
         self.focus = run.draw.any_of(if was_out.is_empty() { &self.quorum } else { &was_out });
     }
 
@@ -447,7 +447,7 @@ impl Walk {
         nodes
     }
 
-    /// The node of the step, unless that is exempt. The host of the tests is not what is tested, so it is seldom chosen.
+    /// The node of the round, unless that is exempt. The host of the tests is not what is tested, so it is seldom chosen.
     fn node_for(&mut self, run: &mut ServerRun<'_>, outage: &Outage) -> Target {
         let possible = run.nodes_for(outage);
         if !possible.contains(&self.focus) || run.has_test_commands_at(self.focus) {
