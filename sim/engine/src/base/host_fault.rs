@@ -55,7 +55,7 @@ host_faults! {
     CoarseFileTimes: "File timestamps advance in steps of 4 ms, so two changes can have the same timestamp.",
     ReusedInodes: "A new file can reuse the inode number of a deleted one.",
     UnorderedNames: "As on btrfs, syncing a file or directory makes only its own directory entries durable. A power loss can undo changes to other entries for up to 30 s.",
-    ContainerDns: "As with Docker, a service's hostnames resolve only to those of its nodes that are running.",
+    ContainerDns: "As with Docker, looking up a service's hostname returns only the nodes that are running.",
 }
 
 impl HostFault {

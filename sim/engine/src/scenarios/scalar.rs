@@ -252,10 +252,10 @@ impl JsonSchema for Target {
     fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
         let roles = ROLES.map(|(name, _)| name);
         schemars::json_schema!({
-            "description": "A node's number, a role that is resolved when the action runs, or a name that `wait_until` gave to a node. \
-                Of the roles, `leader` is the running leader with the highest term, and `followers` is all other nodes. `any` is a random \
-                running node, and `a follower` is a random running node that is not a leader. `a minority` and `a majority` are random \
-                sets of members, and `all` is every node.",
+            "description": "A node's number, a name that `wait_until` gave to a node, or a role. A role is resolved when the action \
+                runs. `leader` picks the running leader with the highest term, and `followers` picks all other nodes. `any` picks a random \
+                running node, and `a follower` picks a random running node that is not a leader. `a minority` and `a majority` pick random \
+                sets of members, and `all` picks every node.",
             "anyOf": [{ "type": "integer", "minimum": 1 }, { "enum": roles }, { "type": "string", "pattern": NODE_NAME_PATTERN }],
         })
     }

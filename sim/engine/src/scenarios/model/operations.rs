@@ -22,8 +22,8 @@ pub struct Operations {
     /// also finds the key.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub letter_keys: bool,
-    /// Whether a client that the timeline drives drops its backlog after it gives up on an operation. Of the operations that came
-    /// due while the client was waiting, it sends only the newest. This keeps its later operations on schedule.
+    /// Keeps the operations in the timeline on schedule. While a client waits for an answer, more of its operations can come due.
+    /// If it then gives up, it sends the newest one and skips the rest.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub skips_backlog: bool,
     /// The maximum size of a value in a register, log or queue, in bytes. With 0, all values are numbers.
