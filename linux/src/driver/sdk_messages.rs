@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// Go without cgo states this as false at each start. It is about the hosted service, and no bug of the program.
 const CGO_NOTICE: &str = "Go application under test compiled with CGO enabled";
 
-/// The bytes of a message that the trace shows.
+/// The most bytes of a message that are logged or quoted in an error. The trace shortens long lines further.
 const SHOWN_MAX: usize = 4_000;
 
 #[derive(Default)]

@@ -37,8 +37,9 @@ impl<R: Replica> World<'_, R> {
         if self.options.max_steps <= self.observers.steps { Err(Stop::Cutoff(Cutoff::Steps)) } else { Ok(()) }
     }
 
-    /// Makes the links as slow as healthy ones can be, if a livelock would otherwise take hundreds of thousands of steps. The checkers
-    /// then see the same stuck cluster at a fraction of the cost. Only Linux programs get this, because other runs keep their fingerprints.
+    /// Raises the latency of all links to a twentieth of the heartbeat interval, if a livelock would otherwise take hundreds of thousands
+    /// of steps. The checkers then see the same stuck cluster at a fraction of the cost. Only Linux programs get this, because other runs
+    /// keep their fingerprints.
     pub(super) fn slow_down_livelock(&mut self) {
         let steps = self.observers.steps;
         let brake = &mut self.servers().livelock_brake;
