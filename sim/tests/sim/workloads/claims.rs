@@ -86,13 +86,13 @@ const CLAIMS: &[(&str, Check)] = &[
         let gone = it.records.find(f[0], f[2], &format!("files: sets the size of {} to 0", f[1]))?;
         Some(it.records.writes(f[0]).iter().any(|(line, path, _)| *path == f[1] && it.records.sync_of(*line).is_some_and(|sync| sync < gone)))
     }),
-    ("It never reached another node", |it, _| it.has_reached_only(it.node, usize::MAX)),
+    ("The value never reached another node", |it, _| it.has_reached_only(it.node, usize::MAX)),
     ("The power loss at {} destroyed it", |it, f| it.is_destroyed_by(f[0], "{}power loss")),
-    ("But {} had not synced {}, which the power loss at {} undid", |it, f| {
-        let loss = format!("loses {}", f[1]);
+    ("But {} had not synced {}, so the power loss at {} undid that change", |it, f| {
+        let loss = format!("loses {}", f[1].replace("the creation of", "the name"));
         Some(f[0] == it.node && (it.is_destroyed_by(f[2], &loss)? || it.is_moved_back_by(f[2], &loss)?))
     }),
-    ("{} had not synced {}, which the power loss at {} undid", |it, f| Some(f[0] == it.node && it.is_moved_back_by(f[2], &format!("loses {}", f[1]))?)),
+    ("{} had not synced {}, so the power loss at {} undid that change", |it, f| Some(f[0] == it.node && it.is_moved_back_by(f[2], &format!("loses {}", f[1]))?)),
     ("Damage to the disk at {} destroyed it ({})", |it, f| it.is_destroyed_by(f[0], &format!("disk data damaged: {}", f[1]))),
     ("{} lost its disk at {}", |it, f| Some(f[0] == it.node && it.is_destroyed_by(f[1], "disk wiped")?)),
     ("At {}, after the power loss at {}, {} itself destroyed {} by {}", |it, f| {

@@ -148,7 +148,7 @@ fn the_steps_of_a_loss_show_an_earlier_full_disk_and_its_short_write() {
         0,
     );
     let text = Explanation::new(&report, &recording).text_lines().join("\n");
-    for part in ["itself destroyed", "n1 disk full", "writes 9 of the 500 bytes of a call"] {
+    for part in ["by truncating /log", "n1 disk full", "writes 9 of the 500 bytes of a call"] {
         assert!(text.contains(part), "{part}: {text}");
     }
 }

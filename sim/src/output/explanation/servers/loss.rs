@@ -48,7 +48,7 @@ impl Case<'_> {
         told.sentences.push(self.acknowledgement(missed, copy, &mut told.lines));
         let reached = trail.value.and_then(|value| self.nodes_reached(value, usize::MAX));
         if reached.is_some_and(|nodes| nodes.iter().all(|node| *node == copy.node)) {
-            told.sentences.push("It never reached another node.".to_owned());
+            told.sentences.push("The value never reached another node.".to_owned());
         }
         told.sentences.push(destruction);
         let others = Vec::from_iter(lost.iter().map(|it| it.node).filter(|node| *node != copy.node));
@@ -215,7 +215,11 @@ impl Case<'_> {
 }
 
 fn not_synced(node: NodeId, loss: &Loss, time: &str) -> String {
-    format!("{node} had not synced {loss}, which the power loss at {time} undid.")
+    let change = match loss {
+        Loss::Name(path) => format!("the creation of {path}"),
+        _ => loss.to_string(),
+    };
+    format!("{node} had not synced {change}, so the power loss at {time} undid that change.")
 }
 
 /// How a file operation destroyed data, as the words that follow "by".
