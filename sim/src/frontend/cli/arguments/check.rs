@@ -81,7 +81,8 @@ pub(crate) struct CheckArguments {
     /// Read WORD as the operation NAME, such as read or write
     #[arg(long, value_name = "NAME=WORD", value_parser = operation, help_heading = READING)]
     operation: Vec<(Function, String)>,
-    /// Read the value WORD as nil, text (the word itself) or unknown (an error), or as true or false in a field such as "swapped"
+    /// Say what a special value means, as in nil=NONE. AS is nil, text for an ordinary value, or unknown for an error that leaves
+    /// the outcome open. In a field such as "swapped", AS can also be true or false
     #[arg(long, value_name = "AS=WORD", value_parser = value, help_heading = READING)]
     value: Vec<(ValueMeaning, String)>,
     /// Unit of a time field: s, ms, us or ns; * matches every field without a unit
@@ -90,7 +91,8 @@ pub(crate) struct CheckArguments {
     /// How to order a client's operations when one ends at the same time as the next starts [default: concurrent]
     #[arg(long, value_name = "HOW", help_heading = READING)]
     same_time: Option<SameTime>,
-    /// Order events by time or by line; Jepsen's own files use lines [default: time, except for an EDN file whose times never decrease]
+    /// Order events by their times, or by their position in the file as Jepsen does [default: time, but lines for an EDN file
+    /// whose times never decrease]
     #[arg(long, value_name = "BY", help_heading = READING)]
     order: Option<Order>,
     /// What a read that returns nil means; Jepsen logs are treated like EDN [default: absent, but unknown for registers in EDN]
@@ -102,7 +104,8 @@ pub(crate) struct CheckArguments {
     /// How to handle spaces around a cell [default: trim]
     #[arg(long, value_name = "HOW", help_heading = READING)]
     spaces: Option<Spaces>,
-    /// Whether a cas compared the value, if it failed in a Jepsen log or reported no success [default: nothing]
+    /// What a failed cas tells you: nothing, or that it compared the value and found a different one. Applies to failures in a
+    /// Jepsen log, and to a cas that reported no success [default: nothing]
     #[arg(long, value_name = "AS", help_heading = READING)]
     failed_cas: Option<FailedCas>,
     /// Outcome of an operation that failed with a timeout or a lost connection [default: info, unless the record says fail]

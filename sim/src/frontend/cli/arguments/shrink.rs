@@ -67,8 +67,8 @@ pub(crate) struct ShrinkLimits {
     /// Stop trying new candidates after this time; runs in progress and the final run still finish
     #[arg(long, alias = "for", value_name = "T", default_value = "60s", help_heading = AMOUNT)]
     pub(crate) budget: Span,
-    /// Maximum number of smaller scenarios to try. Doubling the default also doubles how long the search continues without
-    /// progress
+    /// Maximum number of smaller scenarios to try. The search also gives up after a stretch without progress, and doubling
+    /// the default doubles that stretch
     #[arg(long, value_name = "N", default_value_t = CANDIDATES, value_parser = positive::<NonZeroU64>)]
     #[arg(help_heading = AMOUNT)]
     pub(crate) candidates: NonZeroU64,
