@@ -57,7 +57,8 @@ pub(super) struct HelloKeys {
     #[schemars(length(min = 1), extend("examples" = ["redis"]))]
     pub(super) name: String,
     /// The cluster sizes that the system supports. A scenario that does not specify a size uses the one closest to 3. If every
-    /// role sets a `count`, the only size is their sum. A program that tests itself runs on one node by default.
+    /// role sets a `count`, the only size is their sum. Otherwise, a file with clients or a `guarantee` must set this key. A
+    /// program that tests itself runs on one node by default.
     #[schemars(length(min = 1), inner(range(min = 1, max = 15)), extend("examples" = [[3]]))]
     pub(super) cluster_sizes: Option<Vec<u64>>,
     /// How clients send updates. With `retried`, they resend an update until they receive an answer, and the system must apply it
@@ -70,10 +71,11 @@ pub(super) struct HelloKeys {
     #[schemars(extend("examples" = [["read_your_writes"]]))]
     session_guarantees: Option<Vec<String>>,
     /// Whether a system with `convergence` promises that no two acknowledged updates have the same `versions`. This catches a
-    /// system that loses an update and then assigns its version to another one.
+    /// system that loses an update and then assigns its version to another one. It requires a `client`.
     #[schemars(example = true)]
     unique_versions: Option<bool>,
-    /// The timeouts that your server is configured with, each from 1ms to 120s. Seaworthy scales its faults and deadlines to
+    /// The timeouts that your server is configured with, each from 1ms to 120s. The heartbeat interval must be shorter than
+    /// `election_timeout_min`, which must not exceed `election_timeout_max`. Seaworthy scales its faults and deadlines to
     /// match. By default, random scenarios assume a heartbeat every 100ms and an election timeout of 1s to 2s. A scenario file
     /// that sets no timeouts of its own assumes 50ms, and 150ms to 300ms. The defaults for `client_timeout` and `recovery_time`
     /// are derived from these timeouts.
@@ -133,15 +135,15 @@ pub(super) struct ServerKeys {
     #[schemars(range(min = 1), example = 1)]
     nodes_losing_power: Option<u64>,
     /// Whether a power loss may destroy the most recent acknowledged updates, as long as all earlier ones survive. A kill must
-    /// still not lose any.
+    /// still not lose any. This key requires `workloads`.
     #[schemars(example = true)]
     power_loss_keeps_prefix: Option<bool>,
     /// The maximum number of nodes that a random run takes down at once. A restarted node counts as down until its `recovery_time`
     /// has passed. By default, there is no limit.
     #[schemars(range(min = 1), example = 1)]
     max_nodes_down: Option<u64>,
-    /// How long a restarted node must run without faults before `max_nodes_down` counts it as up. The default is three times
-    /// `election_timeout_max`.
+    /// How long a restarted node must run without faults before `max_nodes_down` counts it as up. This key requires
+    /// `max_nodes_down`. The default is three times `election_timeout_max`.
     #[schemars(with = "Option<String>", extend("format" = "time", "examples" = ["10s"]))]
     recovery_time: Option<u64>,
     /// The capacity of a node's disk, in bytes. The default is 8 GiB.
