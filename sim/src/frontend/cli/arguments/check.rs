@@ -27,9 +27,10 @@ The file format is detected automatically. Each operation is a pair of events:
   json        {\"process\": 3, \"type\": \"ok\", \"f\": \"read\", \"value\": 7}
   edn         {:process 3, :type :ok, :f :read, :value 7}
   jepsen-log  INFO  jepsen.util - 3  :ok  :read  7
-The first event has the type invoke. The second has the type ok, fail if the
-operation had no effect, or info if the outcome is unknown. A single row or map
-with a start and an end also works. Files can be compressed with gzip or zstd.";
+The first event has the type invoke. The second gives the outcome: ok (it took
+effect), fail (it had no effect) or info (unknown). An operation can also be a
+single row or map with a start and an end. Files can be compressed with gzip or
+zstd.";
 
 #[derive(Debug, Args)]
 #[command(after_help = CHECK_DETAILS)]
@@ -45,8 +46,8 @@ pub(crate) struct CheckArguments {
     #[arg(long, value_name = "NAME", value_delimiter = ',', group = "by_rules")]
     #[arg(value_parser = named(workloads::Workload::ALL, workloads::Workload::name), help_heading = CHECKS)]
     workload: Vec<workloads::Workload>,
-    /// Enable a workload option: stale_reads, trims, repeated_deliveries, repeated_appends, without_confirm or redelivers;
-    /// log.repeated_deliveries applies only to the log
+    /// Enable a workload option: stale_reads, trims, repeated_deliveries, repeated_appends, without_confirm or redelivers. To
+    /// enable it for one workload only, add a prefix, as in log.repeated_deliveries
     #[arg(long, value_name = "OPTION", value_delimiter = ',', requires = "by_rules", help_heading = CHECKS)]
     allow: Vec<String>,
     /// Check list transactions at this isolation level; implies --workload transactions
@@ -59,7 +60,7 @@ pub(crate) struct CheckArguments {
     /// Assume that every register already held some value before the recording began
     #[arg(long, conflicts_with = "initial", help_heading = CHECKS)]
     unknown_initial: bool,
-    /// Report "undecided" if the verdict depends on a guess, and fail if a --column matches no field
+    /// Report "undecided" if the verdict depends on a guess about how to read the file. Also fail if a --column matches no field
     #[arg(long, help_heading = CHECKS)]
     pub(crate) strict: bool,
     /// Check the files as one history, for example if each client wrote its own file
@@ -68,34 +69,36 @@ pub(crate) struct CheckArguments {
     /// Check each file separately, even if it looks like part of a larger history
     #[arg(long, conflicts_with = "join", help_heading = READING)]
     pub(crate) separate: bool,
-    /// Format of the files [default: recognised]
+    /// Read the files in this format instead of detecting it [default: recognised]
     #[arg(long, value_name = "FORMAT", help_heading = READING)]
     pub(crate) input: Option<InputFormat>,
     /// Say what a column or field contains. ROLE is process, type, operation, value, time, key, revision, start, end, input,
     /// output, outcome, error, failed, unknown, found, expected, new, swapped, operations, duration or ignored
     #[arg(long, value_name = "ROLE=NAME", value_parser = column, help_heading = READING)]
     column: Vec<(Role, String)>,
-    /// Read WORD as invoke, ok, fail or info; * matches every unknown or ambiguous word
+    /// Read WORD as the event type invoke, ok, fail or info, as in fail=busy. Use * as WORD to match every unknown or ambiguous
+    /// word
     #[arg(long, value_name = "TYPE=WORD", value_parser = outcome, help_heading = READING)]
     outcome: Vec<(EventKind, String)>,
     /// Read WORD as the operation NAME, such as read or write
     #[arg(long, value_name = "NAME=WORD", value_parser = operation, help_heading = READING)]
     operation: Vec<(Function, String)>,
-    /// Say what a special value means, as in nil=NONE. AS is nil, text for an ordinary value, or unknown for an error that leaves
-    /// the outcome open. In a field such as "swapped", AS can also be true or false
+    /// Say what a special value means, as in nil=NONE. AS is nil, text (an ordinary value) or unknown (an error that leaves the
+    /// outcome open). In a field such as "swapped", AS can also be true or false
     #[arg(long, value_name = "AS=WORD", value_parser = value, help_heading = READING)]
     value: Vec<(ValueMeaning, String)>,
-    /// Unit of a time field: s, ms, us or ns; * matches every field without a unit
+    /// Set the unit of the time field NAME to s, ms, us or ns. Use * as NAME to match every field without a unit
     #[arg(long, value_name = "NAME=UNIT", value_parser = unit, help_heading = READING)]
     unit: Vec<(String, Unit)>,
     /// How to order a client's operations when one ends at the same time as the next starts [default: concurrent]
     #[arg(long, value_name = "HOW", help_heading = READING)]
     same_time: Option<SameTime>,
-    /// Order events by their times, or by their position in the file as Jepsen does [default: time, but lines for an EDN file
+    /// Order events by their times, or by their position in the file [default: time, but lines for Jepsen's files and for EDN files
     /// whose times never decrease]
     #[arg(long, value_name = "BY", help_heading = READING)]
     order: Option<Order>,
-    /// What a read that returns nil means; Jepsen logs are treated like EDN [default: absent, but unknown for registers in EDN]
+    /// Whether a read of nil means that the value is absent, or that the answer is unknown [default: absent, but unknown for
+    /// registers and counters in EDN files and Jepsen logs]
     #[arg(long, value_name = "AS", help_heading = READING)]
     nil_read: Option<NilRead>,
     /// How to read a string of digits, such as "4" [default: number]
@@ -104,8 +107,8 @@ pub(crate) struct CheckArguments {
     /// How to handle spaces around a cell [default: trim]
     #[arg(long, value_name = "HOW", help_heading = READING)]
     spaces: Option<Spaces>,
-    /// What a failed cas tells you: nothing, or that it compared the value and found a different one. Applies to failures in a
-    /// Jepsen log, and to a cas that reported no success [default: nothing]
+    /// Whether a failed compare-and-set proves nothing, or compared the value and found a different one. Applies to Jepsen logs,
+    /// and to records with a field such as "success" [default: nothing]
     #[arg(long, value_name = "AS", help_heading = READING)]
     failed_cas: Option<FailedCas>,
     /// Outcome of an operation that failed with a timeout or a lost connection [default: info, unless the record says fail]
@@ -115,7 +118,7 @@ pub(crate) struct CheckArguments {
     #[arg(long, value_name = "N", default_value = "1000000000", value_parser = positive::<NonZeroU64>)]
     #[arg(help_heading = LIMITS)]
     pub(crate) steps: NonZeroU64,
-    /// Keep all operations in memory, however many there are
+    /// Keep all operations in memory, even beyond the usual limit of 4 million
     #[arg(long, help_heading = LIMITS)]
     pub(crate) in_memory: bool,
     /// Write an interactive timeline of the violation to this HTML file

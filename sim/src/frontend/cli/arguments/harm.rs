@@ -13,27 +13,28 @@ const HARM_DETAILS: &str = "\
 Seaworthy replays the run up to the point where it breaks the rule, and tries
 different faults and operations from there. It stops at the first run that does
 harm: a wrong answer, lost data, a panic or a stalled cluster. It then shrinks
-that run, making sure that it still breaks the same rule first. To look past one
-harm for another, use --without.
+that run, making sure that it still breaks the same rule first. To search for a
+different harm, disable the one that was found with --without.
 
 The result does not depend on --jobs, unless --budget stops the command early.
 
-The exit code is 1 if a harm is found, and 3 if none is found, which does not
-prove that the bug is harmless. It is 2 if the run passes, or already does harm.";
+The exit code is 1 if a harm is found, and 3 if none is found. Finding none does
+not prove that the bug is harmless. The exit code is 2 if the original run
+passes, or already does harm.";
 
 #[derive(Debug, Args)]
 #[command(after_help = HARM_DETAILS)]
 pub(crate) struct HarmArguments {
     #[command(flatten)]
     pub(crate) failure: FailureArguments,
-    /// Time limit for the search; shrinking gets the same amount again
+    /// Time limit for the search, and separately for shrinking the result
     #[arg(long, alias = "for", value_name = "T", default_value = "60s", help_heading = AMOUNT)]
     pub(crate) budget: Span,
     /// Maximum number of runs to try
     #[arg(long, value_name = "N", default_value = "20000", value_parser = positive::<NonZeroU64>)]
     #[arg(help_heading = AMOUNT)]
     pub(crate) runs: NonZeroU64,
-    /// Maximum number of smaller scenarios to try
+    /// Maximum number of smaller scenarios to try when shrinking
     #[arg(long, value_name = "N", default_value_t = CANDIDATES, value_parser = positive::<NonZeroU64>)]
     #[arg(help_heading = AMOUNT)]
     pub(crate) candidates: NonZeroU64,

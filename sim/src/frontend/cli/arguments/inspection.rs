@@ -28,11 +28,12 @@ pub(crate) struct InspectionArguments {
     /// Export every node's files, logs and core dumps, plus the history and a packet capture, to this new folder
     #[arg(long, value_name = "DIR", conflicts_with = "break_at", help_heading = HEADING)]
     pub(crate) export: Option<PathBuf>,
-    /// When to stop for --gdb, --exec, --shell or --export: just before this step or virtual time, such as 61 or 2.5s [default: at
+    /// Stop for --gdb, --exec, --shell or --export just before this step (such as 61) or virtual time (such as 2.5s) [default: at
     /// the failure, or at the end]
     #[arg(long, value_name = "STEP|T", value_parser = moment, requires = "tool", conflicts_with = "break_at", help_heading = HEADING)]
     pub(crate) at: Option<Moment>,
-    /// Node to inspect, such as 1, n1 or a service name [default: the node that ran the step or failed, otherwise n1]
+    /// Node to inspect, such as 1, n1 or a service name [default: the node that runs the chosen step, or else the one that failed,
+    /// or else n1]
     #[arg(long, value_name = "N", requires = "on_node", help_heading = HEADING)]
     pub(crate) on: Option<String>,
     /// Process to attach gdb to [default: the one that fails, or the server that runs next]

@@ -67,7 +67,7 @@ Failing runs are saved under --out, with everything that `replay` needs.
 
 Formats:
   human   readable text
-  json    one JSON object per run, preceded by one per line of the trace
+  json    one JSON object per run; --trace adds one per trace line before it
   jsonl   the same as json
   junit   one XML document, with a test suite per scenario
   github  GitHub Actions annotations: an error per failure, and one notice
@@ -98,9 +98,9 @@ With --study, each search runs three times: with all checkers, without the ones
 that inspect disks, and with only the ones that see what clients see. The result
 is a Markdown table, and the exit code is 1 if a run fails without a bug.
 
-With --harm, the first run that finds each bug is passed to `harm` if it breaks
-a rule. Each search is limited to 10s or to --for, measured in CPU time, or in
-real time with --system.
+With --harm, Seaworthy takes the first run that finds each bug, and passes it to
+`harm` if it breaks a rule. Each search stops after --for, or 10s by default.
+This limit counts CPU time, or real time if you use --system.
 
 Formats:
   human   a table, followed by details of any bugs that you name
@@ -110,9 +110,9 @@ JSON, it is an object of type \"run\". If you repeat the command, only the CPU
 times change.";
 
 const REPLAY_DETAILS: &str = "\
-The exit code is 1 if the run still fails, and 0 if it is fixed. After you
-change your code, a saved failure can pass by luck, so Seaworthy also checks
-that similar runs no longer show it.
+The exit code is 1 if the run still fails, 0 if it is fixed, and 3 if Seaworthy
+cannot tell. After you change your code, a saved failure can pass by luck, so
+Seaworthy also checks that similar runs no longer show the failure.
 
 You can also replay a file from `pack`. Note that the programs in a pack run
 with your permissions.";
@@ -149,7 +149,7 @@ pub(crate) struct Arguments {
 pub(crate) enum Command {
     /// Create a starter project or a scenario, or convert a compose file
     New(new::NewArguments),
-    /// Search for failures by running written and random scenarios with many seeds
+    /// Search for failures by running handwritten and random scenarios with many seeds
     Sweep(SweepArguments),
     /// Replay a failure, and report whether it still fails
     Replay(ReplayArguments),
@@ -166,13 +166,13 @@ pub(crate) enum Command {
     List(ListArguments),
     /// Print a guide, or explain an error code, fault, property or rule
     Explain {
-        /// An error code such as E0106, a name such as crash or register.lost, or a guide such as suites. Use "guides" or
-        /// "excuses" for a list [default: list the codes]
+        /// What to explain: an error code such as E0106, a name such as crash or register.lost, or a guide such as suites. Pass
+        /// "guides" or "excuses" to list those [default: list the codes]
         name: Option<String>,
     },
     /// Search for the harm that a broken rule can cause, such as a wrong answer, lost data or a stalled cluster
     Harm(HarmArguments),
-    /// Bundle a system file's failure with its programs, so that it replays on another machine
+    /// Bundle a failure with the programs that it ran, so that it replays on another machine; requires a system file
     #[cfg(feature = "process")]
     Pack(pack::PackArguments),
     /// Combine the results of a sharded sweep
@@ -247,7 +247,7 @@ pub(crate) struct OutcomeArguments {
     /// Run each seed twice, and check that both runs are identical
     #[arg(long, help_heading = CHECKS)]
     pub(crate) verify_determinism: bool,
-    /// Exit with code 1 if Seaworthy finds a suspect, which is something that is probably a bug
+    /// Exit with code 1 if Seaworthy finds a suspect (a probable bug)
     #[arg(long, help_heading = CHECKS)]
     pub(crate) fail_on_suspects: bool,
     /// Folder in which to save failing runs
@@ -275,7 +275,7 @@ pub(crate) struct BugsArguments {
     #[arg(long, alias = "hunts", value_name = "N", default_value = "3", value_parser = positive::<NonZeroUsize>)]
     #[arg(help_heading = AMOUNT)]
     pub(crate) searches: NonZeroUsize,
-    /// Time limit for shrinking each run
+    /// Time limit for shrinking each run; requires --shrink
     #[arg(long, value_name = "T", default_value = "60s", requires = "shrink", help_heading = AMOUNT)]
     pub(crate) budget: Span,
     /// Number of threads; affects only the timings [default: one per core]
@@ -351,7 +351,7 @@ pub(crate) struct FailureArguments {
     #[arg(long, value_name = "N", value_parser = seed, allow_negative_numbers = true, requires = "target")]
     #[arg(help_heading = SELECTION)]
     pub(crate) seed: Option<u64>,
-    /// Treat this file as the input of a fuzz target, whatever its name
+    /// Read this file as a fuzzer artifact, even if it is not named like one
     #[arg(long, value_name = "FILE", conflicts_with_all = ["target", "seed"], help_heading = SELECTION)]
     pub(crate) fuzz_input: Option<PathBuf>,
     /// Folder that contains the saved failures
@@ -363,8 +363,8 @@ pub(crate) struct FailureArguments {
 #[derive(Debug, Args)]
 #[command(after_help = LIST_DETAILS)]
 pub(crate) struct ListArguments {
-    /// What to list: scenarios, bugs, properties, rules, generators, faults, workloads, excuses, a topic such as disks, or a
-    /// folder [default: the first three]
+    /// What to list: scenarios, bugs, properties, rules, generators, faults, workloads, excuses, a topic such as disks, or a folder
+    /// [default: the first three]
     #[arg(value_name = "LIST")]
     pub(crate) lists: Vec<String>,
     /// Output format

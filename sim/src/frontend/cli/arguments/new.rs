@@ -16,7 +16,7 @@ Without options, this command writes a scenario for you to edit. With a project
 option, it creates a folder that contains a small system with a deliberate bug,
 and prints the command that finds the bug.
 
---program, --server, --language and --kind all imply --system.";
+You do not need --system with --program, --server, --language or --kind.";
 
 #[derive(Debug, Args)]
 #[command(after_help = DETAILS)]
@@ -28,7 +28,7 @@ pub(crate) struct NewArguments {
     /// Create an ordinary Linux program with a system file
     #[arg(long, conflicts_with_all = ["random", "kind", "language", "server"], help_heading = PROJECT)]
     pub(crate) program: bool,
-    /// Create a protocol with tests
+    /// Create a protocol implementation with tests
     #[arg(long, conflicts_with = "random", help_heading = PROJECT)]
     system: bool,
     /// Create a Rust, Python or Go server that uses its own sockets and files
@@ -37,14 +37,16 @@ pub(crate) struct NewArguments {
     /// Language to write the protocol or server in [default: rust]
     #[arg(long, ignore_case = true, conflicts_with = "random", help_heading = PROJECT)]
     pub(crate) language: Option<Language>,
-    /// Protocol to create: primary-backup replication, a gossip counter, or a Raft in Rust [default: linearizable]
+    /// Protocol to create: linearizable is primary-backup replication, convergent is a gossip counter, and raft requires Rust
+    /// [default: linearizable]
     #[arg(long, ignore_case = true, conflicts_with = "random", help_heading = PROJECT)]
     pub(crate) kind: Option<Kind>,
     /// Convert this compose file, or its JSON form, to a system file; PATH defaults to seaworthy.toml
     #[arg(long, value_name = "COMPOSE_FILE", help_heading = APPLICATION)]
     #[arg(conflicts_with_all = ["random", "system", "language", "kind", "server", "program", "seed", "inject"])]
     pub(crate) compose: Vec<PathBuf>,
-    /// Run a test suite: either this service's own command, or COMMAND in an extra container configured like the service
+    /// Use this service as the test suite. With COMMAND, run that command as the suite instead, in an extra container configured
+    /// like the service
     #[arg(long, value_name = "SERVICE[=COMMAND]", requires = "compose", help_heading = APPLICATION)]
     pub(crate) suite: Option<String>,
     /// Write a random scenario from this generator, such as staged; see `list generators` for the names
@@ -62,7 +64,7 @@ pub(crate) struct NewArguments {
     message_orders: Option<u64>,
     #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random", hide = true)]
     transitions: Option<u64>,
-    /// Inject a bug into the scenario; see `list bugs` for the names
+    /// Inject a bug into the scenario from --generator; see `list bugs` for the names
     #[arg(long, alias = "plant", value_name = "BUG", requires = "random", help_heading = RANDOM)]
     pub(crate) inject: Vec<String>,
 }

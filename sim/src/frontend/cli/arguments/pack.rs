@@ -15,7 +15,7 @@ pack, another machine needs only Seaworthy.";
 pub(crate) struct PackArguments {
     #[command(flatten)]
     pub(crate) failure: FailureArguments,
-    /// File to write [default: FINGERPRINT.pack in the folder of --out]
+    /// File to create, which must not exist yet [default: FINGERPRINT.pack in the folder of --out]
     #[arg(short, long, value_name = "FILE", help_heading = OUTPUT)]
     pub(crate) output: Option<PathBuf>,
 }

@@ -24,10 +24,10 @@ pub(crate) struct SystemArguments {
     /// System to test: a system file or a shell command [default: seaworthy.toml, if it exists]
     #[arg(long, value_name = "FILE|COMMAND", help_heading = SYSTEM)]
     pub(crate) system: Option<String>,
-    /// Test upgrades from this older version to --system; takes a system file or a shell command
+    /// Older version to test upgrades from: a system file or a shell command
     #[arg(long, value_name = "OLD", global = true, help_heading = SYSTEM)]
     pub(crate) upgrade_from: Option<String>,
-    /// CPU time or idle time that one step may take [default: 5s] [default with a system file: 20s]
+    /// Maximum CPU time or idle time for one step of your system [default: 5s] [default with a system file: 20s]
     #[arg(long, value_name = "T", env = "SEAWORTHY_SYSTEM_TIMEOUT", hide_env_values = true)]
     #[arg(global = true, help_heading = SYSTEM)]
     system_timeout: Option<Span>,

@@ -12,15 +12,17 @@ use std::path::PathBuf;
 const SHRINK_DETAILS: &str = "\
 Seaworthy removes every node, fault, operation and delay that the run does not
 need in order to break the same rule. The result is a scenario for you to study
-and share. It expects the violation, so it passes for as long as the bug exists.
-To create a regression test instead, use `keep`.
+and share. That scenario expects the violation, so it passes for as long as the
+bug exists. To create a regression test instead, use `keep`.
 
 The report on the shrunk run goes to standard error. The result does not depend
 on --jobs. If --budget or Ctrl-C stops the command early, it writes the smallest
 scenario that it has found so far.
 
-If the failure is a missed expectation, the result keeps the same cluster and
-still misses it. You can also pass a playground link instead of a saved failure.";
+If the failure is a missed expectation, the shrunk scenario keeps the same
+cluster and misses the same expectation.
+
+You can also pass a playground link instead of a saved failure.";
 
 const KEEP_DETAILS: &str = "\
 Seaworthy shrinks the failure, and writes a scenario that requires the property
@@ -28,8 +30,8 @@ to hold. The scenario fails until you fix the bug, and then catches it if it
 comes back. Run it with `sweep scenarios/regressions`, or with Sweep::file in
 cargo test.
 
-If the scenario fails only with certain seeds, it lists them, so that every
-sweep runs them.";
+If only certain seeds trigger the failure, Seaworthy lists those seeds in the
+scenario, so that every sweep runs them.";
 
 #[derive(Debug, Args)]
 #[command(after_help = SHRINK_DETAILS)]
@@ -67,8 +69,8 @@ pub(crate) struct ShrinkLimits {
     /// Stop trying new candidates after this time; runs in progress and the final run still finish
     #[arg(long, alias = "for", value_name = "T", default_value = "60s", help_heading = AMOUNT)]
     pub(crate) budget: Span,
-    /// Maximum number of smaller scenarios to try. The search also gives up after a stretch without progress, and doubling
-    /// the default doubles that stretch
+    /// Maximum number of smaller scenarios to try. The search gives up earlier if it stops making progress; pass a multiple of the
+    /// default to make it try longer
     #[arg(long, value_name = "N", default_value_t = CANDIDATES, value_parser = positive::<NonZeroU64>)]
     #[arg(help_heading = AMOUNT)]
     pub(crate) candidates: NonZeroU64,

@@ -13,9 +13,11 @@ use std::path::PathBuf;
 
 const SWEEP_DETAILS: &str = "\
 Without arguments, a sweep runs every bundled scenario with 20 seeds, and 100000
-random scenarios from the generators in `list generators`. Servers skip the
-bundled scenarios, and their runs are slow, so set a limit with --runs or --for.
-Note that --seeds does not limit the random runs.
+random scenarios from the generators in `list generators`. With a server, it
+skips the bundled scenarios. Server runs are slow, so pass --runs or --for.
+
+--runs and --for remove the default limits on seeds, but keep any that you set.
+To limit the seeds of the random scenarios, use --swarm-seeds, not --seeds.
 
 Failing runs are saved under --out, with everything that `replay` needs.
 
@@ -33,8 +35,9 @@ read K from a Slurm array, a Kubernetes Indexed Job or GNU parallel.
 Formats:
   human   readable text and a table
   json    one JSON object of type \"sweep\", for the whole sweep
-  jsonl   one JSON object per run as it finishes, followed by the \"sweep\". The
-          type is \"run\", or \"failure\" if it panicked or was not deterministic
+  jsonl   one JSON object per run as it finishes, then the \"sweep\" object. A
+          run has the type \"run\", or \"failure\" if it panicked or was not
+          deterministic
   junit   one XML document, with a test suite per scenario, a test case per
           failed seed, and one test case for all the seeds that passed
   github  GitHub Actions annotations: an error per failure, and one notice
@@ -52,10 +55,10 @@ pub(crate) struct SweepArguments {
     /// Scenarios to run: files, folders, names or topics from `list`, or "-" for standard input [default: all]
     #[arg(value_name = "SCENARIO")]
     pub(crate) scenarios: Vec<String>,
-    /// Stop after N runs, spread across all scenarios and generators, or earlier if --seeds runs out
+    /// Stop after N runs in total, spread across all scenarios and generators
     #[arg(long, value_name = "N", value_parser = positive::<NonZeroU64>, help_heading = AMOUNT)]
     pub(crate) runs: Option<NonZeroU64>,
-    /// Keep running new seeds for this much real time, such as 10min, or until --seeds runs out
+    /// Keep running new seeds for this much real time, such as 10min
     #[arg(long = "for", alias = "budget", value_name = "T", help_heading = AMOUNT)]
     pub(crate) time_limit: Option<Span>,
     /// Seeds for each bundled or named scenario: N for the first N seeds, or A..B for A to B-1 [default: 20, or 100 if scenarios
@@ -71,10 +74,11 @@ pub(crate) struct SweepArguments {
     #[arg(long, value_name = "N", default_value = "10", value_parser = positive::<NonZeroU64>)]
     #[arg(default_value_if("test_defaults", "true", "1"), help_heading = AMOUNT)]
     pub(crate) max_failures: NonZeroU64,
-    /// Use the defaults of a test, which are --max-failures 1 --seeds 1 --swarm-seeds 2. If you name scenarios, they are --max-failures 1 --seeds 20
+    /// Run a short sweep that suits a test suite. Changes the defaults to --max-failures 1 --seeds 1 --swarm-seeds 2, or to
+    /// --max-failures 1 --seeds 20 if you name scenarios
     #[arg(long, help_heading = AMOUNT)]
     pub(crate) test_defaults: bool,
-    /// Continue where the same command stopped, or start from the beginning if it has saved no progress under --out
+    /// Continue this sweep from the progress saved under --out, or start from the beginning if there is none
     #[arg(long, help_heading = AMOUNT)]
     pub(crate) resume: bool,
     /// Number of threads; does not affect the results [default: one per core]
@@ -84,13 +88,14 @@ pub(crate) struct SweepArguments {
     /// Skip the random scenarios
     #[arg(long, help_heading = SELECTION)]
     pub(crate) no_swarm: bool,
-    /// Cut a server's power at each of the scenario's file operations in turn [default seeds: 1]
+    /// Cut a server's power at each file operation of the named scenarios, one per run; takes at most 100 seeds [default seeds: 1]
     #[arg(long, requires = "scenarios", conflicts_with = "swarm_seeds", help_heading = SELECTION)]
     pub(crate) crash_points: bool,
-    /// List the exchanges between services that your drivers trigger, then interrupt each one in every possible way, one per run
+    /// List the exchanges between services that your drivers or suite trigger, then make one run for each combination of exchange
+    /// and fault
     #[arg(long, conflicts_with_all = ["scenarios", "seeds", "swarm_seeds", "crash_points"], help_heading = SELECTION)]
     pub(crate) exchanges: bool,
-    /// Go back to moments when a server did something rare, and continue from there with different faults
+    /// Go back to moments when a server did something rare, and continue from there with different faults; requires a system file
     #[arg(long, conflicts_with_all = ["shard", "no_swarm", "crash_points", "exchanges"], help_heading = SELECTION)]
     pub(crate) branch: bool,
     /// Run only shard K of N, to split the sweep across N machines
@@ -109,8 +114,7 @@ pub(crate) struct SweepArguments {
     /// Write the line coverage of a system file's programs to this file, in lcov format
     #[arg(long, value_name = "FILE", help_heading = OUTPUT)]
     pub(crate) lcov: Option<PathBuf>,
-    /// Show what the runs covered: messages by role, role changes, terms, logs, faults and, with a system file, your programs'
-    /// code
+    /// Show which messages, role changes, terms, logs and faults the runs covered. With a system file, also show code coverage
     #[arg(long, conflicts_with = "verify_determinism", help_heading = OUTPUT)]
     pub(crate) coverage: bool,
     /// Show tables and lists in full, and include the counts of marks and fault points
@@ -133,7 +137,7 @@ pub(crate) struct MergeArguments {
     pub(crate) files: Vec<String>,
     #[command(flatten)]
     pub(crate) known: KnownArguments,
-    /// Exit with code 1 if Seaworthy finds a suspect, which is something that is probably a bug
+    /// Exit with code 1 if Seaworthy finds a suspect (a probable bug)
     #[arg(long, help_heading = CHECKS)]
     pub(crate) fail_on_suspects: bool,
     /// Output format
@@ -152,7 +156,7 @@ pub(crate) struct MergeArguments {
 
 #[derive(Debug, Args)]
 pub(crate) struct KnownArguments {
-    /// Count the causes listed in this file without failing on them; each line gives an id and a reason
+    /// Count the failure causes listed in this file, but do not fail on them; each line gives a cause's id and a reason
     #[arg(long, value_name = "FILE", env = "SEAWORTHY_KNOWN", hide_env_values = true, help_heading = CHECKS)]
     known: Option<PathBuf>,
 }
