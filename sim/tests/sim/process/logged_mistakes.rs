@@ -77,6 +77,18 @@ fn a_crash_that_the_server_survives_fails_the_run_at_the_time_of_the_crash() {
 }
 
 #[test]
+fn a_survived_crash_is_found_in_the_files_that_log_files_names() {
+    require!(linux_host);
+    let start = format!("{{ {SURVIVES}; }} >/data/errors.txt");
+    for (key, code) in [("", 0), ("log_files = ['/data/*.txt']", 1)] {
+        let directory = system(&format!("start = '''{start}'''\n{key}"));
+        fs::write(directory.path("output"), recovered("status", "main.go:33 +0x47")).unwrap();
+        write_scenario(&directory, r#""timeline": []"#);
+        assert_eq!(run(&directory, code)["violation"]["rule"] == "no_panic.survived_crash", code == 1);
+    }
+}
+
+#[test]
 fn the_id_of_a_survived_crash_tells_sites_apart_and_survives_edits_elsewhere() {
     require!(linux_host);
     let id = |function, place| run(&printing(SURVIVES, &recovered(function, place)), 1)["cause_id"].take();

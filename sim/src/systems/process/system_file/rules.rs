@@ -195,7 +195,6 @@ impl Rules<'_> {
                 self.add(self.item("log_files", position), "this path is not absolute", help);
             }
         }
-        self.needs("log_files", "forbidden_lines");
     }
 
     fn types_of_commands(&mut self) {

@@ -217,12 +217,7 @@ fn a_mistake_has_its_place_and_a_remedy() {
         ("start", "members.add = 'x'\nstart", "[members] `members.remove` is missing"),
         ("start", "assertions = ['']\nstart", "[''] this is not a valid assertion name; a name is one line"),
         ("start", "forbidden_lines.a = \"a\\nb\"\nstart", "[a] this text contains a line break"),
-        ("start", "log_files = ['*.txt']\nstart", "[log_files] `log_files` needs `forbidden_lines`"),
-        (
-            "start",
-            "forbidden_lines.a = 'a'\nlog_files = ['log']\nstart",
-            "['log'] this path is not absolute; write \"/data/log\"",
-        ),
+        ("start", "log_files = ['log']\nstart", "['log'] this path is not absolute; write \"/data/log\""),
         ("start", "root = 'no such folder'\nstart", "[root] /no such folder is not a file or folder"),
         (
             "start = \"redis-server --dir /data\"",
@@ -301,7 +296,7 @@ fn a_regular_expression_is_warned_of_and_the_line_of_a_log_is_not() {
     {
         assert_eq!(of_line(text), [""; 0]);
     }
-    let of_path = |path| of(format!("forbidden_lines.a = 'a'\nlog_files = ['{path}']")).len();
+    let of_path = |path| of(format!("log_files = ['{path}']")).len();
     assert_eq!(["*.{log,txt}", "/data/$ID.log", r"/data/a\.log", "/data/log.*"].map(of_path), [1, 1, 1, 0]);
 }
 
