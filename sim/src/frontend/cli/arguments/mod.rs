@@ -100,7 +100,8 @@ is a Markdown table, and the exit code is 1 if a run fails without a bug.
 
 With --harm, Seaworthy takes the first run that finds each bug, and passes it to
 `harm` if it breaks a rule. Each search stops after --for, or 10s by default.
-This limit counts CPU time, or real time if you use --system.
+This limit counts CPU time, or real time if you use --system. Bugs that are not
+found in time are listed, and do not change the exit code.
 
 Formats:
   human   a table, followed by details of any bugs that you name

@@ -42,7 +42,7 @@ enum Line<'a> {
     /// The result of `seaworthy harm`.
     Harm(Versioned<&'a HarmObject<'a>>),
     /// The results of `seaworthy bugs --harm`.
-    Harms { schema_version: u32, interrupted: bool, bugs: &'a [BugHarm] },
+    Harms { schema_version: u32, interrupted: bool, bugs: &'a [BugHarm], not_found: &'a [&'a str] },
     /// A run that panicked or was not deterministic.
     Failure(Versioned<FailureRecord>),
     /// A whole sweep.
@@ -225,8 +225,13 @@ pub(crate) fn harm(output: &mut Output, result: &HarmObject<'_>) -> io::Result<(
 }
 
 /// Prints the results of `seaworthy bugs --harm`.
-pub(crate) fn harms_of_bugs(output: &mut Output, bugs: &[BugHarm], interrupted: bool) -> io::Result<()> {
-    output.json(&Line::Harms { schema_version: SCHEMA_VERSION, interrupted, bugs })
+pub(crate) fn harms_of_bugs(
+    output: &mut Output,
+    bugs: &[BugHarm],
+    not_found: &[&str],
+    interrupted: bool,
+) -> io::Result<()> {
+    output.json(&Line::Harms { schema_version: SCHEMA_VERSION, interrupted, bugs, not_found })
 }
 
 /// Prints the outcome of a run.

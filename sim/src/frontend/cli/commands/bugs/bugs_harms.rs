@@ -19,7 +19,7 @@ use std::time::{Duration, Instant};
 /// The time of each search, unless `--for` sets it.
 const TIME: Span = Span::seconds(10);
 
-/// Prints a line for each bug whose first failure in `seeds` breaks a rule.
+/// Prints a line for each bug whose first failure in `seeds` breaks a rule, and names the bugs that were not found.
 pub(super) fn follow_all(
     simulator: &Simulator,
     arguments: &BugsArguments,
@@ -35,11 +35,17 @@ pub(super) fn follow_all(
         let (cpu, real) = (ProcessTime::now(), Instant::now());
         move || if is_linked { cpu.elapsed() } else { real.elapsed() }
     };
-    let mut bugs = Vec::new();
+    let (mut bugs, mut not_found) = (Vec::new(), Vec::new());
     for search in searches {
         let time = stopwatch();
         let first = search.run_while(seeds.clone(), interrupt, &mut |_| time() < limit);
-        let SearchEnd::Violation { seed, .. } = first.end else { continue };
+        let SearchEnd::Violation { seed, .. } = first.end else {
+            if interrupt.load(Ordering::Relaxed) {
+                break;
+            }
+            not_found.push(search.bug().name);
+            continue;
+        };
         let scenario = search.scenario_of(&first.found_in, seed);
         let Ok(harm_search) = HarmSearch::new(simulator, &scenario, seed) else { continue };
         let time = stopwatch();
@@ -79,8 +85,13 @@ pub(super) fn follow_all(
         output.line(format_args!(
             "{all} broke a rule first: `harm` found a harm for {followed}, and a harms-only sweep for {swept}"
         ))?;
+        if !not_found.is_empty() {
+            let names = not_found.join(", ");
+            output
+                .line(format_args!("not compared, because the first search found no violation: {names}"))?;
+        }
     } else {
-        json_output::harms_of_bugs(output, &bugs, interrupted)?;
+        json_output::harms_of_bugs(output, &bugs, &not_found, interrupted)?;
     }
     output.flush()?;
     Ok(if interrupted { Exit::Interrupted } else { Exit::Ok })
