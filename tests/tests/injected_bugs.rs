@@ -3,6 +3,8 @@
 
 #[path = "../amount.rs"]
 mod amount;
+#[path = "../skip.rs"]
+mod skip;
 #[path = "../small_systems.rs"]
 mod small_systems;
 
@@ -377,6 +379,7 @@ fn every_property_is_the_first_to_find_some_injected_bug() {
             Proof::Application(mistake) => {
                 assert_eq!(small_systems::application_violates(mistake), Some(property))
             }
+            Proof::Process if !cfg!(unix) => skip::needs("Unix"),
             Proof::Process => assert_eq!(small_systems::garbled_process_violates(), Some(property)),
             Proof::Rules => {
                 let prefix = format!("{property}.");
