@@ -44,7 +44,7 @@ async function openLink(address) {
     await show(currentRun(), address.slice(1));
     if (shared.fingerprint === null) showStatus("");
     else if (shared.fingerprint === run.fingerprint) showStatus("This is the shared run: the fingerprints are equal.");
-    else showStatus(`Another version made the shared run: its fingerprint was ${shared.fingerprint}.`, "error");
+    else showStatus(`The shared run came from a different version. Its fingerprint was ${shared.fingerprint}.`, "error");
   });
 }
 

@@ -95,7 +95,7 @@ pageTest("the browser and the command line say what is wrong with a link", async
     [linkTo(scenario({})).slice(0, -4), /damaged/, 2],
     [linkTo(" ".repeat(1e7)), /larger than/, 2],
     [linkTo("{}"), /error/, 2],
-    [linkTo(scenario({})) + ".00c0ffee00c0ffee", /another version/i, 0],
+    [linkTo(scenario({})) + ".00c0ffee00c0ffee", /came from a different version/, 0],
   ]) {
     await page.goto(link);
     await shows(page, "#status.error", message);
