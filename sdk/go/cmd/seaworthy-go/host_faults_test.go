@@ -129,7 +129,12 @@ func TestTheDefaultSweepTellsMistakesOfAStoreFromIdioms(t *testing.T) {
 	}
 	for mistake, pattern := range mistakes {
 		t.Run("mistakes/"+mistake, func(t *testing.T) {
-			s.simulate(t, mistake, "sweep", "--swarm-seeds", "1", "--max-failures", "1").expect(1, pattern)
+			seeds := "1"
+			if mistake == "short-file-write" {
+				// Any later write repairs the file, so only about one run in 130 shows the loss.
+				seeds = "4"
+			}
+			s.simulate(t, mistake, "sweep", "--swarm-seeds", seeds, "--max-failures", "1").expect(1, pattern)
 		})
 	}
 	for idiom := range strings.FieldsSeq("ok o-dsync fallocate-fdatasync mmap-msync ring-ok half-close udp-ok lease-monotonic") {
