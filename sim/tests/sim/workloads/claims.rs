@@ -20,6 +20,8 @@ struct Reader<'a> {
     operations: &'a [Answered<'a>],
     /// `None` if the failure is no wrong answer.
     wrong: Option<&'a Answered<'a>>,
+    /// The checker's description of the failure.
+    violation: &'a str,
     /// The node of the last sentence, the value if the update has one, and the lines at which that node has written it.
     node: &'a str,
     value: Option<&'a str>,
@@ -142,7 +144,9 @@ const CLAIMS: &[(&str, Check)] = &[
         let is_repeated = answers.clone().any(|answer| 1 < answer.matches(f[0]).count()) || 1 < answers.filter(|answer| has(answer, f[0])).count();
         let wrong = it.wrong?;
         let count = |node| it.records.receipts(node, f[0]).iter().filter(|line| **line < wrong.ended).count();
-        Some(NODES.map(count).iter().sum::<usize>() == 1 && (is_repeated || wrong.command.contains(f[0]) || has(wrong.answer, f[0])))
+        // The trace leaves out the middle of a long answer, but the checker quotes the value that it found there.
+        let is_in_answer = has(wrong.answer, f[0]) || wrong.answer.contains('…') && has(it.violation, f[0]);
+        Some(NODES.map(count).iter().sum::<usize>() == 1 && (is_repeated || wrong.command.contains(f[0]) || is_in_answer))
     }),
     ("{} sent `{}` (operation {}) only once, to {} at {}, and the packets show no second copy", |it, f| {
         let lines = &it.records.lines;
@@ -363,10 +367,12 @@ fn check_run(
     let records = Records::new(&recording, &diary);
     let (operations, involved) = (records.answered(), Explanation::new(&report, &recording).operations);
     let wrong = involved.first().and_then(|wrong| operations.iter().find(|it| it.number == wrong.0));
+    let violation = report.violation.as_ref().unwrap().to_string();
     let mut reader = Reader {
         records: &records,
         operations: &operations,
         wrong,
+        violation: &violation,
         node: "",
         value: None,
         writes: Vec::new(),
@@ -374,9 +380,7 @@ fn check_run(
         matched,
     };
     match text.trim_end_matches('.').split(". ").find(|sentence| !reader.read(sentence)) {
-        Some(sentence) => {
-            Err(format!("seed {seed}: {sentence:?} is false in {text:?}\n{}", report.violation.unwrap()))
-        }
+        Some(sentence) => Err(format!("seed {seed}: {sentence:?} is false in {text:?}\n{violation}")),
         None => Ok(()),
     }
 }
