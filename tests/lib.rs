@@ -1,8 +1,10 @@
 //! Functions that the test suites of this package share. The suites test several crates together.
 
+use seaworthy_sim::internal::built_in::parse;
+use seaworthy_sim::internal::scenarios::bundled;
 use seaworthy_sim::property::Property;
+use seaworthy_sim::scenario::Scenario;
 use seaworthy_sim::scenario::model::Predicate;
-use seaworthy_sim::scenario::{Scenario, bundled, parse};
 use std::path::{Path, PathBuf};
 
 /// The root folder of the repository.

@@ -1,9 +1,9 @@
 //! Small systems with bugs, for the properties that no bug of the built-in Raft can violate.
 
 use arbitrary::Arbitrary;
+use seaworthy_sim::internal::RaftReplica;
+use seaworthy_sim::internal::process::ProcessSystem;
 use seaworthy_sim::prelude::*;
-use seaworthy_sim::process::ProcessSystem;
-use seaworthy_sim::raft_replica::RaftReplica;
 use seaworthy_sim::run::Simulator;
 use seaworthy_sim::scenario::Scenario;
 use serde::{Deserialize, Serialize};

@@ -18,12 +18,6 @@ pub trait Bugs: Copy {
 
     /// Whether `bug` is injected.
     fn has(self, bug: Bug) -> bool;
-
-    /// Returns a set containing the bugs that are [injected by name](InjectedBugs::with_named). By default there are
-    /// none.
-    fn named(self) -> InjectedBugs {
-        InjectedBugs::default()
-    }
 }
 
 /// Injects no bugs, so the node behaves correctly.
@@ -38,10 +32,9 @@ impl Bugs for NoBugs {
     }
 }
 
-/// A set of injected bugs.
-// The first three words have one bit per `Bug`, and the last one per `NamedBug`.
+/// A set of injected bugs, with one bit for each.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct InjectedBugs([u64; 4]);
+pub struct InjectedBugs([u64; 3]);
 
 impl InjectedBugs {
     /// Creates a set that contains exactly these bugs.
@@ -52,13 +45,6 @@ impl InjectedBugs {
         }
         set
     }
-
-    /// Adds a bug that isn't a variant of [`Bug`], using its name in the simulator's catalogue. Returns `None` if there
-    /// is no such bug.
-    pub fn with_named(mut self, name: &str) -> Option<Self> {
-        self.0[3] |= 1 << NAMES.iter().position(|known| *known == name)?;
-        Some(self)
-    }
 }
 
 impl Bugs for InjectedBugs {
@@ -68,72 +54,10 @@ impl Bugs for InjectedBugs {
     fn has(self, bug: Bug) -> bool {
         self.0[bug as usize / 64] & (1 << (bug as usize % 64)) != 0
     }
-
-    fn named(self) -> Self {
-        self
-    }
-}
-
-/// Declares [`NamedBug`] and [`NAMES`] from one table.
-macro_rules! named_bugs {
-    ($($(#[$description:meta])* $bug:ident = $name:literal,)*) => {
-        /// A bug that other crates know by its name only, so that a new one breaks no program.
-        #[derive(Clone, Copy)]
-        pub(crate) enum NamedBug {
-            $($(#[$description])* $bug,)*
-        }
-
-        const NAMES: &[&str] = &[$($name),*];
-        const _: () = assert!(NAMES.len() <= 64, "`InjectedBugs` needs another word");
-    };
-}
-
-named_bugs! {
-    /// A learner does not campaign, although its log is too new for it to vote for any candidate.
-    LearnerNeverCampaigns = "learner_never_campaigns",
-    /// A former voter campaigns, although it knows that its removal is committed.
-    RemovedVoterCampaigns = "removed_voter_campaigns",
-    /// A new leader drops reads without a reply until it has committed an entry.
-    NewLeaderDropsReads = "new_leader_drops_reads",
-    /// A request that failed at a change of leader stays in the cache of retries.
-    RetryCacheOutlivesLeader = "retry_cache_outlives_leader",
-    /// The answer of a learner counts towards the quorum that confirms a read.
-    LearnerConfirmsRead = "learner_confirms_read",
-    /// A learner that sees another one promoted in a snapshot takes itself for a voter.
-    LearnerPromotesItself = "learner_promotes_itself",
-    /// Learners count when a leader checks that a quorum still answers.
-    LearnersKeepLeader = "learners_keep_leader",
-    /// After a lost chunk, a snapshot begins again at its first byte.
-    SnapshotRestartsAfterLoss = "snapshot_restarts_after_loss",
-    /// Recovery does not check the data in the file of a snapshot.
-    SnapshotWithoutChecksum = "snapshot_without_checksum",
-    /// Half of an even number of voters elect a leader and commit an entry.
-    HalfElectsAndCommits = "half_elects_and_commits",
-    /// A deposed leader tells a client that its session has ended, although its successor has just opened it.
-    DeposedLeaderEndsSession = "deposed_leader_ends_session",
-    /// A follower that was silent once gets one message with entries in 200 ms, for the rest of the term.
-    BackoffNeverCleared = "backoff_never_cleared",
-    /// The answer to a slow installation of a snapshot is dropped, and the leader searches back entry by entry.
-    SlowInstallationIgnored = "slow_installation_ignored",
-    /// A follower's own snapshot, which was still being written, replaces the newer one that it has installed.
-    OwnSnapshotReplacesInstalled = "own_snapshot_replaces_installed",
-    /// A learner does not count as caught up while it has no entry behind the leader's snapshot.
-    IdleLearnerNeverPromoted = "idle_learner_never_promoted",
-    /// A transfer of the leadership holds writes back for as long as its target is catching up.
-    TransferWaitsForCatchUp = "transfer_waits_for_catch_up",
-}
-
-impl NamedBug {
-    pub(crate) fn is_in(self, bugs: impl Bugs) -> bool {
-        bugs.named().0[3] & (1 << self as usize) != 0
-    }
 }
 
 /// A bug that can be injected into a node. The simulator's catalogue records where each one occurred in a real system,
 /// and which property must catch it.
-///
-/// This enum never gains variants, because programs match on it exhaustively. Newer bugs are [injected by
-/// name](InjectedBugs::with_named).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Bug {
     /// Grants a vote without writing it to the disk.
@@ -389,4 +313,36 @@ pub enum Bug {
     RefusalRestartsTimer,
     /// A former leader answers a late acknowledgement with the next entries of its log, in the term that it has left.
     ReplicatesInOldTerm,
+    /// A learner does not campaign, although its log is too new for it to vote for any candidate.
+    LearnerNeverCampaigns,
+    /// A former voter campaigns, although it knows that its removal is committed.
+    RemovedVoterCampaigns,
+    /// A new leader drops reads without a reply until it has committed an entry.
+    NewLeaderDropsReads,
+    /// A request that failed at a change of leader stays in the cache of retries.
+    RetryCacheOutlivesLeader,
+    /// The answer of a learner counts towards the quorum that confirms a read.
+    LearnerConfirmsRead,
+    /// A learner that sees another one promoted in a snapshot takes itself for a voter.
+    LearnerPromotesItself,
+    /// Learners count when a leader checks that a quorum still answers.
+    LearnersKeepLeader,
+    /// After a lost chunk, a snapshot begins again at its first byte.
+    SnapshotRestartsAfterLoss,
+    /// Recovery does not check the data in the file of a snapshot.
+    SnapshotWithoutChecksum,
+    /// Half of an even number of voters elect a leader and commit an entry.
+    HalfElectsAndCommits,
+    /// A deposed leader tells a client that its session has ended, although its successor has just opened it.
+    DeposedLeaderEndsSession,
+    /// A follower that was silent once gets one message with entries in 200 ms, for the rest of the term.
+    BackoffNeverCleared,
+    /// The answer to a slow installation of a snapshot is dropped, and the leader searches back entry by entry.
+    SlowInstallationIgnored,
+    /// A follower's own snapshot, which was still being written, replaces the newer one that it has installed.
+    OwnSnapshotReplacesInstalled,
+    /// A learner does not count as caught up while it has no entry behind the leader's snapshot.
+    IdleLearnerNeverPromoted,
+    /// A transfer of the leadership holds writes back for as long as its target is catching up.
+    TransferWaitsForCatchUp,
 }

@@ -4,7 +4,7 @@
 //! As with injected bugs, a type parameter enables them. Only a node that uses [`WithMarks`] records marks, and the
 //! compiler removes the code from all others.
 
-use crate::injected_bug::{Bug, Bugs, InjectedBugs};
+use crate::injected_bug::{Bug, Bugs};
 
 /// Wraps the bugs `B`, and makes the node record its marks as well.
 #[derive(Clone, Copy, Debug)]
@@ -17,10 +17,6 @@ impl<Inner: Bugs> Bugs for WithMarks<Inner> {
     #[inline]
     fn has(self, bug: Bug) -> bool {
         self.0.has(bug)
-    }
-
-    fn named(self) -> InjectedBugs {
-        self.0.named()
     }
 }
 

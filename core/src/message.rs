@@ -216,8 +216,3 @@ impl Payload {
             }
     }
 }
-
-// Names of the release 6d33db6, see `old_names`.
-#[doc(hidden)]
-#[deprecated = "use `SnapshotChunk`"]
-pub type Chunk = SnapshotChunk;

@@ -192,8 +192,3 @@ mod tests {
         assert_eq!(serde_json::to_string(&majority).expect("plain data"), "[1,2,3]");
     }
 }
-
-// Names of the release 6d33db6, see `old_names`.
-#[doc(hidden)]
-#[deprecated = "use `JointMajority`"]
-pub type Joint = JointMajority;

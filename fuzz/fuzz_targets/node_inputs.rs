@@ -1,3 +1,3 @@
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|bytes: &[u8]| seaworthy_sim::fuzzing::node_inputs(bytes));
+libfuzzer_sys::fuzz_target!(|bytes: &[u8]| seaworthy_sim::internal::built_in_targets::node_inputs(bytes));

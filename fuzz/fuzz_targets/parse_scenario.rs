@@ -1,3 +1,3 @@
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|bytes: &[u8]| seaworthy_sim::fuzzing::parse_scenario(bytes));
+libfuzzer_sys::fuzz_target!(|bytes: &[u8]| seaworthy_sim::internal::built_in_targets::parse_scenario(bytes));

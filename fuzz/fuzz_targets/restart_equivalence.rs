@@ -1,3 +1,5 @@
 #![no_main]
 
-libfuzzer_sys::fuzz_target!(|bytes: &[u8]| seaworthy_sim::fuzzing::restart_equivalence(bytes));
+libfuzzer_sys::fuzz_target!(|bytes: &[u8]| seaworthy_sim::internal::built_in_targets::restart_equivalence(
+    bytes
+));

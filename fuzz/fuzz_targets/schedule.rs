@@ -4,5 +4,5 @@
 mod libfuzzer_counters;
 
 libfuzzer_sys::fuzz_target!(|bytes: &[u8]| {
-    seaworthy_sim::fuzzing::schedule(bytes, &mut libfuzzer_counters::reached);
+    seaworthy_sim::internal::built_in_targets::schedule(bytes, &mut libfuzzer_counters::reached);
 });

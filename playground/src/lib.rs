@@ -9,12 +9,15 @@
 #[cfg(target_family = "wasm")]
 mod exports;
 
-use seaworthy_sim::link::Link;
+use seaworthy_sim::bug_catalogue;
+use seaworthy_sim::internal::Link;
+use seaworthy_sim::internal::built_in;
+use seaworthy_sim::internal::report::{Fingerprint, headline, run_identity};
+use seaworthy_sim::internal::{output, shrink, world};
 use seaworthy_sim::randomness::Randomness;
-use seaworthy_sim::report::{Cutoff, Fingerprint, Verdict, headline, run_identity};
+use seaworthy_sim::report::{Cutoff, Verdict};
 use seaworthy_sim::run::Simulator;
-use seaworthy_sim::scenario::{self, Scenario};
-use seaworthy_sim::{bug_catalogue, shrink, swarm, viewer, world};
+use seaworthy_sim::scenario::{Scenario, SystemDescription};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use std::error::Error;
@@ -65,9 +68,9 @@ struct Run {
 pub fn answer(request: &str, progress: fn(&str)) -> Result<String> {
     let answer = match serde_json::from_str(request)? {
         Request::Catalogue {} => catalogue(),
-        Request::Swarm { seed } => json!(swarm::generate(parse_seed(&seed)?).to_short_json()),
+        Request::Swarm { seed } => json!(built_in::generate("swarm", parse_seed(&seed)?).to_short_json()),
         Request::Check { scenario } => check(&scenario),
-        Request::Format { scenario } => json!(scenario::parse(FILE, &scenario)?.to_short_json()),
+        Request::Format { scenario } => json!(built_in::parse(FILE, &scenario)?.to_short_json()),
         Request::Judge(run) => run.judge()?,
         // Too large to be built as a `Value` first.
         Request::Draw(run) => return run.draw(),
@@ -103,7 +106,7 @@ impl Run {
                 format!("This run is too long to draw here. Its result: {word} {rest}\n{identity}").into()
             );
         }
-        Ok(serde_json::to_string(&viewer::data(&scenario, &report, &recording))?)
+        Ok(serde_json::to_string(&output::data(&scenario, &report, &recording))?)
     }
 
     fn shrink(&self, progress: fn(&str)) -> Result<Value> {
@@ -126,7 +129,7 @@ impl Run {
     }
 
     fn parse(&self) -> Result<(Scenario, u64)> {
-        Ok((scenario::parse(FILE, &self.scenario)?, parse_seed(&self.seed)?))
+        Ok((built_in::parse(FILE, &self.scenario)?, parse_seed(&self.seed)?))
     }
 }
 
@@ -136,11 +139,11 @@ fn catalogue() -> Value {
     // `collect` would add a copy of the sorting algorithm to the download.
     let mut descriptions = Map::new();
     descriptions.extend(bugs.map(|bug| (bug.name.into(), bug.wrong.into())));
-    json!({ "schema": scenario::schema(), "bugs": descriptions })
+    json!({ "schema": seaworthy_sim::internal::scenarios::schema(), "bugs": descriptions })
 }
 
 fn check(text: &str) -> Value {
-    let (Ok((_, found)) | Err(found)) = scenario::parse_with_warnings(FILE, text);
+    let (Ok((_, found)) | Err(found)) = SystemDescription::default().parse(FILE, text);
     json!({ "errors": found.problems, "text": found.render(false) })
 }
 

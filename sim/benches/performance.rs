@@ -9,13 +9,14 @@
 #![allow(clippy::float_arithmetic, clippy::disallowed_methods)]
 
 use cpu_time::ProcessTime;
-use seaworthy_sim::event_queue::Queue;
+use seaworthy_sim::internal::built_in::{generate, run};
+use seaworthy_sim::internal::event_queue::Queue;
+use seaworthy_sim::internal::world::Options;
 use seaworthy_sim::randomness::{Randomness, Stream};
 use seaworthy_sim::report::{RunReport, Verdict};
-use seaworthy_sim::run;
+use seaworthy_sim::run::Simulator;
 use seaworthy_sim::scenario::Scenario;
 use seaworthy_sim::scenario::model::{Cluster, Distribution, Liveness, Workload};
-use seaworthy_sim::swarm;
 use seaworthy_sim::time::{Span, Time};
 use std::hint::black_box;
 use std::process::Command;
@@ -80,7 +81,7 @@ fn measure_all(round: u64) -> Vec<f64> {
     let (_, ten_seconds) = timed(|| (0..40).for_each(|seed| drop(measure(&loaded(5, 10), seed, true))));
     let base = 1_000_000 + round * 200;
     let (swarm_steps, swarm_time) =
-        timed(|| (base..base + 200).map(|seed| run::run(&swarm::generate(seed), seed).steps).sum::<u64>());
+        timed(|| (base..base + 200).map(|seed| run(&generate("swarm", seed), seed).steps).sum::<u64>());
     vec![
         bare,
         checked.steps as f64 / checked_time / 1e6,
@@ -131,8 +132,16 @@ fn idle(nodes: u64, seconds: u64) -> Scenario {
 }
 
 fn measure(scenario: &Scenario, seed: u64, checked: bool) -> (RunReport, f64) {
-    let (report, elapsed) =
-        timed(|| if checked { run::run(scenario, seed) } else { run::run_unchecked(scenario, seed) });
+    let (report, elapsed) = timed(|| {
+        Simulator::default()
+            .run_with(
+                scenario,
+                Randomness::seeded(seed),
+                seed,
+                Options { check: checked, ..Options::default() },
+            )
+            .0
+    });
     assert_eq!(report.verdict, Verdict::Ok, "{:?}", report.violation);
     (report, elapsed)
 }
@@ -172,7 +181,7 @@ fn memory() {
 }
 
 fn memory_child(seconds: u64) {
-    black_box(run::run(&loaded(5, seconds), 1));
+    black_box(run(&loaded(5, seconds), 1));
     let status = std::fs::read_to_string("/proc/self/status").unwrap_or_default();
     let peak = status.lines().find_map(|line| line.strip_prefix("VmHWM:"));
     println!("{}", peak.and_then(|line| line.split_whitespace().next()).unwrap_or("0"));

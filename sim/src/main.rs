@@ -4,7 +4,7 @@
 #![forbid(unsafe_code)]
 
 use mimalloc::MiMalloc;
-use seaworthy_sim::process::{HOST_ARGUMENT, give_host_its_commands, use_this_program_as_host};
+use seaworthy_sim::internal::process::{HOST_ARGUMENT, use_this_program_as_host};
 
 /// Interleaved runs free small blocks long after their last use. The allocator of glibc then reads their neighbours too, which
 /// are not in the cache.
@@ -13,10 +13,6 @@ static ALLOCATOR: seaworthy_linux::Heap<MiMalloc> = seaworthy_linux::heap(MiMall
 
 fn main() -> std::process::ExitCode {
     if std::env::args_os().nth(1).is_some_and(|argument| argument == HOST_ARGUMENT) {
-        if let Err(error) = give_host_its_commands() {
-            eprintln!("{error}");
-            return std::process::ExitCode::from(2);
-        }
         return seaworthy_linux::main();
     }
     use_this_program_as_host();

@@ -6,7 +6,8 @@ mod amount;
 use amount::short_or_full;
 use seaworthy_sim::Raft;
 use seaworthy_sim::cargo_test::Sweep;
-use seaworthy_sim::scenario::{Scenario, bundled};
+use seaworthy_sim::internal::scenarios::bundled;
+use seaworthy_sim::scenario::Scenario;
 use seaworthy_tests::{expected_violation, scenario, topic};
 use std::collections::BTreeSet;
 

@@ -5,11 +5,12 @@
 mod amount;
 
 use amount::{plain_or_gate, short_or_full};
-use seaworthy_sim::injected_bug_search;
-use seaworthy_sim::report::VERSION;
-use seaworthy_sim::run::{run, run_recorded};
-use seaworthy_sim::swarm;
-use seaworthy_sim::sweep::{Batch, Options, Outcome, Source, bundled_sources, sweep};
+use seaworthy_sim::internal::built_in::generate;
+use seaworthy_sim::internal::built_in::{run, run_recorded};
+use seaworthy_sim::internal::injected_bug_search;
+use seaworthy_sim::internal::report::VERSION;
+use seaworthy_sim::internal::sweep::{Batch, Options, Outcome, Source, bundled_sources, sweep};
+use seaworthy_sim::run::Simulator;
 use seaworthy_tests::{root, scenario};
 use std::fmt::Write;
 use std::num::NonZeroUsize;
@@ -27,7 +28,10 @@ fn outcomes(jobs: usize, verify_determinism: bool) -> Vec<(usize, u64, Outcome)>
         .step_by(plain_or_gate(5, 1))
         .map(|source| Batch { source, seeds: (0..1).into() })
         .collect();
-    batches.push(Batch { source: Source::SWARM, seeds: (0..short_or_full(6, SEEDS.end)).into() });
+    batches.push(Batch {
+        source: Source::find("swarm", &Default::default()).unwrap(),
+        seeds: (0..short_or_full(6, SEEDS.end)).into(),
+    });
     let jobs = NonZeroUsize::new(jobs).expect("there is at least one thread");
     let options =
         Options { jobs, second_run: verify_determinism.then_some(&run), interrupt: &AtomicBool::new(false) };
@@ -50,7 +54,7 @@ fn a_run_is_the_same_when_it_is_repeated_and_on_several_threads() {
 #[test]
 fn a_run_is_the_same_when_it_is_recorded() {
     for seed in 0..short_or_full(6, SEEDS.end) {
-        let scenario = swarm::generate(seed);
+        let scenario = generate("swarm", seed);
         let (recorded, recording) = run_recorded(&scenario, seed);
         assert!(!recording.trace.is_empty(), "seed {seed} leaves no trace");
         assert_eq!(run(&scenario, seed), recorded, "seed {seed}");
@@ -70,12 +74,12 @@ const PADDING: &str = "SEAWORTHY_TEST_PADDING";
 fn fingerprints(bug: Option<&str>) -> String {
     let mut lines = String::new();
     for seed in SEEDS {
-        let mut scenario = swarm::generate(seed);
+        let mut scenario = generate("swarm", seed);
         let fingerprint = match bug {
             None => run(&scenario, seed).fingerprint,
             Some(bug) => {
                 scenario.injected = vec![bug.into()];
-                injected_bug_search::run_bounded(&scenario, seed).fingerprint
+                injected_bug_search::run_within_limit(&Simulator::default(), &scenario, seed).fingerprint
             }
         };
         writeln!(lines, "swarm {seed} {fingerprint:016x}").expect("writing to a string cannot fail");

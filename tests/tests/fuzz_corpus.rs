@@ -4,9 +4,9 @@
 mod amount;
 
 use amount::plain_or_gate;
-use seaworthy_sim::fuzzing::{self, TARGETS};
+use seaworthy_sim::internal::built_in_targets::{self, TARGETS};
+use seaworthy_sim::internal::catch_panic;
 use seaworthy_sim::randomness::{Randomness, Stream};
-use seaworthy_sim::sweep::catch_panic;
 use seaworthy_sim::{Property, Raft, Sweep};
 use seaworthy_tests::{files, root};
 use std::path::PathBuf;
@@ -56,8 +56,8 @@ fn every_committed_schedule_passes_and_most_elect_a_leader() {
     let mut faulty = 0;
     for (path, bytes) in &schedules {
         println!("{}", path.display());
-        fuzzing::schedule(bytes, &mut |_| {});
-        let report = fuzzing::long_schedule(bytes, &mut |_| {});
+        built_in_targets::schedule(bytes, &mut |_| {});
+        let report = built_in_targets::long_schedule(bytes, &mut |_| {});
         elected += usize::from(report.elections > 0);
         answered += usize::from(report.operations.ok > 0);
         faulty += usize::from(report.faults.values().sum::<u64>() > 1);
@@ -70,7 +70,7 @@ fn every_committed_schedule_passes_and_most_elect_a_leader() {
 
 #[test]
 fn an_empty_schedule_has_one_election_and_no_fault() {
-    let report = fuzzing::schedule(&[], &mut |_| {});
+    let report = built_in_targets::schedule(&[], &mut |_| {});
     assert_eq!((report.elections, report.messages.dropped), (1, 0));
 }
 

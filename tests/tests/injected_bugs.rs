@@ -12,19 +12,21 @@ use Property as P;
 use amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::kv::Store;
-use seaworthy_sim::bug_catalogue::{self, InjectedBug};
-use seaworthy_sim::check::Visibility;
-use seaworthy_sim::injected_bug_search::{
-    BugSearch, MAX_STEPS, RANDOM_RUNS_PER_SEED, SearchEnd, SearchResult, random_runs, run_bounded,
+use seaworthy_sim::internal::RaftReplica;
+use seaworthy_sim::internal::Visibility;
+use seaworthy_sim::internal::bug_catalogue::{self, InjectedBug};
+use seaworthy_sim::internal::built_in::run;
+use seaworthy_sim::internal::injected_bug_search::{
+    BugSearch, MAX_STEPS, RANDOM_RUNS_PER_SEED, SearchEnd, SearchResult, random_runs, run_within_limit,
 };
+use seaworthy_sim::internal::sweep::Source;
+use seaworthy_sim::internal::world::{Options, World};
 use seaworthy_sim::property::Property;
-use seaworthy_sim::raft_replica::RaftReplica;
 use seaworthy_sim::randomness::Randomness;
 use seaworthy_sim::report::{RunReport, Verdict};
-use seaworthy_sim::run::run;
+use seaworthy_sim::run::Simulator;
 use seaworthy_sim::scenario::Scenario;
 use seaworthy_sim::scenario::scalar::Ppm;
-use seaworthy_sim::world::{Options, World};
 use seaworthy_sim::{Raft, System};
 use seaworthy_tests::{expected_violation, root, scenario, topic};
 use small_systems::Mistake;
@@ -44,7 +46,7 @@ fn find(name: &str) -> &'static InjectedBug {
 
 /// Searches for `bug` in random scenarios. Panics if the wrong checker finds it.
 fn search(bug: &'static InjectedBug, seeds: Range<u64>) -> SearchResult {
-    let result = BugSearch::in_swarm(bug).run(seeds, &AtomicBool::new(false));
+    let result = BugSearch::at_random(&Simulator::default(), bug).run(seeds, &AtomicBool::new(false));
     assert!(
         result.is_rightly_found(bug) != Some(false),
         "{} was found by the wrong checker, not by one of {:?}: {:?}",
@@ -123,7 +125,9 @@ fn random_scenarios_find_bugs_in_storage() {
 /// The control: the same random scenarios without an injected bug.
 #[test]
 fn random_scenarios_find_nothing_without_an_injected_bug() {
-    for (scenario, seed) in random_runs(0..short_or_full(plain_or_gate(2, 10), CLEAN_SEEDS)) {
+    for (scenario, seed) in
+        random_runs(&Simulator::default(), 0..short_or_full(plain_or_gate(2, 10), CLEAN_SEEDS))
+    {
         let RunReport { verdict, violation, steps, .. } = run(&scenario, seed);
         assert!(verdict == Verdict::Ok, "{}: {verdict:?} {violation:?}", scenario.name);
         assert!(steps < MAX_STEPS, "{} takes {steps} steps", scenario.name);
@@ -138,7 +142,7 @@ fn a_leader_may_keep_few_but_large_entries_for_a_follower_that_gets_a_snapshot()
 /// With any bug, a second dispatcher steps the core. With every bug off, it must do what the right code does.
 #[test]
 fn the_code_that_injects_bugs_changes_nothing_while_they_are_off() {
-    for (scenario, seed) in random_runs(0..short_or_full(plain_or_gate(1, 3), 20)) {
+    for (scenario, seed) in random_runs(&Simulator::default(), 0..short_or_full(plain_or_gate(1, 3), 20)) {
         let mut random = Randomness::seeded(seed);
         let world =
             World::<RaftReplica<Store, InjectedBugs>>::new(&scenario, &mut random, Options::default());
@@ -153,7 +157,7 @@ fn every_scenario_with_a_bug_violates_its_property_only_because_of_the_bug() {
     for (path, mut scenario) in topic("injected") {
         let property = expected_violation(&scenario).unwrap_or_else(|| panic!("{path} expects no violation"));
         for seed in 0..3 {
-            let report = run_bounded(&scenario, seed);
+            let report = run_within_limit(&Simulator::default(), &scenario, seed);
             let found = report.violation.map(|found| (found.property, found.detail));
             assert!(
                 found.as_ref().is_some_and(|found| found.0 == property),
@@ -208,11 +212,19 @@ fn a_fault_that_touches_nothing_excuses_no_lack_of_progress() {
         ] {
             let mut scenario = scenario.clone();
             scenario.rules.push(serde_json::from_str(rule).unwrap());
-            assert_eq!(run_bounded(&scenario, 0).violated(), property, "{path} with {rule}");
+            assert_eq!(
+                run_within_limit(&Simulator::default(), &scenario, 0).violated(),
+                property,
+                "{path} with {rule}"
+            );
         }
         let mut unlikely = scenario.clone();
         (unlikely.network.loss, unlikely.network.capacity) = (Ppm::new(1), Some(100_000));
-        assert_eq!(run_bounded(&unlikely, 0).violated(), property, "{path} with unlikely losses");
+        assert_eq!(
+            run_within_limit(&Simulator::default(), &unlikely, 0).violated(),
+            property,
+            "{path} with unlikely losses"
+        );
     }
 }
 
@@ -233,7 +245,7 @@ fn rare_schedules_find_the_bugs_that_they_are_made_for() {
         let mut scenario = scenario(&format!("{name}.json"));
         scenario.injected = vec![bug.into()];
         for seed in 0..3 {
-            let found = run_bounded(&scenario, seed).violation;
+            let found = run_within_limit(&Simulator::default(), &scenario, seed).violation;
             let found = found.map(|found| (found.property, found.detail));
             assert!(found.as_ref().is_some_and(|found| found.0 == property), "{name} with {bug}: {found:?}");
         }
@@ -263,8 +275,11 @@ fn recent_bugs_are_found_by_their_properties() {
         let visibility =
             if ignored == "-" { Visibility::All } else { Visibility::AllExcept(property(ignored)) };
         let search = match scenario {
-            "-" => BugSearch::in_swarm(find(bug)),
-            name => BugSearch::in_scenario(find(bug), name).expect("the scenario is bundled"),
+            "-" => BugSearch::at_random(&Simulator::default(), find(bug)),
+            name => {
+                let source = Source::bundled(name, &Default::default()).expect("the scenario is bundled");
+                BugSearch::in_source(&Simulator::default(), find(bug), source)
+            }
         };
         let seeds_from =
             |first| search.seeds_until(property(expected), visibility, first..first + most_seeds);
@@ -348,7 +363,8 @@ fn proof(property: Property) -> Proof {
 
 /// All built-in properties.
 fn properties() -> Vec<Property> {
-    let schema: serde_json::Value = serde_json::from_str(&seaworthy_sim::scenario::schema()).unwrap();
+    let schema: serde_json::Value =
+        serde_json::from_str(&seaworthy_sim::internal::scenarios::schema()).unwrap();
     let choices = schema["$defs"]["Property"]["oneOf"].as_array().unwrap().iter();
     let all =
         Vec::from_iter(choices.filter_map(|choice| serde_json::from_value(choice["const"].clone()).ok()));

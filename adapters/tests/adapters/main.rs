@@ -6,8 +6,8 @@ mod open_raft;
 mod raft_rs;
 
 use seaworthy_adapters::{OmniPaxos, RaftRs04, RaftRs07};
+use seaworthy_sim::internal::sweep::Source;
 use seaworthy_sim::prelude::*;
-use seaworthy_sim::sweep::Source;
 
 /// The scenarios of a folder, each with the seeds to try besides those that it lists. One that lists some may depend on a
 /// draw, such as which writes survive a crash.
@@ -30,7 +30,7 @@ fn a_run_is_a_function_of_scenario_and_seed() {
         System::<RaftRs04>::new().simulator(),
         System::<OmniPaxos>::new().simulator(),
     ] {
-        let swarm = Source::SWARM.for_system(simulator.system());
+        let swarm = Source::find("swarm", simulator.system()).unwrap();
         for seed in 0..10 {
             let scenario = swarm.scenario(seed);
             assert_eq!(simulator.run(&scenario, seed), simulator.run(&scenario, seed));

@@ -5,7 +5,7 @@ use seaworthy_sim::Sweep;
 
 #[test]
 fn random_scenarios_hold_on_ordered_links() {
-    Sweep::<OmniPaxos>::swarm().seeds(0..100).assert_holds();
+    Sweep::<OmniPaxos>::generator("swarm").seeds(0..100).assert_holds();
 }
 
 #[test]

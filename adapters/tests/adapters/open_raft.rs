@@ -2,13 +2,13 @@
 
 use seaworthy_adapters::OpenRaft;
 use seaworthy_adapters::open_raft::Runtime;
+use seaworthy_sim::internal::sweep::Source;
 use seaworthy_sim::prelude::*;
-use seaworthy_sim::sweep::Source;
 
 #[test]
 fn random_scenarios_hold() {
-    Sweep::<OpenRaft>::swarm().seeds(0..25).assert_holds();
-    Sweep::<OpenRaft>::message_orders().seeds(0..200).assert_holds();
+    Sweep::<OpenRaft>::generator("swarm").seeds(0..25).assert_holds();
+    Sweep::<OpenRaft>::generator("message-orders").seeds(0..200).assert_holds();
 }
 
 #[test]
@@ -36,7 +36,7 @@ fn a_restored_leader_breaks_logs_and_reads() {
 #[test]
 fn a_run_is_a_function_of_scenario_and_seed() {
     let simulator = System::<OpenRaft>::new().simulator();
-    let swarm = Source::SWARM.for_system(simulator.system());
+    let swarm = Source::find("swarm", simulator.system()).unwrap();
     for seed in 25..32 {
         let scenario = swarm.scenario(seed);
         assert_eq!(simulator.run(&scenario, seed), simulator.run(&scenario, seed));

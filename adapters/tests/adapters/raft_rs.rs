@@ -5,8 +5,8 @@ use seaworthy_sim::Sweep;
 
 #[test]
 fn random_scenarios_hold() {
-    Sweep::<RaftRs07>::swarm().seeds(0..150).assert_holds();
-    Sweep::<RaftRs07>::message_orders().seeds(0..500).assert_holds();
+    Sweep::<RaftRs07>::generator("swarm").seeds(0..150).assert_holds();
+    Sweep::<RaftRs07>::generator("message-orders").seeds(0..500).assert_holds();
 }
 
 #[test]
@@ -52,8 +52,8 @@ fn known_defects_are_found() {
 
 #[test]
 fn random_and_bundled_scenarios_hold_on_version_0_4() {
-    Sweep::<RaftRs04>::swarm().seeds(0..60).assert_holds();
-    Sweep::<RaftRs04>::message_orders().seeds(0..200).assert_holds();
+    Sweep::<RaftRs04>::generator("swarm").seeds(0..60).assert_holds();
+    Sweep::<RaftRs04>::generator("message-orders").seeds(0..200).assert_holds();
     Sweep::<RaftRs04>::all_bundled().seeds(0..1).assert_holds();
 }
 
@@ -69,7 +69,7 @@ fn no_operator_shuts_down_a_server_that_another_one_adds_again() {
                 {{"at": "500ms", "do": {{"change_membership": {{"remove": [2]}}}}}},
                 {{"at": "{millis}ms", "do": {{"change_membership": {{"add": [2], "node": 1}}}}}}]}}"#
         );
-        let scenario = seaworthy_sim::scenario::parse("again.json", &text).unwrap();
+        let scenario = seaworthy_sim::internal::built_in::parse("again.json", &text).unwrap();
         Sweep::<RaftRs07>::scenario(scenario).seeds(0..2).assert_holds();
     }
 }

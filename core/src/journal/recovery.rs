@@ -8,7 +8,7 @@ use super::record_body::{RecordKind, first_appended, replay};
 use super::segment::{HEADER_SIZE, Header, Segment, start};
 use super::{Identity, JournalConfig, ReadableFile, RecoveryError};
 use crate::durable_state::DurableState;
-use crate::injected_bug::{Bug, Bugs, NamedBug, NoBugs};
+use crate::injected_bug::{Bug, Bugs, NoBugs};
 use crate::log::Log;
 use crate::snapshot::Snapshot;
 use crate::types::{EntryId, LogIndex};
@@ -127,7 +127,7 @@ fn find_data(
         return Err(RecoveryError::Shortened { file, length });
     }
     snapshot.data = snapshot.data.read_from(content.open_state().ok_or(RecoveryError::NotRead { file })?);
-    if NamedBug::SnapshotWithoutChecksum.is_in(bugs) {
+    if bugs.has(Bug::SnapshotWithoutChecksum) {
         return Ok(());
     }
     if length != snapshot.data.size() || !snapshot.data.is_intact().ok_or(RecoveryError::NotRead { file })? {

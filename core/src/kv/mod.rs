@@ -19,7 +19,3 @@ pub use command::{Command, KEYS_MAX, NAME_MAX, Part, TooLong, VALUE_MAX};
 pub use command_syntax::{ParseError, SYNOPSES, Synopsis};
 pub use quoted_words::QuoteError;
 pub use store::{ANSWER_MAX, ELEMENT_SIZE, Store, Value};
-
-// Names of the release 6d33db6, see `old_names`.
-#[doc(hidden)]
-pub use {crate::encoding::DecodeError, crate::encoding::Problem, answer::ValueType as Kind};

@@ -5,7 +5,7 @@ use super::{Effects, Input, Raft, Reply};
 use crate::application::Application;
 use crate::config::{Config, StartError};
 use crate::durable_state::DurableState;
-use crate::injected_bug::{Bug, Bugs, InjectedBugs, NamedBug};
+use crate::injected_bug::{Bug, Bugs, InjectedBugs};
 use crate::input::ReadMode;
 use crate::kv::{Command, Store};
 use crate::node::Node;
@@ -33,13 +33,13 @@ impl<A: Application, B: Bugs> Raft<A, B> {
     pub(super) fn step_with_bugs(&mut self, now: Instant, mut input: Input<A>, effects: &mut Effects<A>) {
         let bugs = self.bugs;
         if let Input::Request { token, request, mode } = &mut input {
-            if NamedBug::DeposedLeaderEndsSession.is_in(bugs) && self.lacks_session_of_write(request) {
+            if bugs.has(Bug::DeposedLeaderEndsSession) && self.lacks_session_of_write(request) {
                 return effects.replies.push(Reply { token: *token, result: Ok(Outcome::UnknownSession) });
             }
             self.distort_request(*token, request, mode, effects);
         }
         // Only a leader looks at the cache.
-        let keeps_cache = NamedBug::RetryCacheOutlivesLeader.is_in(bugs);
+        let keeps_cache = bugs.has(Bug::RetryCacheOutlivesLeader);
         let hidden =
             (keeps_cache && self.node.role() != Role::Leader).then(|| take(&mut self.pending_requests));
         self.react(now, input, effects);

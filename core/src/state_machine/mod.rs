@@ -233,8 +233,3 @@ impl<A: Application> StateMachine<A> {
         self.application_hash.wrapping_add(self.sessions.hash())
     }
 }
-
-// Names of the release 6d33db6, see `old_names`.
-#[doc(hidden)]
-#[deprecated = "use `kv::state_machine::ApplyResult`"]
-pub type Applied<R> = ApplyResult<R>;

@@ -23,7 +23,8 @@ impl Application for BankWithHashMap {
 
 #[test]
 fn the_order_of_a_hash_map_in_an_answer() {
-    let found = Sweep::<Raft<BankWithHashMap>>::swarm().assert_violates(Property::DeterministicApplication);
+    let found = Sweep::<Raft<BankWithHashMap>>::generator("swarm")
+        .assert_violates(Property::DeterministicApplication);
     assert!(
         found.detail.contains("only the order differs, as it does when iterating over a HashMap"),
         "{found}"
@@ -49,7 +50,8 @@ impl Application for QueueWithClock {
 
 #[test]
 fn a_clock_that_apply_reads() {
-    let found = Sweep::<Raft<QueueWithClock>>::swarm().assert_violates(Property::DeterministicApplication);
+    let found =
+        Sweep::<Raft<QueueWithClock>>::generator("swarm").assert_violates(Property::DeterministicApplication);
     assert!(found.detail.starts_with("Lease") && found.detail.contains("reads a clock"), "{found}");
 }
 
@@ -75,7 +77,7 @@ impl Application for LocksWithSkippedField {
 
 #[test]
 fn a_field_that_is_missing_in_the_snapshot() {
-    let sweep = Sweep::<Raft<LocksWithSkippedField>>::swarm;
+    let sweep = || Sweep::<Raft<LocksWithSkippedField>>::generator("swarm");
     let found = sweep().assert_violates(Property::CompleteEncoding);
     assert!(found.detail.contains("a field is missing from the snapshot"), "{found}");
     sweep().seeds(0..100).without(Property::CompleteEncoding).assert_violates(Property::ReplicasAgree);

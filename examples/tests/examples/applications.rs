@@ -1,24 +1,24 @@
 //! The three applications under all faults.
 
 use seaworthy_examples::{bank, lock, queue};
+use seaworthy_sim::internal::sweep::Source;
 use seaworthy_sim::prelude::*;
-use seaworthy_sim::sweep::Source;
 
 #[test]
 fn no_money_is_lost() {
-    Sweep::swarm().system(bank::system()).seeds(0..40).assert_holds();
-    Sweep::message_orders().system(bank::system()).seeds(0..200).assert_holds();
+    Sweep::generator("swarm").system(bank::system()).seeds(0..40).assert_holds();
+    Sweep::generator("message-orders").system(bank::system()).seeds(0..200).assert_holds();
     Sweep::file("scenarios/deposit-survives-a-crash.json").system(bank::system()).assert_holds();
 }
 
 #[test]
 fn no_job_is_finished_twice() {
-    Sweep::swarm().system(queue::system()).seeds(0..40).assert_holds();
+    Sweep::generator("swarm").system(queue::system()).seeds(0..40).assert_holds();
 }
 
 #[test]
 fn locks_answer_like_their_model() {
-    Sweep::swarm().system(lock::system()).seeds(0..40).assert_holds();
+    Sweep::generator("swarm").system(lock::system()).seeds(0..40).assert_holds();
 }
 
 #[test]
@@ -38,13 +38,15 @@ fn a_model_that_disagrees_is_noticed() {
         }
     }
 
-    Sweep::swarm().system(lock::system().model(NeverLocked)).assert_violates(Property::Linearizability);
+    Sweep::generator("swarm")
+        .system(lock::system().model(NeverLocked))
+        .assert_violates(Property::Linearizability);
 }
 
 #[test]
 fn stale_reads_of_a_broken_raft_are_found_for_any_application() {
     let simulator = bank::system().simulator();
-    let swarm = Source::SWARM.for_system(simulator.system());
+    let swarm = Source::find("swarm", simulator.system()).unwrap();
     for bug in ["follower_reads_locally", "read_unconfirmed"] {
         let found = (0..300).any(|seed| {
             let mut scenario = swarm.scenario(seed).into_owned();

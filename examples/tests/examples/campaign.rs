@@ -1,8 +1,9 @@
 //! The action `campaign` works for a protocol that ignores that input, however its timer works.
 
 use seaworthy_sim::fault::FaultKind;
+use seaworthy_sim::internal::built_in::parse;
 use seaworthy_sim::prelude::*;
-use seaworthy_sim::scenario::{Scenario, parse};
+use seaworthy_sim::scenario::Scenario;
 use std::time::Duration;
 
 const TICK: Duration = Duration::from_millis(10);

@@ -1,6 +1,6 @@
 //! The programs of the examples, as a user runs them.
 
-use seaworthy_sim::sweep::catch_panic;
+use seaworthy_sim::internal::catch_panic;
 use std::fs;
 use std::path::Path;
 use std::process::Command;

@@ -131,7 +131,7 @@ fn main() -> std::process::ExitCode {
 
 #[test]
 fn the_counter_converges() {
-    Sweep::<Counter>::swarm().seeds(0..10).assert_holds();
+    Sweep::<Counter>::generator("swarm").seeds(0..10).assert_holds();
 }
 
 #[expect(dead_code, reason = "it only has to compile")]
@@ -167,7 +167,7 @@ fn values_that_were_expected_to_be_equal_are_shown() {
         { "at": "0s", "do": { "isolate": 2 } },
         { "at": "10ms", "do": { "invoke": { "client": 1, "command": "Increment", "node": 2 } } }] }"#;
     let simulator = System::<Counter>::new().simulator();
-    let missed = simulator.run(&simulator.system().parse("a.json", text).unwrap().0, 0).missed.unwrap();
+    let missed = simulator.run(&simulator.system().parse("a.json", text).unwrap().0, 0).missed.unwrap().text;
     assert!(missed.contains("expected equal values: n1 has the value"), "{missed}");
 }
 

@@ -33,7 +33,7 @@ fn a_property_of_the_end_is_checked_only_there() {
 
 #[test]
 fn members_converge_but_spares_do_not() {
-    let sweep = || Sweep::<Raft<Bank>>::swarm().seeds(0..30);
+    let sweep = || Sweep::<Raft<Bank>>::generator("swarm").seeds(0..30);
     sweep()
         .at_end("equal", |cluster| {
             cluster.members().is_sorted_by(|one, next| one.application() == next.application())
@@ -61,7 +61,7 @@ fn a_failing_test_leaves_a_regression_test_and_a_page() {
         bank::system()
             .always(NAME, |cluster| cluster.nodes().all(|node| node.application().accounts.len() < 2))
     };
-    let failure = std::panic::catch_unwind(|| Sweep::swarm().system(system()).assert_holds());
+    let failure = std::panic::catch_unwind(|| Sweep::generator("swarm").system(system()).assert_holds());
     let message: Box<String> = failure.unwrap_err().downcast().unwrap();
     assert!(message.starts_with(&format!("VIOLATION {NAME:?} at ")), "{message}");
 
@@ -88,5 +88,5 @@ fn an_expected_violation_that_does_not_happen_is_named() {
     let mut scenario = Scenario::named("fixed", "The bug is still there.");
     scenario.expect.push(Expectation { at: None, that: Predicate::Violated(Property::custom("mine")) });
     let report = bank::system().always("mine", |_| true).simulator().run(&scenario, 0);
-    assert_eq!(report.missed.unwrap(), "expected \"mine\" to be violated; nothing is");
+    assert_eq!(report.missed.unwrap().text, "expected \"mine\" to be violated; nothing is");
 }

@@ -75,6 +75,7 @@ fn a_second_leader_of_a_term_is_a_violation_even_after_the_first_has_crashed() {
     assert_eq!(result["violation"]["property"], "election_safety", "{result}");
     let detail = "n2@1 became leader, but n1 was elected leader of term 1 at an earlier step [election_safety.one_leader]";
     assert_eq!(result["violation"]["detail"], detail);
+    assert_eq!(result["violation"]["rule"], "election_safety.one_leader");
     let result = run::<true>(System::new(), &["shows_no_terms"], &rivals());
     assert!(
         result["violation"]["detail"].as_str().unwrap().contains("shows no term is in term 0"),

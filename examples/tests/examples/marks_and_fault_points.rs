@@ -1,13 +1,13 @@
 //! Marks, fault points and the warnings about scenarios, with a system of a user.
 
 use seaworthy_examples::batching::Batching;
+use seaworthy_sim::internal::shrink::{self, shrink};
+use seaworthy_sim::internal::sweep::Source;
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::report::{RunReport, Verdict};
 use seaworthy_sim::run::Simulator;
 use seaworthy_sim::scenario::Scenario;
 use seaworthy_sim::scenario::model::FaultPointRule;
-use seaworthy_sim::shrink::{self, shrink};
-use seaworthy_sim::sweep::Source;
 use std::num::NonZeroUsize;
 
 fn simulator() -> Simulator {
@@ -94,7 +94,7 @@ fn a_shrunk_scenario_names_the_one_firing_that_matters() {
 #[test]
 fn a_written_scenario_decides_when_a_point_fires() {
     let off = two_writes(r#""expect": { "marked": "batch_cut" }"#);
-    assert_eq!(off.missed.as_deref(), Some("expected the mark `batch_cut`; no node has reached it"));
+    assert_eq!(off.missed.unwrap().text, "expected the mark `batch_cut`; no node has reached it");
     assert_eq!(off.reached.fault_points_fired["short_batch"], 0);
     let on = two_writes(
         r#""fault_points": { "name": "short_batch" }, "expect": { "marked": "batch_cut" },
@@ -109,7 +109,8 @@ fn a_written_scenario_decides_when_a_point_fires() {
 
 #[test]
 fn a_misspelt_name_is_answered_with_the_nearest() {
-    let missed = |that: &str| two_writes(&format!(r#""expect": {that}"#)).missed.unwrap_or_default();
+    let missed =
+        |that: &str| two_writes(&format!(r#""expect": {that}"#)).missed.map(|it| it.text).unwrap_or_default();
     assert!(missed(r#"{ "marked": "batch_cat" }"#).ends_with("did you mean `batch_cut`?"));
     assert!(missed(r#"{ "delivered": { "other": "Apend" } }"#).ends_with("did you mean `Append`?"));
     assert_eq!(missed(r#"{ "delivered": { "other": "Append" } }"#), "");

@@ -63,7 +63,7 @@ fn a_write_survives_its_leader() {
 fn an_outline_ends_with_the_violated_rule_and_needs_one_scenario() {
     let outline = Sweep::<Raft>::json(scenario(&[])).inject("vote_not_persisted").outline(0);
     assert!(outline.ends_with("\nviolation of persist_before_send.vote"), "{outline}");
-    let panic = seaworthy_sim::sweep::catch_panic(|| Sweep::<Raft>::random().outline(0)).unwrap_err();
+    let panic = seaworthy_sim::internal::catch_panic(|| Sweep::<Raft>::random().outline(0)).unwrap_err();
     assert!(panic.to_string().contains("needs one scenario or generator"), "{panic}");
 }
 
@@ -75,7 +75,7 @@ fn only_the_first_failure_of_a_property_is_shrunk_and_the_last_one_is_saved() {
             cluster.now().since_start().0 < 1_000_000 || cluster.nodes().count() == 3
         });
         let sweep = Sweep::json(scenario(&outages)).system(system).seeds(0..1);
-        seaworthy_sim::sweep::catch_panic(|| sweep.assert_holds()).map_err(|panic| {
+        seaworthy_sim::internal::catch_panic(|| sweep.assert_holds()).map_err(|panic| {
             messages.lock().unwrap().push(panic.to_string());
             TestCaseError::fail("")
         })
@@ -97,11 +97,4 @@ fn only_the_first_failure_of_a_property_is_shrunk_and_the_last_one_is_saved() {
     // A smaller input may give the run of the first failure, which has a trace.
     let is_kept = |path: &PathBuf| *path == folder(last) || path.join("trace.jsonl.zst").exists();
     assert!(between.iter().map(folder).all(|path| !path.exists() || is_kept(&path)));
-}
-
-#[test]
-fn a_scenario_with_a_bug_of_another_system_names_the_way_to_read_it() {
-    let text = r#"{ "name": "a", "claim": "b", "injected": ["my_own_bug"] }"#;
-    let error = seaworthy_sim::scenario::parse("a.json", text).unwrap_err().to_string();
-    assert!(error.contains("for your own system, use `Sweep::json(text)`"), "{error}");
 }

@@ -1,8 +1,4 @@
-//! What the examples of a release stored, in `tests/released`, opens whole, and scripts for them keep working.
-
-#[cfg(unix)]
-#[path = "../../../tests/script_interface.rs"]
-mod script_interface;
+//! What the examples of a release stored, in `tests/released`, opens whole.
 
 use crate::command_line::run;
 use seaworthy_examples::bank::Bank;
@@ -39,12 +35,4 @@ fn a_backup_of_the_bank_is_restored() {
 fn the_scenarios_and_the_failure_of_the_gossip_set_give_their_verdicts() {
     let (_, text) = run_stored_commands("681aaf6e/own-gossip_set.tar.gz", env!("CARGO_BIN_EXE_gossip_set"));
     assert!(text.contains("VIOLATION no_lost_updates") && text.contains("same violation"), "{text}");
-}
-
-#[cfg(unix)]
-#[test]
-fn flags_json_keys_and_runs_per_seed_are_those_of_the_release() {
-    let folders = ["tests/released/681aaf6e/scripts", "tests/released/373902bf/scripts"];
-    script_interface::assert_kept(&folders, env!("CARGO_BIN_EXE_bank"), &[]);
-    script_interface::assert_kept(&["tests/released/d74d3336/scripts"], env!("CARGO_BIN_EXE_bank"), &[]);
 }

@@ -2,10 +2,11 @@
 
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{EntryId, LogIndex};
+use seaworthy_sim::internal::built_in::parse;
 use seaworthy_sim::observation::{EntryFact, HardStateFact, LogFacts, SnapshotFact};
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::replica::{InitialState, WriteFacts};
-use seaworthy_sim::scenario::{Scenario, parse};
+use seaworthy_sim::scenario::Scenario;
 
 /// The only voter of its cluster. It reports no usage.
 struct ShortLeadership {
@@ -112,9 +113,11 @@ fn a_property_of_raft_can_be_switched_off() {
 /// Consequences of the bug may still be found, and the core may panic on them, but the checkers must not.
 #[test]
 fn the_checkers_go_on_after_a_violation_that_is_switched_off() {
-    for bundled in seaworthy_sim::scenario::bundled().iter().filter(|bundled| bundled.topic() == "injected") {
+    for bundled in
+        seaworthy_sim::internal::scenarios::bundled().iter().filter(|bundled| bundled.topic() == "injected")
+    {
         let scenario = parse(bundled.path, bundled.text).unwrap();
-        let Some(first) = seaworthy_sim::run::run(&scenario, 0).violated() else { continue };
+        let Some(first) = seaworthy_sim::internal::built_in::run(&scenario, 0).violated() else { continue };
         if let Some(next) = System::<Raft>::new().without(first).simulator().run(&scenario, 0).violation {
             assert!(next.property != first && !next.detail.contains("sim/src"), "{}: {next}", bundled.path);
         }

@@ -1,9 +1,10 @@
 //! The checkers and guarantees for any replica, each proven by a bug of a server without replication.
 
 use seaworthy_examples::bank::{Bank, Order};
+use seaworthy_sim::internal::built_in::parse;
+use seaworthy_sim::internal::shrink::{Options, shrink};
 use seaworthy_sim::prelude::*;
-use seaworthy_sim::scenario::{Scenario, parse};
-use seaworthy_sim::shrink::{Options, shrink};
+use seaworthy_sim::scenario::Scenario;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -155,7 +156,7 @@ fn without_any_code_a_report_shows_where_a_node_wrote_and_says_how_to_see_more()
     let (simulator, scenario) = (System::<Server<true>>::new().simulator(), crashes(Some("answers_early")));
     let seed = (0..100).find(|seed| simulator.run(&scenario, *seed).violation.is_some()).unwrap();
     let (report, recording) = simulator.run_recorded(&scenario, seed);
-    let text = seaworthy_sim::explanation::explain(&report, &recording).join("\n");
+    let text = seaworthy_sim::internal::output::explain(&report, &recording).join("\n");
     assert!(text.contains("writes a record") && text.contains("DebugForms::ALL"), "{text}");
 }
 
@@ -178,7 +179,10 @@ fn descriptions_stay_text_and_do_not_change_a_run() {
         assert!(recording.trace.iter().any(|line| line.text.contains(part)), "{part}");
     }
     assert!(recording.trace.iter().all(|line| !line.text.contains(char::is_control)));
-    assert_eq!(seaworthy_sim::viewer::page(&scenario, &report, &recording).matches("</script>").count(), 2);
+    assert_eq!(
+        seaworthy_sim::internal::output::page(&scenario, &report, &recording).matches("</script>").count(),
+        2
+    );
 }
 
 #[test]
@@ -189,7 +193,7 @@ fn a_regression_test_is_named_after_its_faults() {
         parse("a.json", &format!(r#"{{ "name": "a", "claim": "b", "rules": [{rule}] }}"#)).unwrap();
     let jobs = std::num::NonZeroUsize::MIN;
     let options = Options { simulator: &simulator, jobs, candidates: 20, stop: &|| false, progress: &|_| {} };
-    let kept = shrink(&scenario, 0, &options).unwrap().regression(&simulator);
+    let kept = shrink(&scenario, 0, &options).unwrap().regression(&simulator, &|| false);
     assert_eq!(kept.name, "no-panic-after-duplicate-tick");
 }
 
@@ -259,9 +263,9 @@ impl<const OVER_TCP: bool> Replica for Clock<OVER_TCP> {
 
 #[test]
 fn random_scenarios_keep_to_what_a_system_assumes_of_its_links() {
-    Sweep::<Clock<true>>::swarm().seeds(0..100).assert_holds();
-    Sweep::<Clock<true>>::message_orders().seeds(0..200).assert_holds();
-    Sweep::<Clock<false>>::swarm().assert_violates(Property::NoPanic);
+    Sweep::<Clock<true>>::generator("swarm").seeds(0..100).assert_holds();
+    Sweep::<Clock<true>>::generator("message-orders").seeds(0..200).assert_holds();
+    Sweep::<Clock<false>>::generator("swarm").assert_violates(Property::NoPanic);
 }
 
 #[test]

@@ -91,12 +91,12 @@ fn a_server_without_sessions_is_linearizable_only_if_requests_are_sent_at_most_o
     with_lost_answers()
         .always("the proxy is no member", |cluster| cluster.members().count() == 2)
         .assert_holds();
-    Sweep::<Node>::swarm().seeds(0..5).assert_holds();
+    Sweep::<Node>::generator("swarm").seeds(0..5).assert_holds();
     // The proxy has no state, but it runs. Nothing that it has written is left when it restarts.
     let fields = r#""duration": "1s", "workload": { "clients": 1 }, "expect": { "at": "1s", "that": { "leads": 1 } },
         "timeline": [{ "at": "500ms", "do": { "crash": "proxy" } }, { "at": "600ms", "do": { "restart": "proxy" } }]"#;
     let (report, recording) = System::<Node>::new().simulator().run_recorded(&read(fields).unwrap(), 0);
-    assert!(!report.missed.unwrap_or_default().contains("n1 is down"));
+    assert!(!report.missed.map(|it| it.text).unwrap_or_default().contains("n1 is down"));
     let boots = Vec::from_iter(recording.trace.iter().filter(|line| line.text.starts_with("n1 booted")));
     assert_eq!((boots.len(), &boots[1].text), (2, &boots[0].text));
     *REQUESTS.lock().unwrap() = Requests::Retried;

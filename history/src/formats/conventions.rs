@@ -40,8 +40,6 @@ pub(crate) struct Observed {
     pub(crate) has_digit_texts: bool,
     /// Whether a key or a value in a table had spaces around it.
     pub(crate) has_spaces: bool,
-    /// Whether some byte was not UTF-8.
-    pub(crate) has_latin_1: bool,
     /// The time of the last event that had one.
     pub(crate) last_time: Option<u64>,
     /// The earliest and the latest time.

@@ -1,9 +1,9 @@
 //! The part of a file that is in memory.
 
-use super::encoding::{Decoder, with_latin_1};
-use super::mistake::{FormatError, Mistake};
+use super::encoding::Decoder;
+use super::mistake::{FormatError, Mistake, ReadError};
 use memchr::{memchr, memchr_iter, memrchr};
-use std::io::{self, Read};
+use std::io::Read;
 
 /// The number of bytes that are read first. The format and the model are recognised from them.
 const FIRST_CHUNK: usize = 1 << 20;
@@ -20,17 +20,20 @@ const MARGIN: usize = 200;
 
 /// Reads a file in chunks, and knows the place of the next event.
 pub(super) struct Input<R> {
-    reader: Decoder<R>,
+    reader: R,
+    decoder: Decoder,
     /// - `..start`: bytes that have been used, kept to show the line of a mistake
     /// - `start..`: the next bytes
     buffer: String,
     start: usize,
-    /// The bytes after the buffer that were read: the start of a character.
+    /// The bytes that were read last. They are only kept for their allocation.
     raw: Vec<u8>,
     /// Whether the file ends with the buffer.
     pub(super) is_complete: bool,
-    /// Whether some byte was not UTF-8.
-    pub(super) has_latin_1: bool,
+    /// Whether the file ends within a character. Then its last event is not complete, even if it looks so.
+    ends_within_character: bool,
+    /// Whether carriage returns stand for line feeds, as in the tables that Excel for Mac writes.
+    ends_lines_with_return: bool,
     /// The number of lines before the buffer.
     lines: u64,
     /// The number of bytes before the buffer on its first line.
@@ -39,15 +42,16 @@ pub(super) struct Input<R> {
 
 impl<R: Read> Input<R> {
     /// Reads the first chunk.
-    pub(super) fn new(reader: R) -> io::Result<Self> {
-        let (reader, buffer, raw) = (Decoder::new(reader)?, String::new(), Vec::new());
+    pub(super) fn new(reader: R) -> Result<Self, ReadError> {
         let mut input = Self {
             reader,
-            buffer,
+            decoder: Decoder::new(),
+            buffer: String::new(),
             start: 0,
-            raw,
+            raw: Vec::new(),
             is_complete: false,
-            has_latin_1: false,
+            ends_within_character: false,
+            ends_lines_with_return: false,
             lines: 0,
             column: 0,
         };
@@ -82,8 +86,9 @@ impl<R: Read> Input<R> {
     }
 
     /// Reads more bytes. The event that starts with the next bytes is not complete.
-    pub(super) fn fill(&mut self) -> io::Result<()> {
-        let chunk = if self.buffer.is_empty() { FIRST_CHUNK } else { CHUNK };
+    pub(super) fn fill(&mut self) -> Result<(), ReadError> {
+        let is_first = self.buffer.is_empty();
+        let chunk = if is_first { FIRST_CHUNK } else { CHUNK };
         let kept = self.buffer.floor_char_boundary(self.start.saturating_sub(MARGIN));
         let dropped = &self.buffer.as_bytes()[..kept];
         self.lines += memchr_iter(b'\n', dropped).count() as u64;
@@ -96,32 +101,25 @@ impl<R: Read> Input<R> {
         // An event that is longer than a chunk is read again and again: twice as many bytes keep that linear.
         let pending = self.rest().len();
         let wanted = chunk.max(pending).min((EVENT_MAX + 1).saturating_sub(pending));
-        let mut raw = std::mem::take(&mut self.buffer).into_bytes();
-        let known = raw.len();
-        raw.append(&mut self.raw);
-        raw.reserve(wanted);
-        let result = self.reader.by_ref().take(wanted as u64).read_to_end(&mut raw);
-        let is_last = result.as_ref().is_ok_and(|length| *length < wanted);
-        self.raw = raw.split_off(raw.len() - unfinished_character(&raw[known..]));
-        self.buffer = String::from_utf8(raw).unwrap_or_else(|error| {
-            self.has_latin_1 = true;
-            with_latin_1(error.as_bytes())
-        });
-        if is_last && self.has_latin_1 {
-            self.buffer.push_str(&with_latin_1(&std::mem::take(&mut self.raw)));
+        self.raw.clear();
+        self.raw.reserve(wanted);
+        self.is_complete = self.reader.by_ref().take(wanted as u64).read_to_end(&mut self.raw)? < wanted;
+        self.decoder.decode(&self.raw, false, (&mut self.buffer, self.lines))?;
+        if self.is_complete {
+            self.ends_within_character = self.decoder.decode(&[], true, (&mut String::new(), 0)).is_err();
         }
-        self.is_complete = is_last;
-        result.map(drop)
-    }
-
-    /// Whether the file ends within a character. Then its last event is not complete, even if it looks so.
-    fn ends_within_character(&self) -> bool {
-        self.is_complete && !self.raw.is_empty()
+        if is_first {
+            self.ends_lines_with_return = ends_lines_with_return(&self.buffer);
+        }
+        if self.ends_lines_with_return {
+            self.buffer = self.buffer.replace('\r', "\n");
+        }
+        Ok(())
     }
 
     /// The text for a reader, and whether its last event ends with it.
     pub(super) fn chunk(&self) -> (&str, bool) {
-        (self.text(), self.is_complete && !self.ends_within_character())
+        (self.text(), self.is_complete && !self.ends_within_character)
     }
 
     /// Whether the event that starts with the next bytes is too long to read on.
@@ -156,13 +154,10 @@ impl<R: Read> Input<R> {
     }
 }
 
-/// The number of bytes at the end of a text that are the start of a character of UTF-8.
-fn unfinished_character(bytes: &[u8]) -> usize {
-    let is_unfinished = |length: &usize| {
-        let error = str::from_utf8(&bytes[bytes.len() - length..]).err();
-        error.is_some_and(|error| error.valid_up_to() == 0 && error.error_len().is_none())
-    };
-    (1..=bytes.len().min(3)).find(is_unfinished).unwrap_or(0)
+/// A few line feeds may still appear in the cells of such a table.
+fn ends_lines_with_return(text: &str) -> bool {
+    let count = |byte| memchr_iter(byte, text.as_bytes()).count();
+    2 * count(b'\n') < count(b'\r') && !text.contains("\r\n")
 }
 
 /// The length of the value or word at the start of a line.

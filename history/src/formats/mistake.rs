@@ -1,5 +1,6 @@
 //! Errors in files, with their place.
 
+use super::EncodingError;
 use crate::InvalidHistory;
 use std::io;
 
@@ -54,6 +55,9 @@ pub enum ReadError {
     /// The file cannot be read.
     #[error(transparent)]
     Io(#[from] io::Error),
+    /// The file is not UTF-8 or UTF-16.
+    #[error(transparent)]
+    Encoding(#[from] EncodingError),
     /// The first lines don't match any known format.
     #[error("this is not a history in a known format")]
     UnknownFormat,

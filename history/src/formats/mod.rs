@@ -20,6 +20,7 @@ mod unit;
 mod role;
 mod names;
 mod time;
+mod duration;
 mod find_byte;
 mod notation;
 mod jepsen_signs;
@@ -42,7 +43,9 @@ mod operations_from_events;
 mod workload_commands;
 
 pub(crate) use conventions::{Conventions, Doubt, Observed};
-pub use encoding::decode_text;
+#[doc(hidden)]
+pub use duration::parse_duration;
+pub use encoding::{EncodingError, decode_text};
 pub use event::{Event, EventKind, Function, Places, Process};
 pub use mistake::{FormatError, Mistake, ReadError};
 pub use model_commands::Recorded;
@@ -55,6 +58,8 @@ pub(crate) use origins::Origins;
 pub use parsed_value::Data;
 pub use quotation::{Place, Quotation};
 pub use role::Role;
+#[doc(hidden)]
+pub use time::nanoseconds_since_1970;
 pub use unit::Unit;
 pub(crate) use value_words::ValueUse;
 pub use words::ValueMeaning;
@@ -196,9 +201,8 @@ impl<R: Read> Events<R> {
         let mut observed = self.conventions.observed.clone();
         observed.names = self.sources[0].reader.records.names.clone();
         observed.states_result_of_reads = true;
-        for Source { input, reader: Reader { syntax, records, .. }, .. } in &self.sources {
+        for Source { reader: Reader { syntax, records, .. }, .. } in &self.sources {
             observed.has_spaces |= matches!(syntax, Syntax::Table(table) if table.has_spaces);
-            observed.has_latin_1 |= input.has_latin_1;
             observed.names.absorb(&records.names);
             observed.states_result_of_reads &= records.states_result_of_reads();
             if self.conventions.writes_nil && observed.written_nil_cell.is_none() {

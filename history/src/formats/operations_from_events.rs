@@ -6,8 +6,7 @@ use super::origins::Origins;
 use super::parsed_value::Data;
 use super::same_time::order_by_lines;
 use super::{EventSource, Events, Recorded};
-use crate::models::KeyedCommand;
-use crate::{Operation, Outcome, Recorder, Value};
+use crate::{Operation, Outcome, Recorder};
 use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
 use std::io::Read;
@@ -58,22 +57,6 @@ impl<C, A> History<C, A> {
     /// The line and the client of an operation, under the same condition.
     pub(crate) fn operation_name(&self, operation: usize) -> String {
         self.origins.as_ref().expect("they were kept").operation_name(operation)
-    }
-}
-
-impl<C, A> History<KeyedCommand<C>, A> {
-    /// Removes the keys from the commands if they are all nil. Otherwise, returns the history unchanged as the error.
-    pub fn without_keys(self) -> Result<History<C, A>, Self> {
-        if self.operations.iter().any(|operation| operation.command.key != Value::Nil) {
-            return Err(self);
-        }
-        let without_key = |operation: Operation<KeyedCommand<C>, A>| {
-            let Operation { process, command, outcome, call, end, position } = operation;
-            Operation { process, command: command.command, outcome, call, end, position }
-        };
-        let operations = self.operations.into_iter().map(without_key).collect();
-        let Self { abandoned, cut_off, names, origins, .. } = self;
-        Ok(History { operations, abandoned, cut_off, names, origins })
     }
 }
 

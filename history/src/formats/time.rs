@@ -2,6 +2,8 @@
 
 use super::mistake::Mistake;
 use super::parsed_value::Data;
+use super::unit::{Unit, billionths};
+use std::time::UNIX_EPOCH;
 
 /// The unit of the times in a file. They are whole numbers, or numbers with a fraction, such as seconds in Python. The
 /// first events of a file decide.
@@ -77,38 +79,27 @@ impl TimeUnit {
 }
 
 /// Reads a date with a time as in RFC 3339: `2030-01-02T03:04:05.678+01:00`. Without an offset it counts as UTC.
-pub(super) fn nanoseconds_since_1970(text: &str) -> Option<u64> {
-    fn numbers<const N: usize>(text: &str, separator: char) -> Option<[i64; N]> {
-        let number =
-            |part: &str| part.bytes().all(|byte| byte.is_ascii_digit()).then(|| part.parse::<u16>().ok())?;
-        text.split(separator)
-            .map(|part| number(part).map(i64::from))
-            .collect::<Option<Vec<_>>>()?
-            .try_into()
-            .ok()
+pub fn nanoseconds_since_1970(text: &str) -> Option<u64> {
+    // The library knows the calendar, but no offsets. It also loses digits of a fraction on Windows.
+    let (whole_seconds, rest) = text.split_at_checked("2030-01-02T03:04:05".len())?;
+    let date = humantime::parse_rfc3339_weak(&whole_seconds.to_ascii_uppercase()).ok()?;
+    let (fraction, zone) = rest.split_at(rest.find(['Z', 'z', '+', '-', ' ']).unwrap_or(rest.len()));
+    let fraction = if fraction.is_empty() { "" } else { fraction.strip_prefix(['.', ','])? };
+    let seconds =
+        date.duration_since(UNIX_EPOCH).ok()?.as_secs().checked_add_signed(-offset(zone.trim())?)?;
+    seconds.checked_mul(Unit::SECOND.nanoseconds)?.checked_add(billionths(fraction)?)
+}
+
+/// The seconds by which a zone such as `+01:30`, `-0500` or `Z` is ahead of UTC.
+fn offset(zone: &str) -> Option<i64> {
+    if matches!(zone, "" | "Z" | "z" | "UTC") {
+        return Some(0);
     }
-    let (date, time) = text.split_once(['T', 't', ' '])?;
-    let (time, zone) = time.split_at(time.find(['Z', 'z', '+', '-', ' ']).unwrap_or(time.len()));
-    let (time, fraction) = time.split_once(['.', ',']).unwrap_or((time, ""));
-    let ([year, month, day], [hour, minute, second]) = (numbers(date, '-')?, numbers(time, ':')?);
-    let offset = match zone.trim().replace(':', "").as_str() {
-        "" | "Z" | "z" | "UTC" => 0,
-        zone => {
-            let digits = zone.strip_prefix(['+', '-']).filter(|digits| matches!(digits.len(), 2 | 4))?;
-            let [digits] = numbers(&format!("{digits:0<4}"), ':')?;
-            (digits / 100 * 60 + digits % 100) * if zone.starts_with('-') { -60 } else { 60 }
-        }
-    };
-    let is_valid =
-        (1..=12).contains(&month) && (1..=31).contains(&day) && hour < 24 && minute < 60 && second <= 60;
-    if !is_valid || !fraction.bytes().all(|byte| byte.is_ascii_digit()) {
-        return None;
-    }
-    // In years that start in March, the leap day is the last one.
-    let (year, month) = if month < 3 { (year - 1, month + 9) } else { (year, month - 3) };
-    let days = 365 * year + year / 4 - year / 100 + year / 400 + (153 * month + 2) / 5 + day - 719_469;
-    let seconds = u64::try_from(86_400 * days + 3_600 * hour + 60 * minute + second - offset).ok()?;
-    seconds.checked_mul(1_000_000_000)?.checked_add(format!("{fraction:0<9.9}").parse().ok()?)
+    let (hours, minutes) = zone.strip_prefix(['+', '-'])?.split_at_checked(2)?;
+    let minutes = if minutes.is_empty() { "00" } else { minutes.trim_start_matches(':') };
+    let number = |digits: &str| digits.parse::<u8>().ok().filter(|_| digits.len() == 2).map(i64::from);
+    let seconds = 3_600 * number(hours)? + 60 * number(minutes)?;
+    Some(if zone.starts_with('-') { -seconds } else { seconds })
 }
 
 pub(super) fn not_a_time(at: u32) -> Mistake {
@@ -124,7 +115,19 @@ fn dates_count_from_1970() {
     assert_eq!(seconds("2000-02-29 23:59:59.25"), Some((951_868_799, 250_000_000)));
     assert_eq!(seconds("2030-01-02T04:34:05.1234567891+01:30"), Some((1_893_553_445, 123_456_789)));
     assert_eq!(seconds("2030-01-01t22:04:05-05"), Some((1_893_553_445, 0)));
-    for wrong in ["12:30:00", "01/02/2030 03:04:05", "2030-13-02T03:04:05Z", "2030-01-02T03:04:05 CET"] {
+    assert_eq!(seconds("2030-01-02T03:04:05.678Z"), Some((1_893_553_445, 678_000_000)));
+    assert_eq!(seconds("2030-01-02 04:04:05,678 +0100"), Some((1_893_553_445, 678_000_000)));
+    assert_eq!(seconds("2030-01-02 03:04:05 UTC"), Some((1_893_553_445, 0)));
+    for wrong in [
+        "12:30:00",
+        "01/02/2030 03:04:05",
+        "2030-13-02T03:04:05Z",
+        "2030-02-31T03:04:05Z",
+        "2030-01-02T03:04:05 CET",
+        "2030-01-02T03:04:051",
+        "2030-01-02T03:04:05.123456789x",
+        "2030-01-02T03:04:05+1",
+    ] {
         assert_eq!(seconds(wrong), None, "{wrong}");
     }
 }

@@ -73,14 +73,20 @@ impl Unit {
         }
         let (whole, fraction) = number.split_once(['.', ',']).unwrap_or((number, ""));
         let whole = whole.parse::<u64>().ok()?.checked_mul(self.nanoseconds)?;
-        let billionths = fraction.chars().chain(std::iter::repeat('0')).take(9);
-        let billionths =
-            billionths.map(|digit| digit.to_digit(10)).try_fold(0, |sum, digit| Some(10 * sum + digit?))?;
-        whole.checked_add((u128::from(billionths) * u128::from(self.nanoseconds) / 1_000_000_000) as u64)
+        let part = u128::from(billionths(fraction)?) * u128::from(self.nanoseconds) / 1_000_000_000;
+        whole.checked_add(part as u64)
     }
 }
 
-/// The nanoseconds of a text such as `12 ms`, or `1m0.5s` as Go writes it.
+/// The digits after a decimal point as billionths, rounded down.
+pub(super) fn billionths(fraction: &str) -> Option<u64> {
+    let digits = fraction.bytes().chain(std::iter::repeat(b'0')).take(9);
+    let is_number = fraction.bytes().all(|digit| digit.is_ascii_digit());
+    is_number.then(|| digits.fold(0, |sum, digit| 10 * sum + u64::from(digit - b'0')))
+}
+
+/// The nanoseconds of a text such as `12 ms`, or `1m0.5s` as Go writes it. Programs print times such as `0.30000000000000004s`,
+/// which [`parse_duration`](super::parse_duration) would refuse.
 pub(super) fn with_units(mut text: &str) -> Option<u64> {
     let mut sum = None;
     while !text.is_empty() {

@@ -7,7 +7,7 @@ use crate::formats::{
 use crate::{Budget, Model, OnlineChecker, OnlineViolation, OpenOperation, Operation, Outcome, Recorder};
 use std::io::Read;
 
-/// Like [`check_with`](super::check_with), but keeps only recent operations once there are more than `in_memory_max`. Then
+/// Checks a history while reading it, and keeps only recent operations once there are more than `in_memory_max`. Then
 /// the verdict can be [`ReportedVerdict::NeedsWholeHistory`].
 ///
 /// # Errors

@@ -23,9 +23,8 @@ pub use rules::Rules;
 pub use standard_model::{CheckOptions, StandardModel, Workload, check_events};
 pub use timeline::timeline;
 
-use crate::formats::{Events, FormatError, History, ReadError, Recorded, read_history};
+use crate::formats::{FormatError, History};
 use crate::{Budget, Explanation, FailedOrder, InvalidHistory, Model, Operation, Outcome, Verdict, check};
-use std::io::Read;
 
 /// The result for one history. It does not depend on the model.
 #[derive(Clone, Debug)]
@@ -50,7 +49,7 @@ pub enum ReportedVerdict {
     /// The budget ran out for this many keys, and no violation was found for the others.
     Undecided(usize),
     /// [`check_while_reading`] couldn't decide, because the file isn't in chronological order or its recent operations
-    /// weren't enough. [`check_with`] may succeed.
+    /// weren't enough. A check that keeps every operation in memory may succeed.
     NeedsWholeHistory,
 }
 
@@ -104,18 +103,6 @@ impl Counterexample {
     pub fn involved(&self) -> Vec<ShownOperation> {
         self.operations.iter().filter(|operation| operation.is_involved).cloned().collect()
     }
-}
-
-/// Reads a history and checks it.
-///
-/// # Errors
-/// If the file cannot be read, or an event is wrong.
-pub fn check_with<M: Recorded, R: Read>(
-    model: &M,
-    events: &mut Events<R>,
-    budget: Budget,
-) -> Result<Report, ReadError> {
-    Ok(report(model, &read_history::<M, R>(events)?, budget, Detail::Counterexample)?)
 }
 
 /// What is found out about a violation.

@@ -101,9 +101,11 @@ fn posix_word(text: &str) -> String {
     if !text.is_empty() && text.chars().all(is_plain) {
         return text.to_owned();
     }
-    let quoted = format!("'{}'", text.replace('\'', r"'\''"));
-    if !text.contains(is_unprintable) && safe_text(&quoted) == quoted {
-        return quoted;
+    if let Ok(quoted) = shlex::try_quote(text)
+        && !text.contains(is_unprintable)
+        && safe_text(&quoted) == quoted
+    {
+        return quoted.into_owned();
     }
     // Not every shell has `$'…'`. The output of a command loses the line breaks at its end.
     let (start, line_breaks) = text.split_at(text.trim_end_matches('\n').len());

@@ -179,12 +179,10 @@ fn the_way_a_file_is_saved_does_not_change_its_verdict() {
             let utf_16 =
                 |text: &str, bytes: fn(u16) -> [u8; 2]| text.encode_utf16().flat_map(bytes).collect();
             let marked = format!("\u{feff}{text}");
-            let files: [Vec<u8>; 10] = [
+            let files: [Vec<u8>; 8] = [
                 utf_16(&marked, u16::to_le_bytes),
                 utf_16(&marked, u16::to_be_bytes),
-                utf_16(&text, u16::to_le_bytes),
                 marked.into(),
-                text.chars().map(|character| character as u8).collect(),
                 text.replace('\n', "\r").into(),
                 text.replace('\n', "\r\n\r\n").into(),
                 text.replace("write", "WRITE")
@@ -204,7 +202,32 @@ fn the_way_a_file_is_saved_does_not_change_its_verdict() {
 #[test]
 fn a_long_file_in_utf_16_keeps_the_characters_at_the_ends_of_its_blocks() {
     let text = "1,invoke,write,𝄞é\n1,ok,write,\n1,invoke,read,\n1,ok,read,𝄞é\n\n".repeat(20_000);
-    assert_eq!(result(text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<u8>>()), "ok register");
+    let file = Vec::from_iter(format!("\u{feff}{text}").encode_utf16().flat_map(u16::to_le_bytes));
+    assert_eq!(result(file), "ok register");
+}
+
+/// With replacement characters, the last read would seem to return the value that was written.
+#[test]
+fn a_file_that_is_invalid_in_its_encoding_is_refused_with_its_line() {
+    let start = "1,invoke,read,\n1,ok,read,\n";
+    let text = format!("{start}1,invoke,write,café\n1,ok,write,\n1,invoke,read,\n1,ok,read,cafè\n");
+    let latin_1 = |text: &str| Vec::from_iter(text.chars().map(|character| character as u8));
+    let half_pairs = format!("\u{feff}{text}")
+        .encode_utf16()
+        .map(|unit| if unit == 0xe9 { 0xd800 } else { unit })
+        .collect::<Vec<_>>();
+    for (file, error) in [
+        (latin_1(&text), "line 3 is not valid UTF-8"),
+        (latin_1(&text.replace('\n', "\r\n")), "line 3 is not valid UTF-8"),
+        (latin_1(&(start.repeat(50_000) + &text)), "line 100003 is not valid UTF-8"),
+        (half_pairs.into_iter().flat_map(u16::to_le_bytes).collect(), "line 3 is not valid UTF-16LE"),
+        (text.encode_utf16().flat_map(u16::to_le_bytes).collect(), "UTF-16 without a byte order mark"),
+        (start.encode_utf16().flat_map(u16::to_be_bytes).collect(), "UTF-16 without a byte order mark"),
+        (format!("\u{feff}{text}").chars().flat_map(|it| u32::from(it).to_le_bytes()).collect(), "UTF-32"),
+    ] {
+        let found = result(file);
+        assert!(found.contains(error) && found.ends_with("save the file as UTF-8"), "{found}");
+    }
 }
 
 #[test]

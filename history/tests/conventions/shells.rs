@@ -8,9 +8,9 @@ fn a_word_is_quoted_only_if_its_shell_needs_that() {
         ("a-b_c/1.json", "a-b_c/1.json", "a-b_c/1.json"),
         ("", "''", r#""""#),
         ("my runs", "'my runs'", r#""my runs""#),
-        ("it's", r"'it'\''s'", r#""it's""#),
-        (r"a\b", r"'a\b'", r"a\b"),
-        (r"my runs\", r"'my runs\'", r#""my runs\\""#),
+        ("it's", r#""it's""#, r#""it's""#),
+        (r"a\b", r#""a\\b""#, r"a\b"),
+        (r"my runs\", r#""my runs\\""#, r#""my runs\\""#),
         (r#"say "no""#, r#"'say "no"'"#, r#""say ""no""""#),
         ("a.json#crash=3", "'a.json#crash=3'", r#""a.json#crash=3""#),
         ("a&b", "'a&b'", r#""a&b""#),
@@ -19,7 +19,7 @@ fn a_word_is_quoted_only_if_its_shell_needs_that() {
         ("-a.b", "-a.b", r#""-a.b""#),
         ("a$b", "'a$b'", r#"a"$"b"#),
         ("a %PATH%", "'a %PATH%'", r#"a" %"PATH"%""#),
-        ("$(a)'`b`", r"'$(a)'\''`b`'", r#""$(a)'`b`""#),
+        ("$(a)'`b`", r#"'$(a)'"'"'`b`'"#, r#""$(a)'`b`""#),
         ("a\nb", r#""$(printf 'a\012b')""#, r"a\nb"),
     ] {
         assert_eq!([Posix.word(text), Windows.word(text)], [posix, windows]);

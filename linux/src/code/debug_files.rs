@@ -76,7 +76,7 @@ pub(super) fn borrowed<'s>(sections: &'s DebugSections<'_>) -> gimli::Dwarf<Sect
 }
 
 fn paths_by_id(program: &Path, id: &[u8]) -> impl Iterator<Item = PathBuf> {
-    let digits = String::from_iter(id.iter().map(|byte| format!("{byte:02x}")));
+    let digits = const_hex::encode(id);
     let (first, rest) = digits.split_at(digits.len().min(2));
     let name = format!("{DEBUG_FOLDER}/.build-id/{first}/{rest}.debug");
     program.ancestors().skip(1).map(move |root| root.join(&name))

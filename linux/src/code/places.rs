@@ -4,7 +4,7 @@ use super::go::GoTable;
 use super::{Code, demangle};
 use crate::memory::Address;
 use elf::abi::STT_FUNC;
-use seaworthy_protocol::stalls::{CodePlace, code_place};
+use seaworthy_protocol::stalls::CodePlace;
 use std::ops::Range;
 
 impl Code<'_> {
@@ -17,7 +17,13 @@ impl Code<'_> {
         let line = self
             .line_at(address)
             .map(|line| format!("{}:{}", line.file.rsplit('/').next().unwrap_or_default(), line.line));
-        Some(code_place(name, line, address - range.start, range.end - range.start))
+        Some(CodePlace {
+            function: name,
+            line,
+            offset: Some(address - range.start),
+            size: Some(range.end - range.start),
+            microseconds: None,
+        })
     }
 
     /// The functions to which [`Self::place_at`] gives this name.

@@ -67,5 +67,5 @@ fn host_command(arguments: &[OsString]) -> String {
 }
 
 fn quoted(text: &str) -> String {
-    format!("'{}'", text.replace('\'', r"'\''"))
+    shlex::try_quote(text).expect("arguments and variables contain no null byte").into_owned()
 }

@@ -37,7 +37,7 @@ use node::Node;
 use operations::Operations;
 use operator::{MemberChange, Operator};
 use seaworthy_protocol::commands::Commands;
-use seaworthy_protocol::host::{HostEvent, HostIdExt};
+use seaworthy_protocol::host::HostEvent;
 use seaworthy_protocol::inspection::Observed;
 use shell::Shell;
 use std::cell::{Cell, RefCell};

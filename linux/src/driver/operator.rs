@@ -8,7 +8,7 @@ use crate::process::Exit;
 use crate::simulator::output::Ending;
 use crate::time::clock::SECOND;
 use seaworthy_protocol::commands::Commands;
-use seaworthy_protocol::host::{Call, HostId, MemberStep, MemberStepExt, host_with_number};
+use seaworthy_protocol::host::{Call, HostId, MemberStep, host_with_number};
 use std::collections::BTreeMap;
 
 /// The time between two attempts at `after_faults`. A node has just been started again, and may not listen yet.

@@ -9,7 +9,7 @@ use crate::process::{Command, Exit, Pid};
 use crate::simulator::output::Ending;
 use crate::simulator::protocol::Start;
 use seaworthy_protocol::commands::{CommandLine, Commands};
-use seaworthy_protocol::host::{HostId, HostIdExt};
+use seaworthy_protocol::host::HostId;
 use seaworthy_protocol::requests::as_text;
 use serde_json::Value;
 use std::collections::BTreeMap;

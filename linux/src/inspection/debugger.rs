@@ -3,7 +3,7 @@
 //! The seed alone chooses which thread runs. A thread that gdb wants to hold back therefore runs too, but does not stop.
 
 use super::loaded_files::real_path;
-use super::packets::{Packets, to_hex};
+use super::packets::Packets;
 use super::traps::Traps;
 use crate::kernel::Kernel;
 use crate::memory::{Address, MappedFile, PAGE};
@@ -165,7 +165,7 @@ impl Kernel {
 
     pub(super) fn end_debugging(&mut self, text: &str, exit: Exit) {
         let Some(mut debugger) = self.inspection.debugger.take() else { return };
-        debugger.packets.send(format!("O{}", to_hex(format!("{text}\n").as_bytes())));
+        debugger.packets.send(format!("O{}", const_hex::encode(format!("{text}\n"))));
         debugger.packets.send(match exit {
             Exit::Code(code) => format!("W{code:02x}"),
             Exit::Signal(signal) => format!("X{:02x}", signal_of_gdb(signal)),

@@ -1,7 +1,7 @@
 //! Answers the requests of gdb while its process stands still.
 
 use super::debugger::{Cause, Debugger};
-use super::packets::{from_hex, numbers, to_hex};
+use super::packets::numbers;
 use super::registers;
 use crate::kernel::Kernel;
 use crate::memory::{Address, PAGE};
@@ -61,11 +61,15 @@ impl Kernel {
             ("?", _) => return Some(debugger.stop_packet()),
             ("v", "Cont?") => return Some("vCont;c;C;s;S".into()),
             ("q", query) => return self.query(debugger, query),
-            ("g", _) => return Some(to_hex(&registers::for_gdb(&self.threads[&debugger.selected].context))),
+            ("g", _) => {
+                return Some(const_hex::encode(registers::for_gdb(
+                    &self.threads[&debugger.selected].context,
+                )));
+            }
             ("m", place) => {
                 let [address, length] = numbers(place)?;
                 // gdb asks again for the rest, which may not be mapped.
-                return Some(to_hex(&self.bytes_at(address, length.min(PAGE - address % PAGE))?));
+                return Some(const_hex::encode(self.bytes_at(address, length.min(PAGE - address % PAGE))?));
             }
             ("Q", "StartNoAckMode") => debugger.packets.acknowledges = false,
             ("H", choice) => {
@@ -80,13 +84,13 @@ impl Kernel {
                     tid == debugger.selected && !matches!(cause, Cause::BetweenSteps | Cause::End(_));
                 registers::set_from_gdb(
                     &mut self.threads.get_mut(&tid).filter(|_| runs_next)?.context,
-                    &from_hex(bytes)?,
+                    &const_hex::decode(bytes).ok()?,
                 )?;
             }
             ("M", write) => {
                 let (place, bytes) = write.split_once(':')?;
                 let [address, _] = numbers(place)?;
-                self.memory.poke(address, &from_hex(bytes)?).ok()?;
+                self.memory.poke(address, &const_hex::decode(bytes).ok()?).ok()?;
             }
             (change @ ("Z" | "z"), point) => match (change, numbers(point)?) {
                 ("Z", [0, address, _]) => {

@@ -5,7 +5,7 @@ use crate::simulator::protocol::Start;
 use seaworthy_protocol::commands::services::name_in_role;
 use seaworthy_protocol::commands::{Commands, Role};
 use seaworthy_protocol::host::machine::free_address_of;
-use seaworthy_protocol::host::{HostId, HostIdExt, host_with_number};
+use seaworthy_protocol::host::{HostId, host_with_number};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 

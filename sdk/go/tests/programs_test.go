@@ -24,20 +24,6 @@ func answers(t *testing.T, folder string, inputs ...string) (stdout, stderr stri
 	return string(outputs), printed.String()
 }
 
-func TestAProgramOfAReleaseKeepsItsPathAndItsAnswers(t *testing.T) {
-	got, _ := answers(t, "testdata/released",
-		`{"type":"hello"}`, `{"type":"start","node":1,"term":4}`, `{"type":"timeout","node":1}`, `{"type":"campaign","node":1}`)
-	const want = `{"protocol":1,"name":"released"}
-[{"role":"follower","term":4,"commit":0}]
-[{"role":"follower","term":4,"commit":0}]
-{"error":"no campaign"}
-<nil>
-`
-	if got != want {
-		t.Errorf("got\n%swant\n%s", got, want)
-	}
-}
-
 func TestLogsAndPanicsAreTheSameInEachRun(t *testing.T) {
 	got, printed := answers(t, "testdata/traps", `{"type":"start","node":1,"settings":{}}`)
 	if got != `{"error":"node 0x… has the flags 0x1f\n  at main.go:17 in main.start"}`+"\n" || printed != "logged\n" {

@@ -8,7 +8,7 @@ pub mod shared_extents;
 #[doc(hidden)]
 pub mod shared_volumes;
 
-pub use super::host_id::{HostId, HostIdExt, host_with_number};
+pub use super::host_id::{HostId, host_with_number};
 use super::process_end::ProcessReport;
 use super::test_commands::{TestOrder, TestReport};
 use machine::{FileAttributes, MachineChange, MachineStart};
@@ -134,9 +134,8 @@ pub struct LingeringPort {
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(LingeringPortExt)]
-pub impl LingeringPort {
-    fn new(port: u16, left: u64) -> Self {
+impl LingeringPort {
+    pub fn new(port: u16, left: u64) -> Self {
         LingeringPort { port, left }
     }
 }
@@ -171,9 +170,8 @@ pub struct StoredFile {
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(StoredFileExt)]
-pub impl StoredFile {
-    fn empty(file: u64, kind: FileKind, mode: u32) -> StoredFile {
+impl StoredFile {
+    pub fn empty(file: u64, kind: FileKind, mode: u32) -> StoredFile {
         StoredFile {
             file,
             kind,
@@ -199,9 +197,8 @@ pub struct Extent {
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(ExtentExt)]
-pub impl Extent {
-    fn new(offset: u64, data: Vec<u8>) -> Self {
+impl Extent {
+    pub fn new(offset: u64, data: Vec<u8>) -> Self {
         Extent { offset, data }
     }
 }
@@ -446,9 +443,8 @@ pub enum MemberStep {
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(MemberStepExt)]
-pub impl MemberStep {
-    fn name(self) -> &'static str {
+impl MemberStep {
+    pub fn name(self) -> &'static str {
         match self {
             MemberStep::Add => "add",
             MemberStep::Promote => "promote",

@@ -35,11 +35,10 @@ pub const fn host_with_number(number: u64) -> HostId {
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(HostIdExt)]
-pub impl HostId {
+impl HostId {
     /// The host's number in the server protocol.
     #[inline]
-    fn number(self) -> u64 {
+    pub fn number(self) -> u64 {
         self.0
     }
 }

@@ -2,7 +2,7 @@
 //!
 //! `seaworthy-sim` re-exports part of this crate. Everything else may change in any version.
 //!
-//! The released enums are non-exhaustive, so a `match` in another crate needs a wildcard arm. If such a `match` must
+//! The re-exported enums are non-exhaustive, so a `match` in another crate needs a wildcard arm. If such a `match` must
 //! handle every variant, deny `clippy::wildcard_enum_match_arm` on it, which fails as soon as the wildcard covers a
 //! variant.
 

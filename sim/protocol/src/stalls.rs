@@ -6,7 +6,6 @@ use serde::{Deserialize, Serialize};
 /// Where in a Linux program's code a thread stalls, and for how long.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct CodePlace {
     /// The function's name, as it appears in a stack trace.
     pub function: String,
@@ -24,11 +23,6 @@ pub struct CodePlace {
     /// you set it, one seed in four ignores it and chooses its own length.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub microseconds: Option<u64>,
-}
-
-/// Other crates cannot construct a [`CodePlace`].
-pub fn code_place(function: String, line: Option<String>, offset: u64, size: u64) -> CodePlace {
-    CodePlace { function, line, offset: Some(offset), size: Some(size), microseconds: None }
 }
 
 /// How far the firings with a place have got, from the worst to the best.

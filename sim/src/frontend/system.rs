@@ -2,14 +2,12 @@
 
 use crate::base::catch_panic::catch_panic;
 use crate::base::declaration::Declaration;
-use crate::base::property::{Property, PropertyExt, PropertyRule};
+use crate::base::property::{Property, PropertyRule};
 use crate::base::randomness::Randomness;
 use crate::engine::breakpoint::Handover;
 use crate::engine::report::RunReport;
 use crate::engine::run::{Settings, by_application, run_replica};
-use crate::engine::specification::{
-    Specification, SpecificationExt, TestedApplication, checker_of, commands_from,
-};
+use crate::engine::specification::{Specification, TestedApplication, checker_of, commands_from};
 use crate::engine::trace::Recording;
 use crate::interface::custom_property::{Cluster, CustomProperty, PropertyResult, When};
 use crate::interface::replica::{InjectedBug, Replica};

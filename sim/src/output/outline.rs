@@ -3,10 +3,9 @@
 //! Users commit this text, so its wording must not change. It has no times, no version, and no sentence of a report.
 
 use crate::base::history::{Completion, HistoryEvent};
-use crate::base::property::PropertyExt;
 use crate::base::time::Time;
-use crate::engine::report::{RunReport, RunReportExt, Verdict};
-use crate::engine::trace::{Record, Recording, RecordingExt};
+use crate::engine::report::{RunReport, Verdict};
+use crate::engine::trace::{Record, Recording};
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Action;
 use seaworthy_core::role::Role;
@@ -25,7 +24,7 @@ pub(crate) fn outline(scenario: &Scenario, report: &RunReport, recording: &Recor
 
 /// As a scenario writes them, with numbers in place of roles such as `leader`.
 fn actions(recording: &Recording) -> impl Iterator<Item = (Time, String)> {
-    let applied = recording.internal().applied.iter();
+    let applied = recording.applied.iter();
     applied.filter(|applied| !matches!(applied.action, Action::Invoke { .. })).map(|applied| {
         (applied.at, format!("do {}", serde_json::to_string(&applied.action).expect("an action is JSON")))
     })

@@ -1,6 +1,6 @@
 //! Parses and validates scenario files, which describe a cluster, its faults and operations, and what must hold.
 //!
-//! [`SystemDescription::parse_scenario`] works in four stages:
+//! [`SystemDescription::parse`] works in four stages:
 //!
 //! 1. `syntax` checks that the text is JSON, within the size and depth limits. Comments and trailing commas are
 //!    allowed.
@@ -32,17 +32,18 @@ pub(crate) use reading::expectation_place::line_of_expectation;
 pub use reading::schema::schema;
 pub(crate) use reading::unused::warnings_about;
 pub(crate) use seaworthy_engine::scenarios::{
-    ClusterFeaturesExt, CommandText, Scenario, Unused, UnusedPart, evaluate_expectations, exchange,
-    json_text, message_wording, model, random_operations, restrictions, scalar, shown, survey_event,
+    CommandText, Scenario, Unused, UnusedPart, exchange, json_text, message_wording, model,
+    random_operations, restrictions, scalar, shown, survey_event,
 };
 pub use system_description::SystemDescription;
 pub(crate) use system_description::UsedImage;
+pub use template::template;
 #[cfg(feature = "system-cli")]
 pub(crate) use template::template_for;
-pub use template::{name_for, schema_for, template, template_for_any_system};
+pub(crate) use template::{name_for, schema_for};
 pub(crate) use validation::{MAX_CLIENT, MAX_NODES};
 
 /// Reads a scenario for the built-in system, for which the bundled ones are written.
-pub(crate) fn parse(name: &str, text: &str) -> Result<Scenario, Diagnostics> {
-    SystemDescription::default().parse_scenario(name, text).map(|(scenario, _)| scenario)
+pub fn parse(name: &str, text: &str) -> Result<Scenario, Diagnostics> {
+    SystemDescription::default().parse(name, text).map(|(scenario, _)| scenario)
 }

@@ -6,15 +6,14 @@ use super::random_operations::RandomOperations;
 use super::restrictions::restrict;
 use super::scalar::Ppm;
 use super::surveyor::Surveyor;
-use crate::base::capabilities::{CapabilitiesExt, Feature};
+use crate::base::capabilities::Feature;
 use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::base::nearest_name::nearest;
 use crate::base::program::program;
-use crate::base::property::{Property, PropertyExt, PropertyRule};
+use crate::base::property::{Property, PropertyRule};
 use crate::interface::custom_property::When;
-use crate::interface::replica::{InjectedBug, InjectedBugExt};
-use crate::scenarios::model::{ExpectationExt, FaultPointRuleExt};
+use crate::interface::replica::InjectedBug;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -40,12 +39,10 @@ pub struct SystemDescription {
     pub(crate) commands: Arc<dyn CommandText>,
     pub(crate) properties: Vec<(Property, When)>,
     /// The `S` of `Sweep::<S>`; `None` if it has no Rust type.
-    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) type_in_tests: Option<String>,
     /// The installed program that contains it, and so can repeat the runs of its tests and fuzz targets.
     pub(crate) program: Option<&'static str>,
     /// Whether `bugs` saves and prints the run that finds each bug, before its table.
-    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) saves_found_bugs: bool,
     /// Protocols and the servers of system files have one, if the description comes from their simulator.
     pub(crate) surveyor: Option<Arc<Surveyor>>,
@@ -61,6 +58,14 @@ pub(crate) struct UsedImage {
     pub(crate) name: String,
     /// The SHA-256 of its configuration.
     pub(crate) id: String,
+}
+
+impl SystemDescription {
+    /// Whether a real file belongs to one of the system's unpacked images.
+    #[cfg(feature = "process")]
+    pub(crate) fn has_in_image(&self, path: &std::path::Path) -> bool {
+        self.images.iter().any(|image| path.iter().any(|part| *part == *image.id))
+    }
 }
 
 impl fmt::Debug for SystemDescription {
@@ -233,7 +238,7 @@ impl SystemDescription {
     pub(crate) fn adapt(&self, mut scenario: Scenario, seed: u64) -> Option<Scenario> {
         restrict(&mut scenario, &self.declaration);
         self.add_commands_and_fault_points(&mut scenario, seed);
-        self.validate_scenario(&scenario).is_ok().then_some(scenario)
+        self.validate(&scenario).is_ok().then_some(scenario)
     }
 
     /// Gives a random scenario the commands of this system, and switches on the fault points of `seed`.

@@ -1,8 +1,6 @@
 //! The scenario that `seaworthy new` writes.
 
 use super::validation::MAX_NAME;
-#[cfg(feature = "system-cli")]
-use crate::base::capabilities::CapabilitiesExt;
 use std::path::Path;
 
 /// The choices in which the scenarios for different systems differ.
@@ -93,7 +91,7 @@ fn list(name: &str, elements: &[String]) -> String {
 
 /// Returns the `$schema` value for a scenario file. It points to the schema in the parent folder if there is one, and
 /// otherwise to a schema next to the file.
-pub fn schema_for(file: &Path) -> String {
+pub(crate) fn schema_for(file: &Path) -> String {
     const ABOVE: &str = "../scenario.schema.json";
     let is_above = file.parent().is_some_and(|folder| folder.join(ABOVE).is_file());
     if is_above { ABOVE } else { "scenario.schema.json" }.to_owned()
@@ -104,11 +102,6 @@ pub fn schema_for(file: &Path) -> String {
 /// extension.
 pub fn template(name: &str) -> String {
     FOR_RAFT.text(name)
-}
-
-/// Like [`template`], for a system that doesn't have to elect a new leader.
-pub fn template_for_any_system(name: &str) -> String {
-    Template { expects_new_leader: false, ..FOR_RAFT }.text(name)
 }
 
 /// Like [`template`], but uses only what `system` supports.
@@ -148,7 +141,7 @@ pub(crate) fn template_for(system: &crate::base::declaration::Declaration, name:
 
 /// Derives a scenario's name from a file name, by dropping the folder and extension and converting it to lowercase with
 /// dashes.
-pub fn name_for(name: &str) -> String {
+pub(crate) fn name_for(name: &str) -> String {
     let file = name.rsplit(['/', '\\']).next().unwrap_or(name);
     let stem = file.strip_suffix(".json").unwrap_or(file);
     let dashes = |c: char| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { '-' };
@@ -177,7 +170,7 @@ mod tests {
                     system.declaration = system.declaration.completed().unwrap();
                     let text = template_for(&system.declaration, "my.json");
                     let (scenario, found) =
-                        system.parse_scenario("my.json", &text).unwrap_or_else(|all| panic!("{all}"));
+                        system.parse("my.json", &text).unwrap_or_else(|all| panic!("{all}"));
                     assert!(found.warnings.is_empty(), "{found}");
                     claims.insert(scenario.claim);
                 }

@@ -3,7 +3,7 @@
 
 pub(crate) mod generators;
 pub(crate) mod sweep;
-pub mod protocol_coverage;
+pub(crate) mod protocol_coverage;
 pub(crate) mod moved_times;
 pub(crate) mod similar_runs;
 pub(crate) mod shrink;

@@ -24,23 +24,22 @@ pub struct Coverage {
     pub deliveries: BTreeMap<String, BTreeMap<String, [u64; 3]>>,
     /// Changes of role, as in `"candidate to leader"`. Restarts do not count.
     pub transitions: BTreeMap<String, u64>,
-    /// Elected leaders, by the number of terms without a leader before them, in [`SIZE_CLASSES`].
+    /// Elected leaders, by the number of terms without a leader before them, in `SIZE_CLASSES`.
     pub terms: [u64; 5],
     /// Elected leaders, by the difference between the highest and the lowest commit index at their election.
     pub lag: [u64; 5],
     /// `AppendEntries` messages that arrived, by the number of their entries.
     pub batches: [u64; 5],
     /// How often each kind of fault happened.
-    #[serde(serialize_with = "crate::base::fault_counts::write_faults")]
     #[serde(deserialize_with = "crate::base::fault_counts::counts_by_name")]
     pub faults: BTreeMap<&'static str, u64>,
 }
 
 /// All roles.
-pub const ROLES: [Role; 4] = [Role::Follower, Role::PreCandidate, Role::Candidate, Role::Leader];
+pub(crate) const ROLES: [Role; 4] = [Role::Follower, Role::PreCandidate, Role::Candidate, Role::Leader];
 
 /// The size classes into which numbers are sorted.
-pub const SIZE_CLASSES: [&str; 5] = ["0", "1", "2 to 7", "8 to 31", "more"];
+pub(crate) const SIZE_CLASSES: [&str; 5] = ["0", "1", "2 to 7", "8 to 31", "more"];
 
 /// The state of a node while its records are read.
 #[derive(Clone, Copy, Default)]
@@ -52,7 +51,7 @@ struct NodeState {
 
 impl Coverage {
     /// Makes a run, and records only what its coverage needs.
-    pub(crate) fn of_new_run(simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Self) {
+    pub(crate) fn measure(simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Self) {
         let options = Options { record: true, details: false, ..Options::default() };
         let (report, recording) = simulator.execute(RunRequest::new(scenario, seed).with_options(options));
         let coverage = Self::of(&report, &recording);
@@ -135,7 +134,7 @@ impl Coverage {
     }
 }
 
-/// The index of a number's class in [`SIZE_CLASSES`].
+/// The index of a number's class in `SIZE_CLASSES`.
 fn size(count: u64) -> usize {
     match count {
         0 => 0,
@@ -149,13 +148,13 @@ fn size(count: u64) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::in_tests::generate;
-    use crate::in_tests::run_recorded;
+    use crate::internal::built_in::generate;
+    use crate::internal::built_in::run_recorded;
 
     #[test]
     fn coverage_counts_the_events_of_a_run_and_adds_up_in_any_order() {
         let one = |seed| {
-            let (report, recording) = run_recorded(&generate(seed), seed);
+            let (report, recording) = run_recorded(&generate("swarm", seed), seed);
             let coverage = Coverage::of(&report, &recording);
             let delivered = coverage.deliveries.values().flat_map(BTreeMap::values).flatten().sum::<u64>();
             assert_eq!(delivered, report.messages.delivered, "seed {seed}");

@@ -6,7 +6,6 @@ use std::collections::BTreeMap;
 pub(crate) type CpuSeconds = BTreeMap<CpuPart, f64>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[cfg_attr(not(feature = "process"), allow(dead_code))]
 pub(crate) enum CpuPart {
     /// Nodes that have started.
     Nodes,

@@ -3,7 +3,7 @@
 //! Hosts send their logs only in a recorded run, which is slower. So a failed run is repeated if its id can depend on them.
 
 use super::Simulator;
-use crate::engine::report::{ReachedExt, RunReport, RunReportExt};
+use crate::engine::report::RunReport;
 use crate::engine::world::Options;
 use crate::scenarios::Scenario;
 use crate::simulator::RunRequest;
@@ -16,8 +16,10 @@ impl Simulator {
             let (recorded, _) = self.execute(
                 RunRequest::new(scenario, report.seed).with_options(options).recorded_in_any_process(),
             );
+            // The comparison leaves out the evidence that comes from logs.
             if recorded == report {
-                report.reached.internal_mut().evidence = Some(Box::new(recorded.evidence().clone()));
+                report.violation = recorded.violation;
+                report.missed = recorded.missed;
             }
         }
         report

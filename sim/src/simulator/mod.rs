@@ -42,12 +42,10 @@ pub struct Simulator {
     makes_suite_controls: bool,
     determinism_check: Option<Arc<dyn DeterminismCheck>>,
     /// `None` unless the system is a file that allows it.
-    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) code_observer: Option<Arc<dyn CodeObserver>>,
 }
 
 /// For a system whose hosts can report [the blocks](seaworthy_protocol::blocks) of their programs.
-#[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
 pub(crate) trait CodeObserver: Send + Sync {
     /// The runs of a sweep from now on use the marked copies in this folder, or none.
     fn use_copies_in(&self, folder: Option<&Path>);
@@ -135,9 +133,29 @@ impl Simulator {
         &self.system
     }
 
-    /// The report of a plain run of `scenario`, which must be valid for the system, with the evidence for its cause.
-    pub(crate) fn simulate(&self, scenario: &Scenario, seed: u64) -> RunReport {
+    /// Runs `scenario`, which must be [valid](SystemDescription::validate) for the system, with the random numbers of `seed`.
+    pub fn run(&self, scenario: &Scenario, seed: u64) -> RunReport {
         self.execute(RunRequest::new(scenario, seed).with_cause()).0
+    }
+
+    /// Like [`run`](Self::run), but also returns the complete trace, history and actions, whose memory use grows with
+    /// the length of the run.
+    #[doc(hidden)]
+    pub fn run_recorded(&self, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
+        self.execute(RunRequest::new(scenario, seed).recorded())
+    }
+
+    /// Runs `scenario` with random numbers from any source, such as a fuzzer's input. `seed` is only copied into the
+    /// report.
+    #[doc(hidden)]
+    pub fn run_with(
+        &self,
+        scenario: &Scenario,
+        random: Randomness,
+        seed: u64,
+        options: Options,
+    ) -> (RunReport, Recording) {
+        self.execute(RunRequest::new(scenario, seed).with_random(random).with_options(options))
     }
 
     /// Makes a run. Every judged run goes through here, so that all of them make the same assumptions and control runs.
@@ -164,7 +182,7 @@ impl Simulator {
 
     /// For a system in another process, the first output that differs when the inputs of this run are sent again, with the
     /// likely cause.
-    pub(crate) fn find_difference(&self, scenario: &Scenario, seed: u64) -> Option<String> {
+    pub(crate) fn first_difference(&self, scenario: &Scenario, seed: u64) -> Option<String> {
         self.determinism_check.as_ref()?.first_difference(scenario, seed, self.settings(Options::default()))
     }
 }

@@ -6,7 +6,7 @@ use crate::base::property::rule;
 use crate::base::randomness::Randomness;
 use crate::base::service::{CalmCluster, ONE_SHOT_TIME};
 use crate::base::time::Span;
-use crate::engine::report::{ReachedExt, RunReport, RunReportExt};
+use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
 use crate::engine::trace::Recording;
 use crate::scenarios::Scenario;
@@ -28,7 +28,7 @@ impl Simulator {
         }
         let is_blame_wrong = |first: &RunReport| {
             let (known, mut first_demanded) = (&settings.declaration.calm_ends, None);
-            for node in &first.reached.internal().doubted_ends {
+            for node in &first.reached.doubted_ends {
                 let question = (scenario.calm_cluster(), *node);
                 let ends = known.of(&question).map_or_else(|| self.is_meant_to_end(&question), Ok)?;
                 known.note(question, ends);
@@ -52,7 +52,7 @@ impl Simulator {
             scenario.duration = duration;
             let report = self.run_unchecked(&scenario, &self.system.declaration)?;
             // A run that has ended early shows nothing.
-            if report.virtual_time < duration || report.reached.internal().ended_nodes.contains(node) {
+            if report.virtual_time < duration || report.reached.ended_nodes.contains(node) {
                 return Ok(true);
             }
         }

@@ -2,7 +2,7 @@
 
 use super::second_run::first_or_second;
 use crate::base::declaration::Declaration;
-use crate::engine::report::{ReachedExt, RunReport};
+use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
 
 /// Makes a run in which supervisors skip starts that cannot succeed. If one of those might have succeeded, the result is that of
@@ -17,7 +17,7 @@ pub(crate) fn with_skipped_starts<T: Default>(
     let declaration = &Declaration { may_skip_starts: true, ..settings.declaration.clone() };
     first_or_second(
         || run(Settings { declaration, ..settings }),
-        |first| Ok(first.reached.internal().doubts_skipped_starts),
+        |first| Ok(first.reached.doubts_skipped_starts),
         || run(settings),
     )
 }

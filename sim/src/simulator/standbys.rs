@@ -9,7 +9,7 @@ use super::skipped_starts::with_skipped_starts;
 use crate::base::declaration::Declaration;
 use crate::base::randomness::Randomness;
 use crate::base::service::{CalmCluster, Service};
-use crate::engine::report::{ReachedExt, RunReport, RunReportExt};
+use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
 use crate::engine::trace::Recording;
 use crate::engine::world::Options;
@@ -29,8 +29,7 @@ impl Simulator {
             return run();
         }
         let is_answer_demanded = |first: &RunReport| {
-            let (doubted, cluster) =
-                (&first.reached.internal().final_answers.doubted, scenario.calm_cluster());
+            let (doubted, cluster) = (&first.reached.final_answers.doubted, scenario.calm_cluster());
             if doubted.is_empty() {
                 return Ok(false);
             }
@@ -58,7 +57,7 @@ impl Simulator {
     fn calm_services(&self, (nodes, injected): &CalmCluster) -> Result<Vec<Service>, Interrupted> {
         let scenario = Scenario { injected: injected.clone(), ..self.system.calm_scenario(*nodes) };
         let report = self.run_unchecked(&scenario, &self.system.demanding_every_service(&scenario))?;
-        let final_answers = &report.reached.internal().final_answers;
+        let final_answers = &report.reached.final_answers;
         let is_everywhere =
             |service: &Service| final_answers.silent.iter().all(|(_, silent)| silent != service);
         let is_shown = final_answers.is_complete && 1 < scenario.cluster.nodes;

@@ -7,7 +7,7 @@ use crate::base::randomness::Randomness;
 use crate::base::suite_control::{SuiteControl, SuiteControls, SuiteCourse};
 use crate::base::time::Span;
 use crate::engine::judging::judge_with_controls;
-use crate::engine::report::{ReachedExt, RunReport, RunReportExt};
+use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
 use crate::engine::world::Options;
 use crate::scenarios::Scenario;
@@ -35,7 +35,7 @@ impl Simulator {
         declaration: &Declaration,
         report: RunReport,
     ) -> RunReport {
-        let control = report.reached.internal().suite_course.as_ref().and_then(|course| course.control);
+        let control = report.reached.suite_course.as_ref().and_then(|course| course.control);
         let Some(control) = control.filter(|_| self.makes_suite_controls && report.violation.is_some())
         else {
             return report;
@@ -70,9 +70,9 @@ impl Simulator {
             if report.is_interrupted() {
                 return Err(Box::new(report));
             }
-            Ok(report.reached.internal().suite_course.as_deref().cloned().unwrap_or_default())
+            Ok(report.reached.suite_course.as_deref().cloned().unwrap_or_default())
         };
-        let with_same_times = scenario.with_waits_resolved(&failed.reached.internal().ended_waits);
+        let with_same_times = scenario.with_waits_resolved(&failed.reached.ended_waits);
         let without_faults = run(&with_same_times.without_faults(&[Purpose::Load]), without_faults)?;
         // A suite that hangs has had ten minutes already.
         let has_hung = failed.evidence().rule.is_some();

@@ -5,9 +5,8 @@ use crate::base::interleaving::alone;
 use crate::base::randomness::Randomness;
 use crate::base::shared_sort::SharedSort;
 use crate::engine::breakpoint::Handover;
-use crate::engine::report::ReachedExt;
 use crate::engine::run::{ProcessUse, Settings};
-use crate::engine::trace::{Record, RecordingExt};
+use crate::engine::trace::Record;
 use crate::engine::world::Options;
 use crate::scenarios::Scenario;
 use crate::scenarios::journal::{self, NotedRun};
@@ -43,9 +42,9 @@ impl Simulator {
         // Other tasks of this thread may be waiting for the survey, so it must not yield to them.
         let (report, mut recording) = alone(|| (self.run)(scenario, &mut Randomness::seeded(0), settings));
         breakpoint.put();
-        let mut events = std::mem::take(&mut recording.internal_mut().survey_events);
+        let mut events = std::mem::take(&mut recording.survey_events);
         let mut messages = Vec::new();
-        for (at, record) in &recording.internal().records {
+        for (at, record) in &recording.records {
             let (node, kind) = match *record {
                 Record::Sent { message, .. } if is_protocol => {
                     messages.push((*at, message));
@@ -57,12 +56,14 @@ impl Simulator {
             };
             events.push(SurveyEvent { at: *at, node, kind });
         }
-        events.extend(std::mem::take(&mut recording.internal_mut().exchanges).into_iter().map(|it| {
-            SurveyEvent { at: it.at, node: it.caller, kind: SurveyEventKind::Exchange(Box::new(it)) }
+        events.extend(std::mem::take(&mut recording.exchanges).into_iter().map(|it| SurveyEvent {
+            at: it.at,
+            node: it.caller,
+            kind: SurveyEventKind::Exchange(Box::new(it)),
         }));
         events.sort_shared_by_key(|event| event.at);
         let mut reached_pairs = Vec::new();
-        for (situation, moves) in &report.reached.internal().waits.moves {
+        for (situation, moves) in &report.reached.waits.moves {
             let reached = moves.iter().filter(|(_, tries)| 0 < tries.succeeded);
             reached_pairs.extend(reached.map(|(label, _)| (*situation, label.clone())));
         }

@@ -1,6 +1,6 @@
 //! The Raft of `seaworthy-core` as a system under test.
 
-use crate::engine::specification::{Specification, SpecificationExt};
+use crate::engine::specification::Specification;
 use crate::interface::replica::InjectedBug;
 use crate::scenarios::SystemDescription;
 use crate::scenarios::model::HoldsFor;

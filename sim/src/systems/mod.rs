@@ -2,4 +2,4 @@
 
 pub(crate) mod builtin;
 #[cfg(feature = "process")]
-pub mod process;
+pub(crate) mod process;

@@ -33,8 +33,7 @@ fn blocks(text: &str) -> impl Iterator<Item = (&str, &str)> {
 
 /// The text after the name of the program, if it begins with a call of it.
 fn after_prompt(text: &str) -> Option<&str> {
-    let prompts =
-        ["$ seaworthy ", "$ cargo run --release -- ", "$ cargo run --profile quick -- ", "$ cargo run -- "];
+    let prompts = ["$ seaworthy ", "$ cargo run --release -- ", "$ cargo run -- "];
     prompts.iter().find_map(|prompt| text.strip_prefix(prompt))
 }
 

@@ -42,6 +42,10 @@ impl Modules {
                 if before.ends_with(is_in_name) || before.ends_with("::") || before.ends_with("pub(in ") {
                     continue;
                 }
+                // An exported macro names this path in a user's crate, so its own module imports nothing.
+                if before.ends_with('$') && code[start..].starts_with("crate::internal::") {
+                    continue;
+                }
                 let number = before.matches('\n').count();
                 let line = code.lines().nth(number).unwrap_or_default().trim();
                 let line = format!("{}:{}: {line}", file.display(), number + 1);
@@ -101,13 +105,6 @@ impl Modules {
         let import = self.0[&path[..level]].iter().find(is_import)?;
         self.siblings(module, &[&import.path, &path[level + 1..]].concat())
     }
-}
-
-/// The paths after each `pub use` of a file, without `crate`.
-pub(crate) fn exported_paths(text: &str) -> Vec<Names> {
-    let code = without_comments_and_tests(text);
-    let paths = code.split("pub use ").skip(1).flat_map(|mut rest| take_paths(&mut rest, Vec::new()));
-    paths.map(|(path, _)| path).collect()
 }
 
 pub(crate) fn is_in_name(character: char) -> bool {

@@ -6,35 +6,47 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// Each layer, from the lowest, with those from which it may import.
-const LAYERS: [(&str, &[&str]); 10] = [
+const LAYERS: [(&str, &[&str]); 11] = [
     ("base", &[]),
+    ("files", &[]),
     ("interface", &["base"]),
     ("checking", &["base"]),
-    ("scenarios", &["base", "interface"]),
+    ("scenarios", &["base", "files", "interface"]),
     ("engine", &["base", "interface", "checking", "scenarios"]),
     ("simulator", &["base", "interface", "checking", "scenarios", "engine"]),
-    ("systems", &["base", "interface", "checking", "scenarios", "engine", "simulator"]),
-    ("output", &["base", "interface", "checking", "scenarios", "engine"]),
-    ("search", &["base", "interface", "checking", "scenarios", "engine", "simulator", "output"]),
+    ("systems", &["base", "files", "interface", "checking", "scenarios", "engine", "simulator"]),
+    ("output", &["base", "files", "interface", "checking", "scenarios", "engine"]),
+    ("search", &["base", "files", "interface", "checking", "scenarios", "engine", "simulator", "output"]),
     (
         "frontend",
-        &["base", "interface", "checking", "scenarios", "engine", "simulator", "systems", "output", "search"],
+        &[
+            "base",
+            "files",
+            "interface",
+            "checking",
+            "scenarios",
+            "engine",
+            "simulator",
+            "systems",
+            "output",
+            "search",
+        ],
     ),
 ];
 
-/// The module that leads former names to current ones. It imports from all layers, and only `lib.rs` names it.
-const FORMER_NAMES: &str = "released";
+/// The modules that only list exports. They import from all layers, and no layer imports from them.
+const EXPORTS: [&str; 2] = ["api", "internal"];
 
 /// The lines that break the order. A re-export of `lib.rs` would hide the layer of an item, so only the top one may use it.
 fn violations(imports: &Imports) -> Vec<String> {
     let mut found = Vec::new();
-    for (module, imported) in imports.iter().filter(|(module, _)| *module != FORMER_NAMES) {
+    for (module, imported) in imports.iter().filter(|(module, _)| !EXPORTS.contains(&module.as_str())) {
         let Some((_, allowed)) = LAYERS.iter().find(|(layer, _)| layer == module) else {
             found.push(format!("{module} is no layer"));
             continue;
         };
         let is_allowed = |name: &str| {
-            name == module || module == "frontend" && name != FORMER_NAMES || allowed.contains(&name)
+            name == module || module == "frontend" && !EXPORTS.contains(&name) || allowed.contains(&name)
         };
         found.extend(imported.iter().filter(|(name, _)| !is_allowed(name)).map(|(_, line)| line.clone()));
     }
@@ -49,7 +61,7 @@ fn each_layer_imports_only_from_those_below_it() {
         assert_eq!(violations(&imports), [] as [&str; 0]);
         layers.extend(imports.into_keys());
     }
-    assert_eq!(layers.len(), LAYERS.len() + 1);
+    assert_eq!(layers.len(), LAYERS.len() + EXPORTS.len());
 }
 
 #[test]
@@ -57,7 +69,7 @@ fn an_import_from_above_or_through_the_root_is_found() {
     let read = |path: &Path| {
         let text = match path.to_str()? {
             "src/lib.rs" => "mod base;\nmod search;\nmod helpers;\nmod frontend;\n",
-            "src/frontend.rs" => "use crate::released::Old;\n",
+            "src/frontend.rs" => "use crate::api::Old;\n",
             "src/base/mod.rs" => "use crate::engine::World;\n",
             "src/search/mod.rs" => {
                 "use crate::engine::World;\nuse crate::systems::Raft;\nuse crate::world::World;\n"
@@ -69,7 +81,7 @@ fn an_import_from_above_or_through_the_root_is_found() {
     };
     let expected = [
         "src/base/mod.rs:1: use crate::engine::World;",
-        "src/frontend.rs:1: use crate::released::Old;",
+        "src/frontend.rs:1: use crate::api::Old;",
         "helpers is no layer",
         "src/search/mod.rs:2: use crate::systems::Raft;",
         "src/search/mod.rs:3: use crate::world::World;",
@@ -85,9 +97,7 @@ fn no_layer_below_the_frontend_assumes_our_raft() {
     let assumes =
         |text: &str| ["Simulator::default", "SystemDescription::default"].iter().any(|it| text.contains(it));
     let found = sources(&["sim/src"]).into_iter().filter(|(_, text)| assumes(code(text)));
-    let found: Vec<String> = found
-        .map(|(path, _)| relative(&path))
-        .filter(|path| !path.contains("/frontend/") && !path.contains("/released/"))
-        .collect();
+    let found: Vec<String> =
+        found.map(|(path, _)| relative(&path)).filter(|path| !path.contains("/frontend/")).collect();
     assert_eq!(found, [&["sim/src/main.rs"][..], &allowed].concat());
 }

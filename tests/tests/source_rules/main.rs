@@ -3,7 +3,6 @@
 mod imports;
 mod import_cycles;
 mod layers;
-mod exports;
 mod floors;
 mod portability;
 

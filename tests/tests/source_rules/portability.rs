@@ -118,7 +118,7 @@ fn tests_use_only_tools_that_macos_and_slim_images_have() {
         "mapfile ",
     ];
     let mut files = sources(&["core/tests", "history/tests", "sim/tests/sim", "tests"]);
-    for script in ["sim/tests/sim/releases/play_server.sh", ".ci/compatibility/run-commands"] {
+    for script in ["sim/tests/sim/releases/play_server.sh", "sim/tests/known-failures/run"] {
         files.push((root().join(script), read(script.as_ref()).unwrap()));
     }
     let mut found = Vec::new();

@@ -2,7 +2,7 @@
 
 use crate::{Transcript, in_own_process, run, transcripts};
 use seaworthy_sim::Property;
-use seaworthy_sim::sweep::catch_panic;
+use seaworthy_sim::internal::catch_panic;
 use seaworthy_tokio::fs::File;
 use seaworthy_tokio::server::{Error, Host};
 use std::panic::{catch_unwind, resume_unwind, set_hook, take_hook};

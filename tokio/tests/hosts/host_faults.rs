@@ -2,7 +2,7 @@
 
 use crate::{Programs, Transcript, in_own_process, take_transcripts};
 use seaworthy_sim::Sweep;
-use seaworthy_sim::sweep::catch_panic;
+use seaworthy_sim::internal::catch_panic;
 use seaworthy_tokio::fs::{self, File};
 use seaworthy_tokio::io::{AsyncReadExt, AsyncWriteExt};
 use seaworthy_tokio::net::{TcpListener, TcpSocket, TcpStream, UdpSocket};

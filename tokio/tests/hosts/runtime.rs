@@ -3,7 +3,7 @@
 use crate::{Transcript, in_own_process, run, take_transcripts, transcripts, transcripts_with};
 use futures_util::future::ready;
 use seaworthy_sim::Property;
-use seaworthy_sim::sweep::catch_panic;
+use seaworthy_sim::internal::catch_panic;
 use seaworthy_tokio::net::UdpSocket;
 use seaworthy_tokio::server::{Error, Host};
 use std::collections::HashSet;

@@ -5,7 +5,7 @@ use super::super::progress::ProgressState;
 use super::super::role_state::{State, VoteTally};
 use super::Before;
 use crate::effect::{Effects, HardState, Record, Send};
-use crate::injected_bug::{Bug, Bugs, NamedBug};
+use crate::injected_bug::{Bug, Bugs};
 use crate::message::{AppendOutcome, Body, Entry, Message};
 use crate::role::Role;
 use crate::types::{EntryId, Instant, WriteSeq};
@@ -149,7 +149,7 @@ impl<B: Bugs> Node<B> {
     /// After a step: what it wrote and sent about terms and votes, and the role that it left behind.
     pub(super) fn distort_votes(&mut self, now: Instant, before: &Before, effects: &mut Effects) {
         let bugs = self.bugs;
-        if NamedBug::LearnerNeverCampaigns.is_in(bugs) {
+        if bugs.has(Bug::LearnerNeverCampaigns) {
             self.blocks_candidate = false;
         }
         let me = Some(self.config.id);
@@ -242,7 +242,7 @@ impl<B: Bugs> Node<B> {
         let (State::PreCandidate(tally) | State::Candidate { tally, .. }) = &self.state else { return };
         let voters = self.configurations.latest().voters.incoming.voters();
         let granted = voters.iter().filter(|voter| tally.of(**voter) == Some(true));
-        if !NamedBug::HalfElectsAndCommits.is_in(self.bugs)
+        if !self.bugs.has(Bug::HalfElectsAndCommits)
             || voters.len() < 4
             || 2 * granted.count() != voters.len()
         {
@@ -258,7 +258,7 @@ impl<B: Bugs> Node<B> {
     /// After a step: a leader puts off the check of its quorum while enough nodes answer, with or without a vote.
     pub(super) fn count_learners_for_quorum(&mut self) {
         let latest = self.configurations.latest();
-        if NamedBug::LearnersKeepLeader.is_in(self.bugs)
+        if self.bugs.has(Bug::LearnersKeepLeader)
             && !latest.learners.is_empty()
             && let State::Leader(leadership) = &mut self.state
         {

@@ -4,7 +4,7 @@ use super::super::Node;
 use super::super::role_state::State;
 use super::Before;
 use crate::effect::Effects;
-use crate::injected_bug::{Bug, Bugs, NamedBug};
+use crate::injected_bug::{Bug, Bugs};
 use crate::input::Input;
 use crate::message::{Body, Message};
 use crate::quorum::{JointMajority, Majority};
@@ -88,7 +88,7 @@ impl<B: Bugs> Node<B> {
         let is_uncommitted = self.commit < self.configurations.latest_index();
         match &mut self.state {
             State::Leader(leadership) => {
-                let has_gained = NamedBug::TransferWaitsForCatchUp.is_in(bugs)
+                let has_gained = bugs.has(Bug::TransferWaitsForCatchUp)
                     && leadership.transfer.as_ref().is_some_and(|transfer| {
                         let [was, is] = [earlier.follower(transfer.to), leadership.follower(transfer.to)];
                         was.zip(is).is_some_and(|(was, is)| was.matched < is.matched)
@@ -102,7 +102,7 @@ impl<B: Bugs> Node<B> {
                     }
                     transfer.told
                 });
-                if NamedBug::IdleLearnerNeverPromoted.is_in(bugs)
+                if bugs.has(Bug::IdleLearnerNeverPromoted)
                     && let Some(snapshot) = &self.snapshot
                 {
                     let followers = leadership.followers.iter_mut();
@@ -129,7 +129,7 @@ impl<B: Bugs> Node<B> {
     /// Whether a node without a vote campaigns because of a bug.
     pub(in super::super) fn may_campaign_with_bugs(&self) -> bool {
         self.takes_itself_for_voter
-            || NamedBug::RemovedVoterCampaigns.is_in(self.bugs)
+            || self.bugs.has(Bug::RemovedVoterCampaigns)
                 && self
                     .configurations
                     .previous()

@@ -4,7 +4,7 @@ use super::super::Node;
 use super::super::role_state::{Reader, State};
 use super::Before;
 use crate::effect::Effects;
-use crate::injected_bug::{Bug, Bugs, NamedBug};
+use crate::injected_bug::{Bug, Bugs};
 use crate::input::Input;
 use crate::message::{Body, Message};
 use crate::types::{Instant, LogIndex};
@@ -49,7 +49,7 @@ impl<B: Bugs> Node<B> {
     }
 
     fn read_wrongly(&mut self, reader: Reader, effects: &mut Effects) -> ControlFlow<()> {
-        if NamedBug::NewLeaderDropsReads.is_in(self.bugs) && self.commit < self.read_index() {
+        if self.bugs.has(Bug::NewLeaderDropsReads) && self.commit < self.read_index() {
             return Break(());
         }
         if matches!(self.state, State::Leader(_)) && self.bugs.has(Bug::ReadUnconfirmed) {
@@ -62,7 +62,7 @@ impl<B: Bugs> Node<B> {
     /// A leader takes the answer of its nth learner for that of its nth voter.
     pub(super) fn count_learner_for_reads(&mut self, message: &Message) {
         let latest = self.configurations.latest();
-        if NamedBug::LearnerConfirmsRead.is_in(self.bugs)
+        if self.bugs.has(Bug::LearnerConfirmsRead)
             && let (State::Leader(leadership), Body::AppendReply { round, .. }) =
                 (&mut self.state, &message.body)
             && let Some(nth) = latest.learners.iter().position(|learner| *learner == message.from)

@@ -4,7 +4,7 @@ use super::super::Node;
 use super::super::progress::ProgressState;
 use super::super::role_state::State;
 use crate::effect::{Effects, Send};
-use crate::injected_bug::{Bugs, NamedBug};
+use crate::injected_bug::{Bug, Bugs};
 use crate::message::{AppendOutcome, Body, Message};
 use crate::types::{EntryId, Instant, LogIndex, NodeId, Term};
 use alloc::collections::BTreeMap;
@@ -29,9 +29,9 @@ pub(in crate::node) struct SlowFollowers {
 impl<B: Bugs> Node<B> {
     /// After a step of a leader.
     pub(super) fn slow_down_followers(&mut self, now: Instant, effects: &mut Effects) {
-        let backs_off = NamedBug::BackoffNeverCleared.is_in(self.bugs);
+        let backs_off = self.bugs.has(Bug::BackoffNeverCleared);
         let State::Leader(leadership) = &mut self.state else { return };
-        if !backs_off && !NamedBug::SlowInstallationIgnored.is_in(self.bugs) {
+        if !backs_off && !self.bugs.has(Bug::SlowInstallationIgnored) {
             return;
         }
         let slow = self.slow_followers.get_or_insert_default();
@@ -79,7 +79,8 @@ impl<B: Bugs> Node<B> {
         message: &mut Message,
         effects: &mut Effects,
     ) -> ControlFlow<()> {
-        let (from, is_injected) = (message.from, NamedBug::SlowInstallationIgnored.is_in(self.bugs));
+        let from = message.from;
+        let is_injected = self.bugs.has(Bug::SlowInstallationIgnored);
         let (State::Leader(leadership), Some(slow), Body::AppendReply { round, outcome }, true) =
             (&mut self.state, &mut self.slow_followers, &mut message.body, is_injected)
         else {

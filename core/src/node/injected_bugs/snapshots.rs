@@ -3,7 +3,7 @@
 use super::super::Node;
 use super::super::role_state::State;
 use crate::effect::{Effects, Event, HardState, Record};
-use crate::injected_bug::{Bug, Bugs, NamedBug};
+use crate::injected_bug::{Bug, Bugs};
 use crate::input::{Input, SnapshotCheck};
 use crate::message::{Body, Message, SnapshotChunk};
 use crate::snapshot::{EncodedState, Snapshot, StatePart};
@@ -55,11 +55,11 @@ impl<B: Bugs> Node<B> {
                     return Break(());
                 }
                 self.commit = self.commit.min(self.log.last().index);
-                if NamedBug::OwnSnapshotReplacesInstalled.is_in(bugs) {
+                if bugs.has(Bug::OwnSnapshotReplacesInstalled) {
                     self.pending_snapshot = pending;
                 }
                 let voters = &self.configurations.latest().voters;
-                self.takes_itself_for_voter |= NamedBug::LearnerPromotesItself.is_in(bugs)
+                self.takes_itself_for_voter |= bugs.has(Bug::LearnerPromotesItself)
                     && !voters.contains(self.config.id)
                     && learners.contains(&self.config.id)
                     && learners.iter().any(|learner| voters.contains(*learner));
@@ -123,7 +123,7 @@ impl<B: Bugs> Node<B> {
         {
             chunk.snapshot = incoming.id;
         }
-        if NamedBug::SnapshotRestartsAfterLoss.is_in(bugs) {
+        if bugs.has(Bug::SnapshotRestartsAfterLoss) {
             self.incoming_snapshot
                 .take_if(|incoming| !incoming.is_complete && incoming.received < chunk.offset);
         }

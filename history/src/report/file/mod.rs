@@ -100,8 +100,6 @@ pub struct FileReport {
     pub answered: usize,
     /// Whether any answer could have been wrong. If not, every system would pass, as happens when all reads time out.
     pub is_constraining: bool,
-    /// Whether bytes that are not UTF-8 were read as Latin-1.
-    pub has_latin_1: bool,
     /// Each role in which a column or field was read, with its name.
     pub fields: Vec<(Role, String)>,
     /// The names of the other columns and fields.
@@ -242,13 +240,7 @@ fn judge(
     let warnings = warnings.chain(findings.iter().flat_map(|findings| findings.warnings.clone())).collect();
     let extent = pass.survey.extent(pass.times);
     let Pass {
-        format,
-        workload,
-        mut report,
-        origins,
-        cycle,
-        observed: Observed { answered, has_latin_1, names, .. },
-        ..
+        format, workload, mut report, origins, cycle, observed: Observed { answered, names, .. }, ..
     } = pass;
     let indices = origins.as_ref().map(|origins| take_indices(&mut report, origins));
     let places =
@@ -270,7 +262,6 @@ fn judge(
         report,
         answered: findings.map_or(answered, |findings| findings.answered),
         is_constraining,
-        has_latin_1,
         fields: names.roles().map(|(role, name)| (role, name.to_owned())).collect(),
         ignored_fields: names.unused().map(str::to_owned).collect(),
         rests_on_guess,

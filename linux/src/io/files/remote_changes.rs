@@ -12,7 +12,7 @@ use crate::outcome::Result;
 use crate::process::futex;
 use seaworthy_protocol::host::machine::MachineChange;
 use seaworthy_protocol::host::shared_volumes::{VolumeUse, first_file_of, volume_of};
-use seaworthy_protocol::host::{Call, StoredFile, StoredFileExt};
+use seaworthy_protocol::host::{Call, StoredFile};
 use std::cell::RefCell;
 use std::rc::Rc;
 

@@ -8,7 +8,7 @@ use super::socket::{Socket, State};
 use crate::io::wait_queue::{ANY_CHANGE, WRITABLE};
 use crate::kernel::Kernel;
 use crate::outcome::Errno;
-use seaworthy_protocol::host::{Call, HostEvent, HostId, HostIdExt, StreamError};
+use seaworthy_protocol::host::{Call, HostEvent, HostId, StreamError};
 use std::net::SocketAddr;
 
 pub(in crate::io) fn on_event(kernel: &mut Kernel, event: HostEvent) {

@@ -2,18 +2,18 @@
 
 use super::fault::{MACHINE_REVISION, ProtocolNeeds, ServerNeeds};
 use super::invalid_field::InvalidField;
-use crate::base::capabilities::{Capabilities, CapabilitiesExt, Feature, Shows};
+use crate::base::capabilities::{Capabilities, Feature, Shows};
 use crate::base::design::DeclaredDesign;
 use crate::base::excuse::Excuse;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::host_fault::HostFault;
 use crate::base::node_role::{FIXED_NODES_MAX, NodeRoles, name_of_node};
-use crate::base::property::{Need, Property, PropertyExt, Unchecked};
+use crate::base::property::{Need, Property, Unchecked};
 use crate::base::server_design::DeclaredServer;
 use crate::base::service::{CalmEnds, CalmServices};
 use crate::base::suite_control::{KnownSuiteControls, SuiteControl};
 use crate::base::time::Span;
-use crate::base::workloads::{Kind, KindExt, Workload, WorkloadExt};
+use crate::base::workloads::{Kind, KindExt, Workload};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::NodeId;
 
@@ -185,9 +185,9 @@ impl Declaration {
             let is_declared = self.design.upgrades && (fault == FaultKind::Upgrade || self.design.downgrades);
             return is_declared && self.gentlest_stop().is_some();
         }
-        let Some(server) = &self.server else { return self.capabilities.allows(fault) };
+        let Some(server) = &self.server else { return self.capabilities.supports(fault) };
         let is_possible = match facts.of_server {
-            ServerNeeds::AsProtocol => facts.first_revision.is_some() || self.capabilities.allows(fault),
+            ServerNeeds::AsProtocol => facts.first_revision.is_some() || self.capabilities.supports(fault),
             ServerNeeds::Faults(others) => others.iter().all(|other| self.supports(*other)),
             ServerNeeds::Clients => self.has_clients,
             ServerNeeds::Commands => !server.operator_commands.is_empty(),

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// Declares [`Excuse`] from its table. A row has a phrase for reports, what it means, and what a user can change.
 macro_rules! excuses {
     ($($excuse:ident = $words:literal, $meaning:literal, $advice:expr;)+) => {
-        /// A reason for which a checker could not have reported a violation. Its name in JSON is released.
+        /// A reason for which a checker could not have reported a violation. Shard results store its name.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
         #[serde(rename_all = "snake_case")]
         pub enum Excuse {

@@ -1,26 +1,13 @@
-//! Counts of faults in JSON. One kind has a former key, which is written beside the current one.
+//! Reads counts of faults from JSON. Files up to 0.1.7 also count damaged disks under a former key.
 
 use crate::base::fault::{FAULT_KINDS, FaultKind};
-use crate::base::shared_sort::tree_of;
-use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use serde::{Deserialize, Deserializer};
 use std::collections::BTreeMap;
 
 const FORMER: &str = "rot";
 const CURRENT: &str = FaultKind::CorruptDisk.name();
 
-/// Writes counts by the name of a fault, with both keys.
-pub fn write_faults<S: Serializer>(
-    counts: &BTreeMap<impl AsRef<str>, u64>,
-    serializer: S,
-) -> Result<S::Ok, S::Error> {
-    let mut all: BTreeMap<&str, u64> = tree_of(counts.iter().map(|(name, count)| (name.as_ref(), *count)));
-    if let Some(count) = all.get(CURRENT).copied() {
-        all.insert(FORMER, count);
-    }
-    all.serialize(serializer)
-}
-
-/// Reads such counts with either key or both. The result has only the current one.
+/// Reads counts by the name of a fault, with either key or both. The result has only the current one.
 pub(crate) fn read_faults<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> Result<BTreeMap<String, u64>, D::Error> {

@@ -15,6 +15,7 @@ macro_rules! host_faults {
             $(#[doc = $words] $fault,)*
         }
 
+        #[doc(hidden)]
         impl HostFault {
             pub const ALL: &[Self] = &[$(Self::$fault),*];
 
@@ -58,6 +59,7 @@ host_faults! {
     ContainerDns: "As with Docker, looking up a service's hostname returns only the nodes that are running.",
 }
 
+#[doc(hidden)]
 impl HostFault {
     /// Whether only a host with a machine has it.
     pub const fn needs_machine(self) -> bool {

@@ -2,7 +2,7 @@
 
 use crate::base::capabilities::Feature;
 use crate::base::declaration::Declaration;
-use crate::base::property::{Need, Property, PropertyExt, TABLE};
+use crate::base::property::{Need, Property, TABLE};
 use crate::base::serialized_name::serialized_name;
 use serde::{Deserialize, Serialize};
 
@@ -123,7 +123,7 @@ mod tests {
     use super::*;
     use crate::base::capabilities::{Capabilities, Shows};
     use crate::base::design::Design;
-    use crate::base::property::{Property, PropertyExt};
+    use crate::base::property::Property;
     use crate::base::server_design::ServerDesign;
 
     fn in_rust(capabilities: Capabilities, design: Design) -> Declaration {

@@ -93,9 +93,8 @@ impl NodeRole {
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(NodeRoleExt)]
-pub impl NodeRole {
-    fn name(&self) -> &'static str {
+impl NodeRole {
+    pub fn name(&self) -> &'static str {
         self.name
     }
 }

@@ -1,7 +1,7 @@
 //! The properties that checkers verify, and their violations.
 //!
-//! Programs match on all variants of [`Property`], so it gets no more of them. Further built-in properties are constants,
-//! such as [`Property::CATCH_UP`]. They hold a reserved name in [`Property::Custom`], and are written like the variants.
+//! Some built-in properties are variants of [`Property`], and the others are constants, such as [`Property::CATCH_UP`]. The manual
+//! shows both spellings. A constant holds a reserved name in [`Property::Custom`], and files write it like a variant.
 
 mod table;
 mod names;
@@ -9,7 +9,6 @@ pub mod rule;
 mod subjects;
 mod evidence;
 mod violation;
-pub mod reported;
 pub mod broken_rules;
 
 pub use evidence::{DiskFault, Evidence, FormerFailure, LastingError, Repeats};
@@ -56,15 +55,14 @@ impl Property {
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(PropertyExt)]
-pub impl Property {
+impl Property {
     /// The property's row in the table, or `None` for a custom property.
-    fn definition(self) -> Option<&'static Definition> {
+    pub fn definition(self) -> Option<&'static Definition> {
         TABLE.iter().find(|row| row.property == self)
     }
 
     /// The name, whether it is built in or not.
-    fn name(self) -> &'static str {
+    pub fn name(self) -> &'static str {
         match (self.definition(), self) {
             (Some(row), _) => row.name,
             (None, Self::Custom(name)) => name.0,
@@ -73,7 +71,7 @@ pub impl Property {
     }
 
     /// Whether a run can go on after a violation.
-    fn can_be_switched_off(self) -> bool {
+    pub fn can_be_switched_off(self) -> bool {
         self.definition().is_none_or(|row| !row.is_essential)
     }
 }

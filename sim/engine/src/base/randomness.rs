@@ -53,7 +53,6 @@ const STREAMS: usize = 864;
 #[derive(Clone, Debug)]
 pub struct Randomness {
     source: Source,
-    record: Option<Vec<u64>>,
 }
 
 #[derive(Clone, Debug)]
@@ -62,8 +61,6 @@ enum Source {
     Seeded { seed: u64, streams: Vec<Option<Box<ChaCha8Rng>>> },
     /// A fuzzer's input. When it runs out, every draw is 0.
     Bytes { bytes: Vec<u8>, position: usize },
-    /// The recorded draws of another run. When they run out, every draw is 0.
-    Recorded { draws: Vec<u64>, position: usize },
 }
 
 /// One of `0..bound`, by multiplying and shifting (Lemire 2019). Without rejection the bias is below bound / 2^64.
@@ -75,39 +72,12 @@ fn scaled(generator: &mut ChaCha8Rng, bound: u64) -> u64 {
 impl Randomness {
     /// Creates a source of random numbers from a seed.
     pub fn seeded(seed: u64) -> Self {
-        Self::from_source(Source::Seeded { seed, streams: vec![None; STREAMS] })
+        Self { source: Source::Seeded { seed, streams: vec![None; STREAMS] } }
     }
 
     /// Creates a source that draws from a fuzzer's input. Once the input runs out, every draw is 0.
     pub fn from_bytes(bytes: &[u8]) -> Self {
-        Self::from_source(Source::Bytes { bytes: bytes.to_vec(), position: 0 })
-    }
-
-    /// The draws of another run, as returned by [`Randomness::recorded_draws`]. When they run out, every draw is 0.
-    #[doc(hidden)]
-    #[deprecated = "repeat a run by its seed, or by its bytes"]
-    pub fn from_draws(draws: Vec<u64>) -> Self {
-        Self::from_source(Source::Recorded { draws, position: 0 })
-    }
-
-    fn from_source(source: Source) -> Self {
-        Self { source, record: None }
-    }
-
-    /// Records all draws from now on.
-    #[doc(hidden)]
-    #[deprecated = "repeat a run by its seed, or by its bytes"]
-    #[must_use]
-    pub fn recording(mut self) -> Self {
-        self.record = Some(Vec::new());
-        self
-    }
-
-    /// The draws so far; `None` unless they are [recorded](Self::recording).
-    #[doc(hidden)]
-    #[deprecated = "repeat a run by its seed, or by its bytes"]
-    pub fn recorded_draws(&self) -> Option<&[u64]> {
-        self.record.as_deref()
+        Self { source: Source::Bytes { bytes: bytes.to_vec(), position: 0 } }
     }
 
     /// Draws a number uniformly from `0..bound`.
@@ -119,7 +89,7 @@ impl Randomness {
         if bound == 1 {
             return 0;
         }
-        if let Self { source: Source::Seeded { streams, .. }, record: None } = self
+        if let Source::Seeded { streams, .. } = &mut self.source
             && let Some(generator) = &mut streams[stream.slot()]
         {
             return scaled(generator, bound);
@@ -130,7 +100,7 @@ impl Randomness {
     /// Apart from the usual case, which then needs only a few instructions.
     #[inline(never)]
     fn below_from_any_source(&mut self, stream: Stream, bound: u64) -> u64 {
-        let answer = match &mut self.source {
+        match &mut self.source {
             Source::Seeded { seed, streams } => {
                 let slot = stream.slot();
                 let generator = streams[slot].get_or_insert_with(|| {
@@ -147,16 +117,7 @@ impl Randomness {
                 *position = end;
                 word % bound
             }
-            Source::Recorded { draws, position } => {
-                let answer = draws.get(*position).copied().unwrap_or(0);
-                *position += 1;
-                answer % bound
-            }
-        };
-        if let Some(record) = &mut self.record {
-            record.push(answer);
         }
-        answer
     }
 
     /// Returns true with a probability of `ppm` parts per million. If the result is certain, no random number is
@@ -226,22 +187,11 @@ mod tests {
     }
 
     #[test]
-    #[allow(deprecated, reason = "they must keep working")]
-    fn recorded_draws_are_repeated() {
-        let mut first = Randomness::seeded(9).recording();
-        let draws: Vec<u64> = (1..50).map(|bound| first.below(Stream::Swarm, bound)).collect();
-        let mut second = Randomness::from_draws(first.recorded_draws().expect("recording").to_vec());
-        assert_eq!(draws, (1..50).map(|bound| second.below(Stream::Timeline, bound)).collect::<Vec<_>>());
-    }
-
-    #[test]
-    #[allow(deprecated, reason = "they must keep working")]
-    fn every_source_draws_0_when_it_runs_out() {
-        for mut random in [Randomness::from_bytes(&[]), Randomness::from_draws(Vec::new())] {
-            assert_eq!(random.below(Stream::Swarm, 1 << 40), 0);
-            assert!(!random.chance(Stream::Swarm, 999_999));
-            assert_eq!(random.between(Stream::Swarm, 5, 9), 5);
-        }
+    fn bytes_draw_0_when_they_run_out() {
+        let mut random = Randomness::from_bytes(&[]);
+        assert_eq!(random.below(Stream::Swarm, 1 << 40), 0);
+        assert!(!random.chance(Stream::Swarm, 999_999));
+        assert_eq!(random.between(Stream::Swarm, 5, 9), 5);
     }
 
     #[test]

@@ -1,6 +1,5 @@
 //! The one choice of how a system is searched: its mix of generators, its shrinker and its explanation.
 
-use super::capabilities::CapabilitiesExt;
 use super::declaration::Declaration;
 
 /// `Shares::of`, `Shrinker::of` and `Explanation::new` in `seaworthy-sim` each have one `match` on it.

@@ -7,9 +7,9 @@ use super::general::without_raft_state::WithoutRaftState;
 use super::{Checkers, Visibility};
 use crate::base::capabilities::{Capabilities, Shows};
 use crate::base::declaration::Declaration;
-use crate::base::observation::Fact;
 use crate::base::property::rule::Trusted;
 use crate::base::property::{Property, PropertyRule, TABLE, Violation};
+use crate::checking::Observation;
 use std::mem::take;
 
 impl Checkers {
@@ -44,7 +44,11 @@ impl Checkers {
     /// is passed on to them.
     #[cold]
     #[inline(never)]
-    pub(super) fn go_on_with(&mut self, fact: &Fact<'_>, violation: Violation) -> Result<(), Violation> {
+    pub(super) fn go_on_with(
+        &mut self,
+        fact: &Observation<'_>,
+        violation: Violation,
+    ) -> Result<(), Violation> {
         self.go_on_after(violation)?;
         let remaining = self.without_raft_state.as_mut().expect("they have taken over");
         remaining.observe(fact, &self.limits, &self.observed.unchecked).or_else(|next| self.go_on_after(next))

@@ -1,13 +1,13 @@
 //! The checkers, with one file for each property. They run after every step, at a cost that depends on what the step
 //! changed.
 //!
-//! [`Checkers::observe`] receives a run's facts in order, and stops at the first one that contradicts a property. The
-//! checkers share one record of the cluster, `ObservedCluster`, which holds the committed log, each term's leader, and
-//! each node's votes and log. Logs, both in memory and on disk, are stored as hash chains, so comparing two prefixes
+//! `Checkers::check` receives a run's observations in order, and stops at the first one that contradicts a property.
+//! The checkers share one record of the cluster, `ObservedCluster`, which holds the committed log, each term's leader,
+//! and each node's votes and log. Logs, both in memory and on disk, are stored as hash chains, so comparing two prefixes
 //! takes a single comparison.
 //!
 //! **Order.** A step's facts arrive one at a time: first its writes, then the entries that it applied, and then
-//! [`Fact::Stepped`]. Writes and applied entries are recorded immediately, but only checked at [`Fact::Stepped`], when
+//! [`Observation::Stepped`]. Writes and applied entries are recorded immediately, but only checked at [`Observation::Stepped`], when
 //! the node's new role and term are known. They are compared with the state *before* the step, which is updated
 //! afterwards. Disks are checked when a write becomes durable. `on_step` runs the checkers in causal order, so that two
 //! leaders in one term are reported before the conflicting entries that they create.
@@ -20,6 +20,7 @@
 //! could produce, such as a step by a node that is down, fails an assertion instead of being reported as a violation.
 
 mod observation;
+mod client_request;
 mod observed;
 mod general;
 mod raft;
@@ -37,6 +38,7 @@ mod occasions;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use client_request::ClientRequest;
 pub(crate) use general::application_checker::ApplicationChecker;
 pub(crate) use general::application_mistakes::ApplicationMistakes;
 pub use general::bounded_resources::Limits;
@@ -49,13 +51,13 @@ pub(crate) use general::workloads::{WorkloadChecker, checker_without};
 pub(crate) use observation::Observation;
 pub use observed::node_and_membership_text::{MembershipText, list_nodes};
 pub use progress::Patience;
-pub(crate) use progress::{ClientRequest, ProgressSettings};
+pub(crate) use progress::ProgressSettings;
 pub use what_checkers_see::{VISIBILITIES, Visibility};
 
-use crate::base::capabilities::{Capabilities, CapabilitiesExt};
+use crate::base::capabilities::Capabilities;
 use crate::base::declaration::Declaration;
-use crate::base::observation::{Fact, SnapshotFact};
-use crate::base::property::{Property, PropertyRule, Sentence, Unchecked, Violation, reported, rule};
+use crate::base::observation::SnapshotFact;
+use crate::base::property::{Property, PropertyRule, Sentence, Unchecked, Violation, rule};
 use crate::base::quorums::Quorum;
 use general::crash_consistency::CrashConsistency;
 use general::exactly_once::ExactlyOnce;
@@ -172,22 +174,14 @@ impl Checkers {
         Self { visibility: self.visibility.max(visibility), ..self }
     }
 
-    /// Checks the next fact and records it.
-    ///
-    /// # Errors
-    /// The property that the fact contradicts. The checkers must not be used after that.
-    pub fn observe(&mut self, fact: &Fact<'_>) -> Result<(), reported::Violation> {
-        Ok(self.check(Observation::Fact(fact))?)
-    }
-
     #[inline(always)]
-    fn check_fact(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+    fn check_fact(&mut self, fact: &Observation<'_>) -> Result<(), Violation> {
         self.occasions.note(fact);
         // The caller knows the kind of its fact, so the two most frequent kinds cost no dispatch.
         match *fact {
             _ if self.visibility == Visibility::Clients => self.observe_without_raft_state(fact),
-            Fact::Stepped { at, view } => self.on_step(at, view),
-            Fact::Released { from, to, term, promise, entries } => {
+            Observation::Stepped { at, view } => self.on_step(at, view),
+            Observation::Released { from, to, term, promise, entries } => {
                 self.on_message(from, to, term, promise, entries)
             }
             _ => self.observe_other(fact),
@@ -196,13 +190,8 @@ impl Checkers {
 
     /// Checks the next observation and records it.
     #[inline(always)]
-    pub(crate) fn check(&mut self, observation: Observation<'_>) -> Result<(), Violation> {
-        match observation {
-            Observation::Fact(fact) => {
-                if let Err(violation) = self.check_fact(fact) {
-                    return self.go_on_with(fact, violation);
-                }
-            }
+    pub(crate) fn check(&mut self, observation: &Observation<'_>) -> Result<(), Violation> {
+        match *observation {
             Observation::Request(request) => self.on_client_request(request),
             Observation::Reply { at, node, token, refusal } => {
                 self.on_client_reply(at, node, token, refusal)?
@@ -220,12 +209,17 @@ impl Checkers {
             }
             Observation::Graded { at, grades } => self.on_grades(at, grades),
             Observation::Mishap { mishap, at, until } => self.on_mishap(mishap, at, until),
+            _ => {
+                if let Err(violation) = self.check_fact(observation) {
+                    return self.go_on_with(observation, violation);
+                }
+            }
         }
         Ok(())
     }
 
-    fn observe_without_raft_state(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
-        if let (Fact::Stepped { view, .. }, Some(leaders)) = (fact, &mut self.leaders_of_terms) {
+    fn observe_without_raft_state(&mut self, fact: &Observation<'_>) -> Result<(), Violation> {
+        if let (Observation::Stepped { view, .. }, Some(leaders)) = (fact, &mut self.leaders_of_terms) {
             leaders.on_step(&self.observed, view)?;
         }
         if let Some(checkers) = &mut self.without_raft_state {
@@ -235,72 +229,71 @@ impl Checkers {
         self.observe_as_client(fact)
     }
 
-    fn observe_other(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+    fn observe_other(&mut self, fact: &Observation<'_>) -> Result<(), Violation> {
         self.observe_service(fact)?;
         match *fact {
-            Fact::Booted { node, hard_state, snapshot, log, initial } => {
+            Observation::Booted { node, hard_state, snapshot, log, initial } => {
                 self.on_boot(node, hard_state, snapshot, log, initial)
             }
-            Fact::Recovered { node, unneeded_files } => self.on_recovered(node, unneeded_files),
-            Fact::Crashed { node } => {
+            Observation::Recovered { node, unneeded_files } => self.on_recovered(node, unneeded_files),
+            Observation::Crashed { node } => {
                 self.observed.crash(node);
                 self.requests.forget(node);
                 Ok(())
             }
-            Fact::Wiped { node } | Fact::BackupRestored { node } => {
-                self.on_lost_disk(node, matches!(fact, Fact::Wiped { .. }));
+            Observation::Wiped { node } | Observation::BackupRestored { node } => {
+                self.on_lost_disk(node, matches!(fact, Observation::Wiped { .. }));
                 Ok(())
             }
-            Fact::HardStateWritten { node, hard_state } => {
+            Observation::HardStateWritten { node, hard_state } => {
                 self.crash_consistency.on_hard_state_written(&self.observed, node, hard_state);
                 Ok(())
             }
-            Fact::Appended { node, log } => {
+            Observation::Appended { node, log } => {
                 self.observed.append(node, log).map_err(|gap| log_matching::gap(node, gap))?;
                 self.crash_consistency.on_appended(&self.observed, node);
                 Ok(())
             }
-            Fact::SnapshotWritten { node, ref snapshot, compacted } => {
+            Observation::SnapshotWritten { node, ref snapshot, compacted } => {
                 self.on_snapshot_written(node, snapshot, compacted)
             }
-            Fact::DurableHardState { node, hard_state } => self.on_durable_hard_state(node, hard_state),
-            Fact::DurableAppend { node, log } => self.on_durable_append(node, log),
-            Fact::DurableSnapshot { node, snapshot, compacted } => {
+            Observation::DurableHardState { node, hard_state } => {
+                self.on_durable_hard_state(node, hard_state)
+            }
+            Observation::DurableAppend { node, log } => self.on_durable_append(node, log),
+            Observation::DurableSnapshot { node, snapshot, compacted } => {
                 self.on_durable_snapshot(node, snapshot.last, compacted)
             }
-            Fact::Requested { node, token, asks } => {
+            Observation::Requested { node, token, asks } => {
                 self.requests.ask(node, token, asks);
                 let Some(availability) = &mut self.progress.availability else { return Ok(()) };
                 self.observed.unchecked.filter(availability.on_request(&self.observed, node, asks))
             }
-            Fact::Replied { node, token, granted } => {
+            Observation::Replied { node, token, granted } => {
                 self.on_reply(node, token, granted);
                 Ok(())
             }
-            Fact::BackgroundWork { node, count } => {
+            Observation::BackgroundWork { node, count } => {
                 self.snapshot_progress.on_background_work(node, count);
                 Ok(())
             }
-            Fact::Applied { node, id, request, executed, state_hash } => {
+            Observation::Applied { node, id, request, executed, state_hash } => {
                 self.on_applied(node, AppliedEntry { id, request, executed, state_hash })
             }
-            Fact::Stepped { .. } | Fact::Released { .. } => unreachable!("`check_fact` handles these"),
-            Fact::Acknowledged { session, sequence } => self.if_checked(durability::on_acknowledged(
+            Observation::Acknowledged { session, sequence } => self.if_checked(durability::on_acknowledged(
                 &self.observed,
                 &self.exactly_once,
                 session,
                 sequence,
             )),
-            Fact::EnvironmentChanged { at, environment } => {
-                self.observed.environment.health.adopt(at, environment);
-                self.observed.environment.on_change();
-                Ok(())
+            Observation::OperationBegan | Observation::OperationEnded | Observation::Healed => {
+                self.observe_as_client(fact)
             }
-            Fact::OperationBegan | Fact::OperationEnded | Fact::Healed => self.observe_as_client(fact),
-            Fact::Ended => self
+            Observation::Ended => self
                 .observed
                 .unchecked
                 .filter(self.liveness.on_end(Some(&self.observed), &self.observed.unchecked)),
+            _ => unreachable!("`check` and `check_fact` handle the other observations"),
         }
     }
 
@@ -344,15 +337,15 @@ impl Checkers {
     }
 
     /// Checks the next fact if clients can see it, and ignores it otherwise.
-    fn observe_as_client(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+    fn observe_as_client(&mut self, fact: &Observation<'_>) -> Result<(), Violation> {
         match *fact {
-            Fact::OperationBegan => self.liveness.on_operation_began(),
-            Fact::OperationEnded => self.liveness.on_operation_ended(),
-            Fact::Healed => {
+            Observation::OperationBegan => self.liveness.on_operation_began(),
+            Observation::OperationEnded => self.liveness.on_operation_ended(),
+            Observation::Healed => {
                 self.progress.is_healed = true;
                 self.liveness.on_healed();
             }
-            Fact::Ended => {
+            Observation::Ended => {
                 self.observed.unchecked.filter(self.liveness.on_end(None, &self.observed.unchecked))?
             }
             _ => {}

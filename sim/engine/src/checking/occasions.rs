@@ -1,11 +1,11 @@
 //! What has happened in a run that a checker could judge. A property holds only if its checker had such an occasion.
 
 use super::Checkers;
-use crate::base::capabilities::CapabilitiesExt;
 use crate::base::excuse::Excuse;
-use crate::base::observation::{Fact, Promise, ReportedUsage, RequestKind, View};
+use crate::base::observation::{Promise, ReportedUsage, RequestKind, View};
 use crate::base::property::Property;
 use crate::base::time::Time;
+use crate::checking::Observation;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{LogIndex, SessionId};
@@ -46,35 +46,37 @@ pub(super) struct Occasions(u32);
 
 impl Occasions {
     #[inline(always)]
-    pub(super) fn note(&mut self, fact: &Fact<'_>) {
+    pub(super) fn note(&mut self, fact: &Observation<'_>) {
         match *fact {
-            Fact::Stepped { view, .. } => self.note_step(view),
-            Fact::Released { promise, entries, .. } => {
+            Observation::Stepped { view, .. } => self.note_step(view),
+            Observation::Released { promise, entries, .. } => {
                 let is_vote = matches!(promise, Promise::Campaign { .. } | Promise::Vote);
                 self.add(Occasion::Vote, is_vote);
                 self.add(Occasion::DurablePromise, is_vote || matches!(promise, Promise::Acknowledge { .. }));
                 self.add(Occasion::LeaderMessage, promise == Promise::Lead);
                 self.add(Occasion::Usage, 0 < entries.count);
             }
-            Fact::DurableHardState { hard_state, .. } => self.add(Occasion::Vote, hard_state.vote.is_some()),
-            Fact::Appended { log, .. } => {
+            Observation::DurableHardState { hard_state, .. } => {
+                self.add(Occasion::Vote, hard_state.vote.is_some())
+            }
+            Observation::Appended { log, .. } => {
                 self.add(Occasion::Append, true);
                 self.add(Occasion::Configuration, !log.memberships.is_empty());
             }
-            Fact::SnapshotWritten { snapshot, .. } => {
+            Observation::SnapshotWritten { snapshot, .. } => {
                 self.add(Occasion::Snapshot, LogIndex::ZERO < snapshot.last.index);
             }
-            Fact::Booted { snapshot, initial, .. } => {
+            Observation::Booted { snapshot, initial, .. } => {
                 self.add(Occasion::Restart, !initial);
                 self.add(Occasion::Snapshot, snapshot.is_some_and(|it| LogIndex::ZERO < it.last.index));
             }
-            Fact::Applied { request, executed, .. } => {
+            Observation::Applied { request, executed, .. } => {
                 self.add(Occasion::AppliedEntry, true);
                 let has_session = request.is_some_and(|(session, _)| session != SessionId::ZERO);
                 self.add(Occasion::Execution, has_session && executed);
             }
-            Fact::Acknowledged { .. } => self.add(Occasion::Acknowledgement, true),
-            Fact::Requested { asks, .. } => {
+            Observation::Acknowledged { .. } => self.add(Occasion::Acknowledgement, true),
+            Observation::Requested { asks, .. } => {
                 self.add(Occasion::Request, true);
                 self.add(Occasion::FollowerRead, asks == RequestKind::Read(ReadMode::Follower));
             }

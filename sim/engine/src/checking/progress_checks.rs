@@ -1,17 +1,17 @@
 //! Sets up the checkers of progress, and passes observations to them.
 
 use super::Checkers;
+use super::ClientRequest;
 use super::progress::{
-    AnswerRate, Availability, ClientRequest, LeaderStability, Patience, ProgressSettings, RequestsAnswered,
-    WhileFaultsLast,
+    AnswerRate, Availability, LeaderStability, Patience, ProgressSettings, RequestsAnswered, WhileFaultsLast,
 };
 use crate::base::capabilities::Shows;
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::health::{FaultTimes, Grades, Mishap};
-use crate::base::observation::Fact;
 use crate::base::property::{Property, Violation, rule};
 use crate::base::time::{Span, Time};
+use crate::checking::Observation;
 use seaworthy_core::raft::Refusal;
 use seaworthy_core::types::{NodeId, Token};
 
@@ -118,7 +118,7 @@ impl Checkers {
 
     /// Checks that each node serves, which needs no state of Raft.
     #[inline(always)]
-    pub(super) fn observe_service(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+    pub(super) fn observe_service(&mut self, fact: &Observation<'_>) -> Result<(), Violation> {
         if let Some(checker) = &mut self.progress.requests_answered {
             self.observed.unchecked.filter(checker.observe(fact))?;
         }

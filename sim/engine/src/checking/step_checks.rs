@@ -7,9 +7,10 @@ use super::raft::{
     lease_exclusivity, lost_disks, match_soundness, membership_safety, monotonicity, snapshot_matches_log,
     state_machine_safety,
 };
-use crate::base::observation::{Fact, View};
+use crate::base::observation::View;
 use crate::base::property::Violation;
 use crate::base::time::Time;
+use crate::checking::Observation;
 use seaworthy_core::raft::AppliedEntry;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, NodeId};
@@ -39,7 +40,7 @@ impl Checkers {
 
     /// A node has taken a step.
     pub(super) fn on_step(&mut self, at: Time, view: &View) -> Result<(), Violation> {
-        self.observe_service(&Fact::Stepped { at, view })?;
+        self.observe_service(&Observation::Stepped { at, view })?;
         self.observed.begin_step(view);
         let observed = &self.observed;
         let node = observed.node(view.node);

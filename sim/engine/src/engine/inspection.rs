@@ -1,7 +1,7 @@
 //! How `replay` looks into the run of a server. An [`Inspector`] holds for the recorded runs that its thread makes.
 
 use crate::base::time::Time;
-pub use crate::engine::host::connections::arrivals::{Arrival, Content};
+pub use crate::engine::connections::arrivals::{Arrival, Content};
 use crate::interface::host::{HostId, StoredFile};
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::inspection::{Observed, Order};

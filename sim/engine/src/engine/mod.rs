@@ -3,7 +3,6 @@
 
 pub mod event_queue;
 pub mod event;
-mod agenda;
 pub mod world;
 pub mod judging;
 mod counts;
@@ -11,6 +10,7 @@ mod node_situations;
 pub mod host;
 mod requests;
 pub mod network;
+mod connections;
 pub mod duration_sampler;
 pub mod workload;
 pub mod nemesis;

@@ -9,7 +9,7 @@ use crate::engine::features::CollectedFeatures;
 use crate::engine::report::RunReport;
 use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::{Recording, RecordingLimit};
-use crate::engine::world::{Options, World, WorldExt};
+use crate::engine::world::{Options, World};
 use crate::interface::replica::{Replica, ReplicaType};
 use crate::scenarios::Scenario;
 use seaworthy_core::kv::Store;

@@ -4,7 +4,7 @@ use crate::base::capabilities::Shows;
 use crate::base::declaration::Declaration;
 use crate::base::history::{ClientId, key_text};
 use crate::base::randomness::Randomness;
-use crate::base::workloads::{self, Carrier, CommandExt, Workloads};
+use crate::base::workloads::{self, Carrier, Workloads};
 use crate::checking::linearizability::ApplicationModel;
 use crate::checking::{
     ApplicationChecker, ApplicationMistakes, LinearizableBySearch, LinearizableInAppliedOrder,
@@ -131,25 +131,24 @@ impl<A: Application> Specification<A> {
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(SpecificationExt)]
-pub impl<A: Application> Specification<A> {
-    fn has_store_commands(&self) -> bool {
+impl<A: Application> Specification<A> {
+    pub fn has_store_commands(&self) -> bool {
         self.has_store_commands
     }
 
-    fn properties(&self) -> &[CustomProperty<A>] {
+    pub fn properties(&self) -> &[CustomProperty<A>] {
         &self.properties
     }
 
-    fn properties_mut(&mut self) -> &mut Vec<CustomProperty<A>> {
+    pub fn properties_mut(&mut self) -> &mut Vec<CustomProperty<A>> {
         &mut self.properties
     }
 
-    fn set_commands(&mut self, commands: Arc<MakeCommands<A>>) {
+    pub fn set_commands(&mut self, commands: Arc<MakeCommands<A>>) {
         self.commands = commands;
     }
 
-    fn set_linearizability(&mut self, checker: Arc<MakeChecker<A>>) {
+    pub fn set_linearizability(&mut self, checker: Arc<MakeChecker<A>>) {
         self.linearizability = checker;
     }
 }

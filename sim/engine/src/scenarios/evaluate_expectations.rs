@@ -1,5 +1,6 @@
 //! Checks the expectations of a scenario, and explains those that do not hold.
 #![doc(hidden)]
+use serde::{Deserialize, Serialize};
 
 use super::model::Predicate;
 use crate::base::history::{ClientId, Completion};
@@ -31,10 +32,15 @@ pub struct RunState<'a> {
 }
 
 /// An expectation that was not met.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Missed {
-    pub(crate) text: String,
-    pub(crate) evidence: Box<Evidence>,
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(transparent)]
+pub struct Missed {
+    /// What was expected, and what was found instead.
+    pub text: String,
+    /// Files store this beside the text.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub evidence: Box<Evidence>,
 }
 
 impl Missed {

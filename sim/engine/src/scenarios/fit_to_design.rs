@@ -18,15 +18,14 @@ impl Cluster {
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(ClusterFeaturesExt)]
-pub impl Cluster {
+impl Cluster {
     /// Whether PreVote is set, and the system has it.
-    fn uses_pre_vote(&self, system: &Capabilities) -> bool {
+    pub fn uses_pre_vote(&self, system: &Capabilities) -> bool {
         self.pre_vote && system.has(Feature::PreVote)
     }
 
     /// Whether CheckQuorum is enabled, and the system supports it.
-    fn uses_check_quorum(&self, system: &Capabilities) -> bool {
+    pub fn uses_check_quorum(&self, system: &Capabilities) -> bool {
         self.check_quorum && system.has(Feature::CheckQuorum)
     }
 }

@@ -11,13 +11,11 @@ pub mod exchange;
 pub mod survey_event;
 mod command_text;
 mod unused;
-pub mod duration_spelling;
 pub mod json_format;
 pub mod json_text;
 pub mod message_wording;
 
 pub use command_text::CommandText;
-pub use fit_to_design::ClusterFeaturesExt;
 pub use message_wording::{instead_of, shown};
 pub use model::Scenario;
 pub use unused::{Unused, UnusedPart};

@@ -2,7 +2,7 @@
 
 use super::model::{Action, Distribution, Fault, ReadModeName, Rule, Scenario, Verdict};
 use super::scalar::Ppm;
-use crate::base::capabilities::{CapabilitiesExt, Feature};
+use crate::base::capabilities::Feature;
 use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::interface::replica::MessageKind;

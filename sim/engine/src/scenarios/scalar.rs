@@ -2,13 +2,13 @@
 
 mod node_names;
 
-pub use node_names::{NODE_NAME_RULE, is_named, name_of_target, named_target};
+pub use node_names::NodeName;
 
-use super::duration_spelling::right_spelling;
 use crate::base::time::Span;
 use node_names::NODE_NAME_PATTERN;
 use schemars::JsonSchema;
 use seaworthy_core::types::NodeId;
+use seaworthy_history::formats::parse_duration;
 use serde::{Deserialize, Serialize};
 
 /// A probability, stored in parts per million and written as a number from 0 to 1.
@@ -60,6 +60,8 @@ impl Ppm {
 pub enum Target {
     /// The node of this number, from 1.
     Node(u64),
+    /// `"$name"`: the node that an earlier `wait_until` found and named.
+    Named(NodeName),
     /// `"leader"`: the running leader of the highest term. The action does nothing if there is none.
     Leader,
     /// `"a follower"`: a random running node that is not the leader.
@@ -74,6 +76,19 @@ pub enum Target {
     AMajority,
     /// `"all"`: every node.
     All,
+}
+
+#[doc(hidden)]
+impl Target {
+    /// Whether it always means the same node, unlike a role.
+    pub const fn is_fixed(self) -> bool {
+        matches!(self, Self::Node(_) | Self::Named(_))
+    }
+
+    /// The name as a `Wait` gives it. `None` unless the target is a name.
+    pub fn name(self) -> Option<String> {
+        if let Self::Named(name) = self { Some(name.to_string()) } else { None }
+    }
 }
 
 /// Nodes, or their numbers, as the targets of an action.
@@ -93,44 +108,12 @@ impl std::str::FromStr for Span {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        parse_duration(text).map_err(|why| {
-            right_spelling(text, parse_duration).map_or(why, |right| format!("write \"{right}\""))
-        })
+        let duration = parse_duration(text).ok_or(
+            "write a duration as a number and a unit, such as \"150ms\" or \"2.5s\" (ns, us, ms, s, min, h)",
+        )?;
+        let nanoseconds = u64::try_from(duration.as_nanos());
+        nanoseconds.map(Span).map_err(|_| "a duration can be at most about 584 years".into())
     }
-}
-
-/// For the files of other tools, which have durations such as `1m30s`.
-pub fn span_in_any_spelling(text: &str) -> Option<Span> {
-    parse_duration(&right_spelling(text, parse_duration)?).ok()
-}
-
-fn parse_duration(text: &str) -> Result<Span, String> {
-    const RIGHT: &str =
-        "write a duration as a number and a unit, such as \"150ms\" or \"2.5s\" (ns, us, ms, s, min, h)";
-    let split = text.find(|c: char| !c.is_ascii_digit() && c != '.').ok_or(RIGHT)?;
-    let (number, unit) = text.split_at(split);
-    let unit: u64 = match unit {
-        "ns" => 1,
-        "us" => 1_000,
-        "ms" => 1_000_000,
-        "s" => 1_000_000_000,
-        "min" => 60_000_000_000,
-        "h" => 3_600_000_000_000,
-        _ => return Err(RIGHT.into()),
-    };
-    let (whole, part) = number.split_once('.').unwrap_or((number, "0"));
-    let whole: u64 = whole.parse().map_err(|_| RIGHT)?;
-    if part.is_empty() || part.len() > 9 {
-        return Err(RIGHT.into());
-    }
-    let scale = 10u64.pow(part.len() as u32);
-    let part: u64 = part.parse().map_err(|_| RIGHT)?;
-    let (unit, scale) = (u128::from(unit), u128::from(scale));
-    if u128::from(part) * unit % scale != 0 {
-        return Err("a duration must be a whole number of nanoseconds".into());
-    }
-    let nanos = u128::from(whole) * unit + u128::from(part) * unit / scale;
-    u64::try_from(nanos).map(Span).map_err(|_| "a duration can be at most about 584 years".into())
 }
 
 impl Serialize for Span {
@@ -153,8 +136,8 @@ impl JsonSchema for Span {
     fn json_schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
         schemars::json_schema!({
             "type": "string",
-            "description": "A number followed by a unit (ns, us, ms, s, min or h), such as \"150ms\" or \"2.5s\".",
-            "pattern": "^[0-9]+(\\.[0-9]{1,9})?(ns|us|ms|s|min|h)$",
+            "description": "A number followed by a unit (ns, us, ms, s, min or h), such as \"150ms\" or \"2.5s\". Several parts add up, as in \"1min 30s\".",
+            "pattern": "^([0-9]+(\\.[0-9]+)? ?[A-Za-zµ]+ ?)+$",
         })
     }
 }
@@ -199,11 +182,9 @@ const ROLES: [(&str, Target); 7] = [
 
 impl Serialize for Target {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        if let Some(name) = name_of_target(*self) {
-            return serializer.serialize_str(&name);
-        }
         match self {
             Self::Node(number) => serializer.serialize_u64(*number),
+            Self::Named(name) => serializer.collect_str(name),
             role => {
                 let (name, _) =
                     ROLES.iter().find(|(_, target)| target == role).expect("every role has a name");
@@ -235,7 +216,7 @@ impl<'de> Deserialize<'de> for Target {
             fn visit_str<E: serde::de::Error>(self, text: &str) -> Result<Target, E> {
                 let role = ROLES.iter().find(|(name, _)| *name == text);
                 role.map(|(_, target)| *target)
-                    .or_else(|| named_target(text))
+                    .or_else(|| text.parse().ok().map(Target::Named))
                     .ok_or_else(|| E::invalid_value(serde::de::Unexpected::Str(text), &self))
             }
         }

@@ -2,7 +2,7 @@
 
 use super::message_wording::{alternatives, instead_of};
 use crate::base::node_role::NodeRoles;
-use crate::interface::replica::{MessageKind, MessageKindExt, MessageName};
+use crate::interface::replica::{MessageKind, MessageName};
 use serde::{Deserialize, Deserializer, Serialize};
 
 /// What a run has not used of its scenario.

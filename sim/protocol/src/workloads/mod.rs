@@ -1,6 +1,6 @@
 //! The table of workload operations. See `docs/workloads.md` for a guide.
 //!
-//! The released `Command` enum has a variant for each row. It is defined in the engine, because a trait implementation
+//! The `Command` enum has a variant for each row. It is defined in the engine, because a trait implementation
 //! there requires that.
 
 pub mod values;

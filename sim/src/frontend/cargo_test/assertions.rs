@@ -9,7 +9,7 @@ use crate::base::program::{program, test_name};
 use crate::base::property::Property;
 use crate::base::safe_text::safe_text;
 use crate::base::short_text::listed;
-use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict};
+use crate::engine::report::{FoundViolation, RunReport, Verdict};
 use crate::output::artifact::out_of_environment;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{
@@ -44,7 +44,7 @@ fn first_run<'a>(
     let notice = CrashNotice::new();
     let run = |scenario: &Scenario, seed| {
         notice.set(&scenario.name, seed);
-        let report = simulator.simulate(scenario, seed);
+        let report = simulator.run(scenario, seed);
         // A later run could end the process before this one is reported.
         interrupt.fetch_or(wanted(&report), Ordering::Relaxed);
         report
@@ -65,12 +65,9 @@ fn first_run<'a>(
         ControlFlow::Break(())
     });
     match undecided.early_stop().zip(undecided.undecided.first()) {
-        Some((text, run)) => Err(format!(
-            "{text}\n{} seed {}: UNDECIDED {}",
-            run.argument,
-            run.seed,
-            undecided.why_undecided(run)
-        )),
+        Some((text, run)) => {
+            Err(format!("{text}\n{} seed {}: UNDECIDED {}", run.argument, run.seed, run.reason()))
+        }
         None => Ok(first),
     }
 }
@@ -83,7 +80,7 @@ pub(super) fn find_violation(
     let mut other = String::new();
     let violates = |report: &RunReport| report.violated() == Some(property);
     let first = first_run(simulator, batches, violates, |_, report| {
-        if let Some(found) = report.violation_with_evidence() {
+        if let Some(found) = report.violation.clone() {
             other = format!("; seed {} violates {found}", report.seed);
         }
     })?;
@@ -155,7 +152,7 @@ pub(super) fn check(
         for (position, batch) in batches.iter().enumerate() {
             summary.unused_warnings(position, &batch.source).inspect(|all| print_now(&all.to_string()));
         }
-        if let Some(text) = summary.reached.internal().not_judged.text().filter(|_| first.is_none()) {
+        if let Some(text) = summary.reached.not_judged.text().filter(|_| first.is_none()) {
             // The test harness shows this only on request, because the test has passed.
             eprintln!("never judged: {}", safe_text(&text));
         }

@@ -1,10 +1,11 @@
 //! The message of a test that fails, and the files that it names.
 
 use super::crash_notice::CrashNotice;
-use crate::base::property::{PropertyExt, Unchecked};
+use crate::base::property::Unchecked;
 use crate::base::safe_text::{path_argument, shell_quoted};
-use crate::engine::report::{RunReportExt, Verdict, headline, run_identity};
-use crate::engine::trace::{Recording, RecordingExt, RecordingLimit};
+use crate::engine::report::{Verdict, headline, run_identity};
+use crate::engine::trace::{Recording, RecordingLimit};
+use crate::files::{self, OutputKind};
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::explanation::explain;
 use crate::output::viewer;
@@ -13,7 +14,6 @@ use crate::search::shrink;
 use crate::search::sweep::{ExaminedRun, Failure, Outcome, Source, compare_with_controls, explanation};
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
-use std::fs;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -31,7 +31,7 @@ pub(super) fn failure_message(
     let notice = CrashNotice::new();
     notice.set(source.name(), seed);
     if let Some(failure) = Failure::of(source.name(), source.argument(), seed, &outcome) {
-        announce(&failure.notice(&outcome.evidence()));
+        announce(&failure.notice());
     }
     let mut run = ExaminedRun::new(simulator, (source, seed), outcome, Some(WHOLE_HISTORY));
     run.save(out);
@@ -60,7 +60,7 @@ pub(super) fn failure_message(
 
 pub(super) fn cause_line(run: &ExaminedRun<'_>) -> Option<String> {
     let failure = run.failure()?;
-    Some(format!("Cause:   {}", failure.cause_id(&failure.evidence)?))
+    Some(format!("Cause:   {}", failure.cause_id()?))
 }
 
 /// A test may run in another folder than its reader.
@@ -113,10 +113,12 @@ fn save_shrunk(
     let (report, mut recording) = simulator
         .execute(RunRequest::new(&regression, shrunk.seed).recorded_within(RecordingLimit::END_ONLY));
     // This stays if shrinking has removed the old version.
-    recording.internal_mut().with_one_version.clone_from(&whole.internal().with_one_version);
+    recording.with_one_version.clone_from(&whole.with_one_version);
     compare_with_controls(simulator, &regression, &report, &mut recording);
-    let save = |name: &str, text: String| {
-        fs::write(dir.join(name), text).ok().map(|()| path_argument(dir.join(name)))
+    let save = |name: &str, kind: OutputKind, text: String| {
+        let is_free = |path: &PathBuf| !path.exists() || kind.may_replace(path).unwrap_or(false);
+        let path = files::numbered(&dir.join(name)).find(is_free)?;
+        files::replace(&path, kind.stamped(&text).as_bytes()).ok().map(|()| path_argument(path))
     };
     let mut lines = vec![
         String::new(),
@@ -130,10 +132,13 @@ fn save_shrunk(
                 .to_owned(),
         );
     }
-    lines.push(format!("View:    {}", save("shrunk.html", viewer::page(&regression, &report, &recording))?));
+    lines.push(format!(
+        "View:    {}",
+        save("shrunk.html", OutputKind::Page, viewer::page(&regression, &report, &recording))?
+    ));
     lines.push(format!(
         "Keep:    copy {}, and test it with Sweep::file",
-        save("shrunk.json", regression.to_short_json())?
+        save("shrunk.json", OutputKind::ShrunkScenario, regression.to_short_json())?
     ));
     Some(lines)
 }

@@ -49,13 +49,12 @@ pub(super) fn batches(
         Scenarios::Bundled(name) => find_sources(&bundled_name(&name), system),
         Scenarios::AllBundled => bundled_sources(system),
         Scenarios::Json(text) => {
-            let (scenario, file) =
-                system.parse_scenario("Sweep::json", &text).map_err(|all| all.to_string())?;
+            let (scenario, file) = system.parse("Sweep::json", &text).map_err(|all| all.to_string())?;
             Ok(vec![Source::parsed(&scenario.name.clone(), None, (scenario, file))])
         }
         Scenarios::InCode(scenario) => {
             system
-                .validate_scenario(&scenario)
+                .validate(&scenario)
                 .map_err(|all| format!("{}: {}; {}", all[0].path, all[0].message, all[0].help))?;
             Ok(vec![Source::fixed(&scenario.name.clone(), *scenario)])
         }

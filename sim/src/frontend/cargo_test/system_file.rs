@@ -6,7 +6,6 @@ use crate::base::property::Property;
 use crate::base::safe_text::safe_text;
 use crate::base::time::Span;
 use crate::engine::report::FoundViolation;
-use crate::engine::specification::SpecificationExt;
 use crate::frontend::system::System;
 use crate::simulator::Simulator;
 use crate::systems::process::system_file::{FILE_TIMEOUT, SystemFile};

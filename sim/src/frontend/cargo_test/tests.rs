@@ -1,7 +1,8 @@
 use super::failure_message::failure_message;
 use super::*;
+use crate::base::property::PropertyRule;
 use crate::base::safe_text::portable_path;
-use crate::engine::report::{ReachedExt, Verdict, evidence_in_old_text};
+use crate::engine::report::Verdict;
 use crate::engine::trace::Recording;
 use crate::scenarios::{Scenario, parse};
 use crate::search::generators::GENERATORS;
@@ -26,8 +27,7 @@ fn batch(seeds: Range<u64>) -> Batch {
 fn stub(verdict: Verdict) -> Simulator {
     Simulator::new(Default::default(), move |_, _, _| {
         let trace = vec![line(11, Some(2), "n2@3 ⇨ leader"), line(12, Some(1), "n1@3 ⇨ leader")];
-        let mut recording = Recording::default();
-        recording.trace = trace;
+        let recording = Recording { trace, ..Recording::default() };
         (sample(5, verdict), recording)
     })
 }
@@ -49,7 +49,7 @@ fn a_failure_names_the_property_the_seed_and_the_command() {
     let shown = as_on_unix(&failure, out.path());
     insta::assert_snapshot!(shown, @r#"
         VIOLATION election_safety at 3.39s (step 12): n1@3 and n2@3 both lead
-        seed 5 · scenario sample · fingerprint 00c0ffee00000005 · seaworthy 0.1.7
+        seed 5 · scenario sample · fingerprint 00c0ffee00000005 · seaworthy 0.2.0
 
         Shrunk to 1 node, 0 faults, 0 operations, 0 events:
         election_safety at 3.39s (step 12): n1@3 and n2@3 both lead
@@ -73,9 +73,8 @@ fn a_broken_rule_names_the_command_that_follows_it_with_the_checks_of_the_test()
         system.declaration.unchecked.rules.push(crate::base::property::rule::VOTE_STAYS);
         let simulator = Simulator::new(system, |_, _, _| {
             let mut report = sample(5, Verdict::Violation);
-            report.violation.iter_mut().for_each(|found| found.detail += " [election_safety.one_leader]");
-            report.reached.internal_mut().evidence =
-                report.violation.as_ref().map(evidence_in_old_text).map(Box::new);
+            report.violation.as_mut().unwrap().evidence.rule =
+                PropertyRule::named("election_safety.one_leader").ok();
             (report, Recording::default())
         });
         let out = tempfile::tempdir().unwrap();
@@ -160,7 +159,7 @@ fn a_random_sweep_runs_the_mix() {
 #[test]
 fn each_generator_is_selected_by_its_name() {
     let select = |name: &str| batches(&stub(Verdict::Ok), Scenarios::Generator(name.into()), &(0..9));
-    for generator in GENERATORS.iter().filter(|generator| generator.added_field().is_none()) {
+    for generator in GENERATORS.iter().filter(|generator| generator.is_for_protocols()) {
         let [batch] = &select(generator.name).unwrap()[..] else { panic!("{} is one batch", generator.name) };
         assert_eq!(
             (batch.seeds.len(), &*batch.source.scenario(7)),

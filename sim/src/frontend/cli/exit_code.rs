@@ -1,6 +1,6 @@
 //! The exit codes, on which scripts may rely.
 
-use crate::engine::report::{ReachedExt, Verdict};
+use crate::engine::report::Verdict;
 use crate::search::injected_bug_search::results::BugVerdict;
 use crate::search::sweep::Summary;
 use std::process::ExitCode;

@@ -1,26 +1,12 @@
-//! The files that options name as outputs. One replaces only an older output of its kind, and never an input.
+//! The files that options name as outputs. One replaces only an unedited output of its kind, and never an input.
 
 use super::Error;
-use super::formats::sweep_page::is_sweep_page;
-use crate::output::artifact::{find_artifact, is_same_file};
-use crate::output::viewer::is_page;
-use serde_json::Value;
-use std::fs::{self, File};
-use std::io::{self, ErrorKind, Read};
+use crate::files;
+pub(super) use crate::files::OutputKind;
+use crate::output::artifact::find_artifact;
+use std::fs;
+use std::io::{self, ErrorKind};
 use std::path::Path;
-
-/// The most bytes that are read to tell the kind of a file.
-const READ_MAX: u64 = 16 << 20;
-
-/// The first line of a file of `--lcov`, which names its test.
-pub(super) const LCOV_START: &str = "TN:seaworthy\n";
-
-#[derive(Clone, Copy)]
-pub(super) enum OutputKind {
-    Page,
-    ShrunkScenario,
-    Lcov,
-}
 
 impl OutputKind {
     /// Refuses a path that must not or cannot be written. `inputs` are the arguments that the command reads.
@@ -48,38 +34,58 @@ impl OutputKind {
         if path.canonicalize().is_ok_and(|path| find_artifact(&path).is_some()) {
             return refusal("belongs to a saved failure");
         }
-        let mut content = Vec::new();
-        let file = File::options().read(true).write(true).open(path);
-        file.and_then(|file| file.take(READ_MAX).read_to_end(&mut content))
-            .map_err(|error| cannot_write(path, &error))?;
-        match self {
-            _ if content.is_empty() => Ok(()),
-            Self::Page if !is_page(&content) && !is_sweep_page(&content) => {
-                refusal("is not a page written by --html")
-            }
-            Self::ShrunkScenario if !is_shrunk_scenario(&content) => refusal("is no result of `shrink`"),
-            Self::Lcov if !content.starts_with(LCOV_START.as_bytes()) => {
-                refusal("is not a file written by --lcov")
-            }
-            Self::Page | Self::ShrunkScenario | Self::Lcov => Ok(()),
+        if self.may_replace(path).map_err(|error| cannot_write(path, &error))? {
+            return path
+                .canonicalize()
+                .and_then(|path| can_create(&path))
+                .map_err(|error| cannot_write(path, &error));
         }
+        refusal(match self {
+            Self::Page => "is not an unedited page from --html",
+            Self::ShrunkScenario => "is not an unedited result of `shrink` or `harm`",
+            Self::Lcov => "is not an unedited file from --lcov",
+        })
     }
 
     /// Writes the file. It is checked again, because the command may have saved a failure there meanwhile.
     pub(super) fn write(self, path: &Path, text: &str) -> Result<(), Error> {
-        if !is_same_file(path, Path::new("/dev/stdout")) {
+        let is_stdout = is_same_file(path, Path::new("/dev/stdout"));
+        if !is_stdout {
             self.check(path, &[])?;
         }
-        fs::write(path, text).map_err(|error| cannot_write(path, &error))
+        let written = if is_stdout || is_stream(path) {
+            fs::write(path, text)
+        } else {
+            files::replace(path, self.stamped(text).as_bytes())
+        };
+        written.map_err(|error| cannot_write(path, &error))
     }
 }
 
-/// Tries whether the folder of a file that does not exist takes a new one.
+/// Whether the path leads to a terminal, a pipe or an open descriptor, none of which can be replaced by a new file.
+pub(super) fn is_stream(path: &Path) -> bool {
+    path.metadata().is_ok_and(|file| !file.is_file())
+        || path.parent().is_some_and(|parent| parent == "/dev" || parent == "/dev/fd")
+}
+
+/// Tries whether the folder of a file takes a new one.
 fn can_create(path: &Path) -> io::Result<()> {
     if path.to_string_lossy().ends_with(std::path::is_separator) {
         return Err(ErrorKind::IsADirectory.into());
     }
     tempfile::tempfile_in(path.with_file_name(".")).map(drop).map_err(|error| error.kind().into())
+}
+
+/// Refuses a path that exists, before a command that never replaces a file does its work.
+pub(super) fn check_new(path: &Path) -> Result<(), Error> {
+    path.symlink_metadata().map_or(Ok(()), |_| Err(cannot_create(path, &ErrorKind::AlreadyExists.into())))
+}
+
+pub(super) fn cannot_create(path: &Path, error: &io::Error) -> Error {
+    Error::Input(match error.kind() {
+        ErrorKind::AlreadyExists => format!("{} already exists, and was not changed", path.display()),
+        _ => format!("cannot create {}: {error}", path.display()),
+    })
 }
 
 pub(super) fn cannot_write(path: &Path, error: &io::Error) -> Error {
@@ -94,11 +100,14 @@ fn is_read_by(path: &Path, argument: &str) -> bool {
         .any(|name| is_same_file(path, Path::new(name)))
 }
 
-/// A shrunk scenario has one expectation: that of its violation, or one that it misses at its only seed.
-fn is_shrunk_scenario(content: &[u8]) -> bool {
-    let json: Value = serde_json::from_slice(content).unwrap_or_default();
-    let has_one = |key: &str| json[key].as_array().is_some_and(|list| list.len() == 1);
-    json["claim"].is_string()
-        && has_one("expect")
-        && (has_one("seeds") || !json["expect"][0]["that"]["violated"].is_null())
+/// Whether both paths lead to one file, also through links.
+fn is_same_file(one: &Path, other: &Path) -> bool {
+    #[cfg(unix)]
+    let identity = |path: &Path| {
+        use std::os::unix::fs::MetadataExt;
+        path.metadata().ok().map(|file| (file.dev(), file.ino()))
+    };
+    #[cfg(not(unix))]
+    let identity = |path: &Path| path.canonicalize().ok();
+    identity(one).is_some_and(|one| Some(one) == identity(other))
 }

@@ -70,7 +70,7 @@ mod tests {
 
     #[test]
     fn damage_is_an_error_and_never_another_run() {
-        let mut input = FuzzInput { scenario: crate::in_tests::generate(1), seed: 1 };
+        let mut input = FuzzInput { scenario: crate::internal::built_in::generate("swarm", 1), seed: 1 };
         let bytes = input.encode();
         for position in (0..bytes.len()).step_by(7) {
             assert!(decode(&bytes[..position]).is_err(), "cut at {position}");

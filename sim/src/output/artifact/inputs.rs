@@ -4,7 +4,7 @@ use super::{Artifact, ArtifactError, at};
 use crate::base::shared_sort::tree_of;
 use crate::base::short_text::printable;
 use crate::base::version::Version;
-use crate::engine::trace::{PlacedStall, Recording, RecordingExt};
+use crate::engine::trace::{PlacedStall, Recording};
 use seaworthy_protocol::inputs::{Entry, Lookup, names_in, real_path};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -42,13 +42,13 @@ struct SystemInputs {
 impl Inputs {
     /// The present state of what a run has used.
     pub(super) fn of(recording: &Recording) -> Self {
-        let paths = recording.internal().inputs.iter();
+        let paths = recording.inputs.iter();
         Self {
             processor: processor(),
             files: tree_of(paths.map(|path| (path.clone(), hash(Path::new(path)).ok()))),
             system: SystemInputs::of(recording, Version::New),
             old_system: SystemInputs::of(recording, Version::Old),
-            stalls: recording.internal().stalls.clone(),
+            stalls: recording.stalls.clone(),
         }
     }
 
@@ -67,7 +67,7 @@ impl Inputs {
             moves.insert(saved.file.clone(), file.to_owned());
         }
         // Another user has the same image in another cache.
-        let read = repetition.internal().inputs.iter();
+        let read = repetition.inputs.iter();
         let caches: BTreeMap<_, _> =
             tree_of(read.filter_map(|path| in_image(path)).map(|(cache, id, _)| (id, cache)));
         moves.extend(self.files.keys().filter_map(|path| {
@@ -117,7 +117,7 @@ impl Inputs {
         let mut sentences = Vec::from_iter(lists.iter().filter_map(sentence));
         // After any other change, it is no news that a run reads other files.
         if is_other_run && sentences.is_empty() {
-            let read = repetition.internal().inputs.iter();
+            let read = repetition.inputs.iter();
             sentences.extend(listed("read only by this run", read.filter(|path| !files.contains_key(*path))));
         }
         sentences
@@ -134,7 +134,7 @@ fn in_image(path: &str) -> Option<(&str, &str, &str)> {
 impl SystemInputs {
     fn of(recording: &Recording, version: Version) -> Option<Self> {
         let file = system_file(recording, version)?;
-        let entries = recording.internal().lookups.iter().filter_map(|(other, lookup)| match lookup {
+        let entries = recording.lookups.iter().filter_map(|(other, lookup)| match lookup {
             Lookup::Entry(path) | Lookup::Listing(path) if *other == version => {
                 Some((path.clone(), stored_entry(&beside(file, path))))
             }
@@ -193,7 +193,7 @@ fn processor() -> String {
 }
 
 fn system_file(recording: &Recording, version: Version) -> Option<&str> {
-    recording.internal().lookups.iter().find_map(|(other, lookup)| match lookup {
+    recording.lookups.iter().find_map(|(other, lookup)| match lookup {
         Lookup::SystemFile(path) if *other == version => Some(path.as_str()),
         _ => None,
     })

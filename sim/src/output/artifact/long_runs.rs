@@ -1,7 +1,7 @@
 //! The history and the trace of a run that is too long to be recorded whole. Their older parts are compressed JSON lines.
 
 use super::{HistoryRecord, compressed_lines, platform, write_lines};
-use crate::engine::trace::{Recording, RecordingExt, RecordingLimit};
+use crate::engine::trace::{Recording, RecordingLimit};
 use std::io::{self, Write};
 
 const IN_MEMORY: &str = "plain data is compressed into memory";
@@ -25,13 +25,10 @@ pub(crate) const WHOLE_TRACE: RecordingLimit = RecordingLimit {
 
 /// Writes the history, with the part that [`WHOLE_HISTORY`] has compressed.
 pub(crate) fn write_history(recording: &Recording, file: &mut dyn Write) -> io::Result<()> {
-    for part in &recording.internal().omitted.history {
+    for part in &recording.omitted.history {
         io::copy(&mut platform::decompress(&part[..])?, file)?;
     }
-    write_lines(
-        file,
-        HistoryRecord::all(&recording.history).skip(recording.internal().omitted.carried_events),
-    )
+    write_lines(file, HistoryRecord::all(&recording.history).skip(recording.omitted.carried_events))
 }
 
 /// Visits the lines of the trace, with those that [`WHOLE_TRACE`] has compressed.
@@ -40,13 +37,13 @@ pub(crate) fn for_each_line(
     recording: &Recording,
     visit: &mut dyn FnMut(&crate::engine::trace::TraceLine) -> io::Result<()>,
 ) -> io::Result<()> {
-    for part in &recording.internal().omitted.trace {
+    for part in &recording.omitted.trace {
         for line in io::read_to_string(platform::decompress(&part[..])?)?.lines() {
             let record: super::TraceRecord = serde_json::from_str(line)?;
             visit(&record.try_into().map_err(io::Error::other)?)?;
         }
     }
-    recording.trace[recording.internal().omitted.carried_lines..].iter().try_for_each(visit)
+    recording.trace[recording.omitted.carried_lines..].iter().try_for_each(visit)
 }
 
 #[cfg(feature = "system-cli")]
@@ -55,10 +52,9 @@ mod tests {
     use super::*;
     use crate::amount::plain_or_gate;
     use crate::base::time::Span;
-    use crate::in_tests::generate;
+    use crate::internal::built_in::generate;
     use crate::output::explanation::Explanation;
     use crate::output::viewer;
-    use crate::scenarios::model::frozen::ScenarioExt;
     use crate::scenarios::parse;
     use crate::search::shrink::Size;
     use crate::simulator::{RunRequest, Simulator};
@@ -73,14 +69,14 @@ mod tests {
     #[test]
     fn a_limit_changes_neither_history_and_trace_nor_the_nodes_at_the_end() {
         let (simulator, limit) = (Simulator::default(), RecordingLimit { lines: 150, ..WHOLE_TRACE });
-        let short = (0..plain_or_gate(10, 40))
-            .map(|seed| crate::swarm::random_message_order::generate(seed).current());
-        let long = (0..).map(generate).filter(|scenario| scenario.duration < Span::seconds(5));
+        let short = (0..plain_or_gate(10, 40)).map(|seed| generate("message-orders", seed));
+        let long =
+            (0..).map(|seed| generate("swarm", seed)).filter(|scenario| scenario.duration < Span::seconds(5));
         for scenario in short.chain(long.take(plain_or_gate(1, 3))) {
-            let (report, whole) = simulator.execute(RunRequest::new(&scenario, 0).recorded());
+            let (report, whole) = simulator.run_recorded(&scenario, 0);
             let (again, end) = simulator.execute(RunRequest::new(&scenario, 0).recorded_within(limit));
             assert_eq!(report, again);
-            assert!(end.trace.len() < 1000 && end.internal().details.len() < 1000, "{}", scenario.name);
+            assert!(end.trace.len() < 1000 && end.details.len() < 1000, "{}", scenario.name);
             assert!(history_and_trace(&whole) == history_and_trace(&end), "{}", scenario.name);
             let summary = |recording| {
                 let states = Explanation::new(&report, recording).states;
@@ -88,7 +84,7 @@ mod tests {
                     states.iter().flat_map(|state| state.split("; ")).filter(|part| !part.contains("since"));
                 (
                     Vec::from_iter(states.map(str::to_owned)),
-                    Size::of_run(&scenario, &report, recording).operations,
+                    Size::of(&scenario, &report, recording).operations,
                 )
             };
             assert_eq!(summary(&whole), summary(&end), "{}", scenario.name);
@@ -107,8 +103,7 @@ mod tests {
         let limit = RecordingLimit { lines: 1000, ..RecordingLimit::END_ONLY };
         let (report, end) = simulator.execute(RunRequest::new(&scenario, 0).recorded_within(limit));
         let explanation = Explanation::new(&report, &end).text_lines().join("\n");
-        let page =
-            viewer::page(&scenario, &report, &simulator.execute(RunRequest::new(&scenario, 0).recorded()).1);
+        let page = viewer::page(&scenario, &report, &simulator.run_recorded(&scenario, 0).1);
         for part in ["cut off from n2, n3 since 1.000000s", "n1 isolated", "asks SET a v", "is a long run"] {
             assert!(explanation.contains(part) && page.contains(part), "no {part:?} in {explanation}");
         }

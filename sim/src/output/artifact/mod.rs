@@ -8,6 +8,7 @@
 //! | `trace.jsonl.zst` | the trace, one record per line; of a long run, its end |
 //! | `repro.txt` | for people: the explanation of the failure, and commands to examine it |
 //! | `inputs.json` | of Linux programs: the real files that they have read or looked at, the processor, and the places of stalls |
+//! | `.checksums.json` | the checksums of the files above, so that saving the run again never replaces one that the user has edited |
 //! | `shrink-result.json` | added by the command `shrink`: its result, which `keep` then uses |
 //!
 //! The folder is created completely or not at all. Its contents are a function of (binary, scenario, seed).
@@ -16,9 +17,9 @@ mod replay_comparison;
 mod difference_text;
 mod json_lines_reader;
 mod fuzz_input;
-#[cfg_attr(not(feature = "system-cli"), allow(dead_code, reason = "only `replay` compares them"))]
 mod inputs;
 pub(crate) mod long_runs;
+mod checksums;
 mod read;
 mod record;
 #[cfg_attr(target_family = "wasm", path = "platform_wasm.rs")]
@@ -27,33 +28,34 @@ mod platform;
 pub(crate) use fuzz_input::FuzzInput;
 #[cfg(feature = "system-cli")]
 pub(crate) use inputs::hash as hash_of_input;
-pub use json_lines_reader::JsonLines;
-pub use read::find_artifact;
-pub(crate) use read::{Artifact, read};
+pub(crate) use json_lines_reader::JsonLines;
+pub(crate) use read::Artifact;
+pub(crate) use read::find_artifact;
+pub use read::read;
 pub(crate) use read::{program_of, system_of};
-pub use record::{HistoryKind, HistoryRecord, ResultRecord, TraceRecord};
+pub(crate) use record::{HistoryKind, ResultRecord};
+pub use record::{HistoryRecord, TraceRecord};
 pub(crate) use replay_comparison::compare;
-pub use replay_comparison::{Comparison, Difference, ReplayOutcome, compare_traces};
+pub(crate) use replay_comparison::{Difference, ReplayOutcome, compare_traces};
 
 use crate::base::program::{program, test_command};
 use crate::base::property::Evidence;
 use crate::base::property::Property;
-pub use crate::base::safe_text::shell_quoted;
+pub(crate) use crate::base::safe_text::shell_quoted;
 use crate::base::safe_text::{path_argument, portable_path};
-use crate::engine::report::{
-    Fingerprint, RunRecord, RunReport, RunReportExt, VERSION, WithEvidence, headline, run_identity,
-};
-use crate::engine::trace::{Recording, RecordingExt};
+use crate::engine::report::{Fingerprint, RunRecord, RunReport, VERSION, headline, run_identity};
+use crate::engine::trace::Recording;
+use crate::files::{self, Readers, write_draft};
 use crate::output::explanation::explain;
 use crate::scenarios::{Diagnostics, Scenario};
 use serde::Serialize;
 use serde_json::Value;
-use std::fs::{self, File};
-use std::io::{self, BufWriter, Write};
+use std::fs;
+use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 /// The default folder for saved runs.
-pub const DEFAULT_OUT: &str = "seaworthy.out";
+pub(crate) const DEFAULT_OUT: &str = "seaworthy.out";
 
 /// The folder in `SEAWORTHY_OUT`, or else the default.
 pub(crate) fn out_of_environment() -> PathBuf {
@@ -113,43 +115,6 @@ pub enum ArtifactError {
     Scenario(#[from] Diagnostics),
 }
 
-/// The function that runs a scenario with recording: [`crate::run::run_recorded`], or a stub in tests.
-pub(crate) type Recorder<'a> = &'a dyn Fn(&Scenario, u64) -> (RunReport, Recording);
-
-/// The result of repeating a failed run in order to record it.
-#[derive(Debug)]
-pub enum Capture {
-    /// The repeated run matched the original.
-    Same {
-        /// Trace and history of the run.
-        recording: Recording,
-        /// The folder in which the run was saved, or why it could not be saved.
-        artifact: Result<PathBuf, ArtifactError>,
-    },
-    /// The repeated run produced a different report.
-    Differed {
-        /// Report of the repetition.
-        report: Box<RunReport>,
-        /// Trace and history of the repetition.
-        recording: Recording,
-    },
-}
-
-/// Repeats a failing run with recording, and saves it below `out`.
-pub(crate) fn capture(
-    out: &Path,
-    scenario: &Scenario,
-    report: &RunReport,
-    recorder: Recorder<'_>,
-) -> Capture {
-    let (again, recording) = recorder(scenario, report.seed);
-    if !is_repetition(report, &again) {
-        return Capture::Differed { report: Box::new(again), recording };
-    }
-    let artifact = write(out, scenario, report, &recording);
-    Capture::Same { recording, artifact }
-}
-
 /// Whether the recording of the second run may stand for the first.
 pub(crate) fn is_repetition(first: &RunReport, second: &RunReport) -> bool {
     // This violation says that the run cannot be repeated, and why.
@@ -157,46 +122,51 @@ pub(crate) fn is_repetition(first: &RunReport, second: &RunReport) -> bool {
 }
 
 /// Saves a run in `out/<fingerprint>/`, and returns that path. Replaces the files of an earlier artifact of the same
-/// run, and leaves all others.
-pub(crate) fn write(
+/// run unless the user has edited one, and leaves all others.
+pub fn write(
     out: &Path,
     scenario: &Scenario,
     report: &RunReport,
     recording: &Recording,
 ) -> Result<PathBuf, ArtifactError> {
-    write_sparing(None, out, scenario, report, Some(recording))
+    write_or_renew(out, scenario, report, Some(recording))
 }
 
-/// As [`write()`], but the file `input`, from which the scenario was read, keeps its content. Without a
-/// recording, the folder has no trace and no history, and replaces no other.
-pub(crate) fn write_sparing(
-    input: Option<&Path>,
+/// As [`write()`], but without a recording, the folder has no trace and no history, and replaces no other.
+pub(crate) fn write_or_renew(
     out: &Path,
     scenario: &Scenario,
     report: &RunReport,
     recording: Option<&Recording>,
 ) -> Result<PathBuf, ArtifactError> {
-    let target = folder_for(input, out, scenario, report);
+    let target = folder_for(out, scenario, report);
     if recording.is_none() && target.exists() {
-        renew_result(out, &target).map_err(at(&target))?;
+        renew_result(&target).map_err(at(&target))?;
         return Ok(target);
     }
     // All that takes time or memory comes first, so that a process which ends meanwhile leaves no unfinished folder.
     let files = contents(&target, scenario, report, recording).map_err(at(&target))?;
     fs::create_dir_all(out).map_err(at(out))?;
-    let staging = platform::temporary_folder(out).map_err(at(out))?;
+    let staging = files::temporary_folder(out).map_err(at(out))?;
     let fresh = staging.as_ref().join("new");
     fs::create_dir(&fresh).map_err(at(&fresh))?;
     for (name, content) in &files {
-        to_file(&fresh.join(name), |file| file.write_all(content)).map_err(at(&target.join(name)))?;
+        write_draft(&fresh.join(name), |file| file.write_all(content)).map_err(at(&target.join(name)))?;
     }
     if let Some(recording) = recording {
-        to_file(&fresh.join(HISTORY), |file| long_runs::write_history(recording, file))
+        write_draft(&fresh.join(HISTORY), |file| long_runs::write_history(recording, file))
             .map_err(at(&target.join(HISTORY)))?;
     }
+    let names =
+        Vec::from_iter(recording.map(|_| HISTORY).into_iter().chain(files.iter().map(|(name, _)| *name)));
+    checksums::write(&fresh, &names)
+        .and_then(|()| Readers::of_inputs().restrict(&fresh))
+        .map_err(at(&target))?;
     // A folder cannot replace another one that is not empty.
     if fs::rename(&fresh, &target).is_err() {
-        for name in recording.map(|_| HISTORY).into_iter().chain(files.into_iter().map(|(name, _)| name)) {
+        // Only a recorded run reveals which files its servers read, so an earlier save may not have known of a private one.
+        Readers::of_inputs().restrict(&target).map_err(at(&target))?;
+        for name in names.into_iter().chain([checksums::CHECKSUMS]) {
             fs::rename(fresh.join(name), target.join(name)).map_err(at(&target))?;
         }
     }
@@ -204,62 +174,36 @@ pub(crate) fn write_sparing(
 }
 
 /// Writes the same result again, because its time says which failure is the last one.
-fn renew_result(out: &Path, folder: &Path) -> io::Result<()> {
-    let (staging, path) = (platform::temporary_folder(out)?, folder.join(RESULT));
-    let (fresh, content) = (staging.as_ref().join(RESULT), fs::read(&path)?);
-    to_file(&fresh, |file| file.write_all(&content))?;
-    fs::rename(fresh, path)
+fn renew_result(folder: &Path) -> io::Result<()> {
+    let path = folder.join(RESULT);
+    files::replace(&path, &fs::read(&path)?)
 }
 
 /// Scenarios that differ in their expectations or injected bugs can give the same run. The later ones get `<fingerprint>-2`
-/// and so on.
-fn folder_for(input: Option<&Path>, out: &Path, scenario: &Scenario, report: &RunReport) -> PathBuf {
-    let fingerprint = Fingerprint(report.fingerprint);
-    let names =
-        [fingerprint.to_string()].into_iter().chain((2..).map(|number| format!("{fingerprint}-{number}")));
+/// and so on, and so does a run whose earlier folder was edited.
+fn folder_for(out: &Path, scenario: &Scenario, report: &RunReport) -> PathBuf {
+    let first = out.join(Fingerprint(report.fingerprint).to_string());
     let holds_same_failure = |folder: &Path| {
         let json = |file| serde_json::from_slice::<Value>(&fs::read(folder.join(file)).ok()?).ok();
         let [result, saved] = [RESULT, SCENARIO].map(|file| json(file).unwrap_or_default());
         let injected = saved["injected"].as_array().map_or(&[][..], Vec::as_slice);
         result["fingerprint"].is_string()
-            && result["missed"].as_str() == report.missed.as_deref()
+            && result["missed"].as_str() == report.missed.as_ref().map(|missed| &*missed.text)
             && injected == scenario.injected
     };
-    let is_edited_input = |file: &Path| {
-        input.is_some_and(|input| is_same_file(input, file))
-            && fs::read(file).is_ok_and(|saved| saved != file_text(&scenario.to_json()))
-    };
-    names
-        .map(|name| out.join(name))
+    let written = [SCENARIO, RESULT, REPRO, HISTORY, TRACE, inputs::INPUTS];
+    files::numbered(&first)
         // The path ends up in JSON results, which are also read on other systems.
         .map(|folder| if cfg!(windows) { portable_path(folder).into() } else { folder })
         .find(|folder| {
-            !folder.exists() || holds_same_failure(folder) && !is_edited_input(&folder.join(SCENARIO))
+            !folder.exists() || holds_same_failure(folder) && checksums::are_unedited(folder, &written)
         })
         .expect("the names do not end")
-}
-
-/// How the name of a folder begins while this process writes it.
-#[cfg(not(target_family = "wasm"))]
-pub(crate) fn unfinished_prefix(process: u32) -> String {
-    format!(".unfinished-{process}-")
 }
 
 /// Whether the saved failure in this folder has its recording.
 pub(crate) fn has_trace(folder: &Path) -> bool {
     folder.join(TRACE).exists()
-}
-
-/// Whether both paths lead to one file, also through links.
-pub(crate) fn is_same_file(one: &Path, other: &Path) -> bool {
-    #[cfg(unix)]
-    let identity = |path: &Path| {
-        use std::os::unix::fs::MetadataExt;
-        path.metadata().ok().map(|file| (file.dev(), file.ino()))
-    };
-    #[cfg(not(unix))]
-    let identity = |path: &Path| path.canonicalize().ok();
-    identity(one).is_some_and(|one| Some(one) == identity(other))
 }
 
 /// The name and the content of each file except the history.
@@ -270,14 +214,14 @@ fn contents(
     recording: Option<&Recording>,
 ) -> io::Result<Vec<(&'static str, Vec<u8>)>> {
     let program = test_command(report.seed).unwrap_or_else(|| program().to_owned());
-    let run = &report.record_with_evidence();
-    let result = SavedResult { version: VERSION, program, run, evidence: &run.evidence };
+    let run = &RunRecord::new(report, None);
+    let result = SavedResult { version: VERSION, program, run, evidence: run.evidence() };
     let mut files = Vec::new();
     if let Some(recording) = recording {
-        let (trace, omitted) = (&recording.trace, &recording.internal().omitted);
+        let (trace, omitted) = (&recording.trace, &recording.omitted);
         files.push((TRACE, compressed_lines(trace[omitted.carried_lines..].iter().map(TraceRecord::from))?));
     }
-    if let Some(recording) = recording.filter(|recording| !recording.internal().inputs.is_empty()) {
+    if let Some(recording) = recording.filter(|recording| !recording.inputs.is_empty()) {
         files.push((
             inputs::INPUTS,
             file_text(&serde_json::to_string_pretty(&inputs::Inputs::of(recording))?),
@@ -297,7 +241,7 @@ struct SavedResult<'a> {
     version: &'static str,
     program: String,
     #[serde(flatten)]
-    run: &'a WithEvidence<RunRecord>,
+    run: &'a RunRecord,
     evidence: &'a Evidence,
 }
 
@@ -322,13 +266,6 @@ fn write_lines(file: &mut dyn Write, records: impl Iterator<Item = impl Serializ
     Ok(())
 }
 
-/// Creates a file, and returns once it is durable.
-fn to_file(path: &Path, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
-    let mut file = BufWriter::new(File::create(path)?);
-    fill(&mut file)?;
-    file.into_inner().map_err(io::IntoInnerError::into_error)?.sync_all()
-}
-
 /// Turns an I/O error into an error that names the file.
 fn at(path: &Path) -> impl FnOnce(io::Error) -> ArtifactError {
     let path = path.to_owned();
@@ -349,12 +286,12 @@ fn repro(target: &Path, report: &RunReport, recording: Option<&Recording>) -> St
 }
 
 /// Returns labelled commands for investigating a saved failure. Inside a test, the only command reruns the test itself.
-pub fn next_commands(artifact: &Path, report: &RunReport) -> Vec<(&'static str, String)> {
+pub(crate) fn next_commands(artifact: &Path, report: &RunReport) -> Vec<(&'static str, String)> {
     if let Some(test) = test_command(report.seed) {
         return vec![("Replay:", test)];
     }
     let fails = report.violation.is_some() || report.missed.is_some();
-    commands_for(program(), &path_argument(artifact), fails, &report.stated_or_old_evidence())
+    commands_for(program(), &path_argument(artifact), fails, report.evidence())
 }
 
 /// Like `next_commands`, for the run that `target` names, which is either a folder or a scenario with its seed.

@@ -1,15 +1,9 @@
-//! Temporary folders and compression: the parts of saving a run whose libraries need an operating system or C.
+//! Compression, whose library needs C.
 
 use std::io::{self, Read, Write};
-use std::path::Path;
 
 /// This level is fast, and compresses a trace to a fifteenth of its size.
 const COMPRESSION_LEVEL: i32 = 3;
-
-/// A new folder in `parent`, which is removed when it is dropped.
-pub(super) fn temporary_folder(parent: &Path) -> io::Result<impl AsRef<Path>> {
-    tempfile::Builder::new().prefix(&super::unfinished_prefix(std::process::id())).tempdir_in(parent)
-}
 
 pub(super) fn compress(
     file: &mut dyn Write,

@@ -1,11 +1,6 @@
 //! Replaces `platform.rs` in WebAssembly. A browser has no files, so these functions fail as those of `std::fs` do.
 
 use std::io::{self, ErrorKind, Read, Write};
-use std::path::Path;
-
-pub(super) fn temporary_folder(_: &Path) -> io::Result<Box<Path>> {
-    Err(ErrorKind::Unsupported.into())
-}
 
 pub(super) fn compress(
     _: &mut dyn Write,

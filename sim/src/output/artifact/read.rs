@@ -5,7 +5,7 @@ use super::{
 };
 use crate::base::property::Evidence;
 use crate::base::short_text::printable;
-use crate::engine::report::{VERSION, check_schema_version, evidence_in_old_run};
+use crate::engine::report::{VERSION, check_schema_version};
 use crate::scenarios::{Scenario, SystemDescription};
 use std::fs::File;
 use std::io::Read;
@@ -16,18 +16,17 @@ const RESULT_MAX: u64 = 1 << 20;
 
 /// A saved run.
 #[derive(Clone, Debug)]
-pub(crate) struct Artifact {
+pub struct Artifact {
     /// The folder that the run was saved in.
     pub(crate) dir: PathBuf,
     /// The run's scenario.
-    pub(crate) scenario: Scenario,
+    pub scenario: Scenario,
     /// The run's seed, verdict and counts.
-    pub(crate) result: ResultRecord,
-    pub(crate) evidence: Evidence,
+    pub result: ResultRecord,
 }
 
 /// Finds the folder of a saved run, given either that folder or the scenario file inside it.
-pub fn find_artifact(path: &Path) -> Option<PathBuf> {
+pub(crate) fn find_artifact(path: &Path) -> Option<PathBuf> {
     let dir = if path.is_dir() {
         path
     } else if path.file_name()? == SCENARIO {
@@ -39,9 +38,9 @@ pub fn find_artifact(path: &Path) -> Option<PathBuf> {
     (path.is_dir() || dir.join(RESULT).is_file()).then(|| dir.to_owned())
 }
 
-/// Reads the scenario and the result of the artifact in `dir`. [`Artifact::trace`] and [`Artifact::history`] read the
+/// Reads the scenario and the result of the artifact in `dir`. `Artifact::trace` and `Artifact::history` read the
 /// rest.
-pub(crate) fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, ArtifactError> {
+pub fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, ArtifactError> {
     let path = dir.join(RESULT);
     let bytes = bounded(&path)?;
     let malformed = |error: serde_json::Error| ArtifactError::Malformed {
@@ -53,23 +52,16 @@ pub(crate) fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, A
     if let Err(reason) = check_schema_version(schema_version) {
         return Err(ArtifactError::Malformed { path, line: 1, reason });
     }
-    let result: ResultRecord = serde_json::from_slice(&bytes).map_err(malformed)?;
+    let mut result: ResultRecord = serde_json::from_slice(&bytes).map_err(malformed)?;
     check_program(dir, &result, system)?;
     let Stored { evidence } = serde_json::from_slice(&bytes).map_err(malformed)?;
-    let evidence = evidence
-        .unwrap_or_else(|| evidence_in_old_run(result.run.violation.as_ref(), result.run.missed.as_deref()));
+    result.run.restore_evidence(evidence);
     let path = dir.join(SCENARIO);
     if !system.declaration.design.upgrades && has_old_nodes(&path) {
         return Err(other_program(dir, &result, "needs an old version of the system".into()));
     }
-    let (scenario, _) = system.load_scenario(&path)?;
-    // It was written in UTF-8, so a byte that would be Latin-1 in a user's file is damage here.
-    if let Err(error) = String::from_utf8(std::fs::read(&path).map_err(at(&path))?) {
-        let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
-        let line = 1 + valid.iter().filter(|byte| **byte == b'\n').count() as u64;
-        return Err(ArtifactError::Malformed { path, line, reason: "a byte is not UTF-8".to_owned() });
-    }
-    Ok(Artifact { dir: dir.to_owned(), scenario, result, evidence })
+    let (scenario, _) = system.load(&path)?;
+    Ok(Artifact { dir: dir.to_owned(), scenario, result })
 }
 
 /// The name of the system whose run is saved in `dir`; `None` if its result is damaged.
@@ -137,6 +129,11 @@ fn bounded(path: &Path) -> Result<Vec<u8>, ArtifactError> {
 }
 
 impl Artifact {
+    /// What the saved failure rests on.
+    pub(crate) fn evidence(&self) -> &Evidence {
+        self.result.run.evidence()
+    }
+
     /// Whether another version of the simulator saved it, in which the same seed may produce a different run.
     pub(crate) fn is_of_another_version(&self) -> bool {
         self.result.version != VERSION
@@ -153,13 +150,13 @@ impl Artifact {
     }
 
     /// The records of the trace, as a stream; `None` if the file was deleted.
-    pub(crate) fn trace(&self) -> Result<Option<JsonLines<TraceRecord>>, ArtifactError> {
+    pub fn trace(&self) -> Result<Option<JsonLines<TraceRecord>>, ArtifactError> {
         let path = self.dir.join(TRACE);
         if path.exists() { JsonLines::compressed(&path).map(Some) } else { Ok(None) }
     }
 
     /// The records of the history, as a stream.
-    pub(crate) fn history(&self) -> Result<JsonLines<HistoryRecord>, ArtifactError> {
+    pub fn history(&self) -> Result<JsonLines<HistoryRecord>, ArtifactError> {
         JsonLines::plain(&self.dir.join(HISTORY))
     }
 }

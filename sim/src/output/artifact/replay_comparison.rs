@@ -2,13 +2,13 @@
 
 use super::{Artifact, ArtifactError, TraceRecord};
 use crate::base::property::Property;
-use crate::engine::report::{RunRecord, RunReport, RunReportExt, Verdict};
+use crate::engine::report::{RunRecord, RunReport, Verdict};
 use crate::engine::trace::TraceLine;
 use std::convert::Infallible;
 
 /// How a replay compares with the saved run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Comparison {
+pub(crate) struct Comparison {
     /// Whether the failure is still the same.
     pub outcome: ReplayOutcome,
     /// The first difference between the traces; `None` if the runs are equal, or if no trace was saved.
@@ -17,7 +17,7 @@ pub struct Comparison {
 
 /// How a replay's verdict compares with the saved one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum ReplayOutcome {
+pub(crate) enum ReplayOutcome {
     /// The verdict, its reason and the fingerprint are all unchanged.
     Same,
     /// The same property is violated or the same expectation is missed, but the fingerprint differs.
@@ -38,7 +38,7 @@ pub enum ReplayOutcome {
 
 /// The first event at which two traces differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Difference {
+pub(crate) struct Difference {
     /// Number of the event, from 1.
     pub event: u64,
     /// The event in the saved trace; `None` if that trace is shorter.
@@ -74,15 +74,15 @@ impl Artifact {
     pub(crate) fn misses_the_same_as(&self, report: &RunReport) -> bool {
         // Releases differ in whether they write a term of 0.
         let lasting = |text: Option<&str>| text.map(|text| text.replace("@0", ""));
-        lasting(self.evidence.expected.as_deref()) == lasting(report.stated_or_old_evidence().expected.as_deref())
+        lasting(self.evidence().expected.as_deref()) == lasting(report.evidence().expected.as_deref())
             // A release up to 0.1.4 has saved only a text, in which a user's value can hide the end of what was expected.
-            || self.result.run.missed == report.missed
+            || self.result.run.missed.as_ref().map(|it| &it.text) == report.missed.as_ref().map(|it| &it.text)
     }
 
     /// Whether a panic, an exit or a failed test command in `report` is unrelated to the saved one. An edit moves lines and changes
     /// numbers, so the same place is enough, and so are the same templates with the same exit code in the same function.
     pub(crate) fn has_other_end_than(&self, report: &RunReport) -> bool {
-        let (saved, new) = (&self.evidence, report.evidence());
+        let (saved, new) = (self.evidence(), report.evidence());
         // Any change of a server may change what it logs during the same standstill.
         let Some(found) =
             self.result.run.violation.as_ref().filter(|found| found.property != Property::Liveness)
@@ -146,7 +146,7 @@ fn outcome(saved: &RunRecord, report: &RunReport, misses_the_same: bool) -> Repl
 }
 
 /// The first difference between the traces of two runs of the same seed.
-pub fn compare_traces(before: &[TraceLine], now: &[TraceLine]) -> Option<Difference> {
+pub(crate) fn compare_traces(before: &[TraceLine], now: &[TraceLine]) -> Option<Difference> {
     let before = before.iter().map(|line| Ok::<_, Infallible>(TraceRecord::from(line)));
     match first_difference(before, now) {
         Ok(difference) => difference,

@@ -1,6 +1,7 @@
 use super::*;
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::time::Time;
+use crate::engine::report::Missed;
 use crate::engine::report::Verdict;
 use crate::engine::trace::TraceLine;
 use crate::scenarios::parse;
@@ -50,10 +51,7 @@ fn recording() -> Recording {
             at: at(12),
         },
     ];
-    let mut recording = Recording::default();
-    recording.trace = trace;
-    recording.history = history.iter().map(HistoryEvent::recorded).collect();
-    recording
+    Recording { trace, history: history.iter().map(HistoryEvent::recorded).collect(), ..Recording::default() }
 }
 
 /// An artifact of the sample in a temporary folder.
@@ -95,7 +93,7 @@ fn the_history_and_the_text_for_people_have_the_documented_format() {
     let repro = text(REPRO).replace(&test_command(7).unwrap(), "THIS TEST");
     insta::assert_snapshot!(repro, @r#"
         VIOLATION election_safety at 3.39s (step 12): n1@3 and n2@3 both lead
-        seed 7 · scenario sample · fingerprint 00c0ffee00000007 · seaworthy 0.1.7
+        seed 7 · scenario sample · fingerprint 00c0ffee00000007 · seaworthy 0.2.0
 
           Property: At most one leader is ever elected in a term (Raft §5.2).
            0.001000s       1  n1, n2, n3 boot
@@ -124,8 +122,8 @@ fn a_run_that_fails_again_without_a_recording_keeps_its_files_and_becomes_the_ne
     let modified = || dir.join(RESULT).metadata().unwrap().modified().unwrap();
     let (content, earlier) =
         (fs::read(dir.join(RESULT)).unwrap(), modified() - std::time::Duration::from_secs(100));
-    File::options().write(true).open(dir.join(RESULT)).unwrap().set_modified(earlier).unwrap();
-    write_sparing(None, out.path(), &scenario(), &sample(7, Verdict::Violation), None).unwrap();
+    fs::File::options().write(true).open(dir.join(RESULT)).unwrap().set_modified(earlier).unwrap();
+    write_or_renew(out.path(), &scenario(), &sample(7, Verdict::Violation), None).unwrap();
     assert!(earlier < modified());
     assert_eq!(fs::read(dir.join(RESULT)).unwrap(), content);
     assert!(dir.join(TRACE).exists());
@@ -246,7 +244,7 @@ fn a_decompression_bomb_is_refused() {
 #[test]
 fn a_text_that_a_shell_would_split_is_quoted() {
     assert_eq!(shell_quoted("seaworthy.out/00c0ffee00000007"), "seaworthy.out/00c0ffee00000007");
-    let expected = if cfg!(windows) { [r#""my runs/it's""#, r#""""#] } else { [r"'my runs/it'\''s'", "''"] };
+    let expected = [r#""my runs/it's""#, if cfg!(windows) { r#""""# } else { "''" }];
     assert_eq!(["my runs/it's", ""].map(shell_quoted), expected);
 }
 
@@ -255,7 +253,10 @@ fn equal_runs_that_miss_different_expectations_are_both_kept() {
     let out = tempfile::tempdir().unwrap();
     let scenario = Scenario::named("a", "It holds.");
     let [first, second, again] = ["one", "other", "one"].map(|missed| {
-        let report = RunReport { missed: Some(missed.into()), ..sample(1, Verdict::Expectation) };
+        let report = RunReport {
+            missed: Some(Missed { text: missed.into(), evidence: Box::default() }),
+            ..sample(1, Verdict::Expectation)
+        };
         write(out.path(), &scenario, &report, &Recording::default()).unwrap()
     });
     assert!(first != second && first == again);

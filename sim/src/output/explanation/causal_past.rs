@@ -5,14 +5,14 @@
 
 use crate::base::history::ClientId;
 use crate::base::sorted_map::SortedMap;
-use crate::engine::report::{FoundViolation, RunReport, RunReportExt};
+use crate::engine::report::{FoundViolation, RunReport};
 use crate::engine::trace::arrows::sending_lines;
-use crate::engine::trace::{Record, Recording, RecordingExt, TraceEvent, TraceLine};
+use crate::engine::trace::{Record, Recording, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
 
 /// Counts the events that led to the violation: received messages, timeouts, requests, instructions, crashes and
 /// restarts. This corresponds to a model checker's depth.
-pub fn causal_depth(report: &RunReport, recording: &Recording) -> u64 {
+pub(crate) fn causal_depth(report: &RunReport, recording: &Recording) -> u64 {
     let past = CausalPast::of(report.violation.as_ref(), &report.evidence().subjects.nodes, recording);
     let counts = |line: &TraceLine| match line.record {
         Some(
@@ -64,10 +64,10 @@ impl CausalPast {
         };
         let sending_lines = sending_lines(&recording.trace);
         let mut inside = vec![false; recording.trace.len()];
-        for (number, line) in recording.lines().enumerate().rev() {
+        for (number, line) in recording.trace.iter().enumerate().rev() {
             let Some(record) = line.record else {
                 let is_reached = |end: Option<&usize>| end.is_some_and(|end| number <= *end);
-                inside[number] = match line.event {
+                inside[number] = match line.event() {
                     Some(TraceEvent::Operation(client)) => all_clients || is_reached(clients.get(client)),
                     None
                     | Some(TraceEvent::Mark(_) | TraceEvent::Statement { .. } | TraceEvent::Firing(_)) => {

@@ -16,7 +16,7 @@ impl Steps<'_> {
             };
             let Some(step) = self.steps.iter_mut().find(is_its_step) else { continue };
             step.effects
-                .retain(|effect| !matches!(effect, Effect::Other(line) if matches!(line.event, Some(TraceEvent::Statement { .. }))));
+                .retain(|effect| !matches!(effect, Effect::Other(line) if matches!(line.event(), Some(TraceEvent::Statement { .. }))));
             step.effects
                 .push(Effect::Stated(TraceEvent::of_statement(key, statement).line_text(statement.node)));
         }

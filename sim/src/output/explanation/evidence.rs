@@ -14,7 +14,7 @@ use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
-use crate::engine::report::{RunReport, RunReportExt};
+use crate::engine::report::RunReport;
 use crate::engine::trace::Write;
 use crate::interface::replica::MessageKind;
 use seaworthy_core::role::Role;

@@ -11,8 +11,8 @@ use crate::engine::trace::bracketed_text::RequestId;
 use crate::engine::trace::cut_links::cut_periods;
 use crate::engine::trace::waiting_messages::WaitingMessages;
 use crate::engine::trace::{
-    AppliedAction, Detail, MessageLabel, NodeSoFar, Record, Recording, RecordingExt, ReplyNotation,
-    TraceEvent, Write, WrittenLog,
+    AppliedAction, Detail, MessageLabel, NodeSoFar, Record, Recording, ReplyNotation, TraceEvent, Write,
+    WrittenLog,
 };
 use crate::interface::replica::MessageFacts;
 use seaworthy_core::types::{NodeId, Term, Token};
@@ -31,20 +31,20 @@ impl<'a> Steps<'a> {
                 cuts: cut_periods(trace, end),
                 end,
                 replies: ReplyNotation::of(trace),
-                has_system_text: recording.internal().has_system_text,
-                lacks_sessions: recording.internal().lacks_sessions,
+                has_system_text: recording.has_system_text,
+                lacks_sessions: recording.lacks_sessions,
                 shows_raft_state: false,
                 shows_writes: false,
             },
             at: Time::ZERO,
             number: 0,
             line: 0,
-            actions: recording.internal().applied.iter(),
+            actions: recording.applied.iter(),
             history: recording.history.iter(),
             sending_lines: sending_lines(trace),
             pending: Pending::default(),
         };
-        let mut details = recording.internal().details.iter().peekable();
+        let mut details = recording.details.iter().peekable();
         for line in 0..=trace.len() {
             while let Some(placed) = details.next_if(|placed| placed.lines_before <= line) {
                 (grouping.at, grouping.number) = (placed.at, placed.step);
@@ -52,7 +52,7 @@ impl<'a> Steps<'a> {
             }
             let Some(traced) = trace.get(line) else { break };
             (grouping.at, grouping.number, grouping.line) = (traced.at, traced.step, line);
-            match (recording.line(line).event, traced.node) {
+            match (recording.trace[line].event(), traced.node) {
                 (Some(TraceEvent::End(text)), Some(node)) => {
                     grouping.node(node).end_texts.push(text);
                     continue;
@@ -262,7 +262,7 @@ impl<'a> Grouping<'a> {
     /// A line of a node that is only text.
     fn node_line(&mut self, node: Option<NodeId>, text: &'a str) {
         if self.run.steps.last().is_some_and(|step| step.node == node) {
-            self.add(Effect::Other(self.run.recording.line(self.line)));
+            self.add(Effect::Other(&self.run.recording.trace[self.line]));
         } else {
             self.begin(None, Input::Text, text);
         }

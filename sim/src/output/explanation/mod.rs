@@ -14,7 +14,7 @@
 //! A server's run produces different trace lines, so `servers` selects from those instead.
 //!
 //! All of this uses only what the checkers see, so it works for every system. The less a system exposes, the more its
-//! explanation relies on the recent causal past. The report and the [page](crate::viewer) show the same
+//! explanation relies on the recent causal past. The report and the [page](super::viewer) show the same
 //! [`Explanation`].
 
 mod steps;
@@ -38,10 +38,10 @@ mod action_text;
 mod summary;
 mod property_text;
 
-pub use causal_past::causal_depth;
+pub(crate) use causal_past::causal_depth;
 #[cfg(feature = "system-cli")]
 pub(crate) use property_text::rule_text;
-pub use property_text::statement;
+pub(crate) use property_text::statement;
 pub(crate) use property_text::statement_for;
 pub(crate) use servers::{PathItem, line_with_names, path_of_data, with_names};
 
@@ -51,8 +51,9 @@ use crate::base::property::rule::{OF_APPLICATIONS, OF_LAGGING_NODES, OF_LIVELOCK
 use crate::base::sorted_map::SortedMap;
 use crate::base::system_kind::SystemKind;
 use crate::base::time::Time;
-use crate::engine::report::{RunReport, RunReportExt};
-use crate::engine::trace::{Recording, RecordingExt};
+use crate::engine::report::RunReport;
+use crate::engine::trace::Recording;
+use crate::output::wrapping;
 use seaworthy_core::types::NodeId;
 use selection::Rank;
 pub(crate) use servers::{TOLD_INTERRUPTIONS_MAX, interruptions};
@@ -123,7 +124,7 @@ fn labeled_statement(property: Property, report: &RunReport, recording: &Recordi
     }) {
         _ if property.custom_name().is_some() => statement(property),
         Some(rule) => format!("Property: {}", rule.statement),
-        None => format!("Property: {}", statement_for(property, !recording.internal().has_system_text)),
+        None => format!("Property: {}", statement_for(property, !recording.has_system_text)),
     }
 }
 
@@ -137,17 +138,16 @@ impl Explanation {
     pub fn new(report: &RunReport, recording: &Recording) -> Self {
         let labeled = |property| labeled_statement(property, report, recording);
         let statement = report.violated().map(labeled).or_else(|| summary::missed(report, recording));
-        let mut notes =
-            Vec::from_iter(property_text::harm_or_rule(report, recording.internal().missing_declaration));
+        let mut notes = Vec::from_iter(property_text::harm_or_rule(report, recording.missing_declaration));
         // The cluster has no part in these.
         if matches!(report.violated(), Some(Property::DeterministicApplication | Property::CompleteEncoding))
         {
             return Self { statement, notes, ..Self::default() };
         }
         let subjects = subjects_of(report, recording);
-        let names = &recording.internal().services;
+        let names = &recording.services;
         notes.extend(versions::notes(report, recording).iter().map(|note| with_names(note, names)));
-        let explain = match recording.internal().system_kind {
+        let explain = match recording.system_kind {
             SystemKind::Raft | SystemKind::Protocol => Self::of_state_machine,
             SystemKind::Server => servers::explain,
         };
@@ -200,7 +200,7 @@ impl Explanation {
         for position in versions::changing_steps(&run, recording) {
             shown.get_or_insert_with(position, || step_text::shown(&selection, position, false));
         }
-        if recording.internal().is_shrunk {
+        if recording.is_shrunk {
             let ranked = Vec::from_iter(shown.keys().copied());
             for position in small_runs::required_steps(&run, &ranked, is_wrong_answer) {
                 shown.get_or_insert_with(position, || step_text::shown(&selection, position, false));
@@ -250,7 +250,7 @@ impl Explanation {
     ) -> Option<String> {
         let step = self.steps.iter().filter(|step| step.node.is_some()).max_by_key(|step| step.is_fact);
         // Only the hosts of Linux programs look up real files.
-        if recording.internal().lookups.is_empty() {
+        if recording.lookups.is_empty() {
             return Some(format!("Debug:   {replay} --break {}", step?.number));
         }
         let found = report.violation.as_ref();
@@ -294,7 +294,7 @@ pub(crate) fn explanation_text(report: &RunReport, recording: &Recording) -> Opt
 
 /// A sentence about the part of a long run that is left out, if any.
 pub(crate) fn omission(recording: &Recording) -> Option<String> {
-    let until = summary::clock(recording.internal().omitted.until?);
+    let until = summary::clock(recording.omitted.until?);
     Some(format!(
         "This is a long run, so before {until} only the most recent faults and operations were kept."
     ))
@@ -303,20 +303,12 @@ pub(crate) fn omission(recording: &Recording) -> Option<String> {
 /// `text` after `start`, broken after a semicolon where that suffices, and otherwise between words.
 fn wrapped(start: &str, indent: usize, text: &str) -> Vec<String> {
     let width = |text: &str| text.chars().count();
-    let mut lines = Vec::new();
-    let mut line = start.to_owned();
-    for clause in text.split_inclusive("; ").flat_map(before_and_after_content) {
+    let clauses = text.split_inclusive("; ").flat_map(before_and_after_content);
+    let pieces = clauses.flat_map(|clause| {
         let is_long = WIDTH < indent.max(width(start)) + width(clause);
-        for piece in clause.split_inclusive(|c| is_long && c == ' ') {
-            if WIDTH < width(&line) + width(piece.trim_end()) && line != start {
-                lines.push(line.trim_end().to_owned());
-                line = " ".repeat(indent);
-            }
-            line += piece;
-        }
-    }
-    lines.push(line);
-    lines
+        clause.split_inclusive(move |c| is_long && c == ' ')
+    });
+    wrapping::wrapped(start, pieces, indent, WIDTH)
 }
 
 /// Splits a clause between a message in the words of its system and the effects of that message.

@@ -1,10 +1,10 @@
 //! The definitions of the properties as sentences.
 
-use crate::base::property::{Property, PropertyExt, PropertyRule};
-use crate::engine::report::{RunReport, RunReportExt};
+use crate::base::property::{Property, PropertyRule};
+use crate::engine::report::RunReport;
 
 /// The definition of `property` as a sentence, with its source.
-pub fn statement(property: Property) -> String {
+pub(crate) fn statement(property: Property) -> String {
     statement_for(property, true)
 }
 

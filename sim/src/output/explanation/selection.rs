@@ -127,7 +127,7 @@ impl<'a> Selection<'a> {
         for fact in &facts {
             self.add_causes(*fact, &[Rank::Context]);
         }
-        let is_firing = |effect: &Effect| matches!(effect, Effect::Other(line) if matches!(line.event, Some(TraceEvent::Firing(_))));
+        let is_firing = |effect: &Effect| matches!(effect, Effect::Other(line) if matches!(line.event(), Some(TraceEvent::Firing(_))));
         self.last(Rank::Context, 4, |step| step.effects.iter().any(is_firing));
         if let Some(violating) = self.violating {
             self.add_causes(violating, &[Rank::Cause, Rank::Cause, Rank::Context]);

@@ -8,7 +8,7 @@ use crate::base::work_counter::count_work;
 use crate::engine::network::LossCause;
 use crate::engine::trace::bracketed_text::RequestId;
 use crate::engine::trace::cut_links::CutPeriod;
-use crate::engine::trace::{EventLine, MessageLabel, Recording, ReplyNotation, Write, WrittenLog};
+use crate::engine::trace::{MessageLabel, Recording, ReplyNotation, TraceLine, Write, WrittenLog};
 use crate::interface::replica::{MessageFacts, MessageKind};
 use crate::scenarios::model::Action;
 use seaworthy_core::role::Role;
@@ -147,7 +147,7 @@ pub(super) enum Effect<'a> {
     /// One of the two stated facts that differ.
     Stated(String),
     /// Any other line of the trace.
-    Other(EventLine<'a>),
+    Other(&'a TraceLine),
 }
 
 /// A write in the words of its system.

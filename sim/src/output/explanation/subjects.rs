@@ -4,12 +4,12 @@ use crate::base::history::HistoryEvent;
 use crate::base::property::Property;
 pub(super) use crate::base::property::Subjects;
 use crate::base::workloads::{Kind, KindExt};
-use crate::engine::report::{RunReport, RunReportExt};
+use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 
 pub(in crate::output) fn subjects_of(report: &RunReport, recording: &Recording) -> Subjects {
     let (Some(property), evidence) = (report.violated(), report.evidence()) else {
-        return report.stated_or_old_evidence().subjects.clone();
+        return report.evidence().subjects.clone();
     };
     if !matches!(property, Property::Linearizability | Property::StaleReads) && Kind::of(property).is_none() {
         return evidence.subjects.clone();

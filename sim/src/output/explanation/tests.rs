@@ -6,9 +6,8 @@ use crate::base::history::{Completion, HistoryEvent};
 use crate::base::property::{Quoted, Subjects};
 use crate::base::work_counter::work_of;
 use crate::engine::report::{FoundViolation, MessageCounts};
-use crate::engine::trace::{Detail, Note, RecordingExt, TraceEvent, TraceLine};
-use crate::in_tests::run_recorded;
-use crate::scenarios::model::frozen::ScenarioExt;
+use crate::engine::trace::{Detail, Note, TraceEvent, TraceLine};
+use crate::internal::built_in::run_recorded;
 use crate::scenarios::{bundled, parse};
 use seaworthy_core::types::{EntryId, LogIndex, Term};
 
@@ -74,7 +73,7 @@ fn a_late_answer_is_explained_by_the_requests_of_its_operation() {
 
 #[test]
 fn a_deposed_leader_is_explained_by_the_heartbeats_that_a_follower_missed() {
-    let mut scenario = crate::swarm::random_message_order::generate(516).current();
+    let mut scenario = crate::internal::built_in::generate("message-orders", 516);
     scenario.injected = vec!["heartbeats_end_at_snapshot".into()];
     let (report, recording) = run_recorded(&scenario, 516);
     insta::assert_snapshot!(explain(&report, &recording).join("\n"));
@@ -111,7 +110,7 @@ fn every_injected_bug_has_a_short_explanation_in_the_notation() {
 #[test]
 fn steps_agree_with_the_run() {
     for seed in 0..8 {
-        let (report, recording) = run_recorded(&crate::in_tests::generate(seed), seed);
+        let (report, recording) = run_recorded(&crate::internal::built_in::generate("swarm", seed), seed);
         let run = Steps::new(&recording, Time::ZERO + report.virtual_time);
         for step in &run.steps {
             assert!(step.after.is_none_or(|view| step.is_at(view.node)), "seed {seed}: {}", step.text);
@@ -133,7 +132,7 @@ fn steps_agree_with_the_run() {
 #[test]
 fn a_step_has_the_same_number_in_the_trace() {
     for seed in 0..4 {
-        let (report, recording) = run_recorded(&crate::in_tests::generate(seed), seed);
+        let (report, recording) = run_recorded(&crate::internal::built_in::generate("swarm", seed), seed);
         let run = Steps::new(&recording, Time::ZERO + report.virtual_time);
         assert!(recording.trace.is_sorted_by_key(|line| line.step), "seed {seed}");
         let mut previous = 0;
@@ -154,13 +153,13 @@ fn the_story_of_a_server_has_yields_only_after_shrinking() {
         recording.trace.push(TraceLine {
             text: event.line_text(NodeId::new(1)),
             record: None,
+            event: Some(Box::new(event)),
             ..last.clone()
         });
-        recording.internal_mut().events.push(Some(Box::new(event)));
     }
-    recording.internal_mut().system_kind = crate::base::system_kind::SystemKind::Server;
+    recording.system_kind = crate::base::system_kind::SystemKind::Server;
     for is_shrunk in [false, true] {
-        recording.internal_mut().is_shrunk = is_shrunk;
+        recording.is_shrunk = is_shrunk;
         let text = explain(&report, &recording).join("\n");
         let counts = ["stalls", "lets others"].map(|words| text.matches(words).count());
         assert_eq!(counts, [1, usize::from(is_shrunk)], "{text}");
@@ -170,10 +169,7 @@ fn the_story_of_a_server_has_yields_only_after_shrinking() {
 #[test]
 fn without_states_and_writes_the_answering_step_and_the_messages_are_shown() {
     let (report, mut recording) = recorded("injected/stale-read.json");
-    recording
-        .internal_mut()
-        .details
-        .retain(|placed| !matches!(placed.detail, Detail::State(_) | Detail::Wrote(..)));
+    recording.details.retain(|placed| !matches!(placed.detail, Detail::State(_) | Detail::Wrote(..)));
     let Explanation { steps, .. } = Explanation::new(&report, &recording);
     assert!(steps.iter().any(|step| step.is_fact && step.text.contains("read ⇨ answers")), "{steps:#?}");
     assert!(steps.iter().any(|step| step.text.contains("AppendReply")), "{steps:#?}");
@@ -183,7 +179,7 @@ fn without_states_and_writes_the_answering_step_and_the_messages_are_shown() {
 fn a_line_of_text_at_a_node_is_shown_with_its_step() {
     let (report, mut recording) = recorded("injected/stale-vote-counted.json");
     let last = recording.trace.last().unwrap().clone();
-    recording.trace.push(TraceLine { text: "n1 has 2 votes".into(), record: None, ..last });
+    recording.trace.push(TraceLine { text: "n1 has 2 votes".into(), record: None, event: None, ..last });
     let step = Explanation::new(&report, &recording).steps.pop().unwrap();
     assert!(
         step.text.starts_with("n1 ← n2@1 VoteReply") && step.text.ends_with("; n1 has 2 votes"),
@@ -201,7 +197,8 @@ fn events_without_a_message_to_a_node_are_not_in_its_causal_past() {
     let line = &recording.trace[first];
     let detail = String::new();
     let (property, at, step) = (Property::VoteOnce, line.at, line.step);
-    let found = FoundViolation { property, at, step, node: line.node, detail };
+    let mut found = FoundViolation { property, at, step, node: line.node, detail, evidence: Box::default() };
+    found.restore_evidence(None);
     let mut beginning = recording.clone();
     beginning.trace.truncate(first + 1);
     let past = CausalPast::of(Some(&found), line.node.as_slice(), &beginning);
@@ -266,7 +263,7 @@ fn a_failed_write_that_took_effect_is_named() {
     }
     let write = "The write #0 of c10, SET a old, was reported as failed at 0.530000s, but took effect";
     assert_eq!(failed_writes(&recording), format!("{write}: n1 ran it at 0.528000s."));
-    recording.internal_mut().details.retain(|placed| !matches!(placed.detail, Detail::AppliedRequest(..)));
+    recording.details.retain(|placed| !matches!(placed.detail, Detail::AppliedRequest(..)));
     assert_eq!(failed_writes(&recording), format!("{write}: #2 read its value."));
 }
 

@@ -4,7 +4,7 @@
 //! what its author sees in a debugger, unless the report says so.
 
 use super::steps::{Effect, Step, Steps};
-use crate::engine::trace::{RecordingExt, Write, WrittenLog};
+use crate::engine::trace::{Write, WrittenLog};
 use crate::interface::replica::MessageKind;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId};
 
@@ -13,7 +13,7 @@ const REMARK: &str = "The logs in this report are reconstructed from each node's
 /// A sentence about the first such entry in the step that violates a property.
 pub(super) fn note(run: &Steps, violating: usize) -> Option<String> {
     // "Never" needs the whole run.
-    if run.has_system_text || run.recording.internal().omitted.until.is_some() {
+    if run.has_system_text || run.recording.omitted.until.is_some() {
         return None;
     }
     let step = &run.steps[violating];

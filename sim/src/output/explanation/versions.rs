@@ -9,7 +9,7 @@ use crate::base::version::Version;
 use crate::checking::list_nodes;
 use crate::engine::report::RunReport;
 use crate::engine::trace::arrows::sending_lines;
-use crate::engine::trace::{NodeStart, Record, RecordExt, Recording, RecordingExt};
+use crate::engine::trace::{NodeStart, Record, Recording};
 use seaworthy_core::types::NodeId;
 
 /// The most changes of version that are shown only because they are such.
@@ -17,19 +17,19 @@ const CHANGES_MAX: usize = 5;
 
 /// Which node ran which version, whether one has failed on data of the other version, and how each version fares alone.
 pub(super) fn notes(report: &RunReport, recording: &Recording) -> Vec<String> {
-    if recording.internal().starts.is_empty() {
-        return recording.internal().with_one_version.clone();
+    if recording.starts.is_empty() {
+        return recording.with_one_version.clone();
     }
     let has_ended = matches!(report.violated(), Some(Property::NoPanic | Property::ProcessProtocol));
-    let mut notes = vec![versions_at_end(&recording.internal().starts)];
+    let mut notes = vec![versions_at_end(&recording.starts)];
     notes.extend(has_ended.then(|| last_input(recording)).flatten());
-    notes.extend(recording.internal().with_one_version.iter().cloned());
+    notes.extend(recording.with_one_version.iter().cloned());
     notes
 }
 
 /// The positions of the last steps in which a node starts as another version than before.
 pub(super) fn changing_steps(run: &Steps, recording: &Recording) -> Vec<usize> {
-    let changes = changes(&recording.internal().starts);
+    let changes = changes(&recording.starts);
     let is_change = |position: &usize| {
         let step = &run.steps[*position];
         matches!(step.input, Input::Boot)
@@ -67,7 +67,7 @@ fn versions_at_end(starts: &[NodeStart]) -> String {
 
 /// A sentence if the last input of the run is a disk or a message of the other version.
 fn last_input(recording: &Recording) -> Option<String> {
-    let (trace, starts) = (&recording.trace, &recording.internal().starts);
+    let (trace, starts) = (&recording.trace, &recording.starts);
     let version_at = |node: NodeId, at: Time| {
         starts.iter().rfind(|start| start.node == node && start.at <= at).map(|start| start.version)
     };

@@ -1,7 +1,7 @@
 //! The logs of the nodes over time, as changes that the page replays up to its cursor.
 
 use crate::base::sorted_map::SortedMap;
-use crate::engine::trace::{Detail, Recording, RecordingExt, Write, WrittenLog};
+use crate::engine::trace::{Detail, Recording, Write, WrittenLog};
 use seaworthy_core::types::{EntryId, NodeId};
 use serde::Serialize;
 
@@ -30,7 +30,7 @@ pub(super) struct Progress {
 pub(super) fn log_changes(recording: &Recording) -> Vec<LogChange> {
     let mut logs: SortedMap<NodeId, WrittenLog> = SortedMap::new();
     let mut changes = Vec::new();
-    for placed in &recording.internal().details {
+    for placed in &recording.details {
         let (node, new): (_, &[EntryId]) = match &placed.detail {
             Detail::Booted { node, snapshot, entries } => {
                 logs.insert(*node, WrittenLog::new(*snapshot, entries));
@@ -61,7 +61,7 @@ pub(super) fn log_changes(recording: &Recording) -> Vec<LogChange> {
 pub(super) fn progress(recording: &Recording) -> Vec<Progress> {
     let mut latest = SortedMap::new();
     let mut changes = Vec::new();
-    for placed in &recording.internal().details {
+    for placed in &recording.details {
         let view = match &placed.detail {
             Detail::State(view) => Some(view),
             Detail::SoFar(_, state) => state.view.as_ref(),

@@ -18,10 +18,9 @@ mod why;
 pub(crate) use counterexample::BrokenHistory;
 
 use crate::engine::report::RunReport;
-use crate::engine::trace::{OmissionExt, Recording, RecordingExt};
+use crate::engine::trace::Recording;
 use crate::scenarios::Scenario;
 use page_data::PageData;
-use seaworthy_history::report::Counterexample;
 
 /// About the most bytes that the lines of a page take, and those of one line without its text.
 const LINE_BYTES_MAX: usize = 8 << 20;
@@ -52,13 +51,13 @@ const SCRIPT: &str = concat!(
 
 /// The page of a run of `scenario`. The timeline needs a trace that was recorded in this process: one that was read
 /// from a file is only shown as text. Of a long run, the page shows the end.
-pub(crate) fn page(scenario: &Scenario, report: &RunReport, recording: &Recording) -> String {
+pub fn page(scenario: &Scenario, report: &RunReport, recording: &Recording) -> String {
     let mut bytes = 0;
     let too_many = recording.trace.iter().rposition(|line| {
         bytes += BYTES_PER_LINE + line.text.len();
         LINE_BYTES_MAX < bytes
     });
-    let end = too_many.filter(|line| recording.internal().omitted.carried_lines < *line).map(|line| {
+    let end = too_many.filter(|line| recording.omitted.carried_lines < *line).map(|line| {
         let mut end = recording.clone();
         end.omit_before(recording.start_of_step(line), None);
         end
@@ -67,29 +66,12 @@ pub(crate) fn page(scenario: &Scenario, report: &RunReport, recording: &Recordin
 }
 
 /// The data of that page, which `showRun` takes as JSON.
-pub(crate) fn data(
-    scenario: &Scenario,
-    report: &RunReport,
-    recording: &Recording,
-) -> impl serde::Serialize + use<> {
+pub fn data(scenario: &Scenario, report: &RunReport, recording: &Recording) -> impl serde::Serialize + use<> {
     PageData::new(scenario, report, recording)
-}
-
-/// Renders the HTML page for a recorded history that isn't linearizable. `name` is the name of the history's file.
-pub fn counterexample_page(name: &str, counterexample: &Counterexample) -> String {
-    let (rule, cycle, quotations) = ("linearizability", &[], &[]);
-    history_page(&BrokenHistory { name, rule, counterexample, cycle, quotations })
 }
 
 pub(crate) fn history_page(history: &BrokenHistory<'_>) -> String {
     page_of(&PageData::of_history(history))
-}
-
-/// Whether a file with this content is a page of any version.
-#[cfg(feature = "system-cli")]
-pub(crate) fn is_page(content: &[u8]) -> bool {
-    let head = String::from_utf8_lossy(&content[..content.len().min(1024)]);
-    head.starts_with("<!doctype html>") && head.contains("<title>seaworthy run</title>")
 }
 
 fn page_of(data: &PageData) -> String {

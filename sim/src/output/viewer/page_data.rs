@@ -9,14 +9,10 @@ use crate::base::history::OperationId;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::base::workloads::{answer_words, command_words};
-use crate::engine::report::{
-    Fingerprint, RunReport, RunReportExt, SCHEMA_VERSION, VERSION, Verdict, headline,
-};
+use crate::engine::report::{Fingerprint, RunReport, SCHEMA_VERSION, VERSION, Verdict, headline};
 use crate::engine::trace::arrows::{DrawnArrow, arrows};
 use crate::engine::trace::cut_links::{CutPeriod, cut_periods};
-use crate::engine::trace::{
-    EventLine, HostFaultEvent, Record, Recording, RecordingExt, TraceEvent, TraceLine,
-};
+use crate::engine::trace::{HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
 use crate::output::artifact::{HistoryKind, HistoryRecord};
 use crate::output::explanation::{Explanation, line_with_names, omission, path_of_data, subjects_of};
 use crate::scenarios::Scenario;
@@ -178,23 +174,22 @@ impl PageData {
             recording.trace.last().map_or(Time::ZERO, |line| line.at).max(Time::ZERO + report.virtual_time);
         let mut builder = PageDataBuilder::new(end);
         let mut history = HistoryRecord::all(&recording.history);
-        for line in recording.lines() {
+        for line in &recording.trace {
             match (&line.record, line.node) {
-                (Some(record), _) => builder.record(&line, record),
+                (Some(record), _) => builder.record(line, record),
                 // The lines of clients correspond to the events of the history, in the same order.
-                (None, None) => builder.client(&line, history.next()),
-                (None, Some(node)) => builder.described(&line, node),
+                (None, None) => builder.client(line, history.next()),
+                (None, Some(node)) => builder.described(line, node),
             }
         }
         let (word, rest) = headline(report);
         let failed = matches!(report.verdict, Verdict::Violation | Verdict::Expectation);
         let last_step = report.violation.as_ref().map_or(u64::MAX, |found| found.step);
-        let is_event = |line: EventLine| !matches!(line.event, Some(TraceEvent::End(_)));
-        let focus = recording.lines().rposition(|line| line.step <= last_step && is_event(line));
-        let services = &recording.internal().services;
-        for (shown, line) in builder.lines.iter_mut().zip(recording.lines()).filter(|_| !services.is_empty())
-        {
-            shown.4 = line_with_names(&line, &line.text, services);
+        let is_event = |line: &TraceLine| !matches!(line.event(), Some(TraceEvent::End(_)));
+        let focus = recording.trace.iter().rposition(|line| line.step <= last_step && is_event(line));
+        let services = &recording.services;
+        for (shown, line) in builder.lines.iter_mut().zip(&recording.trace).filter(|_| !services.is_empty()) {
+            shown.4 = line_with_names(line, &line.text, services);
         }
         let PageDataBuilder {
             lines, bands, absences, calls, client_lines, mut operations, positions, ..
@@ -221,7 +216,7 @@ impl PageData {
             fingerprint: Fingerprint(report.fingerprint),
             verdict: report.verdict,
             headline: format!("{word} {rest}").trim_end().to_owned(),
-            start: recording.internal().omitted.until.map(|until| until.0),
+            start: recording.omitted.until.map(|until| until.0),
             end: end.0,
             nodes: scenario.cluster.servers(),
             clients: operations.iter().map(|operation| operation.client).max().unwrap_or(0),
@@ -234,14 +229,14 @@ impl PageData {
             named_indexes: subjects_of(report, recording).entries.iter().map(|entry| entry.index.0).collect(),
             progress: progress(recording),
             states: state_changes(recording),
-            has_own_words: recording.internal().has_system_text,
+            has_own_words: recording.has_system_text,
             is_of_server,
             services: services.clone(),
             absences,
             cuts: cut_periods(&recording.trace, end),
             arrows: arrows(&recording.trace)
                 .iter()
-                .map(|arrow| arrow.drawn(recording.internal().has_system_text).with_names(services))
+                .map(|arrow| arrow.drawn(recording.has_system_text).with_names(services))
                 .collect(),
             calls,
             client_lines,
@@ -258,8 +253,8 @@ impl PageData {
 
 /// The last interruption of an exchange, or else the beginning of the last fault of a host or a link.
 fn fault_that_matters(recording: &Recording, lines: &[Line]) -> Option<usize> {
-    let is_aimed = |line: EventLine| {
-        matches!(line.event, Some(TraceEvent::Fault(HostFaultEvent::ExchangeInterrupted { .. })))
+    let is_aimed = |line: &TraceLine| {
+        matches!(line.event(), Some(TraceEvent::Fault(HostFaultEvent::ExchangeInterrupted { .. })))
     };
     // A change of the whole network may as well be a repair.
     let is_fault = |position: &usize| {
@@ -278,16 +273,17 @@ fn fault_that_matters(recording: &Recording, lines: &[Line]) -> Option<usize> {
         let at = lines[(0..lines.len()).rfind(is_fault)?].0;
         (0..lines.len()).filter(is_fault).find(|position| lines[*position].0 == at)
     };
-    recording.lines().rposition(is_aimed).or_else(last).filter(|_| !recording.internal().services.is_empty())
+    recording.trace.iter().rposition(is_aimed).or_else(last).filter(|_| !recording.services.is_empty())
 }
 
 /// The last ones, as far as the page has room.
 fn whole_packets(recording: &Recording) -> Vec<(usize, String)> {
     let mut bytes = 0;
-    let packets = recording.lines().enumerate().rev().filter_map(|(position, line)| match line.event? {
-        TraceEvent::Packet { whole_text, .. } => Some((position, whole_text.clone()?)),
-        _ => None,
-    });
+    let packets =
+        recording.trace.iter().enumerate().rev().filter_map(|(position, line)| match line.event()? {
+            TraceEvent::Packet { whole_text, .. } => Some((position, whole_text.clone()?)),
+            _ => None,
+        });
     let fits = |(_, text): &(usize, String)| {
         bytes += text.len();
         bytes <= PACKET_BYTES_MAX
@@ -359,14 +355,14 @@ impl PageDataBuilder {
     }
 
     /// Adds a line that is in the words of the system.
-    fn described(&mut self, traced: &EventLine, node: NodeId) {
-        if let Some(client) = traced.event.and_then(TraceEvent::client) {
+    fn described(&mut self, traced: &TraceLine, node: NodeId) {
+        if let Some(client) = traced.event().and_then(TraceEvent::client) {
             self.client_lines.push((self.lines.len(), client));
-            if client != 0 && matches!(traced.event, Some(TraceEvent::Asked(_))) {
+            if client != 0 && matches!(traced.event(), Some(TraceEvent::Asked(_))) {
                 self.call(client, node, "request");
             }
         }
-        self.line(traced, traced.event.map_or(Kind::Message, kind_of_event));
+        self.line(traced, traced.event().map_or(Kind::Message, kind_of_event));
     }
 
     /// Adds the effect of a fault.

@@ -1,6 +1,6 @@
 //! The states of the nodes over time in the words of their system, which the page shows at its cursor.
 
-use crate::engine::trace::{Detail, Recording, RecordingExt};
+use crate::engine::trace::{Detail, Recording};
 use serde::Serialize;
 
 /// A part of the state of a node from `line` on.
@@ -16,7 +16,7 @@ pub(super) struct StateChange {
 
 pub(super) fn state_changes(recording: &Recording) -> Vec<StateChange> {
     let mut changes = Vec::new();
-    for placed in &recording.internal().details {
+    for placed in &recording.details {
         let line_before = placed.lines_before.saturating_sub(1);
         let (node, line, is_disk, text) = match &placed.detail {
             Detail::StateText(node, text) => (node, line_before, false, Some(text.clone())),

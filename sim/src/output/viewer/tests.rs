@@ -1,5 +1,5 @@
 use super::*;
-use crate::in_tests::{run, run_recorded};
+use crate::internal::built_in::{run, run_recorded};
 use crate::output::explanation::Explanation;
 use crate::scenarios::parse;
 use serde_json::{Value, json};
@@ -325,7 +325,7 @@ fn the_data_has_the_documented_fields() {
           "schema_version": 0,
           "seed": "7",
           "verdict": "ok",
-          "version": "0.1.7",
+          "version": "0.2.0",
           "why": null,
           "wrong": null
         }

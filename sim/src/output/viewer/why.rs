@@ -1,6 +1,6 @@
 //! The explanation of a failure as data of the page.
 
-use crate::engine::trace::{EventLine, Note, Recording, RecordingExt, TraceEvent};
+use crate::engine::trace::{Note, Recording, TraceEvent, TraceLine};
 use crate::output::explanation::{Explanation, LEAD, PathItem, ShownStep, with_names};
 use seaworthy_history::FailedOrder;
 use serde::Serialize;
@@ -53,7 +53,7 @@ impl Why {
             notes.extract_if(.., |note| note.starts_with(LEAD)).map(|note| note[LEAD.len()..].to_owned()),
         );
         let step = |ShownStep { at, number, node, is_fact, text, message, line, lines, .. }| {
-            let own = lines.first().map(|line| recording.line(*line));
+            let own = lines.first().map(|line| &recording.trace[*line]);
             let (note, client_text) =
                 (own.and_then(kind_of_note), own.and_then(|line| text_at_client(line, recording)));
             let node = node.map(|node| node.get());
@@ -68,17 +68,17 @@ impl Why {
     }
 }
 
-fn kind_of_note(line: EventLine) -> Option<&'static str> {
-    match line.event? {
+fn kind_of_note(line: &TraceLine) -> Option<&'static str> {
+    match line.event()? {
         TraceEvent::Note(Note::StallBegins { .. }) => Some("stall"),
         TraceEvent::Note(_) => Some("other"),
         _ => None,
     }
 }
 
-fn text_at_client(line: EventLine, recording: &Recording) -> Option<String> {
-    let node = with_names(&line.node?.to_string(), &recording.internal().services);
-    match line.event? {
+fn text_at_client(line: &TraceLine, recording: &Recording) -> Option<String> {
+    let node = with_names(&line.node?.to_string(), &recording.services);
+    match line.event()? {
         TraceEvent::ClientPrint { client, text } => Some(format!("{client} (at {node}) prints: {text}")),
         TraceEvent::Statement { client: Some(client), key, value } => {
             Some(format!("c{client} (at {node}) states: {key} is {value}"))

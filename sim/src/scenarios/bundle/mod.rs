@@ -1,7 +1,5 @@
 //! The scenarios that come with the program, and their index.
 
-pub(crate) mod former_names;
-
 use super::model::HoldsFor;
 use super::parse;
 use std::fmt::Write;
@@ -73,7 +71,7 @@ pub fn index() -> String {
 mod tests {
     use super::*;
     use crate::scenarios::SystemDescription;
-    use crate::scenarios::model::{ExpectationExt, Predicate};
+    use crate::scenarios::model::Predicate;
 
     /// Such a scenario has only a timeline, so a reader can follow it to the mark.
     #[test]
@@ -111,11 +109,11 @@ mod tests {
         let other = SystemDescription { class: HoldsFor::AnyRaft, ..SystemDescription::default() };
         let mut checked = 0;
         for entry in bundled() {
-            let (mut scenario, _) = simulator.system().parse_scenario(entry.path, entry.text).unwrap();
+            let (mut scenario, _) = simulator.system().parse(entry.path, entry.text).unwrap();
             if other.is_addressed_by(&scenario) && scenario.workload.is_none() {
                 other.fit_bundled_expectations(&mut scenario);
                 scenario.injected = vec!["no_noop".into()];
-                assert_eq!(simulator.simulate(&scenario, 0).missed, None, "{}", entry.path);
+                assert_eq!(simulator.run(&scenario, 0).missed, None, "{}", entry.path);
                 checked += 1;
             }
         }

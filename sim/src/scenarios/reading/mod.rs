@@ -1,7 +1,6 @@
 //! Reads a scenario from its text, in the stages that [the layer](super) lists, and finds places in that text.
 
 mod json_syntax;
-mod other_formats;
 mod schema_tree;
 mod short_forms;
 mod old_names;
@@ -17,17 +16,18 @@ pub(super) mod unused;
 
 use super::diagnostic::json_path;
 use super::{Diagnostics, Problem, Scenario, SystemDescription, bundled, validation};
+use crate::files::note_input;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
 
 impl SystemDescription {
-    /// Reads a scenario from the text of the file `name`, with its warnings.
-    pub(crate) fn parse_scenario(
-        &self,
-        name: &str,
-        text: &str,
-    ) -> Result<(Scenario, Diagnostics), Diagnostics> {
+    /// Parses a scenario for this system. `name` is the file name to show in messages. The diagnostics beside the scenario
+    /// are warnings about things that still work but should be changed, such as old field names.
+    ///
+    /// # Errors
+    /// Returns the first JSON syntax error, or else up to 100 problems with the scenario's structure and values.
+    pub fn parse(&self, name: &str, text: &str) -> Result<(Scenario, Diagnostics), Diagnostics> {
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let mut tree = json_syntax::tree(name, text)?;
         let mut diagnostics = Diagnostics::new(name, text);
@@ -70,8 +70,11 @@ impl SystemDescription {
         Err(diagnostics)
     }
 
-    /// Like `parse_scenario`, but reads the text from a file.
-    pub(crate) fn load_scenario(&self, path: &Path) -> Result<(Scenario, Diagnostics), Diagnostics> {
+    /// Like [`parse`](Self::parse), but reads the text from a file.
+    ///
+    /// # Errors
+    /// Also fails if the file is missing, is a directory, exceeds 4 MiB or isn't text.
+    pub fn load(&self, path: &Path) -> Result<(Scenario, Diagnostics), Diagnostics> {
         let name = path.display().to_string();
         let unread = |error| unreadable(&name, &error);
         // Windows refuses to open a directory, with an error about permissions.
@@ -80,6 +83,7 @@ impl SystemDescription {
             return Err(Diagnostics::unread(&name, "E0002", "this is a directory".into(), help));
         }
         let file = File::open(path).map_err(unread)?;
+        note_input(path);
         let metadata = file.metadata().map_err(unread)?;
         if metadata.len() > json_syntax::MAX_BYTES {
             return Err(json_syntax::too_large(&name, metadata.len()));
@@ -97,29 +101,21 @@ impl SystemDescription {
         if bytes.len() as u64 > json_syntax::MAX_BYTES {
             return Err(json_syntax::too_large(name, bytes.len() as u64));
         }
-        match seaworthy_history::formats::decode_text(&bytes) {
-            Ok(text) if text.contains('\0') => Err(not_text(name, "this is not a text file".into())),
-            Ok(text) => self.parse_scenario(name, &text),
-            Err(error) => Err(not_text(name, error.to_string())),
-        }
+        let text = seaworthy_history::formats::decode_text(&bytes).map_err(|error| {
+            Diagnostics::unread(
+                name,
+                "E0004",
+                error.to_string(),
+                "if the file is compressed, unpack it first",
+            )
+        })?;
+        self.parse(name, &text)
     }
 }
 
-impl Diagnostics {
-    /// Adds an error at its path in a text that has been read as JSON.
-    pub(crate) fn with_problem(mut self, problem: Problem) -> Self {
-        let (name, text) = self.file();
-        let span = json_syntax::tree(name, text).map_or(0..0, |tree| json_path::locate(&tree, &problem.path));
-        self.add(problem, span);
-        self
-    }
-}
+impl Diagnostics {}
 
 fn unreadable(name: &str, error: &std::io::Error) -> Diagnostics {
     let message = format!("the file cannot be read: {error}");
     Diagnostics::unread(name, "E0001", message, "check the path and the permissions")
-}
-
-fn not_text(name: &str, message: String) -> Diagnostics {
-    Diagnostics::unread(name, "E0004", message, "save the file as UTF-8; is it compressed?")
 }

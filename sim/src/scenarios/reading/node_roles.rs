@@ -5,7 +5,7 @@
 
 use super::hints::target_for;
 use super::schema_tree::{Kind, SchemaNode};
-use crate::base::node_role::{NodeRoleExt, NodeRoles};
+use crate::base::node_role::NodeRoles;
 use crate::scenarios::diagnostic::json_path::bytes;
 use crate::scenarios::diagnostic::{Diagnostics, Problem};
 use crate::scenarios::message_wording::{alternatives, count, quoted};

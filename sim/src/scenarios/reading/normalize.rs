@@ -3,6 +3,7 @@
 use super::old_names::{RENAMED, Renamed};
 use super::schema_tree::{Kind, SchemaNode};
 use super::short_forms;
+use crate::files::CHECKSUM_KEY;
 use crate::scenarios::diagnostic::{Diagnostics, Problem};
 use crate::scenarios::message_wording::count;
 use jsonc_parser::ast::{ObjectPropName, StringLit, Value};
@@ -11,6 +12,10 @@ use std::ops::Range;
 /// Changes `tree`, whose places stay those in the file. Adds a warning to `diagnostics` for each old name, at the first
 /// place where it is used.
 pub(super) fn normalize(tree: &mut Value<'_>, form: &SchemaNode, diagnostics: &mut Diagnostics) {
+    if let Value::Object(object) = tree {
+        // The stamp describes the file, and is no part of the scenario.
+        object.properties.retain(|property| property.name.as_str() != CHECKSUM_KEY);
+    }
     let mut replacer = Replacer { uses: Vec::new() };
     replacer.value(tree, form);
     for Renamed { holder, old, new } in &RENAMED {

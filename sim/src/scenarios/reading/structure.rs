@@ -8,8 +8,8 @@ use crate::base::time::Span;
 use crate::scenarios::diagnostic::json_path::{Path, bytes};
 use crate::scenarios::diagnostic::{Diagnostics, Problem};
 use crate::scenarios::message_wording::{alternatives, quoted, shown};
+use crate::scenarios::scalar::NodeName;
 use crate::scenarios::scalar::Ppm;
-use crate::scenarios::scalar::{NODE_NAME_RULE, named_target};
 use jsonc_parser::ast::{Object, ObjectProp, Value};
 use jsonc_parser::common::Ranged;
 use std::collections::BTreeSet;
@@ -298,13 +298,13 @@ impl Checker<'_> {
 
     fn role(&mut self, text: &str, roles: &[String], span: Range<usize>, path: &Path<'_>) {
         let names = || roles.iter().map(String::as_str);
-        if names().any(|role| role == text) || named_target(text).is_some() {
+        if names().any(|role| role == text) || text.parse::<NodeName>().is_ok() {
             return;
         }
         let number = text.to_lowercase();
         let number = number.trim_start_matches("node").trim_start_matches(['n', ' ', '-', '_']);
         let help = match target_for(text).filter(|meant| names().any(|role| role == *meant)) {
-            _ if text.starts_with('$') => NODE_NAME_RULE.to_owned(),
+            _ if text.starts_with('$') => NodeName::RULE.to_owned(),
             _ if number.parse::<u8>().is_ok() => {
                 format!("write the node number without quotes: {number}")
             }

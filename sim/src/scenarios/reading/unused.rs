@@ -2,7 +2,7 @@
 
 use super::normalize::normalize;
 use super::{json_syntax, node_roles, schema_tree};
-use crate::interface::replica::{MessageKind, MessageKindExt};
+use crate::interface::replica::MessageKind;
 use crate::scenarios::diagnostic::LIMIT;
 use crate::scenarios::diagnostic::json_path;
 use crate::scenarios::message_wording::{alternatives, quoted};

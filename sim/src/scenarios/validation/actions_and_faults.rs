@@ -7,7 +7,6 @@ use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::{count, quoted, shown};
 use crate::scenarios::model::{Action, Fault, Nemesis, ReadModeName};
 use crate::scenarios::scalar::Target;
-use crate::scenarios::scalar::is_named;
 use seaworthy_protocol::test_commands::{TestKind, template_of};
 
 impl Validator<'_> {
@@ -270,11 +269,10 @@ impl Validator<'_> {
             }
         };
         match target {
-            Target::Node(_) if is_named(target) => {}
             Target::Node(number) => self.node(path, number),
             Target::AFollower | Target::Followers => needs("followers", 2),
             Target::AMinority => needs("minority", 3),
-            Target::Leader | Target::Any | Target::AMajority | Target::All => {}
+            Target::Named(_) | Target::Leader | Target::Any | Target::AMajority | Target::All => {}
         }
     }
 
@@ -399,12 +397,12 @@ impl Validator<'_> {
 
 /// Whether two targets always resolve to the same nodes. Random roles may resolve to different ones.
 fn same(left: Target, right: Target) -> bool {
-    left == right && matches!(left, Target::Node(_) | Target::Leader | Target::Followers | Target::All)
+    left == right && (left.is_fixed() || matches!(left, Target::Leader | Target::Followers | Target::All))
 }
 
 fn name(target: Target) -> String {
     match target {
-        Target::Node(number) if !is_named(target) => format!("node {number}"),
+        Target::Node(number) => format!("node {number}"),
         role => serde_json::to_string(&role).expect("a role is plain text"),
     }
 }

@@ -3,7 +3,7 @@
 use super::{MAX_RULES, Validator};
 use crate::interface::replica::MessageKind;
 use crate::scenarios::diagnostic::json_path::Path;
-use crate::scenarios::model::{Link, Rule, RuleExt};
+use crate::scenarios::model::{Link, Rule};
 use std::collections::BTreeSet;
 
 /// The lowest and highest drift of a clock, in parts per million.

@@ -1,7 +1,7 @@
 //! Checks the expectations: each must be possible to check, and to meet.
 
 use super::{MAX_CLIENT, MAX_TIMELINE_EVENTS, Validator};
-use crate::base::capabilities::{CapabilitiesExt, Feature};
+use crate::base::capabilities::Feature;
 use crate::base::property::Property;
 use crate::base::property::rule::{OF_SUSPECTS, is_name_of_suspects};
 use crate::base::time::Span;

@@ -50,8 +50,11 @@ pub(crate) const MAX_CLIENT: u32 = 200;
 const MAX_SEEDS: usize = 100;
 
 impl SystemDescription {
-    /// Checks a scenario that was not read from text. The error has at most 100 mistakes.
-    pub(crate) fn validate_scenario(&self, scenario: &Scenario) -> Result<(), Vec<Problem>> {
+    /// Validates a scenario that was built in Rust, with the same checks that [`parse`](Self::parse) applies to files.
+    ///
+    /// # Errors
+    /// Returns up to 100 problems.
+    pub fn validate(&self, scenario: &Scenario) -> Result<(), Vec<Problem>> {
         let (problems, _) = problems(scenario, self);
         if problems.is_empty() { Ok(()) } else { Err(problems) }
     }

@@ -34,18 +34,16 @@ fn with_fault(fault: &str) -> String {
 }
 
 fn error(system: &SystemDescription, text: &str) -> String {
-    system.parse_scenario("x.json", text).unwrap_err().problems.remove(0).message
+    system.parse("x.json", text).unwrap_err().problems.remove(0).message
 }
 
 #[test]
-fn the_faults_of_servers_are_valid_only_for_them_and_beyond_the_released_type() {
+fn the_faults_of_servers_are_valid_only_for_them() {
     let system = server(ServerDesign::new().operator_command("compact"));
     for text in ACTIONS.map(with_action).into_iter().chain(FAULTS.map(with_fault)) {
-        let (scenario, _) = system.parse_scenario("x.json", &text).unwrap();
-        assert_eq!(system.parse_scenario("x.json", &scenario.to_json()).unwrap().0, scenario);
+        let (scenario, _) = system.parse("x.json", &text).unwrap();
+        assert_eq!(system.parse("x.json", &scenario.to_json()).unwrap().0, scenario);
         assert!(error(&SystemDescription::default(), &text).ends_with("which is only for servers"), "{text}");
-        let released = system.parse("x.json", &text).unwrap_err().problems.remove(0);
-        assert!(released.code == "E0222" && 40 < released.column, "{released:?}");
     }
 }
 
@@ -75,15 +73,14 @@ fn the_faults_of_a_host_need_a_server_whose_sdk_has_them() {
         |name: &str| format!(r#"{{"name": "x", "claim": "It holds.", "host_faults": ["{name}"]}}"#);
     let back = with_action(r#"{"wall_clock_back": {"node": 1, "by": "1s"}}"#);
     let (first, second) = (server(ServerDesign::new()), server(ServerDesign::new().revision(2)));
-    assert!(first.parse_scenario("x.json", &with_host_fault("zero_tail")).is_ok());
+    assert!(first.parse("x.json", &with_host_fault("zero_tail")).is_ok());
     for text in [&with_host_fault("time_wait"), &back] {
-        assert!(second.parse_scenario("x.json", text).is_ok());
-        assert_eq!(second.parse("x.json", text).unwrap_err().problems[0].code, "E0222");
+        assert!(second.parse("x.json", text).is_ok());
         assert!(error(&first, text).ends_with("which its SDK does not implement"), "{text}");
         assert!(error(&SystemDescription::default(), text).ends_with("which is only for servers"), "{text}");
     }
     let drift = r#"{"name": "x", "claim": "It holds.", "clocks": [{"node": 1, "drift_ppm": 5}]}"#;
-    assert!(first.parse_scenario("x.json", drift).is_ok());
+    assert!(first.parse("x.json", drift).is_ok());
     assert_eq!(
         error(&server(ServerDesign::new().without_fault("clock_drift")), drift),
         "mine does not support the fault `clock_drift`"
@@ -99,7 +96,7 @@ fn only_a_server_can_be_a_single_node_and_it_is_told_how_to_lose_a_disk() {
     assert!(declare(Design::new().server(ServerDesign::new())).is_ok());
     assert!(declare(Design::new()).unwrap_err().message.contains("must include a size above 1"));
     let wipe = with_action(r#"{"wipe": 1}"#);
-    assert!(server(ServerDesign::new().survives_lost_disk()).parse_scenario("x.json", &wipe).is_ok());
-    let refusal = server(ServerDesign::new()).parse_scenario("x.json", &wipe).unwrap_err().to_string();
+    assert!(server(ServerDesign::new().survives_lost_disk()).parse("x.json", &wipe).is_ok());
+    let refusal = server(ServerDesign::new()).parse("x.json", &wipe).unwrap_err().to_string();
     assert!(refusal.contains("declare `survives_lost_disk`"), "{refusal}");
 }

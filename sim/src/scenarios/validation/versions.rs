@@ -3,7 +3,7 @@
 use super::Validator;
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::model::Action;
-use crate::scenarios::scalar::{Target, is_named};
+use crate::scenarios::scalar::Target;
 use std::collections::BTreeSet;
 
 impl Validator<'_> {
@@ -12,7 +12,7 @@ impl Validator<'_> {
         for (position, target) in scenario.old_nodes.iter().enumerate() {
             let path = root.index(position);
             match *target {
-                Target::Node(number) if !is_named(*target) => {
+                Target::Node(number) => {
                     self.node(&path, number);
                     self.once(&path, &mut seen, number);
                 }
@@ -73,7 +73,7 @@ mod tests {
             let mut system = SystemDescription::default();
             system.declaration.design.upgrades = upgrades;
             let text = format!(r#"{{"name": "x", "claim": "It holds.", {fields}}}"#);
-            let error = system.parse_scenario("x.json", &text).unwrap_err().to_string();
+            let error = system.parse("x.json", &text).unwrap_err().to_string();
             assert!(parts.iter().all(|part| error.contains(part)), "{error}");
         }
     }

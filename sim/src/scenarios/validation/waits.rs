@@ -7,7 +7,7 @@ use crate::base::short_text::is_name;
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::quoted;
 use crate::scenarios::model::{Action, Wait};
-use crate::scenarios::scalar::{NODE_NAME_RULE, name_of_target};
+use crate::scenarios::scalar::NodeName;
 
 impl Validator<'_> {
     pub(super) fn wait(&mut self, path: &Path<'_>, wait: &Wait) {
@@ -24,7 +24,7 @@ impl Validator<'_> {
                 "E0106",
                 &path.key("name"),
                 format!("{} is not a valid name", quoted(name)),
-                NODE_NAME_RULE,
+                NodeName::RULE,
             );
         }
         match (wait.at_least, wait.situation.default_amount()) {
@@ -54,7 +54,7 @@ impl Validator<'_> {
         for (position, event) in events {
             let mut unknown = None;
             event.action.map_targets(&mut |target| {
-                unknown = unknown.take().or(name_of_target(target).filter(|name| !given.contains(name)));
+                unknown = unknown.take().or(target.name().filter(|name| !given.contains(name)));
                 vec![target]
             });
             if let Some(name) = unknown {

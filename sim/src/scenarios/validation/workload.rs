@@ -3,7 +3,7 @@
 use super::{Validator, longest};
 use crate::base::property::Property;
 use crate::base::time::Span;
-use crate::base::workloads::{Command, CommandExt, WorkloadExt, without_size};
+use crate::base::workloads::{Command, without_size};
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::shown;
 use crate::scenarios::model::{Action, ReadModeName, Workload};

@@ -17,7 +17,6 @@ pub(crate) struct Danger {
     /// All nodes, those with the oldest logs first. They would vote for the most candidates.
     pub(crate) by_log: Vec<u64>,
     /// Equal for moments whose nodes stand alike to the highest term, to the last applied entry and to the log of that node.
-    #[cfg_attr(not(feature = "system-cli"), allow(dead_code, reason = "only `harm` reads it"))]
     pub(crate) kind: u128,
     /// The number of records until then: the cost of getting there.
     pub(crate) records: usize,

@@ -5,8 +5,8 @@
 use crate::base::time::Time;
 use crate::engine::host::position;
 use crate::engine::report::RunReport;
-use crate::engine::trace::{Record, RecordExt};
-use crate::interface::replica::{MessageFacts, MessageKindExt};
+use crate::engine::trace::Record;
+use crate::interface::replica::MessageFacts;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use xxhash_rust::xxh3::xxh3_64_with_seed;

@@ -113,7 +113,10 @@ mod tests {
     fn the_rarest_goal_is_chosen_with_its_shortest_run_that_is_no_mutant_of_the_last_one() {
         let (mut goals, mut draw, mut number) = (Goals::new(64), Draw::seeded(1), 0);
         let mut pass = |goals: &mut Goals, reached: std::ops::Range<usize>, steps, turn| {
-            let input = Arc::new(FuzzInput { scenario: crate::in_tests::generate(1), seed: steps });
+            let input = Arc::new(FuzzInput {
+                scenario: crate::internal::built_in::generate("swarm", 1),
+                seed: steps,
+            });
             number += 1;
             reached
                 .for_each(|goal| assert!(goals.reach(goal, &Passed { number, input: &input, steps, turn })));

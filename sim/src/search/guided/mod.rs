@@ -22,7 +22,7 @@ pub(crate) use facets::FACETS;
 use crate::base::time::Time;
 use crate::engine::call_watcher::CallWatcher;
 use crate::engine::report::{RunReport, Verdict};
-use crate::engine::trace::{Record, RecordingExt};
+use crate::engine::trace::Record;
 use crate::output::artifact::FuzzInput;
 use crate::scenarios::Diagnostics;
 use crate::search::generators::language::draw::Draw;
@@ -219,5 +219,5 @@ fn run_with_records(
 ) -> (RunReport, Vec<(Time, Record)>) {
     let (report, mut recording) =
         simulator.execute(RunRequest::new(scenario, *seed).with_records(MAX_STEPS, watcher));
-    (report, std::mem::take(&mut recording.internal_mut().records))
+    (report, std::mem::take(&mut recording.records))
 }

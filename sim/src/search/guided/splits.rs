@@ -12,7 +12,7 @@ use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
 use crate::scenarios::model::{Action, ReadModeName};
 use crate::scenarios::scalar::{Target, targets};
-use crate::scenarios::{ClusterFeaturesExt, Scenario, SystemDescription};
+use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::language::moves::Act;
 use crate::search::generators::language::schedule::{Impairment, Messages};
 use crate::search::generators::language::script::{LATENCY, ROUNDS, Script};

@@ -143,8 +143,8 @@ fn mutations_alone_find_a_bug_that_needs_faults() {
     let (FuzzInput { scenario, seed }, report) = found.expect("the bug is found");
     assert!(matches!(report.violated(), Some(Property::Linearizability | Property::LeaseExclusivity)));
     assert_eq!(scenario.name, "fuzzed");
-    assert_eq!(Simulator::default().simulate(&scenario, seed), report);
-    assert_eq!(Simulator::default().simulate(&scenario.without_bugs(), seed).verdict, Verdict::Ok);
+    assert_eq!(Simulator::default().run(&scenario, seed), report);
+    assert_eq!(Simulator::default().run(&scenario.without_bugs(), seed).verdict, Verdict::Ok);
 }
 
 #[test]
@@ -176,8 +176,10 @@ fn a_search_begins_with_the_runs_of_a_sweep_and_few_of_them_teach_goals() {
 
 #[test]
 fn each_mark_of_a_run_is_a_facet() {
-    let (input, mut reached) =
-        (Arc::new(FuzzInput { scenario: crate::in_tests::generate(3), seed: 3 }), Vec::new());
+    let (input, mut reached) = (
+        Arc::new(FuzzInput { scenario: crate::internal::built_in::generate("swarm", 3), seed: 3 }),
+        Vec::new(),
+    );
     let marks = search(None, false).run(&input, &mut |facet| reached.push(facet)).reached.marks;
     assert!(!marks.is_empty());
     assert!(marks.iter().all(|(name, count)| reached.contains(&facets::of_mark(name, *count))));

@@ -16,7 +16,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 /// The results for a bug over the same seeds with each of [`VISIBILITIES`], and the CPU time to the end of each search.
-pub type ResultsByVisibility = [(SearchResult, Duration); VISIBILITIES.len()];
+pub(crate) type ResultsByVisibility = [(SearchResult, Duration); VISIBILITIES.len()];
 
 /// Runs `search` with each visibility.
 ///
@@ -55,7 +55,6 @@ pub struct Study {
     /// The results of running the same seeds without an injected bug.
     pub control: ControlRuns,
     /// Each bug, in the order of the catalogue.
-    #[serde(serialize_with = "with_sights")]
     pub bugs: Vec<BugStudy>,
 }
 
@@ -148,7 +147,7 @@ impl ControlRuns {
             .into_scenarios(seeds)
             .take_while(|_| !interrupt.load(Ordering::Relaxed))
         {
-            let report = simulator.simulate(&scenario, seed);
+            let report = simulator.run(&scenario, seed);
             control.runs += 1;
             control.steps += report.steps;
             control.failed += u64::from(report.verdict != Verdict::Ok);
@@ -165,24 +164,4 @@ impl ControlRuns {
             failed: self.failed + other.failed,
         }
     }
-}
-
-/// Writes each bug with the former key `sights`, which is `results` with `sight` for `visibility`.
-fn with_sights<S: serde::Serializer>(bugs: &[BugStudy], serializer: S) -> Result<S::Ok, S::Error> {
-    #[derive(Serialize)]
-    struct Sight<'a> {
-        #[serde(flatten)]
-        result: &'a VisibilityResult,
-        sight: Visibility,
-    }
-    #[derive(Serialize)]
-    struct Bug<'a> {
-        #[serde(flatten)]
-        bug: &'a BugStudy,
-        sights: Vec<Sight<'a>>,
-    }
-    serializer.collect_seq(bugs.iter().map(|bug| {
-        let sights = bug.results.iter().map(|result| Sight { result, sight: result.visibility }).collect();
-        Bug { bug, sights }
-    }))
 }

@@ -1,15 +1,15 @@
 //! The search for one injected bug: seed after seed is run, until a checker finds the bug.
 
-pub mod results;
-pub mod shrunk_sizes;
-pub mod detection_study;
+pub(crate) mod results;
+pub(crate) mod shrunk_sizes;
+pub(crate) mod detection_study;
 
 use crate::base::interleaving::{Need, run_tasks};
 use crate::base::property::Property;
 use crate::checking::Visibility;
 use crate::engine::report::{FoundViolation, RunReport};
 use crate::engine::world::Options;
-use crate::interface::replica::{InjectedBug, InjectedBugExt};
+use crate::interface::replica::InjectedBug;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Mix, Panic, SWARM, Source, SourceError, catch_panic};
 use crate::simulator::RunRequest;
@@ -106,7 +106,8 @@ impl BugSearch {
         })
     }
 
-    pub(crate) fn in_source(simulator: &Simulator, bug: &'static InjectedBug, source: Source) -> Self {
+    /// Searches in the scenarios of one source.
+    pub fn in_source(simulator: &Simulator, bug: &'static InjectedBug, source: Source) -> Self {
         Self { simulator: simulator.clone(), bug, mix: Mix::only(source) }
     }
 
@@ -283,8 +284,16 @@ impl SearchResult {
     }
 }
 
+/// The random scenarios that a search over `seeds` runs, without an injected bug, each with the seed of its run.
+pub fn random_runs(
+    simulator: &Simulator,
+    seeds: Range<u64>,
+) -> impl Iterator<Item = (Scenario, u64)> + use<> {
+    Mix::random(simulator.system()).into_scenarios(seeds)
+}
+
 /// Runs `scenario` for at most [`MAX_STEPS`].
-pub(crate) fn run_within_limit(simulator: &Simulator, scenario: &Scenario, seed: u64) -> RunReport {
+pub fn run_within_limit(simulator: &Simulator, scenario: &Scenario, seed: u64) -> RunReport {
     let options = Options { max_steps: MAX_STEPS, ..Options::default() };
     simulator.execute(RunRequest::new(scenario, seed).with_options(options)).0
 }

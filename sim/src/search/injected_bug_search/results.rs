@@ -13,7 +13,7 @@ use std::time::Duration;
 
 /// The results for all bugs, as one JSON object. Only the CPU seconds depend on more than the bugs and the seeds.
 #[derive(Clone, Debug, Serialize)]
-pub struct BugsReport {
+pub(crate) struct BugsReport {
     /// [`SCHEMA_VERSION`].
     pub schema_version: u32,
     /// Number of seeds per search, at most.
@@ -28,13 +28,12 @@ pub struct BugsReport {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub shrunk: Option<ShrinkSummary>,
     /// Each bug, in the order of the catalogue.
-    #[serde(serialize_with = "with_ground")]
     pub bugs: Vec<BugResult>,
 }
 
 /// How soon the swarm finds bugs. The figure of a bug is the median over its searches.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct SwarmSummary {
+pub(crate) struct SwarmSummary {
     /// Number of bugs that were searched for in the swarm.
     pub bugs: usize,
     /// Number of bugs that most searches found.
@@ -49,7 +48,7 @@ pub struct SwarmSummary {
 
 /// One bug, and the results of the searches for it.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct BugResult {
+pub(crate) struct BugResult {
     /// Name of the bug.
     pub bug: &'static str,
     /// What the node does wrong.
@@ -101,7 +100,7 @@ pub struct MedianAndWorst<T> {
 /// The verdict over all searches for a bug, from the best to the worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub enum BugVerdict {
+pub(crate) enum BugVerdict {
     /// The bug was found, each time by one of the checkers that must find it.
     Found,
     /// The searches were interrupted before one found the bug.
@@ -161,7 +160,7 @@ impl<'a> SuccessfulSearches<'a> {
 
 impl BugResult {
     /// Sums up the results of `search` over several ranges of seeds, each with its CPU time.
-    pub fn new(search: &BugSearch, results: &[(SearchResult, Duration)]) -> Self {
+    pub(crate) fn new(search: &BugSearch, results: &[(SearchResult, Duration)]) -> Self {
         let bug = search.bug();
         let successful = SuccessfulSearches::of(bug, results);
         let panicked = results
@@ -171,9 +170,7 @@ impl BugResult {
         let misattributed = successful.iter().find(|result| result.is_rightly_found(bug) == Some(false));
         let decisive = panicked.or(misattributed).or(successful.iter().next());
         let (first_seed, step, detail) = match decisive.map(|result| &result.end) {
-            Some(SearchEnd::Violation { seed, found }) => {
-                (Some(*seed), Some(found.step), Some(found.detail.clone()))
-            }
+            Some(SearchEnd::Violation { seed, found }) => (Some(*seed), Some(found.step), Some(found.text())),
             Some(SearchEnd::Differed { seed }) => {
                 (Some(*seed), None, Some("two runs of this seed differ".to_owned()))
             }
@@ -250,7 +247,7 @@ pub(super) fn bases(ranges: &[Range<u64>]) -> Vec<u64> {
 
 impl BugsReport {
     /// An empty report on searches over these ranges of seeds.
-    pub fn new(ranges: &[Range<u64>]) -> Self {
+    pub(crate) fn new(ranges: &[Range<u64>]) -> Self {
         Self {
             schema_version: SCHEMA_VERSION,
             seeds: longest(ranges),
@@ -263,7 +260,7 @@ impl BugsReport {
     }
 
     /// Adds the next bug.
-    pub fn add(&mut self, bug: BugResult) {
+    pub(crate) fn add(&mut self, bug: BugResult) {
         self.bugs.push(bug);
         let swarm: Vec<&BugResult> = self.bugs.iter().filter(|bug| bug.searched_in == SWARM).collect();
         let medians: Vec<u64> = swarm.iter().filter_map(|bug| bug.runs.median).collect();
@@ -274,27 +271,16 @@ impl BugsReport {
     }
 
     /// Adds the shrunk run of the bug at `position`; `None` if it could not be shrunk.
-    pub fn add_shrunk(&mut self, position: usize, run: Option<ShrinkResult>) {
+    pub(crate) fn add_shrunk(&mut self, position: usize, run: Option<ShrinkResult>) {
         self.bugs[position].shrunk = run;
         self.shrunk =
             Some(ShrinkSummary::of(self.bugs.iter().filter_map(|bug| Some((bug.shrunk?, bug.depth)))));
     }
 
     /// The worst verdict over all bugs.
-    pub fn verdict(&self) -> BugVerdict {
+    pub(crate) fn verdict(&self) -> BugVerdict {
         self.bugs.iter().map(|bug| bug.verdict).max().unwrap_or(BugVerdict::Found)
     }
-}
-
-/// Writes each bug with the former key `ground`, which is `searched_in`.
-fn with_ground<S: serde::Serializer>(bugs: &[BugResult], serializer: S) -> Result<S::Ok, S::Error> {
-    #[derive(Serialize)]
-    struct Bug<'a> {
-        #[serde(flatten)]
-        bug: &'a BugResult,
-        ground: &'a str,
-    }
-    serializer.collect_seq(bugs.iter().map(|bug| Bug { bug, ground: &bug.searched_in }))
 }
 
 #[cfg(test)]
@@ -315,12 +301,21 @@ mod tests {
                 (result, Duration::from_secs(runs))
             })
             .collect();
-        BugResult::new(&BugSearch::in_swarm(find("votes_twice").expect("it is in the catalogue")), &results)
+        BugResult::new(
+            &BugSearch::at_random(&Default::default(), find("votes_twice").expect("it is in the catalogue")),
+            &results,
+        )
     }
 
     fn violation(property: Property) -> SearchEnd {
-        let found =
-            FoundViolation { property, at: Time::ZERO, step: 7, node: None, detail: "two votes".into() };
+        let found = FoundViolation {
+            property,
+            at: Time::ZERO,
+            step: 7,
+            node: None,
+            detail: "two votes".into(),
+            evidence: Box::default(),
+        };
         SearchEnd::Violation { seed: 3, found }
     }
 

@@ -4,11 +4,11 @@ use crate::search::shrink::{ShrunkScenario, Size};
 use serde::Serialize;
 
 /// Number of faults and operations that a person can still understand at once.
-pub const FEW: u64 = 10;
+pub(crate) const FEW: u64 = 10;
 
 /// The size of a run after shrinking.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub struct ShrinkResult {
+pub(crate) struct ShrinkResult {
     /// The numbers of nodes, faults, operations, events and steps.
     #[serde(flatten)]
     pub size: Size,
@@ -20,7 +20,7 @@ pub struct ShrinkResult {
 
 impl ShrinkResult {
     /// Number of faults and operations.
-    pub fn actions(&self) -> u64 {
+    pub(crate) fn actions(&self) -> u64 {
         self.size.actions()
     }
 }
@@ -33,7 +33,7 @@ impl From<&ShrunkScenario> for ShrinkResult {
 
 /// The sizes over all bugs whose run was shrunk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-pub struct ShrinkSummary {
+pub(crate) struct ShrinkSummary {
     /// Number of bugs whose run was shrunk.
     pub bugs: usize,
     /// Number of runs with at most [`FEW`] faults and operations.
@@ -48,7 +48,7 @@ pub struct ShrinkSummary {
 
 impl ShrinkSummary {
     /// Sums up shrunk runs, each with the number of events in which a model checker showed the bug, if that is known.
-    pub fn of(runs: impl IntoIterator<Item = (ShrinkResult, Option<u64>)>) -> Self {
+    pub(crate) fn of(runs: impl IntoIterator<Item = (ShrinkResult, Option<u64>)>) -> Self {
         let mut summary = Self::default();
         for (run, known_depth) in runs {
             summary.bugs += 1;

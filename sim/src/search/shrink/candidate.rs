@@ -46,7 +46,7 @@ impl StepLimit {
 
 impl RecordedRun {
     pub(super) fn new(scenario: &Scenario, (report, recording): (RunReport, Recording)) -> Self {
-        let size = Size::of_run(scenario, &report, &recording);
+        let size = Size::of(scenario, &report, &recording);
         Self { report, recording: Arc::new(recording), size, uncut: None }
     }
 

@@ -4,7 +4,7 @@ use super::effort::STEPS_PER_START;
 use crate::base::property::Property;
 use crate::base::property::rule::NO_LIVELOCK;
 use crate::base::time::{Span, Time};
-use crate::engine::report::{Cutoff, RunReport, RunReportExt};
+use crate::engine::report::{Cutoff, RunReport};
 use crate::engine::trace::Recording;
 use crate::engine::world::Options as WorldOptions;
 use crate::scenarios::model::Scenario;
@@ -131,7 +131,7 @@ pub(super) fn ending(simulator: &Simulator, scenario: Scenario, at: Time) -> Sce
     shorter.timeline.retain(|event| event.at <= duration);
     shorter.rules.retain(|rule| rule.after.is_none_or(|after| after <= duration));
     shorter.fault_points.retain(|rule| rule.after.is_none_or(|after| after <= duration));
-    if simulator.system().validate_scenario(&shorter).is_ok() { shorter } else { scenario }
+    if simulator.system().validate(&shorter).is_ok() { shorter } else { scenario }
 }
 
 /// A run goes on to the violation that its scenario expects. But a regression test expects none, and must fail for the
@@ -146,5 +146,6 @@ pub(super) fn ending_at_first_violation(scenario: &Scenario) -> Scenario {
 
 /// With more steps, a run that ended in a livelock might have gone on too.
 fn may_have_run_out_of_steps(report: &RunReport) -> bool {
-    report.cutoff == Some(Cutoff::Steps) || report.evidence().rule == Some(NO_LIVELOCK)
+    matches!(report.cutoff, Some(Cutoff::Steps | Cutoff::Unsupported))
+        || report.evidence().rule == Some(NO_LIVELOCK)
 }

@@ -15,7 +15,7 @@ use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::engine::report::RunReport;
-use crate::engine::trace::{Recording, RecordingExt};
+use crate::engine::trace::Recording;
 use crate::scenarios::model::{Action, Disk, Distribution, Liveness, Scenario, Workload};
 use crate::scenarios::scalar::Ppm;
 use seaworthy_core::types::NodeId;
@@ -178,7 +178,7 @@ fn written(
     writing: TimelineOptions,
 ) -> Option<Scenario> {
     let mut written = Scenario { nemesis: Vec::new(), ..scenario.clone() };
-    let mut events = timeline_of(&recording.internal().applied, writing.end);
+    let mut events = timeline_of(&recording.applied, writing.end);
     if writing.end {
         written.duration = report.virtual_time;
         written.liveness = Liveness { check: false, ..Liveness::default() };

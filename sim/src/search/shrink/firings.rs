@@ -5,7 +5,6 @@
 
 use super::drop_events::{drop_rules, drop_timeline_events};
 use super::search::Search;
-use crate::engine::trace::RecordingExt;
 use crate::interface::replica::Firing;
 use crate::scenarios::model::{FaultPointRule, Scenario};
 use crate::scenarios::scalar::Ppm;
@@ -67,7 +66,7 @@ pub(super) fn write_firings(search: &mut Search<'_>) -> bool {
         (rule.node, rule.nth) = (Some(node.get()), Some(*nth));
         rule
     };
-    let rules: Vec<FaultPointRule> = recording.internal().firings.iter().map(rule).collect();
+    let rules: Vec<FaultPointRule> = recording.firings.iter().map(rule).collect();
     search.take(1, &|scenario, _| {
         let is_new = rules.len() <= MAX_FIRINGS && rules != scenario.fault_points;
         is_new.then(|| Scenario { fault_points: rules.clone(), ..scenario.clone() })

@@ -3,7 +3,7 @@
 
 use super::search::Search;
 use crate::base::time::{Span, Time};
-use crate::engine::trace::{Record, Recording, RecordingExt};
+use crate::engine::trace::{Record, Recording};
 use crate::scenarios::model::{Action, Scenario};
 use seaworthy_core::role::Role;
 
@@ -37,8 +37,7 @@ pub(super) fn replace_ignored_campaigns(search: &mut Search<'_>) {
 fn has_elections(recording: &Recording) -> bool {
     let is_election =
         |record| matches!(record, Record::Became { term, role, .. } if 0 < term.0 || role == Role::Candidate);
-    !recording.internal().has_system_text
-        || recording.trace.iter().filter_map(|line| line.record).any(is_election)
+    !recording.has_system_text || recording.trace.iter().filter_map(|line| line.record).any(is_election)
 }
 
 /// The scenario in which time passes instead of the event `number`.

@@ -59,7 +59,6 @@ mod tests;
 
 use crate::base::property::Property;
 use crate::base::system_kind::SystemKind;
-use crate::engine::report::property_name;
 use crate::scenarios::model::{Expectation, Liveness, Predicate};
 use crate::scenarios::{Scenario, json_text};
 use crate::search::sweep::Panic;
@@ -81,7 +80,7 @@ const ATTEMPTS: u64 = 6;
 /// The most candidates for each of these runs. The best run gets all remaining candidates.
 const CANDIDATES_PER_ATTEMPT: u64 = 1_500;
 
-/// Options of [`shrink`](crate::shrink::shrink).
+/// Options of [`shrink`].
 pub struct Options<'a> {
     /// The system under test.
     pub simulator: &'a Simulator,
@@ -153,7 +152,7 @@ impl fmt::Display for Failure {
     /// `violates vote_once`, `misses {"leads":1}`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Violates(property) => write!(f, "violates {}", property_name(*property)),
+            Self::Violates(property) => write!(f, "violates {}", property),
             Self::Misses(expectation) => write!(f, "misses {}", json_text::write(&expectation.that)),
         }
     }
@@ -161,28 +160,26 @@ impl fmt::Display for Failure {
 
 /// The result of shrinking.
 #[derive(Clone, Debug)]
-pub(crate) struct ShrunkScenario {
+pub struct ShrunkScenario {
     /// The scenario, which is valid. If it violates a property, it expects that, and its name and claim say so.
-    pub(crate) scenario: Scenario,
+    pub scenario: Scenario,
     /// A seed at which it fails.
-    pub(crate) seed: u64,
+    pub seed: u64,
     /// Whether the scenario failed with every seed that was tried.
-    pub(crate) any_seed: bool,
+    pub any_seed: bool,
     /// How it fails.
-    pub(crate) failure: Failure,
+    pub failure: Failure,
     /// The size of the scenario.
-    pub(crate) size: Size,
+    pub size: Size,
     /// The `faults` of that size, without the repairs.
     pub(crate) injected_faults: u64,
     /// The number of candidates tried.
-    pub(crate) candidates: u64,
+    pub candidates: u64,
     /// Whether [`Options::stop`] ended the search early.
-    pub(crate) stopped: bool,
+    pub stopped: bool,
     /// Whether candidates were left out, because so many before them had passed.
-    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) has_given_up: bool,
     /// The fingerprint of the run that was shrunk, if it is known.
-    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) given_fingerprint: Option<u64>,
 }
 
@@ -204,7 +201,7 @@ pub enum ShrinkError {
         panic: Panic,
     },
     /// The run violates the property even without the injected bugs.
-    #[error("{} is also violated without the injected bugs: remove them from the scenario, and shrink it again", property_name(*.property))]
+    #[error("{} is also violated without the injected bugs: remove them from the scenario, and shrink it again", .property)]
     FailsWithoutBug {
         /// The property.
         property: Property,
@@ -221,11 +218,7 @@ pub enum ShrinkError {
 ///
 /// # Errors
 /// If the scenario is not valid, or the run does not fail.
-pub(crate) fn shrink(
-    scenario: &Scenario,
-    seed: u64,
-    options: &Options<'_>,
-) -> Result<ShrunkScenario, ShrinkError> {
+pub fn shrink(scenario: &Scenario, seed: u64, options: &Options<'_>) -> Result<ShrunkScenario, ShrinkError> {
     shrink_with_premise(scenario, seed, options, &|_, _| true)
 }
 
@@ -242,7 +235,7 @@ pub(crate) fn shrink_with_premise(
     options
         .simulator
         .system()
-        .validate_scenario(scenario)
+        .validate(scenario)
         .map_err(|problems| ShrinkError::Invalid(problems[0].message.clone()))?;
     let shrinker = Shrinker::of(SystemKind::of(&options.simulator.system().declaration));
     let resolved = resolved_waits::same_failure_without_waits(options.simulator, scenario, seed);

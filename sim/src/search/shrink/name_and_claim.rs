@@ -2,7 +2,8 @@
 
 use crate::base::property::Property;
 use crate::base::serialized_name::serialized_name;
-use crate::engine::report::{RunReport, property_name};
+use crate::engine::report::FoundViolation;
+use crate::engine::report::RunReport;
 use crate::interface::replica::InjectedBug;
 use crate::output::explanation::statement_for;
 use crate::scenarios::model::{Action, Scenario, TimelineEvent, Verdict};
@@ -28,7 +29,7 @@ pub(super) fn labelled(
         [name] => system.bug(name).filter(|bug| !bug.wrong.is_empty()),
         _ => None,
     };
-    let name = name_for(&bug.map_or_else(|| property_name(property), |bug| bug.name.to_owned()));
+    let name = name_for(&bug.map_or_else(|| property.to_string(), |bug| bug.name.to_owned()));
     let claim = claim(system, &scenario, property, bug, report);
     Scenario { name, claim, holds_for: None, ..scenario }
 }
@@ -92,7 +93,7 @@ pub(super) fn regression_name(scenario: &Scenario, property: Property) -> String
         }
     }
     let after = if faults.is_empty() { "" } else { " after " };
-    name_for(&format!("{}{after}{}", name_for(&property_name(property)), faults.join(" and ")))
+    name_for(&format!("{}{after}{}", name_for(&property.to_string()), faults.join(" and ")))
 }
 
 /// The name of an action in a file.
@@ -112,7 +113,7 @@ fn statement(system: &SystemDescription, property: Property) -> String {
 
 /// The facts that contradict each other, without a full stop.
 fn detail(report: &RunReport) -> String {
-    let detail = report.violation.as_ref().map_or("", |found| &found.detail);
+    let detail = report.violation.as_ref().map(FoundViolation::text).unwrap_or_default();
     let detail: String = detail.lines().next().unwrap_or("").chars().take(MAX_DETAIL).collect();
     detail.trim_end_matches('.').to_owned()
 }

@@ -13,7 +13,6 @@ pub(super) fn without_raft_settings(
 ) -> Scenario {
     let mut plain = scenario.clone();
     (plain.cluster.pre_vote, plain.cluster.check_quorum) = (true, true);
-    let is_same =
-        || catch_panic(|| simulator.simulate(&plain, report.seed)).is_ok_and(|again| again == *report);
+    let is_same = || catch_panic(|| simulator.run(&plain, report.seed)).is_ok_and(|again| again == *report);
     if !simulator.system().shows_raft_state() && plain != scenario && is_same() { plain } else { scenario }
 }

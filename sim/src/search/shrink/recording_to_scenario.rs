@@ -4,8 +4,8 @@ use crate::base::history::{ClientId, HistoryEvent, RecordedEvent};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::network::{LossCause, Owner};
-use crate::engine::trace::{AppliedAction, Detail, MessageLabel, Record, Recording, RecordingExt};
-use crate::interface::replica::{MessageFacts, MessageKind, MessageKindExt};
+use crate::engine::trace::{AppliedAction, Detail, MessageLabel, Record, Recording};
+use crate::interface::replica::{MessageFacts, MessageKind};
 use crate::scenarios::model::{Action, Lasting, ReadModeName, Rule, Scenario, TimelineEvent, Verdict};
 use crate::scenarios::scalar::Target;
 use seaworthy_core::raft::ReadMode;
@@ -49,7 +49,7 @@ pub(super) fn timeline_of(actions: &[AppliedAction], recovery_check: bool) -> Ve
 pub(super) fn healing(recording: &Recording) -> Vec<TimelineEvent> {
     let healed = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)));
     let Some(at) = healed.map(|line| line.at - Time::ZERO) else { return Vec::new() };
-    let begun = recording.internal().applied.iter().filter_map(|applied| applied.action.facts().begins);
+    let begun = recording.applied.iter().filter_map(|applied| applied.action.facts().begins);
     let undone = begun
         .filter(|it| matches!(it, Lasting::Paused(_) | Lasting::FullDisk(_)))
         .filter_map(Lasting::repair);
@@ -222,7 +222,7 @@ pub(super) struct SentMessage {
 pub(super) fn sent_messages(recording: &Recording) -> Vec<SentMessage> {
     let mut in_flight: Vec<(Time, MessageFacts)> = Vec::new();
     let mut sent: Vec<SentMessage> = Vec::new();
-    let details = recording.internal().details.iter();
+    let details = recording.details.iter();
     let mut inner_kinds = details
         .filter_map(|placed| match placed.detail {
             Detail::Label(MessageLabel::Wraps(inner)) => Some((placed.lines_before - 1, inner)),

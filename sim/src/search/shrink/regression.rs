@@ -7,8 +7,8 @@ use crate::base::catch_panic::catch_panic;
 use crate::base::interruption::has_ended_a_run;
 use crate::base::property::Property;
 use crate::base::time::Span;
-use crate::engine::report::{RunReport, RunReportExt};
-use crate::engine::trace::{RecordingExt, RecordingLimit};
+use crate::engine::report::RunReport;
+use crate::engine::trace::RecordingLimit;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Expectation;
 use crate::scenarios::scalar::MAX_SPAN;
@@ -28,7 +28,6 @@ const SPARE_TIME: Span = Span::seconds(5);
 
 impl ShrunkScenario {
     /// `scenario` as the result of shrinking, if it is one: the shrinker would give its run this very claim.
-    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) fn recognize(simulator: &Simulator, scenario: &Scenario, seed: u64) -> Option<Self> {
         if !scenario.expect.iter().any(Expectation::is_violation) {
             return None;
@@ -38,7 +37,7 @@ impl ShrunkScenario {
         })
         .ok()?;
         let property = report.violated().filter(|property| scenario.expects_violation_of(*property))?;
-        let size = Size::of_run(scenario, &report, &recording);
+        let size = Size::of(scenario, &report, &recording);
         (labelled(simulator.system(), scenario.clone(), property, &report).claim == scenario.claim).then(
             || Self {
                 scenario: scenario.clone(),
@@ -57,7 +56,7 @@ impl ShrunkScenario {
 
     /// The scenario as a regression test: it must hold, and so fails until the bug is fixed. If it fails only at some seeds,
     /// it lists a few of them. `stop` is asked before each further seed.
-    pub(crate) fn regression(&self, simulator: &Simulator, stop: &dyn Fn() -> bool) -> Scenario {
+    pub fn regression(&self, simulator: &Simulator, stop: &dyn Fn() -> bool) -> Scenario {
         let mut test = self.exact_regression(simulator, stop);
         if simulator.system().declaration.has_machine() && !test.timeline.is_empty() && test.expect.is_empty()
         {
@@ -79,7 +78,7 @@ impl ShrunkScenario {
         if let Some(name) = property.custom_name() {
             scenario.needs_properties = vec![name.to_owned()];
         }
-        let report = simulator.simulate(&scenario, self.seed);
+        let report = simulator.run(&scenario, self.seed);
         if !report.is_interrupted() {
             scenario.claim = regression_claim(simulator.system(), &scenario, property, &report);
         }
@@ -102,7 +101,7 @@ impl ShrunkScenario {
         if scenario.fault_points.iter().any(|rule| STALL_POINTS.contains(&&*rule.name)) {
             let (_, recording) = simulator
                 .execute(RunRequest::new(&scenario, self.seed).recorded_within(RecordingLimit::END_ONLY));
-            let placed = with_places(&scenario, &recording.internal().stalls);
+            let placed = with_places(&scenario, &recording.stalls);
             if placed != scenario {
                 let seeds = [self.seed].into_iter().chain(self.other_seeds(stop));
                 let seeds = Vec::from_iter(
@@ -128,7 +127,6 @@ impl ShrunkScenario {
 
 /// Whether a run has the cause of `report`, and owes it to the injected bugs if there are any.
 fn fails_like(report: &RunReport, simulator: &Simulator, scenario: &Scenario, seed: u64) -> bool {
-    simulator.simulate(scenario, seed).cause().is_some_and(|cause| Some(cause) == report.cause())
-        && (scenario.injected.is_empty()
-            || simulator.simulate(&scenario.without_bugs(), seed).violation.is_none())
+    simulator.run(scenario, seed).cause().is_some_and(|cause| Some(cause) == report.cause())
+        && (scenario.injected.is_empty() || simulator.run(&scenario.without_bugs(), seed).violation.is_none())
 }

@@ -1,7 +1,6 @@
 //! Replaces a timeline's waits and names with the times and nodes of one run, because the passes move and remove single events.
 
 use crate::base::catch_panic::catch_panic;
-use crate::engine::report::{ReachedExt, RunReportExt};
 use crate::scenarios::Scenario;
 use crate::simulator::Simulator;
 
@@ -18,10 +17,10 @@ pub(super) fn same_failure_without_waits(
     seed: u64,
 ) -> Option<ResolvedRun> {
     scenario.waits().next()?;
-    let run = |scenario: &Scenario| catch_panic(|| simulator.simulate(scenario, seed)).ok();
+    let run = |scenario: &Scenario| catch_panic(|| simulator.run(scenario, seed)).ok();
     let given = run(scenario)?;
-    let resolved = scenario.with_waits_resolved(&given.reached.internal().ended_waits);
-    simulator.system().validate_scenario(&resolved).ok()?;
+    let resolved = scenario.with_waits_resolved(&given.reached.ended_waits);
+    simulator.system().validate(&resolved).ok()?;
     let again = run(&resolved)?;
     (again.verdict == given.verdict && again.cause() == given.cause())
         .then_some(ResolvedRun { scenario: resolved, given_fingerprint: given.fingerprint })

@@ -6,7 +6,7 @@ use super::{Failure, Premise};
 use crate::base::history::HistoryEvent;
 use crate::base::time::Time;
 use crate::base::workloads::{Kind, KindExt};
-use crate::engine::report::{RunReport, RunReportExt, Verdict};
+use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::Recording;
 use crate::scenarios::model::Scenario;
 use crate::simulator::Simulator;
@@ -62,7 +62,7 @@ impl<'a> SameFailure<'a> {
         max_steps: u64,
     ) -> Option<Time> {
         let (mut latest, simulator): (Time, &Simulator) = (Time::ZERO, runs.simulator);
-        let run = |scenario: &Scenario, seed| simulator.simulate(scenario, seed);
+        let run = |scenario: &Scenario, seed| simulator.run(scenario, seed);
         let fails = runs.at_all(candidate, seeds, max_steps, &mut |report| {
             latest = latest.max(Time::ZERO + report.virtual_time);
             self.shows_in(report)

@@ -17,7 +17,7 @@ use crate::base::interruption::has_ended_a_run;
 use crate::base::property::Property;
 use crate::base::time::{Span, Time};
 use crate::engine::report::RunReport;
-use crate::engine::trace::{Recording, RecordingExt};
+use crate::engine::trace::Recording;
 use crate::interface::custom_property::When;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::sweep::catch_panic;
@@ -222,7 +222,7 @@ impl<'a> Search<'a> {
     /// The run of the best scenario; `None` if the search is over, or the run is too long to be recorded whole.
     pub(super) fn recorded(&self) -> Option<(RunReport, Arc<Recording>)> {
         let RecordedRun { report, recording, .. } = &self.run;
-        (!self.is_over() && recording.internal().omitted.until.is_none())
+        (!self.is_over() && recording.omitted.until.is_none())
             .then(|| (report.clone(), Arc::clone(recording)))
     }
 
@@ -408,7 +408,7 @@ impl<'a> Search<'a> {
             let more = if self.has_slow_runs { scenario.duration.0 / 8 } else { scenario.duration.0 };
             scenario.duration = Span(scenario.duration.0 + more + GRACE.0).min(longest);
         }
-        if self.system().validate_scenario(&scenario).is_err()
+        if self.system().validate(&scenario).is_err()
             || self.drops_premise(&scenario)
             || !keeps_setup(&self.best, &scenario)
         {

@@ -12,7 +12,6 @@ use crate::scenarios::model::{
     Cluster, CommandName, Cpus, Disks, Distribution, Liveness, Network, ReadModeName, Rule, Scenario,
     TimelineEvent, Workload,
 };
-use crate::scenarios::scalar::is_named;
 use crate::scenarios::scalar::{Ppm, Target};
 
 /// The number of seeds among which the one with the shortest run is chosen.
@@ -346,7 +345,7 @@ pub(super) fn without_node(scenario: &Scenario, gone: u64) -> Option<Scenario> {
     fewer.fault_points.iter_mut().for_each(|rule| rule.node = rule.node.and_then(moved));
     fewer.rules = scenario.rules.iter().filter_map(|rule| moved_rule(rule, &moved)).collect();
     let aim = &mut |target| match target {
-        Target::Node(node) if !is_named(target) => moved(node).map(Target::Node).into_iter().collect(),
+        Target::Node(node) => moved(node).map(Target::Node).into_iter().collect(),
         role => vec![role],
     };
     let aimed = |event: &TimelineEvent| {
@@ -371,11 +370,10 @@ fn moved_rule(rule: &Rule, moved: &dyn Fn(u64) -> Option<u64>) -> Option<Rule> {
 mod tests {
     use super::*;
     use crate::scenarios::model::Action;
-    use crate::scenarios::scalar::named_target;
 
     #[test]
     fn removing_a_node_keeps_the_names_of_a_wait() {
-        let name = named_target("$old").unwrap();
+        let name = Target::Named("$old".parse().unwrap());
         let mut scenario = Scenario::named("x", "It holds.");
         let restart = |nodes| TimelineEvent { at: Span::ZERO, action: Action::Restart(nodes) };
         scenario.timeline.push(restart(vec![name, Target::Node(3)]));

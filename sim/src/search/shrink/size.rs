@@ -3,7 +3,7 @@
 use crate::base::history::HistoryEvent;
 use crate::engine::network::Owner;
 use crate::engine::report::RunReport;
-use crate::engine::trace::{AppliedAction, Record, Recording, RecordingExt};
+use crate::engine::trace::{AppliedAction, Record, Recording};
 use crate::output::explanation::causal_depth;
 use crate::scenarios::Scenario;
 use crate::scenarios::message_wording::count;
@@ -19,7 +19,7 @@ pub struct Size {
     pub faults: u64,
     /// The number of client operations and of starts of test commands.
     pub operations: u64,
-    /// The number of events that led to the violation, see [`causal_depth`].
+    /// The number of events that led to the violation, see `causal_depth`.
     pub events: u64,
     /// The number of checked steps.
     pub steps: u64,
@@ -42,22 +42,21 @@ impl Size {
     }
 
     /// The size of a run of `scenario`.
-    pub(crate) fn of_run(scenario: &Scenario, report: &RunReport, recording: &Recording) -> Self {
+    pub fn of(scenario: &Scenario, report: &RunReport, recording: &Recording) -> Self {
         // The actions of the recovery check are not on the timeline.
         let is_fault = |applied: &&AppliedAction| {
             !matches!(applied.action, Action::Invoke { .. } | Action::Test { .. })
                 && applied.owner != Owner::RecoveryCheck
         };
-        let faults = recording.internal().applied.iter().filter(is_fault).count()
-            + recording.internal().omitted.faults;
-        let tests = recording.internal().applied.iter().filter(|it| matches!(it.action, Action::Test { .. }));
+        let faults = recording.applied.iter().filter(is_fault).count() + recording.omitted.faults;
+        let tests = recording.applied.iter().filter(|it| matches!(it.action, Action::Test { .. }));
         let invoked = |event: &&HistoryEvent<_, _>| matches!(event, HistoryEvent::Invoked { .. });
         Self {
             nodes: scenario.cluster.servers(),
-            faults: (faults + scenario.rules.len() + recording.internal().firings.len()) as u64,
+            faults: (faults + scenario.rules.len() + recording.firings.len()) as u64,
             operations: (recording.history.iter().filter(invoked).count()
                 + tests.count()
-                + recording.internal().omitted.operations) as u64,
+                + recording.omitted.operations) as u64,
             events: causal_depth(report, recording),
             steps: report.steps,
         }
@@ -66,7 +65,7 @@ impl Size {
 
 /// How many of the [`Size::faults`] of a run are repairs.
 pub(super) fn repairs_of_run(scenario: &Scenario, recording: &Recording) -> u64 {
-    let applied = recording.internal().applied.iter();
+    let applied = recording.applied.iter();
     applied.filter(|it| it.owner != Owner::RecoveryCheck && it.action.is_repair(scenario)).count() as u64
 }
 

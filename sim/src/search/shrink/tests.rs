@@ -4,9 +4,8 @@ use super::{Options, ShrunkScenario, shrink};
 use crate::base::property::{Evidence, Property};
 use crate::base::randomness::Stream;
 use crate::base::time::Span;
-use crate::engine::report::{ReachedExt, RunReport};
+use crate::engine::report::RunReport;
 use crate::scenarios::{Scenario, parse};
-use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
@@ -35,9 +34,7 @@ fn shrunk(
     let simulator = Simulator::new(system, move |scenario, random, settings| {
         let with_bug =
             Scenario { injected: Vec::from_iter(bug(scenario).map(Into::into)), ..scenario.clone() };
-        let (mut report, recording) = raft.execute(
-            RunRequest::new(&with_bug, 0).with_random(random.clone()).with_options(settings.options),
-        );
+        let (mut report, recording) = raft.run_with(&with_bug, random.clone(), 0, settings.options);
         change(scenario, &mut report);
         if !settings.options.record {
             noted.lock().unwrap().push((scenario.clone(), random.word(Stream::Swarm), report.clone()));
@@ -46,7 +43,7 @@ fn shrunk(
     });
     let scenario = parse("a.json", &format!(r#"{{"name": "a", "claim": "It holds.", {fields}}}"#)).unwrap();
     let (simulator, jobs) = (&simulator, NonZeroUsize::MIN);
-    let seed = (0..50).find(|seed| simulator.simulate(&scenario, *seed).violation.is_some()).unwrap();
+    let seed = (0..50).find(|seed| simulator.run(&scenario, *seed).violation.is_some()).unwrap();
     runs.lock().unwrap().clear();
     let options = Options { simulator, jobs, candidates: 20_000, stop: &|| false, progress: &|_| {} };
     let shrunk = shrink(&scenario, seed, &options).unwrap();
@@ -102,8 +99,7 @@ fn the_kind_of_a_fact_stays() {
         if let Some(found) = &mut report.violation {
             let key = if scenario.cluster.nodes < 5 { "the leader of term" } else { "entry" };
             found.property = Property::FACTS_AGREE;
-            let evidence = Evidence { kind_of_fact: Some(format!("{key} #")), ..Evidence::default() };
-            report.reached.internal_mut().evidence = Some(Box::new(evidence));
+            *found.evidence = Evidence { kind_of_fact: Some(format!("{key} #")), ..Evidence::default() };
         }
     };
     let fields = format!(r#"{CRASHES}, "cluster": {{"nodes": 5}}"#);

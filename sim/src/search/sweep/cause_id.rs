@@ -5,7 +5,7 @@
 //! 0.1.5 never equals that of a failure with templates, so a listed id of a silent failure does not cover those that print something.
 
 use super::{Failure, FailureCause};
-use crate::base::property::{Evidence, Property, PropertyExt};
+use crate::base::property::{Evidence, Property};
 use crate::base::serialized_name::serialized_name;
 use crate::engine::report::suspect_id;
 use seaworthy_protocol::process_end::Signature;
@@ -39,7 +39,8 @@ enum Subject {
 
 impl Failure {
     /// `None` for a run without a verdict: the simulator has panicked, or the run does not repeat.
-    pub(crate) fn cause_id(&self, evidence: &Evidence) -> Option<String> {
+    pub(crate) fn cause_id(&self) -> Option<String> {
+        let evidence = self.evidence();
         if let Some(rule) = evidence.rule.filter(|rule| rule.property == Property::SUSPECT) {
             return Some(suspect_id(rule, evidence));
         }
@@ -50,8 +51,9 @@ impl Failure {
     }
 
     /// The other ids that earlier releases gave this failure, the newest first.
-    pub(crate) fn older_ids(&self, evidence: &Evidence) -> Vec<String> {
-        let own = self.cause_id(evidence);
+    pub(crate) fn older_ids(&self) -> Vec<String> {
+        let evidence = self.evidence();
+        let own = self.cause_id();
         let (subject, evidence) = match (&evidence.former.0, self.subject()) {
             (_, None) => return Vec::new(),
             (Some(former), _) => (Subject::Violation(former.property), &former.evidence),
@@ -65,7 +67,8 @@ impl Failure {
     }
 
     /// Whether the failure's id says only which rule was broken, and perhaps after which disk fault.
-    pub(super) fn has_id_of_rule_alone(&self, evidence: &Evidence) -> bool {
+    pub(super) fn has_id_of_rule_alone(&self) -> bool {
+        let evidence = self.evidence();
         matches!(self.subject(), Some(Subject::Violation(property)) if property != Property::NoPanic)
             && evidence.printed().is_none()
             && evidence.lasting_cause().is_none()
@@ -74,7 +77,7 @@ impl Failure {
 
     fn subject(&self) -> Option<Subject> {
         match &self.cause {
-            FailureCause::NotDeterministic(_) | FailureCause::Panic(_) => None,
+            FailureCause::NotDeterministic(_) | FailureCause::Panic { .. } => None,
             FailureCause::Expectation(_) => Some(Subject::Expectation),
             FailureCause::Violation(found) => Some(Subject::Violation(found.property)),
         }

@@ -1,16 +1,13 @@
 //! Groups the failures of a sweep by their cause, so that a bug which many runs hit is reported once.
 
-use super::{Failure, FailureCause, Outcome, Summary};
-use crate::base::property::{Evidence, Property};
+use super::{Failure, FailureCause, Summary};
+use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
 use crate::base::sorted_map::SortedMap;
-use crate::engine::report::{
-    FoundViolationExt, RunReportExt, WithEvidence, evidence_of_panic, kind_of_panic,
-};
+use crate::engine::report::kind_of_panic;
 use seaworthy_history::workloads::Rule;
 use serde::Serialize;
-use std::borrow::Cow;
 
 /// How many characters of the lasting errors fit into the title of a cause.
 const LASTING_ERROR_MAX: usize = 300;
@@ -30,7 +27,6 @@ pub(crate) struct CauseGroup {
     related_ids: Vec<String>,
     /// What the runs of each id have printed, if that is known.
     #[serde(skip)]
-    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     printed: SortedMap<String, String>,
     /// The innermost functions of a crash without a message, whose name does not tell it from others.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -52,7 +48,10 @@ pub(crate) struct CauseGroup {
     explanation: Option<String>,
     /// The steps of the smallest run, if they are known.
     pub(crate) steps: Option<u64>,
-    /// Positions in [`Summary::failures`], the smallest run first.
+    /// The version that made the smallest run, if only earlier versions have found this cause.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) earlier_version: Option<String>,
+    /// Positions in [`Summary::failures`], the smallest run first. The runs of earlier versions come last, because they may not repeat.
     pub(crate) failures: Vec<usize>,
 }
 
@@ -100,7 +99,8 @@ impl Failure {
     }
 
     /// A line that names the run and what it has broken, before its report: `staged seed 7 fails: vote_once.granted`.
-    pub(crate) fn notice(&self, evidence: &Evidence) -> String {
+    pub(crate) fn notice(&self) -> String {
+        let evidence = self.evidence();
         let name = evidence.rule.map_or_else(|| self.short_name(), |rule| rule.name.to_owned());
         let after = evidence.circumstances().map_or_else(String::new, |words| format!(" {words}"));
         let notice = format!("{} seed {} fails: {name}{after}", self.argument, self.seed);
@@ -110,23 +110,25 @@ impl Failure {
     /// What failures with the same cause have in common: what shrinking keeps of a violation and the circumstances of a wrong
     /// answer, the place of a panic, or the missed expectation with its scenario.
     /// Crashes also have the same innermost functions, and failures without a place the same templates.
-    pub(crate) fn cause_key(&self, evidence: &Evidence) -> String {
+    pub(crate) fn cause_key(&self) -> String {
+        let evidence = self.evidence();
         let name = match &self.cause {
-            FailureCause::Violation(found) if evidence.printed().is_some() => found.printed_cause(evidence),
-            _ => self.cause_name(evidence),
+            FailureCause::Violation(found) if evidence.printed().is_some() => found.printed_cause(),
+            _ => self.cause_name(),
         };
         let lasting = evidence.lasting_cause().unwrap_or_default();
         format!("{name}\n{}\n{:?}\n{lasting}", evidence.functions().join("\n"), evidence.circumstances())
     }
 
-    fn cause_name(&self, evidence: &Evidence) -> String {
+    fn cause_name(&self) -> String {
+        let evidence = self.evidence();
         let name = self.short_name();
         match &self.cause {
             FailureCause::Violation(found) => {
-                Vec::from_iter([found.cause(evidence)].into_iter().chain(evidence.circumstances())).join(" ")
+                Vec::from_iter([found.cause()].into_iter().chain(evidence.circumstances())).join(" ")
             }
             FailureCause::NotDeterministic(_) => name,
-            FailureCause::Panic(_) => format!("{name}: {}", evidence.cause_of_panic()),
+            FailureCause::Panic { .. } => format!("{name}: {}", evidence.cause_of_panic()),
             FailureCause::Expectation(_) => {
                 format!("{}: {}", self.argument, evidence.expected.as_deref().unwrap_or_default())
             }
@@ -134,7 +136,7 @@ impl Failure {
     }
 }
 
-/// Appends a failure's [lasting errors](Evidence::lasting_cause) to a line that describes it.
+/// Appends a failure's [lasting errors](crate::base::property::Evidence::lasting_cause) to a line that describes it.
 pub(super) fn with_lasting_error(line: String, error: Option<&str>) -> String {
     match error {
         Some(error) => format!("{line}; lasting error: {}", printable(error, LASTING_ERROR_MAX)),
@@ -142,30 +144,7 @@ pub(super) fn with_lasting_error(line: String, error: Option<&str>) -> String {
     }
 }
 
-impl Outcome {
-    pub(crate) fn evidence(&self) -> Cow<'_, Evidence> {
-        match self {
-            Self::Finished(report) => report.stated_or_old_evidence(),
-            Self::Panicked(panic) => Cow::Owned(evidence_of_panic(panic)),
-            Self::Differed { .. } => Cow::Borrowed(Evidence::NONE),
-        }
-    }
-}
-
 impl Summary {
-    /// A summary of a user or of an old shard has only the texts of its failures.
-    pub(crate) fn evidence_of(&self, failure: &Failure) -> Cow<'_, Evidence> {
-        match (&failure.cause, self.evidence.get(&failure.run_key())) {
-            (FailureCause::NotDeterministic(_), _) => Cow::Borrowed(Evidence::NONE),
-            (_, Some(evidence)) => Cow::Borrowed(evidence),
-            (cause, None) => Cow::Owned(cause.evidence_in_text()),
-        }
-    }
-
-    pub(crate) fn with_evidence(&self, failure: &Failure) -> WithEvidence<Failure> {
-        failure.with_evidence(&self.evidence_of(failure))
-    }
-
     /// The number of steps after which a run failed; `None` if it did not end, or an older version made its shard.
     pub(crate) fn steps_of(&self, failure: &Failure) -> Option<u64> {
         match &failure.cause {
@@ -182,22 +161,24 @@ impl Summary {
     /// The causes of the failures, in the order of their smallest runs. Runs of equal size keep their order.
     pub(crate) fn causes(&self) -> Vec<CauseGroup> {
         let keyed = |(position, failure): (usize, &Failure)| {
-            (failure.cause_key(&self.evidence_of(failure)), self.size_of(failure), position)
+            let is_earlier = self.earlier_version_of(&failure.argument, failure.seed).is_some();
+            (failure.cause_key(), (is_earlier, self.size_of(failure)), position)
         };
-        let mut sorted: Vec<(String, u64, usize)> = self.failures.iter().enumerate().map(keyed).collect();
+        let mut sorted: Vec<(String, (bool, u64), usize)> =
+            self.failures.iter().enumerate().map(keyed).collect();
         sorted.sort_shared();
-        let group = |runs: &[(String, u64, usize)]| {
+        let group = |runs: &[(String, (bool, u64), usize)]| {
             let smallest = &self.failures[runs[0].2];
-            let evidence = self.evidence_of(smallest);
+            let evidence = smallest.evidence();
             let rule = evidence.rule.map(|rule| rule.name);
             let (place, detail) = (evidence.place.clone(), smallest.cause.detail());
             let property = smallest.cause.violation().map(|found| found.property);
             let after = evidence.circumstances();
-            let id = smallest.cause_id(&evidence);
+            let id = smallest.cause_id();
             let (mut other_ids, mut printed) = (Vec::new(), SortedMap::new());
             for failure in runs.iter().map(|(.., position)| &self.failures[*position]) {
-                let evidence = self.evidence_of(failure);
-                let Some(own) = failure.cause_id(&evidence) else { continue };
+                let evidence = failure.evidence();
+                let Some(own) = failure.cause_id() else { continue };
                 other_ids.extend(Some(own.clone()).filter(|own| Some(own) != id.as_ref()));
                 if let Some(text) = evidence.printed() {
                     printed.insert(own, text);
@@ -223,18 +204,21 @@ impl Summary {
                         smallest.short_name()
                     }
                     Some(place) if !place.contains(".rs:") || of_crash.is_some() => {
-                        format!("{}: {}", smallest.short_name(), kind_of_panic(detail))
+                        format!("{}: {}", smallest.short_name(), kind_of_panic(&detail))
                     }
-                    _ => smallest.cause_name(&evidence),
+                    _ => smallest.cause_name(),
                 },
                 property,
                 place,
-                detail: detail.to_owned(),
+                detail,
                 explanation: self.explanations.get(&smallest.run_key()).cloned(),
                 rule,
                 after,
                 lasting_error: evidence.lasting_cause(),
                 steps: self.steps_of(smallest),
+                earlier_version: self
+                    .earlier_version_of(&smallest.argument, smallest.seed)
+                    .map(str::to_owned),
                 failures: runs.iter().map(|(.., position)| *position).collect(),
             }
         };
@@ -272,14 +256,16 @@ fn relate(groups: &mut [CauseGroup]) {
 mod tests {
     use super::super::{Batch, Panic, Source};
     use super::*;
-    use crate::engine::report::{ReachedExt, RunReport, Verdict};
+    use crate::engine::report::{Missed, RunReport, Verdict};
     use crate::scenarios::Scenario;
+    use crate::search::sweep::Outcome;
     use seaworthy_engine::testing::sample;
 
     fn violation(property: Property, step: u64, detail: &str) -> Outcome {
         let mut report = sample(step, Verdict::Violation);
         let found = report.violation.as_mut().unwrap();
         (found.property, found.step, found.detail) = (property, step, detail.to_owned());
+        found.restore_evidence(None);
         Outcome::Finished(report)
     }
 
@@ -287,17 +273,14 @@ mod tests {
         let Outcome::Finished(mut report) = violation(Property::FACTS_AGREE, step, "they differ") else {
             unreachable!()
         };
-        let evidence = Evidence { kind_of_fact: Some(kind.into()), ..Evidence::default() };
-        report.reached.internal_mut().evidence = Some(Box::new(evidence));
+        report.violation.as_mut().unwrap().evidence.kind_of_fact = Some(kind.into());
         Outcome::Finished(report)
     }
 
     fn missed(steps: u64, text: &str) -> Outcome {
-        Outcome::Finished(RunReport {
-            steps,
-            missed: Some(text.into()),
-            ..sample(steps, Verdict::Expectation)
-        })
+        let mut missed = Missed { text: text.into(), evidence: Box::default() };
+        missed.restore_evidence(None);
+        Outcome::Finished(RunReport { steps, missed: Some(missed), ..sample(steps, Verdict::Expectation) })
     }
 
     #[test]

@@ -3,9 +3,8 @@
 use super::checks::violated_names;
 use super::{Failure, Summary};
 use crate::base::excuse::Excuse;
-use crate::base::property::{PropertyExt, PropertyRule};
+use crate::base::property::PropertyRule;
 use crate::base::shared_sort::{SharedSort, tree_of};
-use crate::engine::report::ReachedExt;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The counts of one check. Together they are the runs that have ended with a verdict.
@@ -32,22 +31,21 @@ impl Summary {
     /// The checks that apply to the system, by their names. Of older shards, only those that a run has violated or not judged.
     pub(crate) fn check_results(&self) -> Vec<CheckResult<'_>> {
         let mut violated = BTreeMap::<&str, u64>::new();
-        let names = self.failures.iter().filter_map(|failure| {
-            Some(violated_names(failure.cause.violation()?, &self.evidence_of(failure)))
-        });
+        let names =
+            self.failures.iter().filter_map(|failure| Some(violated_names(failure.cause.violation()?)));
         for name in names.flatten() {
             *violated.entry(name).or_default() += 1;
         }
         for (name, runs) in self.known_causes.values().flat_map(|cause| &cause.violated) {
             *violated.entry(name).or_default() += runs;
         }
-        for hidden in self.reached.internal().sdk.iter().flat_map(|sdk| sdk.hidden_failures.values()) {
+        for hidden in self.reached.sdk.iter().flat_map(|sdk| sdk.hidden_failures.values()) {
             *violated.entry(&hidden.property).or_default() += hidden.runs;
         }
-        let not_judged = &self.reached.internal().not_judged;
+        let not_judged = &self.reached.not_judged;
         let mut counted: BTreeSet<&str> = tree_of(not_judged.excuses.keys().map(|name| &**name));
         counted.extend(self.checks.iter().flat_map(|checks| &checks.names).map(String::as_str));
-        let sdk = self.reached.internal().sdk.as_deref();
+        let sdk = self.reached.sdk.as_deref();
         let unreached = sdk.iter().flat_map(|sdk| sdk.unreached());
         let reached = sdk.iter().flat_map(|sdk| &sdk.assertions).filter(|(_, runs)| 0 < **runs);
         counted.extend(unreached.chain(reached.map(|(name, _)| name)).map(String::as_str));
@@ -76,9 +74,9 @@ impl Summary {
     }
 
     fn excuses_of(&self, name: &str) -> Vec<(Excuse, u64)> {
-        let counts = self.reached.internal().not_judged.excuses.get(name).into_iter().flatten();
+        let counts = self.reached.not_judged.excuses.get(name).into_iter().flatten();
         let mut excuses = Vec::from_iter(counts.map(|(excuse, runs)| (*excuse, *runs)));
-        let checked = self.reached.internal().sdk.as_ref().and_then(|sdk| sdk.assertions.get(name));
+        let checked = self.reached.sdk.as_ref().and_then(|sdk| sdk.assertions.get(name));
         if let Some(checked) = checked.filter(|checked| excuses.is_empty() && **checked < self.tally.runs) {
             excuses.push((Excuse::NoOccasion, self.tally.runs - checked));
         }

@@ -1,13 +1,13 @@
 //! What a sweep checks. The result of a shard carries it, because the machine that merges may lack the system.
 
-use crate::base::capabilities::{CapabilitiesExt, Shows};
+use crate::base::capabilities::Shows;
 use crate::base::declaration::Declaration;
 use crate::base::missing_checks::MissingChecks;
 use crate::base::program::program;
-use crate::base::property::{Evidence, Property, PropertyExt, PropertyRule, rule};
+use crate::base::property::{Property, PropertyRule, rule};
 use crate::base::ruled_out_faults::RuledOutFaults;
 use crate::base::workloads::promises;
-use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict};
+use crate::engine::report::{FoundViolation, RunReport, Verdict};
 use crate::scenarios::{SystemDescription, UsedImage};
 use crate::search::generators::SituationTable;
 use seaworthy_history::workloads::Rule;
@@ -82,9 +82,7 @@ impl Checks {
 
     pub(super) fn count(&mut self, report: &RunReport) {
         let expected = report.violation.iter().filter(|_| report.verdict != Verdict::Violation);
-        for name in expected
-            .flat_map(|found| violated_names(found, report.evidence()))
-            .chain(report.reached.internal().not_judged.passed.iter().copied())
+        for name in expected.flat_map(violated_names).chain(report.reached.not_judged.passed.iter().copied())
         {
             *self.expected_violations.entry(name.to_owned()).or_default() += 1;
         }
@@ -107,11 +105,8 @@ impl Checks {
 }
 
 /// The name of the property, and that of the rule if it has another one.
-pub(super) fn violated_names(
-    found: &FoundViolation,
-    evidence: &Evidence,
-) -> impl Iterator<Item = &'static str> + use<> {
-    let rule = evidence.rule.filter(|rule| !rule.is_whole_property());
+pub(super) fn violated_names(found: &FoundViolation) -> impl Iterator<Item = &'static str> + use<> {
+    let rule = found.evidence.rule.filter(|rule| !rule.is_whole_property());
     [found.property.name()].into_iter().chain(rule.map(|rule| rule.name))
 }
 

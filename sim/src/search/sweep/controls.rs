@@ -5,7 +5,7 @@ use super::needed_interruption::needed_interruption;
 use super::needed_settings::{alternatives, needed_settings};
 use super::one_version::compare_with_one_version;
 use crate::engine::report::RunReport;
-use crate::engine::trace::{Recording, RecordingExt};
+use crate::engine::trace::Recording;
 use crate::scenarios::Scenario;
 use crate::simulator::Simulator;
 
@@ -17,7 +17,6 @@ pub(crate) fn has_slow_runs(simulator: &Simulator) -> bool {
 }
 
 /// Whether a run has controls, and they may take seconds each.
-#[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
 pub(crate) fn has_slow_controls(simulator: &Simulator, scenario: &Scenario, report: &RunReport) -> bool {
     let declaration = &simulator.system().declaration;
     declaration.server.is_some()
@@ -40,5 +39,5 @@ pub(crate) fn compare_with_controls(
     notes.extend(needed_faults(simulator, scenario, report));
     notes.extend(missing_fault(simulator, scenario, report));
     notes.extend(needed_settings(simulator, scenario, report));
-    recording.internal_mut().needed_faults = notes;
+    recording.needed_faults = notes;
 }

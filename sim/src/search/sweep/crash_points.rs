@@ -2,8 +2,6 @@
 
 use super::scenario_source::Source;
 use crate::base::time::Span;
-#[cfg(feature = "system-cli")]
-use crate::engine::trace::RecordingExt;
 use crate::scenarios::SystemDescription;
 use crate::scenarios::model::{Action, FileFault, TimelineEvent};
 use crate::scenarios::scalar::Target;
@@ -64,6 +62,6 @@ impl Source {
         let random = crate::base::randomness::Randomness::seeded(seed);
         let (_, recording) =
             simulator.execute(RunRequest::new(&never.scenario(seed), seed).with_random(random));
-        Ok(recording.internal().file_operations)
+        Ok(recording.file_operations)
     }
 }

@@ -8,11 +8,11 @@ use super::{
 use crate::base::program::{program, test_command};
 use crate::base::safe_text::path_argument;
 use crate::base::short_text::printable;
-use crate::engine::report::{RunReport, RunReportExt, WithEvidence, headline, run_identity};
+use crate::engine::report::{RunReport, headline, run_identity};
 use crate::engine::run::ProcessUse;
-use crate::engine::trace::{Recording, RecordingExt, RecordingLimit};
+use crate::engine::trace::{Recording, RecordingLimit};
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
-use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_sparing};
+use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_or_renew};
 use crate::output::explanation::Explanation;
 #[cfg(feature = "system-cli")]
 use crate::output::explanation::explanation_text;
@@ -35,7 +35,7 @@ pub(crate) struct ExaminedRun<'a> {
     pub(crate) recording: Option<Recording>,
     /// The folder of a failing run, or why it could not be saved.
     pub(crate) artifact: Option<Result<PathBuf, ArtifactError>>,
-    failure: Option<WithEvidence<Failure>>,
+    failure: Option<Failure>,
     /// Whether the repetition differed, and the failure was kept because the system [shares state](shares_state).
     has_differed: bool,
     /// Whether the recording lacks what [`add_controls`](Self::add_controls) adds.
@@ -160,7 +160,7 @@ impl<'a> ExaminedRun<'a> {
     #[cfg(feature = "system-cli")]
     pub(crate) fn add_late_controls(&mut self, is_interrupted: fn() -> bool) -> Vec<String> {
         self.add_controls();
-        let Some(added) = self.recording.as_mut().map(RecordingExt::internal_mut) else { return Vec::new() };
+        let Some(added) = self.recording.as_mut() else { return Vec::new() };
         if is_interrupted() {
             added.with_one_version.clear();
             added.needed_faults.clear();
@@ -173,10 +173,9 @@ impl<'a> ExaminedRun<'a> {
     pub(crate) fn save(&mut self, out: &Path) {
         let (Outcome::Finished(report), Some(failure)) = (&self.outcome, &mut self.failure) else { return };
         let recording = self.recording.as_ref();
-        let input = self.source.file().map(Path::new);
-        match catch_panic(|| write_sparing(input, out, &self.source.scenario(self.seed), report, recording)) {
+        match catch_panic(|| write_or_renew(out, &self.source.scenario(self.seed), report, recording)) {
             Ok(artifact) => {
-                failure.value.artifact = artifact.as_ref().ok().cloned();
+                failure.artifact = artifact.as_ref().ok().cloned();
                 self.artifact = Some(artifact);
             }
             Err(panic) => self.replace_outcome(Outcome::Panicked(panic)),
@@ -188,7 +187,7 @@ impl<'a> ExaminedRun<'a> {
     }
 
     /// How the run failed; `None` if it did not.
-    pub(crate) fn failure(&self) -> Option<&WithEvidence<Failure>> {
+    pub(crate) fn failure(&self) -> Option<&Failure> {
         self.failure.as_ref()
     }
 
@@ -321,7 +320,7 @@ fn not_deterministic(
             simulator.execute(RunRequest::new(&scenario, seed).recorded_within(RecordingLimit::END_ONLY)).1
         });
         match compare_traces(&one.trace, &other.trace) {
-            _ if one.internal().omitted.until.or(other.internal().omitted.until).is_some() => {
+            _ if one.omitted.until.or(other.omitted.until).is_some() => {
                 "the run is too long to compare its traces: give it a shorter duration".into()
             }
             Some(difference) => difference.to_string(),
@@ -336,7 +335,7 @@ fn not_deterministic(
             },
         }
     };
-    lines.push(simulator.find_difference(&scenario, seed).unwrap_or_else(|| {
+    lines.push(simulator.first_difference(&scenario, seed).unwrap_or_else(|| {
         catch_panic(compare).unwrap_or_else(|panic| format!("a recorded run panicked: {panic}"))
     }));
     let repeat = test_command(seed).unwrap_or_else(|| verify_command(source.argument(), seed));
@@ -346,11 +345,7 @@ fn not_deterministic(
 
 /// An installation of any package can change one, such as `/etc/ld.so.cache`.
 fn newest_input(recording: &Recording) -> Option<&String> {
-    recording
-        .internal()
-        .inputs
-        .iter()
-        .max_by_key(|path| Path::new(path).metadata().and_then(|it| it.modified()).ok())
+    recording.inputs.iter().max_by_key(|path| Path::new(path).metadata().and_then(|it| it.modified()).ok())
 }
 
 #[cfg(test)]
@@ -373,12 +368,11 @@ mod tests {
         });
         let expected = format!("The newest one that they read is {}\n", paths[1]);
         let simulator = Simulator::new(Default::default(), move |_, _, _| {
-            let mut recording = Recording::default();
-            recording.internal_mut().inputs = paths.clone().into();
+            let recording = Recording { inputs: paths.clone().into(), ..Recording::default() };
             (sample(0, Verdict::Ok), recording)
         });
         let [first, second] = [1, 2].map(|fingerprint| RunReport { fingerprint, ..sample(0, Verdict::Ok) });
-        let source = Source::fixed("x", crate::in_tests::generate(1));
+        let source = Source::fixed("x", crate::internal::built_in::generate("swarm", 1));
         let text = not_deterministic(&simulator, &source, &first, &second).join("\n");
         assert!(text.contains(&expected), "{text}");
     }

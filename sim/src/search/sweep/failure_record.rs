@@ -1,55 +1,34 @@
-//! A [`Failure`] with its evidence, as a headline and as JSON.
-//!
-//! `Failure` is released, and cannot get a field for the evidence. So a sweep keeps the two side by side in a [`WithEvidence`], and
-//! [`FailureRecord`] flattens both into the object that scripts read. A `Failure` alone, as a user or an old file has it, gets its
-//! evidence from its text. Reading a record gives only the `Failure`, so the journal stores the evidence beside it.
+//! A [`Failure`] as JSON. Each file stores the evidence beside the failure, so its reader calls [`Failure::restore_evidence`].
 
-use super::{Failure, FailureCause, Outcome, Source};
-use crate::base::property::{Evidence, Property, PropertyRule};
+use super::{Failure, FailureCause};
+use crate::base::property::{Evidence, Property};
 use crate::base::time::Time;
-use crate::engine::report::{
-    Fingerprint, FoundViolation, WithEvidence, evidence_in_old_miss, evidence_in_old_panic,
-    evidence_in_old_text,
-};
+use crate::engine::report::{Fingerprint, FoundViolation, Missed, evidence_in_old_panic};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::path::PathBuf;
 
 impl Failure {
-    /// As [`Failure::of`], with the evidence of the outcome.
-    pub(crate) fn of_run(source: &Source, seed: u64, outcome: &Outcome) -> Option<WithEvidence<Failure>> {
-        Some(Self::of(source.name(), source.argument(), seed, outcome)?.with_evidence(&outcome.evidence()))
+    /// The form in which a worker notes the failure for its supervisor.
+    pub(crate) fn journal_entry(&self) -> (Self, Evidence) {
+        (self.clone(), self.evidence().clone())
     }
 
-    pub(crate) fn with_evidence(&self, evidence: &Evidence) -> WithEvidence<Failure> {
-        WithEvidence { value: self.clone(), evidence: Box::new(evidence.clone()) }
-    }
-
-    /// See [`Failure::headline`].
-    pub(crate) fn headline_from(&self, evidence: &Evidence) -> String {
-        match &self.cause {
-            FailureCause::Violation(found) => {
-                WithEvidence { value: found.clone(), evidence: Box::new(evidence.clone()) }.to_string()
+    /// Completes a failure that was read from a file. `stored` is `None` if a release up to 0.1.4 wrote the file.
+    pub(crate) fn restore_evidence(&mut self, stored: Option<Evidence>) {
+        match &mut self.cause {
+            FailureCause::Violation(found) => found.restore_evidence(stored),
+            FailureCause::Expectation(missed) => missed.restore_evidence(stored),
+            FailureCause::Panic { text, evidence } => {
+                **evidence = stored.unwrap_or_else(|| evidence_in_old_panic(text));
             }
-            other => format!("{}: {}", other.name(), other.detail()),
-        }
-    }
-}
-
-impl FailureCause {
-    /// For a failure that a user has passed in, or that a release up to 0.1.4 has written.
-    pub(super) fn evidence_in_text(&self) -> Evidence {
-        match self {
-            Self::Violation(found) => evidence_in_old_text(found),
-            Self::Expectation(text) => evidence_in_old_miss(text),
-            Self::Panic(text) => evidence_in_old_panic(text),
-            Self::NotDeterministic(_) => Evidence::default(),
+            FailureCause::NotDeterministic(_) => {}
         }
     }
 }
 
 /// One flat object, in which `property`, `rule`, `harm`, `at` and `step` are null unless a property was violated.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct FailureRecord {
+struct FailureRecord {
     scenario: String,
     argument: String,
     seed: u64,
@@ -70,37 +49,25 @@ pub(crate) struct FailureRecord {
 
 impl Serialize for Failure {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let record = FailureRecord::of(&self.with_evidence(&self.cause.evidence_in_text()));
-        // Its text may give another id than its evidence.
-        FailureRecord { cause_id: None, ..record }.serialize(serializer)
-    }
-}
-
-impl FailureRecord {
-    pub(crate) fn of(WithEvidence { value, evidence }: &WithEvidence<Failure>) -> Self {
-        let Failure { scenario, argument, seed, cause, fingerprint, artifact } = value.clone();
+        let Self { scenario, argument, seed, cause, fingerprint, artifact } = self.clone();
         let found = cause.violation();
-        Self {
+        let record = FailureRecord {
             scenario,
             argument,
             seed,
             cause: cause.name().to_owned(),
-            cause_id: value.cause_id(evidence),
+            cause_id: self.cause_id(),
             property: found.map(|found| found.property),
-            rule: found.map(|found| evidence.rule_name(found.property).to_owned()),
-            harm: found.map(|found| PropertyRule::is_harm(found.property, evidence.rule)),
-            place: evidence.place.clone(),
+            rule: found.map(|found| found.rule().to_owned()),
+            harm: found.map(FoundViolation::is_harm),
+            place: self.evidence().place.clone(),
             at: found.map(|found| found.at),
             step: found.map(|found| found.step),
-            detail: cause.detail().to_owned(),
+            detail: cause.detail(),
             fingerprint,
             artifact,
-        }
-    }
-
-    /// The supervisor reads this as a [`Failure`] and its evidence.
-    pub(crate) fn journal_entry(failure: &WithEvidence<Failure>) -> (Self, Box<Evidence>) {
-        (Self::of(failure), failure.evidence.clone())
+        };
+        record.serialize(serializer)
     }
 }
 
@@ -108,13 +75,14 @@ impl<'de> Deserialize<'de> for Failure {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let record = FailureRecord::deserialize(deserializer)?;
         let FailureRecord { scenario, argument, seed, detail, fingerprint, artifact, .. } = record;
+        let evidence = Box::default();
         let cause = match (record.cause.as_str(), record.property, record.at, record.step) {
             ("violation", Some(property), Some(at), Some(step)) => {
-                FailureCause::Violation(FoundViolation { property, at, step, node: None, detail })
+                FailureCause::Violation(FoundViolation { property, at, step, node: None, detail, evidence })
             }
-            ("expectation", ..) => FailureCause::Expectation(detail),
+            ("expectation", ..) => FailureCause::Expectation(Missed { text: detail, evidence }),
             ("not_deterministic", ..) => FailureCause::NotDeterministic(detail),
-            ("panic", ..) => FailureCause::Panic(detail),
+            ("panic", ..) => FailureCause::Panic { text: detail, evidence },
             _ => return Err(serde::de::Error::custom("a failure has no valid cause")),
         };
         Ok(Self { scenario, argument, seed, cause, fingerprint, artifact })

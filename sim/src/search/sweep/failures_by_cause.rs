@@ -2,7 +2,6 @@
 
 use super::{Batch, CauseGroup, ExaminedRun, Failure, FailureCause, Outcome, Source, Summary, source_in};
 use crate::base::property::Evidence;
-use crate::engine::report::WithEvidence;
 use crate::output::artifact::has_trace;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
@@ -20,8 +19,9 @@ enum FailedRun<'a> {
     Examined(Box<ExaminedRun<'a>>),
     /// A run from before the sweep was resumed. We only repeat it if the report needs more than its failure.
     Earlier {
-        source: Cow<'a, Source>,
-        failure: Box<WithEvidence<Failure>>,
+        /// `None` if the run can't be repeated, because only an earlier version had its scenario.
+        source: Option<Cow<'a, Source>>,
+        failure: Box<Failure>,
         was_repeated: bool,
     },
 }
@@ -34,6 +34,16 @@ pub(crate) struct StoredFailure {
     /// The JSON of a failure leaves out its violation's node.
     node: Option<NodeId>,
     evidence: Evidence,
+}
+
+impl StoredFailure {
+    /// Moves each failure to the new position of its scenario.
+    pub(crate) fn rearrange(all: &mut [Self], new_positions: &[Option<usize>]) {
+        for stored in &mut *all {
+            stored.position = new_positions.get(stored.position).copied().flatten().unwrap_or(usize::MAX);
+        }
+        all.sort_by_key(|stored| stored.position);
+    }
 }
 
 /// The further runs that [`FailuresByCause::finish`] needs. Each returns `None` if it was interrupted.
@@ -52,13 +62,12 @@ impl<'a> FailuresByCause<'a> {
 
     /// Whether a run has failed, and no earlier one with the same cause.
     pub(crate) fn has_new_cause(&self, run: &ExaminedRun<'_>) -> bool {
-        run.failure()
-            .is_some_and(|failure| !self.causes.contains(&failure.cause_key(&run.outcome.evidence())))
+        run.failure().is_some_and(|failure| !self.causes.contains(&failure.cause_key()))
     }
 
     /// Keeps a run of the batch at `position` if it has failed. Only the first of a cause keeps its recording.
     pub(crate) fn add(&mut self, position: usize, mut run: ExaminedRun<'a>) {
-        let Some(cause) = run.failure().map(|failure| failure.cause_key(&run.outcome.evidence())) else {
+        let Some(cause) = run.failure().map(|failure| failure.cause_key()) else {
             return;
         };
         if !self.causes.insert(cause) {
@@ -69,36 +78,44 @@ impl<'a> FailuresByCause<'a> {
     }
 
     /// Each failure, with the position of its batch.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (usize, &WithEvidence<Failure>)> {
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (usize, &Failure)> {
         self.runs.iter().filter_map(|(position, run)| Some((*position, run.failure()?)))
     }
 
     pub(crate) fn to_stored(&self) -> Vec<StoredFailure> {
-        let stored = |(position, found): (usize, &WithEvidence<Failure>)| StoredFailure {
+        let stored = |(position, found): (usize, &Failure)| StoredFailure {
             position,
-            failure: found.value.clone(),
+            failure: found.clone(),
             node: found.cause.violation().and_then(|violation| violation.node),
-            evidence: (*found.evidence).clone(),
+            evidence: found.evidence().clone(),
         };
         self.iter().map(stored).collect()
     }
 
-    /// Also gives `summary` the evidence. `None` if a failure belongs to none of the batches.
+    /// `None` if a failure belongs to none of the scenarios of `summary`.
     pub(crate) fn restored(
         stored: Vec<StoredFailure>,
         batches: &'a [Batch],
-        summary: &mut Summary,
+        summary: &Summary,
     ) -> Option<Self> {
         let mut all = Self::default();
         for StoredFailure { position, mut failure, node, evidence } in stored {
-            let source = source_in(batches.get(position..=position)?, &failure.argument)?;
+            let source =
+                batches.get(position..=position).and_then(|batch| source_in(batch, &failure.argument));
+            let is_of_this_version = summary.earlier_version_of(&failure.argument, failure.seed).is_none();
+            if summary.scenarios.len() <= position || is_of_this_version && source.is_none() {
+                return None;
+            }
             if let FailureCause::Violation(violation) = &mut failure.cause {
                 violation.node = node;
             }
             failure.artifact.take_if(|folder| !folder.exists());
-            all.causes.insert(failure.cause_key(&evidence));
-            let failure = Box::new(failure.with_evidence(&evidence));
-            summary.evidence.insert(failure.run_key(), evidence);
+            failure.restore_evidence(Some(evidence));
+            // Otherwise the first new run of this cause must keep its recording.
+            if is_of_this_version {
+                all.causes.insert(failure.cause_key());
+            }
+            let failure = Box::new(failure);
             all.runs.push((position, FailedRun::Earlier { source, failure, was_repeated: false }));
         }
         Some(all)
@@ -107,7 +124,8 @@ impl<'a> FailuresByCause<'a> {
     /// Lists the failures in `summary`, and records the smallest run of each cause, until a signal prevents that. A run that differs
     /// from its repetition leaves its cause, so that the next one is the smallest.
     ///
-    /// Returns the failures from before the sweep was resumed that did not happen again when we repeated their runs.
+    /// Returns the failures from before the sweep was resumed that did not happen again when we repeated their runs. A failure of an
+    /// earlier version need not happen again, and stays as it was.
     pub(crate) fn finish(
         &mut self,
         summary: &mut Summary,
@@ -115,7 +133,7 @@ impl<'a> FailuresByCause<'a> {
     ) -> Vec<Failure> {
         let mut unrepeatable = Vec::new();
         loop {
-            summary.failures = self.iter().map(|(_, found)| found.value.clone()).collect();
+            summary.failures = self.iter().map(|(_, found)| found.clone()).collect();
             let mut smallest = summary.causes().into_iter().map(|cause| cause.failures[0]);
             let unsaved = || self.runs.iter().position(|(_, run)| run.lacks_saved_trace());
             let Some(place) = smallest.find(|place| self.runs[*place].1.awaits_recording()).or_else(unsaved)
@@ -128,11 +146,16 @@ impl<'a> FailuresByCause<'a> {
                 FailedRun::Examined(run) => &**run,
                 FailedRun::Earlier { source, failure, was_repeated } => {
                     *was_repeated = true;
-                    let Some(again) = repetitions.repeat(source.clone(), failure.seed) else {
+                    let Some(source) = source.clone() else { continue };
+                    let Some(again) = repetitions.repeat(source, failure.seed) else {
                         return unrepeatable;
                     };
-                    if !again.failure().is_some_and(|again| is_same(again, failure)) {
-                        unrepeatable.push(failure.value.clone());
+                    if summary.earlier_version_of(&failure.argument, failure.seed).is_some() {
+                        if !again.failure().is_some_and(|again| is_same_with_cause(again, failure)) {
+                            continue;
+                        }
+                    } else if !again.failure().is_some_and(|again| is_same(again, failure)) {
+                        unrepeatable.push(Failure::clone(failure));
                         continue;
                     }
                     repeated = again;
@@ -141,8 +164,6 @@ impl<'a> FailuresByCause<'a> {
             };
             let Some(recorded) = repetitions.record(unrecorded) else { return unrepeatable };
             summary.change_verdict(*position, &unrecorded.outcome, &recorded.outcome);
-            let evidence = recorded.outcome.evidence().into_owned();
-            summary.evidence.extend(recorded.failure().map(|failure| (failure.run_key(), evidence)));
             *run = FailedRun::Examined(Box::new(recorded));
             assert!(!run.awaits_recording(), "a repetition has a recording or another outcome");
         }
@@ -172,7 +193,7 @@ impl<'a> FailuresByCause<'a> {
 }
 
 impl FailedRun<'_> {
-    fn failure(&self) -> Option<&WithEvidence<Failure>> {
+    fn failure(&self) -> Option<&Failure> {
         match self {
             Self::Examined(run) => run.failure(),
             Self::Earlier { failure, .. } => Some(failure),
@@ -196,4 +217,9 @@ impl FailedRun<'_> {
 
 fn is_same(one: &Failure, other: &Failure) -> bool {
     one.cause.name() == other.cause.name() && one.fingerprint == other.fingerprint
+}
+
+/// Another version may judge the same run differently.
+fn is_same_with_cause(one: &Failure, other: &Failure) -> bool {
+    is_same(one, other) && one.cause_key() == other.cause_key()
 }

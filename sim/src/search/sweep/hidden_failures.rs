@@ -6,9 +6,9 @@
 use super::known_runs::listed_id;
 use super::{Failure, Outcome, Source, Summary, catch_panic};
 use crate::base::program::program;
-use crate::base::property::{Property, PropertyExt};
+use crate::base::property::Property;
 use crate::base::safe_text::{path_argument, shell_quoted};
-use crate::engine::report::{HiddenFailure, Reached, ReachedExt, RunReportExt};
+use crate::engine::report::{HiddenFailure, Reached};
 use crate::simulator::Simulator;
 use std::collections::BTreeMap;
 
@@ -27,18 +27,18 @@ pub(crate) fn behind_assertion(simulator: &Simulator, source: &Source, first: &O
     for repetition in 1..=REPETITIONS_MAX {
         simulator = simulator.without(Property::custom(&violated));
         command += &format!(" --without assertion={}", shell_quoted(&violated));
-        let again = catch_panic(|| simulator.simulate(&source.scenario(seed), seed));
+        let again = catch_panic(|| simulator.run(&source.scenario(seed), seed));
         let Some(again) = again.ok().filter(|again| !again.is_interrupted()) else { break };
         further.add(&again.reached.clone().beyond(&last));
         last.clone_from(&again.reached);
         let outcome = Outcome::Finished(again);
         if let Some(failure) = Failure::of(source.name(), source.argument(), seed, &outcome)
-            && let Some(cause) = failure.cause_id(&outcome.evidence())
+            && let Some(cause) = failure.cause_id()
             && let Some(found) = failure.cause.violation()
         {
             let property = found.property.name().to_owned();
-            let headline = failure.headline_from(&outcome.evidence());
-            let mut older_ids = failure.older_ids(&outcome.evidence());
+            let headline = failure.headline();
+            let mut older_ids = failure.older_ids();
             let former_id = older_ids.pop();
             failures.insert(
                 cause,
@@ -57,7 +57,7 @@ pub(crate) fn behind_assertion(simulator: &Simulator, source: &Source, first: &O
         violated = next;
         is_unfinished = repetition == REPETITIONS_MAX;
     }
-    let sdk = further.internal_mut().sdk.get_or_insert_default();
+    let sdk = further.sdk.get_or_insert_default();
     sdk.hidden_failures = failures;
     sdk.unfinished_runs = u64::from(is_unfinished);
     Some(further)
@@ -65,7 +65,7 @@ pub(crate) fn behind_assertion(simulator: &Simulator, source: &Source, first: &O
 
 fn false_assertion(outcome: &Outcome) -> Option<String> {
     let Outcome::Finished(report) = outcome else { return None };
-    let (sdk, found) = (report.reached.internal().sdk.as_ref()?, report.violation.as_ref()?);
+    let (sdk, found) = (report.reached.sdk.as_ref()?, report.violation.as_ref()?);
     let name = found.property.custom_name()?;
     (report.fails() && sdk.assertions.contains_key(name)).then(|| name.to_owned())
 }
@@ -73,7 +73,7 @@ fn false_assertion(outcome: &Outcome) -> Option<String> {
 impl Summary {
     /// The hidden failures that aren't known causes, each with its id.
     pub(crate) fn hidden_failures(&self) -> impl Iterator<Item = (&String, &HiddenFailure)> {
-        let all = self.reached.internal().sdk.iter().flat_map(|sdk| &sdk.hidden_failures);
+        let all = self.reached.sdk.iter().flat_map(|sdk| &sdk.hidden_failures);
         all.filter(|(id, hidden)| {
             let older = Vec::from_iter(hidden.older_ids.iter().chain(&hidden.former_id).cloned());
             listed_id(&self.known_causes, id, &older).is_none()

@@ -30,8 +30,8 @@ impl KnownFile {
             return Err(cannot("it is larger than 1 MiB"));
         }
         let text = decode_text(&bytes).map_err(|error| cannot(&error.to_string()))?;
-        // A file may mix the ends of its lines, and one that was joined from two has a second byte order mark.
-        let text = text.replace("\r\n", "\n").replace('\r', "\n").replace('\u{feff}', "");
+        // A file may mix the ends of its lines.
+        let text = text.replace("\r\n", "\n").replace('\r', "\n");
         let mut known = Self::default();
         for (number, line) in (1..).zip(text.lines().map(str::trim)) {
             if !line.is_empty() && !line.starts_with('#') {

@@ -7,15 +7,14 @@ use super::checks::violated_names;
 use super::known_cause::{Form, KnownCause, KnownRun};
 use super::known_file::EXACT;
 use super::{Failure, KnownFile, Outcome, Source, Summary, Tally};
-use crate::base::property::Evidence;
 use crate::base::short_text::listed;
-use crate::engine::report::{ReachedExt, RunReport, RunReportExt, WithEvidence};
+use crate::engine::report::RunReport;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A suite that also fails without faults leaves its run undecided, but a user can still accept that failure by listing its id.
 fn with_withdrawn_failure(report: &RunReport) -> Cow<'_, RunReport> {
-    match report.reached.internal().withdrawn_failure.as_deref() {
+    match report.reached.withdrawn_failure.as_deref() {
         Some(failed) => {
             Cow::Owned(RunReport { seed: report.seed, system: report.system.clone(), ..failed.clone() })
         }
@@ -25,8 +24,8 @@ fn with_withdrawn_failure(report: &RunReport) -> Cow<'_, RunReport> {
 
 /// The id under which a user can list the failure that has left this run undecided.
 pub(super) fn id_of_withdrawn_failure(report: &RunReport) -> Option<String> {
-    let outcome = Outcome::Finished(*report.reached.internal().withdrawn_failure.clone()?);
-    Failure::of(&report.scenario, "", report.seed, &outcome)?.cause_id(&outcome.evidence())
+    let outcome = Outcome::Finished(*report.reached.withdrawn_failure.clone()?);
+    Failure::of(&report.scenario, "", report.seed, &outcome)?.cause_id()
 }
 
 impl KnownFile {
@@ -53,14 +52,14 @@ impl KnownFile {
             return None;
         }
         let outcome = Outcome::Finished(report.clone());
-        Failure::of(&report.scenario, "", report.seed, &outcome)?.id_in(&self.0, &outcome.evidence())
+        Failure::of(&report.scenario, "", report.seed, &outcome)?.id_in(&self.0)
     }
 
     /// One for each listed id that matches nothing, with the ids of those `failures` that it has matched in 0.1.5.
-    pub(crate) fn warnings(&self, failures: &[WithEvidence<Failure>]) -> Vec<String> {
+    pub(crate) fn warnings(&self, failures: &[Failure]) -> Vec<String> {
         let warning = |id: &String| {
-            let matched = failures.iter().filter(|it| it.older_ids(&it.evidence).contains(id));
-            let new = BTreeSet::from_iter(matched.filter_map(|it| it.cause_id(&it.evidence)));
+            let matched = failures.iter().filter(|it| it.older_ids().contains(id));
+            let new = BTreeSet::from_iter(matched.filter_map(|it| it.cause_id()));
             let advice = match new.len() {
                 0 => "Delete its line".to_owned(),
                 1 => format!("If the failure is the bug that you know, replace it with {}", listed(new)),
@@ -76,12 +75,13 @@ impl KnownFile {
 
 impl Failure {
     /// See [`listed_id`].
-    fn id_in<T>(&self, listed: &BTreeMap<String, T>, evidence: &Evidence) -> Option<String> {
-        listed_id(listed, &self.cause_id(evidence)?, &self.older_ids(evidence))
+    fn id_in<T>(&self, listed: &BTreeMap<String, T>) -> Option<String> {
+        listed_id(listed, &self.cause_id()?, &self.older_ids())
     }
 
     /// Describes how the run failed, in words that all runs of one form share.
-    fn form_text(&self, evidence: &Evidence) -> String {
+    fn form_text(&self) -> String {
+        let evidence = self.evidence();
         let text = evidence.printed().or_else(|| evidence.message.clone());
         let text = text.or_else(|| evidence.templates.0.as_ref().map(|_| "nothing is printed".to_owned()));
         let text = text.unwrap_or_else(|| match self.cause.violation() {
@@ -100,8 +100,8 @@ pub(super) fn listed_id<T>(listed: &BTreeMap<String, T>, id: &str, older: &[Stri
 }
 
 impl KnownCause {
-    fn of_run(failure: &Failure, evidence: &Evidence, steps: u64) -> Self {
-        let names = failure.cause.violation().into_iter().flat_map(|found| violated_names(found, evidence));
+    fn of_run(failure: &Failure, steps: u64) -> Self {
+        let names = failure.cause.violation().into_iter().flat_map(violated_names);
         let shortest = KnownRun {
             steps,
             argument: failure.argument.clone(),
@@ -110,11 +110,11 @@ impl KnownCause {
         };
         let mut cause = Self { runs: 1, shortest: Some(shortest.clone()), ..Self::default() };
         cause.violated.extend(names.map(|name| (name.to_owned(), 1)));
-        cause.places.extend(evidence.place.clone());
-        cause.forms.extend(failure.cause_id(evidence).map(|id| Form {
+        cause.places.extend(failure.evidence().place.clone());
+        cause.forms.extend(failure.cause_id().map(|id| Form {
             id,
-            text: failure.form_text(evidence),
-            from_rule_alone: failure.has_id_of_rule_alone(evidence),
+            text: failure.form_text(),
+            from_rule_alone: failure.has_id_of_rule_alone(),
             runs: 1,
             shortest,
         }));
@@ -123,7 +123,7 @@ impl KnownCause {
 }
 
 impl Tally {
-    /// The runs that have failed for a known cause. The released struct has no field for them.
+    /// The runs that have failed for a known cause.
     pub(crate) fn known(&self) -> u64 {
         self.runs.saturating_sub(self.ok + self.cutoffs + self.failed())
     }
@@ -157,14 +157,12 @@ impl Summary {
             Failure::of(source.name(), source.argument(), report.seed, &outcome).expect("the run has failed");
         assert!(self.move_to_known(position, &failure), "its cause is listed");
         self.scenarios[position].failed_runs.pop();
-        self.evidence.remove(&failure.run_key());
     }
 
     /// Changes the counts if the cause of a counted failure is known, and returns whether it is.
     fn move_to_known(&mut self, position: usize, failure: &Failure) -> bool {
-        let evidence = self.evidence_of(failure);
-        let Some(id) = failure.id_in(&self.known_causes, &evidence) else { return false };
-        let run = KnownCause::of_run(failure, &evidence, self.size_of(failure));
+        let Some(id) = failure.id_in(&self.known_causes) else { return false };
+        let run = KnownCause::of_run(failure, self.size_of(failure));
         self.known_causes.entry(id).or_default().add(&run);
         // A check has found this failure.
         self.reached.nothing_checked = self.reached.nothing_checked.and(Some(false));

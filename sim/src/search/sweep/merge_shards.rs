@@ -3,11 +3,11 @@
 use super::checks::Checks;
 use super::features::SweepFeatures;
 use super::summary::UNDECIDED_KEPT;
-use super::{Plan, PlannedBatch, ScenarioFigures, ShardResult, Summary, Tally};
+use super::{Failure, Plan, PlannedBatch, ScenarioFigures, ShardResult, Summary};
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
-use crate::engine::report::ReachedExt;
 use std::time::Duration;
+use std::{iter, slice};
 
 /// How many missing shards are named.
 const MISSING_NAMED: usize = 50;
@@ -21,7 +21,7 @@ const MISSING_NAMED: usize = 50;
 /// # Errors
 /// Returns a message for each result that is a duplicate or belongs to another sweep, and one that lists any missing
 /// shards.
-pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<String>> {
+pub(crate) fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<String>> {
     let shards = one_of_each(results)?;
     let plan = &shards[0].plan;
     let mut whole = Summary::of(&[]);
@@ -44,6 +44,7 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
         whole.scenarios.push(figures);
         whole.failures[first..].sort_shared_by_key(|failure| batch.order(failure.seed));
     }
+    add_former_scenarios(&mut whole, &shards, failures);
     whole.checks = Checks::merged(shards.iter().map(|result| result.summary.checks.as_ref()));
     whole.set_features(SweepFeatures::merged(shards.iter().map(|result| result.summary.features.as_ref())));
     let mut slowest = Duration::ZERO;
@@ -52,8 +53,6 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
         whole.reached.add(&summary.reached);
         whole.interrupted |= summary.interrupted;
         whole.stopped_undecided |= summary.stopped_undecided;
-        whole.unsupported_by_run.extend(summary.unsupported_by_run.clone());
-        whole.evidence.extend(summary.evidence.clone());
         whole.explanations.extend(summary.explanations.clone());
         whole.steps_of_missed_expectations.extend(&summary.steps_of_missed_expectations);
         for (id, cause) in &summary.known_causes {
@@ -75,25 +74,57 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
     Ok((plan, whole))
 }
 
+/// Appends the scenarios that only earlier versions ran, which may differ between shards. `failures` has the rest of each shard's.
+fn add_former_scenarios(
+    whole: &mut Summary,
+    shards: &[&ShardResult],
+    failures: Vec<slice::Iter<'_, Failure>>,
+) {
+    let mut former = SortedMap::new();
+    for (shard, (result, mut failures)) in shards.iter().zip(failures).enumerate() {
+        for figures in &result.summary.scenarios[result.plan.batches.len()..] {
+            let (sum, all_failures) = former.get_or_insert_with(&figures.argument, || {
+                (ScenarioFigures::without_runs(&figures.scenario, &figures.argument), Vec::new())
+            });
+            add_figures(sum, figures, (shards, shard));
+            sum.fingerprints.extend(&figures.fingerprints);
+            all_failures.extend(failures.by_ref().take(figures.tally.failed() as usize).cloned());
+        }
+    }
+    for (figures, failures) in former.into_values() {
+        whole.tally.add(&figures.tally);
+        whole.scenarios.push(figures);
+        whole.failures.extend(failures);
+    }
+}
+
+/// Adds the figures of the result at `shard`, apart from their fingerprints.
+fn add_figures(
+    sum: &mut ScenarioFigures,
+    figures: &ScenarioFigures,
+    (shards, shard): (&[&ShardResult], usize),
+) {
+    sum.failed_runs.extend(figures.failed_runs.iter().map(|number| runs_before(shards, shard, *number)));
+    sum.tally.add(&figures.tally);
+    sum.earlier.extend_from_slice(&figures.earlier);
+}
+
 /// The failed runs of the result are still in the order of the shards.
 fn merge_scenario(shards: &[&ShardResult], position: usize, batch: &PlannedBatch) -> ScenarioFigures {
-    let (mut tally, mut runs, mut failed_runs) = (Tally::default(), Vec::new(), Vec::new());
+    let mut sum =
+        ScenarioFigures::without_runs(&shards[0].summary.scenarios[position].scenario, &batch.argument);
+    let mut runs = Vec::new();
     for (shard, result) in shards.iter().enumerate() {
         let figures = &result.summary.scenarios[position];
-        failed_runs.extend(figures.failed_runs.iter().map(|number| runs_before(shards, shard, *number)));
-        tally.add(&figures.tally);
-        // A shard that has stopped early may lack some runs. That only changes the order in which its others are hashed.
-        runs.extend(batch.seeds_of(result.shard).iter().zip(&figures.fingerprints));
+        add_figures(&mut sum, figures, (shards, shard));
+        // A shard that has stopped early may lack some runs, and an earlier version may have made more. That only changes the
+        // order in which they are hashed.
+        let seeds = batch.seeds_of(result.shard);
+        runs.extend(seeds.iter().chain(iter::repeat(u64::MAX)).zip(&figures.fingerprints));
     }
     runs.sort_shared_by_key(|(seed, _)| batch.order(*seed));
-    ScenarioFigures {
-        scenario: shards[0].summary.scenarios[position].scenario.clone(),
-        argument: batch.argument.clone(),
-        tally,
-        failed_runs,
-        unused: None,
-        fingerprints: runs.into_iter().map(|(_, fingerprint)| *fingerprint).collect(),
-    }
+    sum.fingerprints = runs.into_iter().map(|(_, fingerprint)| *fingerprint).collect();
+    sum
 }
 
 /// The runs of all shards before a run of the one at `shard`. The shards have run side by side, so they count as taking turns.

@@ -5,7 +5,7 @@ use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::host_fault::HostFault;
 use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
-use crate::engine::report::{RunReport, RunReportExt, Verdict};
+use crate::engine::report::{RunReport, Verdict};
 use crate::scenarios::Scenario;
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;

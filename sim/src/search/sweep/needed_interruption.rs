@@ -6,8 +6,8 @@
 use super::needed_faults::has_passed;
 use crate::base::catch_panic::catch_panic;
 use crate::base::time::Time;
-use crate::engine::report::{ReachedExt, RunReport};
-use crate::engine::trace::{Recording, RecordingExt};
+use crate::engine::report::RunReport;
+use crate::engine::trace::Recording;
 use crate::output::explanation::{TOLD_INTERRUPTIONS_MAX, interruptions};
 use crate::scenarios::Scenario;
 use crate::scenarios::exchange::Exchange;
@@ -26,9 +26,9 @@ pub(super) fn needed_interruption(
         return None;
     }
     // The interruptions are listed with the run's times, which are later than the timeline's if it waits.
-    let scenario = scenario.with_waits_resolved(&failed.reached.internal().ended_waits);
+    let scenario = scenario.with_waits_resolved(&failed.reached.ended_waits);
     let passing = all.partition_point(|interruption| {
-        let calmer = without_faults_from(interruption.at, &scenario, &recording.internal().exchanges);
+        let calmer = without_faults_from(interruption.at, &scenario, &recording.exchanges);
         catch_panic(|| simulator.execute(RunRequest::new(&calmer, failed.seed)).0)
             .is_ok_and(|report| has_passed(&report))
     });

@@ -8,7 +8,7 @@ use crate::base::counted_faults::{CountedAs, injected_faults};
 use crate::base::fault::FaultKind;
 use crate::base::missing_checks::MissingChecks;
 use crate::base::short_text::{first_items, grouped, printable};
-use crate::engine::report::{ExchangeChoice, Gap, ReachedExt};
+use crate::engine::report::{ExchangeChoice, Gap};
 use crate::interface::host::machine::ADVICE_ON_MARKS;
 use crate::search::generators::{EACH_EXCHANGE, Generator, LATE_MESSAGES};
 use seaworthy_protocol::commands::STALL_POINTS;
@@ -139,7 +139,7 @@ impl Summary {
     }
 
     fn without_faults(&self) -> Option<Gap> {
-        let is_server = self.reached.internal().activity.is_some();
+        let is_server = self.reached.activity.is_some();
         let has_fired = self.reached.fault_points_fired.values().any(|count| 0 < *count);
         (is_server && injected_faults(&self.tally.faults) == 0 && !has_fired).then(|| {
             gap("no run had a fault".to_owned(), "Sweep without naming a scenario to get random faults.")
@@ -233,7 +233,7 @@ impl Summary {
 
     /// The checks that no run could judge, apart from those that have a gap of their own.
     fn never_judged(&self, lists: Lists) -> Option<Gap> {
-        let not_judged = &self.reached.internal().not_judged;
+        let not_judged = &self.reached.not_judged;
         let names = match lists {
             Lists::Short => not_judged.rest(SHORT_WIDTH, "--all-rows"),
             Lists::Whole => not_judged.text(),

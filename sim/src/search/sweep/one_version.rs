@@ -3,8 +3,8 @@
 use crate::base::catch_panic::catch_panic;
 use crate::base::declaration::Declaration;
 use crate::base::version::Version;
-use crate::engine::report::{ReachedExt, RunReport, property_name};
-use crate::engine::trace::{Recording, RecordingExt};
+use crate::engine::report::RunReport;
+use crate::engine::trace::Recording;
 use crate::scenarios::Scenario;
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
@@ -17,7 +17,7 @@ pub(super) fn compare_with_one_version(
     report: &RunReport,
     recording: &mut Recording,
 ) {
-    let has_run = |version| recording.internal().starts.iter().any(|start| start.version == version);
+    let has_run = |version| recording.starts.iter().any(|start| start.version == version);
     if has_run(Version::Old) && (report.violation.is_some() || report.missed.is_some()) {
         let result = |version: Version| {
             if version == Version::Old && !has_run(Version::New) {
@@ -26,7 +26,7 @@ pub(super) fn compare_with_one_version(
             let result = result_of(simulator, &scenario.with_only(version), report);
             format!("With {version} alone and the same restarts, {result}.")
         };
-        recording.internal_mut().with_one_version = [Version::Old, Version::New].map(result).into();
+        recording.with_one_version = [Version::Old, Version::New].map(result).into();
     }
 }
 
@@ -48,12 +48,12 @@ fn result_of(simulator: &Simulator, scenario: &Scenario, failed: &RunReport) -> 
         };
         let what = match (&report.violation, &report.missed, report.cutoff) {
             (Some(found), ..) if failed.violated() == Some(found.property) => {
-                return format!("seed {seed} also violates {}", property_name(found.property));
+                return format!("seed {seed} also violates {}", found.property);
             }
             (None, Some(_), _) if failed.violation.is_none() => {
                 return format!("seed {seed} also misses an expectation");
             }
-            (Some(found), ..) => format!("violates {} instead", property_name(found.property)),
+            (Some(found), ..) => format!("violates {} instead", found.property),
             (None, _, Some(cutoff)) => format!("is undecided: {}", report.reached.why_undecided(cutoff)),
             // The expectation that it misses may be that of the violation.
             (None, _, None) => continue,

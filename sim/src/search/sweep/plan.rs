@@ -9,7 +9,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 /// Describes a whole sweep, leaving out the options that may differ between machines.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Plan {
+pub(crate) struct Plan {
     /// The version of the simulator.
     pub version: String,
     /// The name of the system under test.
@@ -26,7 +26,7 @@ pub struct Plan {
 
 /// A scenario, and its seeds in all shards together.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PlannedBatch {
+pub(crate) struct PlannedBatch {
     /// The argument that selects the scenario.
     pub argument: String,
     /// The scenario's file, or `None` if it was generated or built in code.
@@ -47,7 +47,10 @@ impl Plan {
         Some(match batches {
             _ if self == other => return None,
             _ if self.version != other.version => {
-                format!("its version is {}, not {}", other.version, self.version)
+                format!(
+                    "its version is {}, not {}; to update a shard's result, repeat its command with --resume",
+                    other.version, self.version
+                )
             }
             _ if self.system != other.system => format!("it tests {}, not {}", other.system, self.system),
             Some((ours, theirs)) if ours.argument != theirs.argument => {

@@ -51,7 +51,7 @@ impl PlannedRuns {
     pub(crate) fn batches(&self, shard: Option<Shard>) -> Vec<Batch> {
         let batch = |(source, planned): &(Source, PlannedBatch)| Batch {
             source: source.clone(),
-            seeds: shard.map_or_else(|| planned.all_seeds(), |shard| planned.seeds_of(shard)),
+            seeds: planned.seeds_in(shard),
         };
         self.0.iter().map(batch).collect()
     }
@@ -62,6 +62,11 @@ impl PlannedRuns {
 }
 
 impl PlannedBatch {
+    /// The seeds of one shard, or all.
+    pub(super) fn seeds_in(&self, shard: Option<Shard>) -> Seeds {
+        shard.map_or_else(|| self.all_seeds(), |shard| self.seeds_of(shard))
+    }
+
     fn all_seeds(&self) -> Seeds {
         Seeds::from(self.seeds.clone()).after(&self.listed_seeds, None)
     }

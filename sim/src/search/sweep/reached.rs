@@ -2,7 +2,7 @@
 
 use super::checks::Checks;
 use super::{Source, Summary};
-use crate::engine::report::{Reached, ReachedExt, RunReport};
+use crate::engine::report::{Reached, RunReport};
 use crate::scenarios::{Diagnostics, SystemDescription, bundled, warnings_about};
 #[cfg(feature = "system-cli")]
 use crate::search::generators::Generator;
@@ -11,7 +11,7 @@ use crate::search::generators::{LATE_MESSAGES, late_messages};
 impl Summary {
     /// Registers the marks and fault points that `system` declares, so that unreached ones appear with a count of 0.
     /// This also records which properties the system checks.
-    pub fn declare(&mut self, system: &SystemDescription) {
+    pub(crate) fn declare(&mut self, system: &SystemDescription) {
         self.reached.add(&Reached::declared(system.marks, system.fault_points));
         let has_late_messages = self.scenarios.iter().any(|figures| figures.scenario == LATE_MESSAGES.name);
         let late_message_pairs = has_late_messages.then(|| late_messages::pairs(system));
@@ -27,18 +27,17 @@ impl Summary {
 
     /// `argument` is that of the batch at `position`, unless the run is a branch.
     pub(crate) fn count_reached(&mut self, position: usize, argument: &str, report: &RunReport) {
-        if report.reached.internal().suspects.ranked.is_empty() {
+        if report.reached.suspects.ranked.is_empty() {
             self.reached.add(&report.reached);
         } else {
             let mut reached = report.reached.clone();
-            reached.internal_mut().suspects =
-                report.reached.internal().suspects.found_in(argument, report.seed);
+            reached.suspects = report.reached.suspects.found_in(argument, report.seed);
             self.reached.add(&reached);
         }
         self.checks.iter_mut().for_each(|checks| checks.count(report));
         // Such a run has ended early, and might have used the rest.
         let is_cut_short = report.violation.is_some() || report.cutoff.is_some();
-        let unused = &report.reached.internal().unused;
+        let unused = &report.reached.unused;
         let unused = if is_cut_short { &unused.gone_places() } else { unused };
         self.scenarios[position].unused.get_or_insert_with(|| unused.clone()).intersect(unused);
     }
@@ -52,8 +51,7 @@ impl Summary {
     #[cfg(feature = "system-cli")]
     pub(crate) fn never_generated(&self) -> impl Iterator<Item = &str> {
         let is_random = self.has_random_scenarios();
-        let activity =
-            self.reached.internal().activity.as_ref().filter(|_| is_random && self.tally.failed() == 0);
+        let activity = self.reached.activity.as_ref().filter(|_| is_random && self.tally.failed() == 0);
         activity.into_iter().flat_map(|activity| &activity.unplanned_faults).map(String::as_str)
     }
 

@@ -4,12 +4,12 @@ use crate::base::property::Property;
 use crate::engine::report::{Fingerprint, RunReport};
 
 /// How two runs of the same seed differ, as text.
-pub fn difference(first: &RunReport, second: &RunReport) -> String {
+pub(crate) fn difference(first: &RunReport, second: &RunReport) -> String {
     let [one, other] = [first, second].map(|report| Fingerprint(report.fingerprint));
     let ended = |report: &RunReport| {
         let found = report.violation.as_ref()?;
         let has_ended = matches!(found.property, Property::NoPanic | Property::ProcessProtocol);
-        found.detail.lines().next().filter(|_| has_ended).map(str::to_owned)
+        found.text().lines().next().filter(|_| has_ended).map(str::to_owned)
     };
     if let Some(cause) = ended(first).xor(ended(second)) {
         format!("only one of two runs of the seed was cut short: {cause}")

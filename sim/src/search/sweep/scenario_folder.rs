@@ -1,11 +1,11 @@
 //! The scenario files in a folder, and the entries that are left out.
 
 use crate::base::safe_text::portable_path;
-use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
 use crate::output::artifact::{RESULT, SCENARIO};
+use std::fmt;
 use std::path::{Path, PathBuf};
-use std::{fmt, io};
+use walkdir::{DirEntry, WalkDir};
 
 /// The entries of a folder and of those below it, in the order of their paths.
 #[derive(Default)]
@@ -19,7 +19,6 @@ pub(crate) struct SkippedPath {
     pub(super) path: PathBuf,
     pub(super) reason: String,
     /// Whether the user might expect this path to be run.
-    #[cfg_attr(not(feature = "system-cli"), allow(dead_code, reason = "only `--quiet` asks"))]
     pub(crate) may_be_scenario: bool,
 }
 
@@ -27,47 +26,53 @@ impl ScenarioFolder {
     /// Empty if `path` is no folder.
     pub(super) fn read(path: &Path) -> Self {
         let mut folder = Self::default();
-        if path.is_dir() {
-            folder.add_folder(path.to_owned());
+        if !path.is_dir() {
+            return folder;
+        }
+        let mut walk = WalkDir::new(path).sort_by_file_name().into_iter();
+        while let Some(entry) = walk.next() {
+            match entry {
+                Ok(entry) if let Some((reason, may_be_scenario)) = why_skipped(&entry) => {
+                    if entry.file_type().is_dir() || entry.depth() == 0 {
+                        walk.skip_current_dir();
+                    }
+                    folder.skip(entry.into_path(), reason, may_be_scenario);
+                }
+                Ok(entry) => folder.files.extend(Some(entry.into_path()).filter(|path| !path.is_dir())),
+                Err(error) => {
+                    let reason = error.io_error().map_or_else(|| error.to_string(), ToString::to_string);
+                    folder.skip(error.path().unwrap_or(path).to_owned(), &reason, true);
+                }
+            }
         }
         folder
-    }
-
-    fn add_folder(&mut self, folder: PathBuf) {
-        if [RESULT, SCENARIO].iter().all(|name| folder.join(name).is_file()) {
-            return self.skip(folder, "it is a saved failure", false);
-        }
-        let paths: io::Result<Vec<PathBuf>> =
-            folder.read_dir().and_then(|entries| entries.map(|entry| Ok(entry?.path())).collect());
-        match paths {
-            Ok(mut paths) => {
-                paths.sort_shared();
-                paths.into_iter().for_each(|path| self.add(path));
-            }
-            Err(error) => self.skip(folder, &error.to_string(), true),
-        }
-    }
-
-    fn add(&mut self, path: PathBuf) {
-        let name = path.file_name().unwrap_or_default().to_string_lossy().into_owned();
-        match path.is_dir() {
-            _ if path.to_str().is_none() => self.skip(path, "its name is not UTF-8", true),
-            true if name.starts_with('.') => self.skip(path, "it is a hidden folder", false),
-            true if path.is_symlink() => self.skip(path, "it is a link to a folder", true),
-            true => self.add_folder(path),
-            false if name.ends_with(".schema.json") => self.skip(path, "it is a schema", false),
-            false if name.ends_with(".json") => self.files.push(path),
-            false => {
-                let name = name.to_ascii_lowercase();
-                let is_data = ["json", ".yaml", ".yml", ".toml"].iter().any(|part| name.contains(part));
-                self.skip(path, "its name does not end in .json", is_data || !name.contains('.'));
-            }
-        }
     }
 
     fn skip(&mut self, path: PathBuf, reason: &str, may_be_scenario: bool) {
         self.skipped.push(SkippedPath { path, reason: reason.to_owned(), may_be_scenario });
     }
+}
+
+/// The reason, and whether the user might expect the entry to be run. `None` for a scenario, and for a folder that we enter.
+fn why_skipped(entry: &DirEntry) -> Option<(&'static str, bool)> {
+    let (path, name) = (entry.path(), entry.file_name().to_string_lossy());
+    let is_inside = 0 < entry.depth();
+    Some(match path.is_dir() {
+        _ if is_inside && path.to_str().is_none() => ("its name is not UTF-8", true),
+        true if is_inside && name.starts_with('.') => ("it is a hidden folder", false),
+        true if is_inside && entry.path_is_symlink() => ("it is a link to a folder", true),
+        true if [RESULT, SCENARIO].iter().all(|name| path.join(name).is_file()) => {
+            ("it is a saved failure", false)
+        }
+        true => return None,
+        false if name.ends_with(".schema.json") => ("it is a schema", false),
+        false if name.ends_with(".json") => return None,
+        false => {
+            let name = name.to_ascii_lowercase();
+            let is_data = ["json", ".yaml", ".yml", ".toml"].iter().any(|part| name.contains(part));
+            ("its name does not end in .json", is_data || !name.contains('.'))
+        }
+    })
 }
 
 impl fmt::Display for SkippedPath {

@@ -17,7 +17,7 @@ pub(super) fn parse_if_it_holds(
     entry: &Bundled,
     system: &SystemDescription,
 ) -> Option<(Scenario, Diagnostics)> {
-    system.parse_scenario(entry.path, entry.text).ok().filter(|(scenario, _)| system.must_pass(scenario))
+    system.parse(entry.path, entry.text).ok().filter(|(scenario, _)| system.must_pass(scenario))
 }
 
 /// The names of the random and the bundled scenarios that are wanted.
@@ -34,7 +34,7 @@ pub(super) fn names_where(
 }
 
 /// The names of the random and the bundled scenarios that a system must pass.
-pub fn built_in_names(system: &SystemDescription) -> impl Iterator<Item = &'static str> {
+pub(crate) fn built_in_names(system: &SystemDescription) -> impl Iterator<Item = &'static str> {
     names_where(|random| random.suits(system), |entry| holds_for(entry, system))
 }
 

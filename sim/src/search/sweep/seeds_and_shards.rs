@@ -83,7 +83,7 @@ impl<'de> Deserialize<'de> for Shard {
 }
 
 /// The seeds of a batch: first any that are listed individually, and then a range in ascending order.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Seeds {
     listed: Vec<u64>,
     first: u64,
@@ -122,6 +122,37 @@ impl Seeds {
             of_shard && !self.range_contains(*seed)
         };
         Self { listed: seeds.iter().copied().filter(is_new).collect(), ..self }
+    }
+
+    /// Keeps the first `count` seeds.
+    #[cfg(feature = "system-cli")]
+    pub(super) fn truncated(mut self, count: u64) -> Self {
+        self.listed.truncate(usize::try_from(count).unwrap_or(usize::MAX));
+        Self { count: self.count.min(count - self.listed.len() as u64), ..self }
+    }
+
+    /// Leaves out the `used` seeds. If the two ranges overlap, this one begins after the other.
+    #[cfg(feature = "system-cli")]
+    pub(super) fn beyond(mut self, used: &Self) -> Self {
+        self.listed.retain(|seed| !used.contains(*seed));
+        if let Some((last, last_used)) = self.last_of_range().zip(used.last_of_range())
+            && self.first <= last_used
+            && used.first <= last
+        {
+            let skipped = (last_used.min(last) - self.first) / self.step + 1;
+            self.first = self.first.saturating_add(skipped.saturating_mul(self.step.get()));
+            self.count -= skipped;
+        }
+        self
+    }
+
+    #[cfg(feature = "system-cli")]
+    fn last_of_range(&self) -> Option<u64> {
+        self.first.checked_add(self.count.checked_sub(1)?.checked_mul(self.step.get())?)
+    }
+
+    pub(super) fn contains(&self, seed: u64) -> bool {
+        self.listed.contains(&seed) || self.range_contains(seed)
     }
 
     fn range_contains(&self, seed: u64) -> bool {
@@ -243,6 +274,21 @@ mod tests {
             all(Seeds::of_shard(&(0..4), shard(number, 2)).after(&[900, 901, 2], Some(shard(number, 2))))
         };
         assert_eq!([of_shard(1), of_shard(2)], [vec![900, 0, 2], vec![901, 1, 3]]);
+    }
+
+    #[test]
+    fn the_seeds_beyond_some_used_ones_include_none_of_those() {
+        let beyond = |seeds: Seeds, used: Seeds| seeds.beyond(&used).iter().collect::<Vec<_>>();
+        let listed = || Seeds::from(0..3).after(&[900, 901], None);
+        assert_eq!(beyond(listed(), listed().truncated(1)), [901, 0, 1, 2]);
+        assert_eq!(beyond(listed(), listed().truncated(4)), [2]);
+        let odd = || Seeds::of_shard(&(0..8), shard(2, 2));
+        assert_eq!(beyond(odd(), odd().truncated(2)), [5, 7]);
+        // An upgrade may move a generator's range, because it changes the generator's share.
+        assert_eq!(beyond((4..7).into(), (0..4).into()), [4, 5, 6]);
+        assert_eq!(beyond((4..7).into(), (7..9).into()), [4, 5, 6]);
+        assert_eq!(beyond((4..7).into(), (5..6).into()), [6]);
+        assert_eq!(beyond((4..7).into(), (0..u64::MAX).into()), [0_u64; 0]);
     }
 
     #[test]

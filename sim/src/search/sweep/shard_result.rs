@@ -2,18 +2,19 @@
 
 use super::causes::CauseGroup;
 use super::checks::Checks;
+use super::earlier_runs::EarlierRuns;
 use super::features::SweepFeatures;
 use super::summary::UNDECIDED_KEPT;
 use super::{Plan, Shard, Summary, Tally};
 use crate::base::property::Evidence;
-use crate::engine::report::{Cutoff, Fingerprint, ReachedExt, check_schema_version};
+use crate::engine::report::{Cutoff, Fingerprint, check_schema_version};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::time::Duration;
 
 /// The result of one shard. Its counts, runs and failures agree with each other and with the plan.
 #[derive(Debug, Serialize)]
-pub struct ShardResult {
+pub(crate) struct ShardResult {
     #[serde(flatten)]
     pub(crate) summary: Summary,
     causes: Vec<CauseGroup>,
@@ -21,6 +22,9 @@ pub struct ShardResult {
     evidence: Vec<Evidence>,
     pub(crate) plan: Plan,
     runs_by_scenario: Vec<Runs>,
+    /// For each scenario; empty unless the shard was resumed after an upgrade.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    earlier_runs: Vec<Vec<EarlierRuns>>,
     steps_of_missed_expectations: Vec<(Fingerprint, u64)>,
     #[serde(skip_serializing_if = "Option::is_none")]
     checks: Option<Checks>,
@@ -41,7 +45,7 @@ struct Runs {
 
 impl ShardResult {
     /// The result of running `shard` of `plan`.
-    pub fn new(plan: Plan, shard: Shard, summary: Summary) -> Self {
+    pub(crate) fn new(plan: Plan, shard: Shard, summary: Summary) -> Self {
         let runs = summary.scenarios.iter().map(|figures| Runs {
             virtual_time: figures.tally.virtual_time,
             fingerprints: figures.fingerprints.clone(),
@@ -49,15 +53,17 @@ impl ShardResult {
         });
         let missed =
             summary.steps_of_missed_expectations.iter().map(|(run, steps)| (Fingerprint(*run), *steps));
+        let earlier_runs = summary.scenarios.iter().map(|figures| figures.earlier.clone());
         Self {
             runs_by_scenario: runs.collect(),
+            earlier_runs: if summary.runs_of_earlier_versions() == 0 {
+                Vec::new()
+            } else {
+                earlier_runs.collect()
+            },
             steps_of_missed_expectations: missed.collect(),
             causes: summary.causes(),
-            evidence: summary
-                .failures
-                .iter()
-                .map(|failure| summary.evidence_of(failure).into_owned())
-                .collect(),
+            evidence: summary.failures.iter().map(|failure| failure.evidence().clone()).collect(),
             checks: summary.checks.clone(),
             features: summary.features.clone(),
             summary,
@@ -71,7 +77,7 @@ impl ShardResult {
     /// # Errors
     /// Fails if the JSON isn't a shard's result, or is inconsistent. The message refers to the file as "it", so name
     /// the file first.
-    pub fn read(json: &Value) -> Result<Self, String> {
+    pub(crate) fn read(json: &Value) -> Result<Self, String> {
         let version = json["schema_version"].as_u64().ok_or("it is damaged: it has no schema_version")?;
         check_schema_version(version).map_err(|reason| format!("its {reason}"))?;
         let damaged = |error: serde_json::Error| format!("it is damaged: {error}");
@@ -83,6 +89,14 @@ impl ShardResult {
             (figures.tally.virtual_time, figures.fingerprints) = (runs.virtual_time, runs.fingerprints);
             figures.failed_runs = runs.failed_runs;
         }
+        let earlier_runs =
+            Option::<Vec<Vec<EarlierRuns>>>::deserialize(&json["earlier_runs"]).map_err(damaged)?;
+        for (figures, earlier) in summary.scenarios.iter_mut().zip(earlier_runs.unwrap_or_default()) {
+            if figures.tally.runs < EarlierRuns::count(&earlier) {
+                return Err("it is damaged: its counts do not add up".into());
+            }
+            figures.earlier = earlier;
+        }
         // Older versions write none of these.
         summary.features = Option::deserialize(&json["features"]).map_err(damaged)?;
         summary.checks = Option::deserialize(&json["checks"]).map_err(damaged)?;
@@ -90,25 +104,17 @@ impl ShardResult {
         let missed = missed.map_err(damaged)?.unwrap_or_default();
         summary.steps_of_missed_expectations.extend(missed.into_iter().map(|(run, steps)| (run.0, steps)));
         let stored = Option::<Vec<Evidence>>::deserialize(&json["evidence"]).map_err(damaged)?;
-        summary
-            .evidence
-            .extend(summary.failures.iter().map(|failure| failure.run_key()).zip(stored.unwrap_or_default()));
+        let mut stored = stored.into_iter().flatten();
+        summary.failures.iter_mut().for_each(|failure| failure.restore_evidence(stored.next()));
         let explained = json["causes"].as_array().into_iter().flatten().filter_map(|cause| {
             let smallest = summary.failures.get(usize::deserialize(&cause["failures"][0]).ok()?)?;
             Some((smallest.run_key(), cause["explanation"].as_str()?.to_owned()))
         });
         summary.explanations.extend(explained);
-        for (position, run) in summary.undecided.iter().enumerate() {
-            // That version has one text for all runs, and counts them under `steps`.
-            let shared = summary
-                .reached
-                .internal()
-                .unsupported
-                .as_deref()
-                .filter(|_| plan.version == "0.1.3" && run.cutoff == Cutoff::Steps);
-            if let Some(text) = json["undecided"][position]["unsupported"].as_str().or(shared) {
-                summary.unsupported_by_run.insert((run.argument.clone(), run.seed), text.to_owned());
-            }
+        // That version has one text for all runs, and counts them under `steps`.
+        if let Some(reason) = summary.reached.unsupported.as_ref().filter(|_| plan.version == "0.1.3") {
+            let runs = summary.undecided.iter_mut().filter(|run| run.cutoff == Cutoff::Steps);
+            runs.for_each(|run| run.set_unsupported(reason));
         }
         // With this limit, no sum over all shards overflows.
         let counts = [
@@ -135,11 +141,13 @@ impl ShardResult {
     fn adds_up(&self) -> bool {
         let Self { summary, plan, shard, .. } = self;
         let (mut all, mut planned) = (Tally::default(), 0_u64);
-        for (figures, batch) in summary.scenarios.iter().zip(&plan.batches) {
-            let (tally, seeds) = (&figures.tally, batch.seeds_of(*shard).len());
+        for (position, figures) in summary.scenarios.iter().enumerate() {
+            let batch = plan.batches.get(position);
+            let (tally, seeds) = (&figures.tally, batch.map_or(0, |batch| batch.seeds_of(*shard).len()));
             if tally.runs < tally.ok + tally.failed() + tally.cutoffs
                 || tally.runs != figures.fingerprints.len() as u64
-                || seeds < tally.runs
+                || seeds < tally.runs - EarlierRuns::count(&figures.earlier)
+                || batch.is_none() && figures.earlier.is_empty()
                 || summary.checks.is_some() && tally.failed() != figures.failed_runs.len() as u64
                 || figures.failed_runs.iter().any(|number| summary.tally.runs <= *number)
             {
@@ -149,10 +157,12 @@ impl ShardResult {
             planned = planned.saturating_add(seeds);
         }
         let may_have_stopped = summary.interrupted || 0 < all.failed() + all.cutoffs;
-        let follows_plan = summary.planned == planned && (all.runs == planned || may_have_stopped);
+        // An earlier version may have had another plan.
+        let has_plan = summary.planned == planned || 0 < summary.runs_of_earlier_versions();
+        let follows_plan = has_plan && (all.runs == summary.planned || may_have_stopped);
         let mut known = summary.known_causes.values();
         (follows_plan || plan.time_limit.is_some())
-            && summary.scenarios.len() == plan.batches.len()
+            && plan.batches.len() <= summary.scenarios.len()
             && summary.coverage.is_some() == plan.coverage
             && known.clone().all(|cause| cause.violated.values().all(|runs| *runs <= cause.runs))
             && known.try_fold(0, |sum, cause| cause.runs.checked_add(sum)) == Some(all.known())

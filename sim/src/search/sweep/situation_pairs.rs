@@ -3,7 +3,7 @@
 use super::{Batch, Lists, Summary};
 use crate::base::serialized_name::serialized_name;
 use crate::base::short_text::printable;
-use crate::engine::report::{Gap, ReachedExt};
+use crate::engine::report::Gap;
 use crate::scenarios::SystemDescription;
 use crate::search::generators::{Generator, SITUATIONS, SituationTable};
 
@@ -24,7 +24,7 @@ impl Summary {
     pub(crate) fn situation_table(&self) -> Option<SituationTable> {
         let of_generator = self.checks.as_ref().and_then(|checks| checks.situations.clone());
         let mut table = of_generator.unwrap_or(SituationTable { situations: Vec::new(), moves: Vec::new() });
-        for (situation, moves) in &self.reached.internal().waits.moves {
+        for (situation, moves) in &self.reached.waits.moves {
             table.situations.extend((!table.situations.contains(situation)).then_some(*situation));
             for label in moves.keys() {
                 table.moves.extend((!table.moves.contains(label)).then(|| label.clone()));
@@ -38,7 +38,7 @@ impl Summary {
     pub(super) fn unreached_situations(&self, lists: Lists) -> Option<Gap> {
         let table = self.situation_table().filter(|_| self.shard.is_none())?;
         let planned = self.checks.as_ref().and_then(|checks| checks.situations.as_ref());
-        let waits = &self.reached.internal().waits;
+        let waits = &self.reached.waits;
         let mut pairs = 0;
         let mut missing = Vec::new();
         let mut never_reached = Vec::new();

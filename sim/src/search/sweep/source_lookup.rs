@@ -74,7 +74,7 @@ impl Source {
     /// Finds what `argument` names: random scenarios, a file, or a bundled scenario by its name, with or without its topic.
     /// `#without-bugs` after it leaves out its injected bugs, `#inject=NAME` adds one, `#crash=N` adds a crash, and
     /// `#branch=POINT` selects a branch. `-` is the standard input.
-    pub(crate) fn find(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
+    pub fn find(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
         // The argument ends up in results and saved failures, which are also read on other systems.
         let argument = &*portable_path(argument);
         if let Some(argument) = argument.strip_suffix(WITHOUT_BUGS) {
@@ -111,9 +111,10 @@ impl Source {
             return Ok(Self::of_generator(generator, system));
         }
         let (parsed, file) = if argument == "-" {
+            crate::files::note_input(Path::new("/dev/stdin"));
             (system.read("standard input", std::io::stdin())?, None)
         } else if path.exists() && !path.is_dir() {
-            (system.load_scenario(path)?, Some(argument.to_owned()))
+            (system.load(path)?, Some(argument.to_owned()))
         } else if name_in_path(argument) == argument {
             return Self::bundled(argument, system);
         } else {
@@ -136,11 +137,9 @@ impl Source {
     }
 
     /// The bundled scenario that `argument` names, with or without `scenarios/` before it and `.json` after it.
-    pub(crate) fn bundled(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
+    pub fn bundled(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
         match bundled_with_name(bare(argument)).as_slice() {
-            [(_, entry)] => {
-                Ok(Self::of_bundled(entry, system.parse_scenario(entry.path, entry.text)?, system))
-            }
+            [(_, entry)] => Ok(Self::of_bundled(entry, system.parse(entry.path, entry.text)?, system)),
             [] => Err(not_found(argument, system)),
             several => {
                 let candidates = several.iter().map(|(name, _)| (*name).to_owned()).collect();
@@ -171,12 +170,10 @@ impl Source {
     }
 }
 
-/// The bundled scenarios that have or had this name, each with its full name.
+/// The bundled scenarios with this name, each with its full name.
 fn bundled_with_name(wanted: &str) -> Vec<(&'static str, &'static Bundled)> {
-    let names = || bundled().iter().map(|entry| (bare(entry.path), entry));
-    let found = Vec::from_iter(names().filter(|(name, _)| [*name, stem(name)].contains(&wanted)));
-    let current = crate::scenarios::bundle::former_names::current(wanted);
-    if found.is_empty() { names().filter(|(name, _)| Some(*name) == current).collect() } else { found }
+    let names = bundled().iter().map(|entry| (bare(entry.path), entry));
+    names.filter(|(name, _)| [*name, stem(name)].contains(&wanted)).collect()
 }
 
 /// The error for an argument that is neither a file nor the name of a scenario.
@@ -202,7 +199,7 @@ fn folder_of(argument: &str) -> ScenarioFolder {
     // A project of any other system may have a folder `servers` or `upgrades`.
     let is_random = GENERATORS
         .iter()
-        .filter(|generator| generator.added_field().is_none())
+        .filter(|generator| generator.is_for_protocols())
         .any(|generator| [generator.name, topic_of(generator.name)].contains(&argument));
     if is_random { ScenarioFolder::default() } else { ScenarioFolder::read(Path::new(argument)) }
 }
@@ -238,7 +235,7 @@ pub(crate) fn refuse_topic(path: &str, system: &SystemDescription) -> Result<(),
 ///
 /// # Errors
 /// If one is not valid.
-pub(crate) fn bundled_sources(system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
+pub fn bundled_sources(system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
     let source = |entry| Some(Source::of_bundled(entry, parse_if_it_holds(entry, system)?, system));
     Ok(with_controls(bundled().iter().filter_map(source).collect()))
 }
@@ -264,9 +261,8 @@ fn with_controls(sources: Vec<Source>) -> Vec<Source> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenarios::model::frozen::ScenarioExt;
+    use crate::internal::built_in::{generate, generators};
     use crate::search::sweep::built_in_names;
-    use crate::swarm::RandomScenarios;
 
     #[test]
     fn a_bundled_scenario_is_found_by_its_path_its_name_and_its_file() {
@@ -283,18 +279,18 @@ mod tests {
     #[test]
     fn our_raft_must_pass_every_bundled_scenario_and_gets_random_ones_as_they_are_drawn() {
         let system = SystemDescription::default();
-        // `late-messages` has no public form.
-        assert_eq!(built_in_names(&system).count(), RandomScenarios::all().count() + 1 + bundled().len());
-        for random in RandomScenarios::all() {
-            let source = Source::find(random.argument, &system).unwrap();
+        assert_eq!(built_in_names(&system).count(), generators().count() + bundled().len());
+        // `late-messages` first observes the system, which `generate` does not do.
+        for name in generators().filter(|name| *name != "late-messages") {
+            let source = Source::find(name, &system).unwrap();
             for seed in 0..200 {
-                let (mut ours, public) =
-                    (source.scenario(seed).into_owned(), (random.generate)(seed).current());
-                if random.argument == "storage-histories" {
-                    // The public form is for any Raft, which need not have our fault points.
-                    (ours.fault_points, ours.claim) = (Vec::new(), public.claim.clone());
+                let mut ours = source.scenario(seed).into_owned();
+                let general = generate(name, seed);
+                if name == "storage-histories" {
+                    // Not every Raft has our fault points.
+                    (ours.fault_points, ours.claim) = (Vec::new(), general.claim.clone());
                 }
-                assert_eq!(ours, public);
+                assert_eq!(ours, general);
             }
         }
     }

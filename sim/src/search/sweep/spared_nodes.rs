@@ -4,7 +4,7 @@ use super::Summary;
 use crate::base::fault::FaultKind;
 use crate::base::ruled_out_faults::RuledOutFaults;
 use crate::base::short_text::listed;
-use crate::engine::report::{Activity, Gap, ReachedExt};
+use crate::engine::report::{Activity, Gap};
 use std::collections::BTreeMap;
 
 /// The plain ways to end a process.
@@ -17,7 +17,7 @@ const AIMED_ENDINGS: [FaultKind; 4] =
 impl Summary {
     /// Empty unless the sweep has random scenarios of a server. The author of a written scenario knows its faults.
     pub(super) fn spared_nodes(&self) -> Vec<Gap> {
-        let activity = self.reached.internal().activity.as_deref().filter(|_| self.has_random_scenarios());
+        let activity = self.reached.activity.as_deref().filter(|_| self.has_random_scenarios());
         let Some((activity, checks)) = activity.zip(self.checks.as_ref()) else { return Vec::new() };
         let ruled_out = &checks.ruled_out;
         let gaps = [

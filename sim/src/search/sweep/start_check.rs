@@ -2,7 +2,7 @@
 
 use super::{catch_panic, difference};
 use crate::base::time::Span;
-use crate::engine::report::{RunReport, RunReportExt};
+use crate::engine::report::RunReport;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent};
 use crate::scenarios::scalar::Target;
@@ -19,7 +19,7 @@ pub(crate) fn has_left_shared_start(scenario: &Scenario, report: &RunReport) -> 
 pub(crate) fn difference_after_start(simulator: &Simulator, scenario: &Scenario) -> Option<String> {
     let sample = with_one_restart(simulator, scenario);
     let (first, second) = match catch_panic(|| {
-        (simulator.simulate(&sample, 0), simulator.execute(RunRequest::new(&sample, 0).repeated()).0)
+        (simulator.run(&sample, 0), simulator.execute(RunRequest::new(&sample, 0).repeated()).0)
     }) {
         Ok(reports) => reports,
         Err(panic) => return Some(format!("a repetition of a shared start panicked: {panic}")),
@@ -27,7 +27,7 @@ pub(crate) fn difference_after_start(simulator: &Simulator, scenario: &Scenario)
     let is_cut_short =
         first.is_interrupted() || second.is_interrupted() || first.settled_with(&second).is_some();
     (first != second && !is_cut_short)
-        .then(|| simulator.find_difference(&sample, 0).unwrap_or_else(|| difference(&first, &second)))
+        .then(|| simulator.first_difference(&sample, 0).unwrap_or_else(|| difference(&first, &second)))
 }
 
 fn with_one_restart(simulator: &Simulator, scenario: &Scenario) -> Scenario {

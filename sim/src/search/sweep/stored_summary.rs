@@ -2,7 +2,8 @@
 //! and leaves out others.
 
 use super::checks::Checks;
-use super::{KnownCause, ScenarioFigures, Summary, Tally, UndecidedRun};
+use super::earlier_runs::EarlierRuns;
+use super::{Batch, KnownCause, PlannedBatch, ScenarioFigures, Shard, Summary, Tally, UndecidedRun};
 use crate::engine::report::{Fingerprint, Reached};
 use crate::scenarios::{SystemDescription, Unused};
 use crate::search::protocol_coverage::Coverage;
@@ -18,6 +19,8 @@ pub(crate) struct StoredSummary {
     coverage: Option<Coverage>,
     scenarios: Vec<StoredFigures>,
     undecided: Vec<UndecidedRun>,
+    /// Only 0.1.7 stores the reasons here, by the argument and the seed of each run.
+    #[serde(default, skip_serializing)]
     unsupported_by_run: Vec<((String, u64), String)>,
     known_causes: BTreeMap<String, KnownCause>,
     steps_of_missed_expectations: Vec<(Fingerprint, u64)>,
@@ -25,15 +28,20 @@ pub(crate) struct StoredSummary {
     branches: Option<u64>,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
 struct StoredFigures {
+    /// 0.1.7 did not store it. The sweep's plan has it too, unless only an earlier version ran this scenario.
+    #[serde(default)]
+    argument: String,
     tally: ExactTally,
     fingerprints: Vec<Option<Fingerprint>>,
     failed_runs: Vec<u64>,
     unused: Option<Unused>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    earlier: Vec<EarlierRuns>,
 }
 
-#[derive(Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
 struct ExactTally {
     counts: Tally,
     virtual_time: Duration,
@@ -51,7 +59,7 @@ impl StoredSummary {
             coverage: summary.coverage.clone(),
             scenarios: summary.scenarios.iter().map(StoredFigures::of).collect(),
             undecided: summary.undecided.clone(),
-            unsupported_by_run: summary.unsupported_by_run.clone().into_iter().collect(),
+            unsupported_by_run: Vec::new(),
             known_causes: summary.known_causes.clone(),
             steps_of_missed_expectations: missed.map(|(run, steps)| (Fingerprint(*run), *steps)).collect(),
             expected_violations: summary
@@ -67,19 +75,80 @@ impl StoredSummary {
         self.tally.counts.runs
     }
 
+    /// Notes that `version` made the runs under the `old` plan, and arranges the scenarios as in the `new` plan. Returns the new
+    /// position of each scenario that has runs.
+    pub(crate) fn carry_over(
+        &mut self,
+        version: &str,
+        (old, new): (&[PlannedBatch], &[PlannedBatch]),
+        shard: Option<Shard>,
+    ) -> Vec<Option<usize>> {
+        for (figures, batch) in self.scenarios.iter_mut().zip(old) {
+            figures.argument.clone_from(&batch.argument);
+            // It points into the scenario, which may have changed if it is bundled.
+            figures.unused = None;
+            let runs = figures.tally.counts.runs.saturating_sub(EarlierRuns::count(&figures.earlier));
+            if 0 < runs {
+                let seeds =
+                    EarlierRuns::unused_seeds(&figures.earlier, batch.seeds_in(shard)).truncated(runs);
+                figures.earlier.push(EarlierRuns { version: version.to_owned(), runs, seeds });
+            }
+        }
+        let without_runs = |batch: &PlannedBatch| StoredFigures {
+            argument: batch.argument.clone(),
+            ..StoredFigures::default()
+        };
+        let stored = std::mem::replace(&mut self.scenarios, new.iter().map(without_runs).collect());
+        let place = |figures: StoredFigures| {
+            if figures.earlier.is_empty() {
+                return None;
+            }
+            let is_free =
+                |other: &StoredFigures| other.argument == figures.argument && other.earlier.is_empty();
+            let position = self.scenarios.iter().position(is_free).unwrap_or_else(|| {
+                self.scenarios.push(StoredFigures::default());
+                self.scenarios.len() - 1
+            });
+            self.scenarios[position] = figures;
+            Some(position)
+        };
+        stored.into_iter().map(place).collect()
+    }
+
+    pub(crate) fn has_earlier_versions(&self) -> bool {
+        self.scenarios.iter().any(|figures| !figures.earlier.is_empty())
+    }
+
+    /// The batches without the seeds that earlier versions have used.
+    pub(crate) fn without_used_seeds(&self, batches: &[Batch]) -> Vec<Batch> {
+        let rest = |(batch, figures): (&Batch, &StoredFigures)| Batch {
+            source: batch.source.clone(),
+            seeds: EarlierRuns::unused_seeds(&figures.earlier, batch.seeds.clone()),
+        };
+        batches.iter().zip(&self.scenarios).map(rest).collect()
+    }
+
     /// Puts the counts into the empty summary of the same batches.
     pub(crate) fn restore(self, summary: &mut Summary, system: &SystemDescription) {
         summary.tally = self.tally.into_tally();
         summary.reached = self.reached;
         summary.coverage = self.coverage;
+        for gone in self.scenarios.iter().skip(summary.scenarios.len()) {
+            summary.scenarios.push(ScenarioFigures::without_runs(&gone.argument, &gone.argument));
+        }
         for (figures, stored) in summary.scenarios.iter_mut().zip(self.scenarios) {
             figures.tally = stored.tally.into_tally();
             figures.fingerprints = stored.fingerprints;
             figures.failed_runs = stored.failed_runs;
+            figures.earlier = stored.earlier;
             figures.unused = stored.unused.map(|unused| Unused { roles: system.declaration.roles, ..unused });
         }
         summary.undecided = self.undecided;
-        summary.unsupported_by_run.extend(self.unsupported_by_run);
+        for ((argument, seed), reason) in &self.unsupported_by_run {
+            let runs =
+                summary.undecided.iter_mut().filter(|run| (&run.argument, &run.seed) == (argument, seed));
+            runs.for_each(|run| run.set_unsupported(reason));
+        }
         for (id, stored) in self.known_causes {
             // The user may have reworded the reason.
             let cause = summary.known_causes.entry(id).or_default();
@@ -98,10 +167,12 @@ impl StoredSummary {
 impl StoredFigures {
     fn of(figures: &ScenarioFigures) -> Self {
         Self {
+            argument: figures.argument.clone(),
             tally: ExactTally::of(&figures.tally),
             fingerprints: figures.fingerprints.clone(),
             failed_runs: figures.failed_runs.clone(),
             unused: figures.unused.clone(),
+            earlier: figures.earlier.clone(),
         }
     }
 }

@@ -1,15 +1,12 @@
 //! The summary of a sweep: counts per scenario and in total, and the failures in the order of their seeds.
 
 use super::checks::Checks;
+use super::earlier_runs::EarlierRuns;
 use super::features::SweepFeatures;
-use super::{Batch, KnownCause, Outcome, Shard, Speed, difference, runs};
-use crate::base::program::program;
-use crate::base::property::Evidence;
-use crate::base::safe_text::path_argument;
+use super::{Batch, Failure, KnownCause, Outcome, Shard, Speed, replay_command, runs};
 use crate::base::shared_sort::tree_of;
 use crate::engine::report::{
-    Cutoff, Fingerprint, FoundViolation, MessageCounts, OperationCounts, Reached, ReachedExt, RunReport,
-    RunReportExt, SCHEMA_VERSION, Verdict, property_name,
+    Cutoff, Fingerprint, MessageCounts, OperationCounts, Reached, SCHEMA_VERSION, Verdict,
 };
 use crate::engine::trace;
 use crate::scenarios::Unused;
@@ -17,13 +14,12 @@ use crate::search::protocol_coverage::Coverage;
 use crate::simulator::cpu_part::CpuSeconds;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::PathBuf;
 use std::time::Duration;
 
 /// The results of a sweep, which serialize to one JSON object. Everything except [`Summary::speed`] is determined by the batches.
 // A field that changes with each run also belongs in `StoredSummary`, or a resumed sweep loses it.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Summary {
+pub(crate) struct Summary {
     /// [`SCHEMA_VERSION`].
     pub schema_version: u32,
     /// Number of requested runs. Fewer are made if the sweep is interrupted or stops early.
@@ -48,7 +44,7 @@ pub struct Summary {
     pub speed: Speed,
     /// What the runs covered; `None` unless it was requested.
     pub coverage: Option<Coverage>,
-    /// The counts of each scenario, in the order of the batches.
+    /// The counts of each scenario, in the order of the batches. Scenarios that only an earlier version of the sweep had come last.
     pub scenarios: Vec<ScenarioFigures>,
     /// The failures, in the order of batches and seeds.
     pub failures: Vec<Failure>,
@@ -65,21 +61,14 @@ pub struct Summary {
     pub(super) stopped_undecided: bool,
     #[serde(default)]
     pub(crate) known_causes: BTreeMap<String, KnownCause>,
-    /// The text `unsupported` of each of the listed undecided runs that has one, by its argument and seed.
-    #[serde(skip)]
-    pub(super) unsupported_by_run: BTreeMap<(String, u64), String>,
     /// The steps of the runs that missed an expectation, by their fingerprints.
     #[serde(skip)]
     pub(super) steps_of_missed_expectations: BTreeMap<u64, u64>,
-    /// The evidence for each failure, keyed by its run's argument and seed.
-    #[serde(skip)]
-    pub(super) evidence: BTreeMap<(String, u64), Evidence>,
     /// The explanation of the smallest run of each cause, by its argument and seed.
     #[serde(skip)]
     pub(super) explanations: BTreeMap<(String, u64), String>,
     /// The CPU time depends on the machine. Scripts rely on `speed` being the only such part of the JSON.
     #[serde(skip)]
-    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) cpu_seconds: CpuSeconds,
     /// `None` if no system is declared, or a release up to 0.1.3 made the shards.
     #[serde(skip)]
@@ -104,7 +93,7 @@ pub(super) const UNDECIDED_KEPT: usize = 10;
 
 /// A run that exceeded a limit, so that its verdict is unknown.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct UndecidedRun {
+pub(crate) struct UndecidedRun {
     /// Name of the scenario.
     pub scenario: String,
     /// The argument that selects the scenario on the command line.
@@ -113,11 +102,14 @@ pub struct UndecidedRun {
     pub seed: u64,
     /// The limit that was exceeded.
     pub cutoff: Cutoff,
+    /// What the system needed, if the limit is [`Cutoff::Unsupported`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unsupported: Option<String>,
 }
 
 /// Counts over several runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Tally {
+pub(crate) struct Tally {
     /// Finished runs.
     pub runs: u64,
     /// Runs in which all properties and expectations held.
@@ -144,18 +136,16 @@ pub struct Tally {
     /// Elections won.
     pub elections: u64,
     /// How often each kind of fault happened.
-    #[serde(serialize_with = "crate::base::fault_counts::write_faults")]
     #[serde(deserialize_with = "crate::base::fault_counts::counts_by_name")]
     pub faults: BTreeMap<&'static str, u64>,
     /// Each kind of fault that was enabled but never happened, and the number of runs in which it was enabled.
-    #[serde(serialize_with = "crate::base::fault_counts::write_faults")]
     #[serde(deserialize_with = "crate::base::fault_counts::counts_by_name")]
     pub never_fired: BTreeMap<&'static str, u64>,
 }
 
 /// The counts of one scenario.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct ScenarioFigures {
+pub(crate) struct ScenarioFigures {
     /// Name of the scenario.
     pub scenario: String,
     /// The argument that selects the scenario on the command line.
@@ -172,49 +162,31 @@ pub struct ScenarioFigures {
     /// What no run has used of the scenario; `None` before the first run.
     #[serde(skip)]
     pub(super) unused: Option<Unused>,
+    /// The part of the runs that other versions made before the sweep was resumed.
+    #[serde(skip)]
+    pub(super) earlier: Vec<EarlierRuns>,
 }
 
-/// A failed run.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Failure {
-    /// Name of the scenario.
-    pub scenario: String,
-    /// The argument that selects the scenario on the command line.
-    pub argument: String,
-    /// The seed.
-    pub seed: u64,
-    /// Why the run failed.
-    pub cause: FailureCause,
-    /// The run's fingerprint; `None` if the run did not end.
-    pub fingerprint: Option<Fingerprint>,
-    /// The artifact of the run; `None` if none was written.
-    pub artifact: Option<PathBuf>,
-}
-
-/// Why a run failed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum FailureCause {
-    /// A property was violated.
-    Violation(FoundViolation),
-    /// An expectation of the scenario was missed. The text describes it.
-    Expectation(String),
-    /// Two runs of the same seed differed. The text describes the difference.
-    NotDeterministic(String),
-    /// The simulator or the core panicked. The text is the panic message.
-    Panic(String),
+impl ScenarioFigures {
+    pub(super) fn without_runs(scenario: &str, argument: &str) -> Self {
+        Self {
+            scenario: scenario.to_owned(),
+            argument: argument.to_owned(),
+            tally: Tally::default(),
+            fingerprints: Vec::new(),
+            failed_runs: Vec::new(),
+            unused: None,
+            earlier: Vec::new(),
+        }
+    }
 }
 
 impl Summary {
     /// An empty summary of `batches`.
     pub(crate) fn of(batches: &[Batch]) -> Self {
-        let scenarios = batches.iter().map(|batch| ScenarioFigures {
-            scenario: batch.source.name().to_owned(),
-            argument: batch.source.argument().to_owned(),
-            tally: Tally::default(),
-            fingerprints: Vec::new(),
-            failed_runs: Vec::new(),
-            unused: None,
-        });
+        let scenarios = batches
+            .iter()
+            .map(|batch| ScenarioFigures::without_runs(batch.source.name(), batch.source.argument()));
         let running = trace::fingerprint_hasher::FingerprintHasher::default();
         Self {
             schema_version: SCHEMA_VERSION,
@@ -235,8 +207,6 @@ impl Summary {
             scenarios_beyond_runs: 0,
             stopped_undecided: false,
             known_causes: BTreeMap::new(),
-            unsupported_by_run: BTreeMap::new(),
-            evidence: BTreeMap::new(),
             explanations: BTreeMap::new(),
             steps_of_missed_expectations: BTreeMap::new(),
             checks: None,
@@ -250,7 +220,7 @@ impl Summary {
 
     /// Counts an outcome from the batch at `position`. If the run failed, this returns the failure, and you should save
     /// the run and then add the failure to [`Summary::failures`].
-    pub fn count(&mut self, position: usize, seed: u64, outcome: &Outcome) -> Option<Failure> {
+    pub(crate) fn count(&mut self, position: usize, seed: u64, outcome: &Outcome) -> Option<Failure> {
         let argument = self.scenarios[position].argument.clone();
         self.count_run(position, (&argument, seed), outcome);
         Failure::of(&self.scenarios[position].scenario, &argument, seed, outcome)
@@ -269,17 +239,12 @@ impl Summary {
             // The list is in the order of the batches, also if they take turns.
             let so_far: u64 = self.scenarios[..=position].iter().map(|figures| figures.tally.cutoffs).sum();
             let place = self.undecided.len().min(so_far as usize - 1);
-            if let Some(text) = report.filter(|_| place < UNDECIDED_KEPT).and_then(Self::unsupported_text) {
-                self.unsupported_by_run.insert((argument.clone(), seed), text);
-            }
-            self.undecided.insert(place, UndecidedRun { scenario, argument, seed, cutoff });
+            let unsupported = report.filter(|_| place < UNDECIDED_KEPT).and_then(Self::unsupported_text);
+            self.undecided.insert(place, UndecidedRun { scenario, argument, seed, cutoff, unsupported });
             self.undecided.truncate(UNDECIDED_KEPT);
         }
         if let Some(report) = report.filter(|report| report.verdict == Verdict::Expectation) {
             self.steps_of_missed_expectations.insert(report.fingerprint, report.steps);
-        }
-        if report.is_none_or(RunReport::fails) {
-            self.evidence.insert((argument.to_owned(), seed), outcome.evidence().into_owned());
         }
         let fingerprint = report.map(|report| Fingerprint(report.fingerprint));
         self.scenarios[position].fingerprints.push(fingerprint);
@@ -302,12 +267,12 @@ impl Summary {
     }
 
     /// Sets the real time of the sweep, and calculates its speed.
-    pub fn set_wall_time(&mut self, wall: Duration) {
+    pub(crate) fn set_wall_time(&mut self, wall: Duration) {
         self.speed = Speed::of(wall, self.tally.steps, self.tally.virtual_time);
     }
 
     /// Calculates the fingerprint again, scenario by scenario, for runs that were counted in another order.
-    pub fn hash_in_order(&mut self) {
+    pub(crate) fn hash_in_order(&mut self) {
         self.running = Default::default();
         self.fingerprint = Fingerprint(self.running.value());
         let scenarios = std::mem::take(&mut self.scenarios);
@@ -329,20 +294,15 @@ impl Summary {
     /// Adds what the runs have shown, and notes whether the list of log lines is incomplete.
     pub(crate) fn set_features(&mut self, features: Option<SweepFeatures>) {
         let is_sample = features.as_ref().is_some_and(|features| features.lines.is_sample());
-        self.reached.internal_mut().dropped_lines.is_sample = is_sample;
+        self.reached.dropped_lines.is_sample = is_sample;
         self.features = features;
     }
 }
 
 impl Tally {
     /// Number of failed runs.
-    pub fn failed(&self) -> u64 {
+    pub(crate) fn failed(&self) -> u64 {
         self.violations + self.expectations + self.panics + self.not_deterministic
-    }
-
-    /// Returns the sum of [`faults`](Self::faults), which also includes repairs and settings.
-    pub fn faults_fired(&self) -> u64 {
-        self.faults.values().sum()
     }
 
     fn of(outcome: &Outcome) -> Self {
@@ -361,7 +321,7 @@ impl Tally {
                 operations: report.operations,
                 elections: report.elections,
                 faults: report.faults.clone(),
-                never_fired: tree_of(report.names_of_enabled_faults().map(|name| (name, 1))),
+                never_fired: tree_of(report.enabled_faults.iter().map(|kind| (kind.name(), 1))),
                 ..one
             },
         }
@@ -398,91 +358,21 @@ impl Tally {
 }
 
 impl UndecidedRun {
+    /// The limit that ended the run, in words.
+    pub(crate) fn reason(&self) -> &str {
+        self.unsupported.as_deref().unwrap_or(self.cutoff.words())
+    }
+
+    /// For the readers of files that count an unsupported run under `steps`, and store its reason elsewhere.
+    pub(super) fn set_unsupported(&mut self, reason: &str) {
+        self.cutoff = Cutoff::Unsupported;
+        self.unsupported = Some(reason.to_owned());
+    }
+
     /// The command that repeats the run.
-    pub fn replay_command(&self) -> String {
+    pub(crate) fn replay_command(&self) -> String {
         replay_command(&self.argument, self.seed)
     }
-}
-
-impl FailureCause {
-    /// The cause as one of a few names, as in files.
-    pub(super) fn name(&self) -> &'static str {
-        match self {
-            Self::Violation(_) => "violation",
-            Self::Expectation(_) => "expectation",
-            Self::NotDeterministic(_) => "not_deterministic",
-            Self::Panic(_) => "panic",
-        }
-    }
-
-    pub(crate) fn detail(&self) -> &str {
-        match self {
-            Self::Violation(found) => &found.detail,
-            Self::Expectation(detail) | Self::NotDeterministic(detail) | Self::Panic(detail) => detail,
-        }
-    }
-
-    pub(crate) fn violation(&self) -> Option<&FoundViolation> {
-        if let Self::Violation(found) = self { Some(found) } else { None }
-    }
-}
-
-impl Failure {
-    /// The name of the violated property, or else of the cause, as in files.
-    pub fn short_name(&self) -> String {
-        self.cause
-            .violation()
-            .map_or_else(|| self.cause.name().to_owned(), |found| property_name(found.property))
-    }
-
-    /// The cause in one sentence: `election_safety at 3.39s (step 1247): n1@3 and n2@3 both lead`.
-    pub fn headline(&self) -> String {
-        self.headline_from(&self.cause.evidence_in_text())
-    }
-
-    /// The command that repeats the run.
-    pub fn replay_command(&self) -> String {
-        match (&self.artifact, &self.cause) {
-            (Some(artifact), _) => {
-                format!("{} replay {}", program(), path_argument(artifact))
-            }
-            (None, FailureCause::NotDeterministic(_)) => verify_command(&self.argument, self.seed),
-            (None, _) => replay_command(&self.argument, self.seed),
-        }
-    }
-
-    /// `None` if the run has not failed.
-    pub(crate) fn of(scenario: &str, argument: &str, seed: u64, outcome: &Outcome) -> Option<Self> {
-        let cause = match outcome {
-            Outcome::Panicked(panic) => FailureCause::Panic(panic.to_string()),
-            Outcome::Differed { first, second } => FailureCause::NotDeterministic(difference(first, second)),
-            Outcome::Finished(report) => match report.verdict {
-                Verdict::Ok | Verdict::Cutoff => return None,
-                Verdict::Violation => FailureCause::Violation(
-                    report.violation.clone().expect("the verdict rests on a violation"),
-                ),
-                Verdict::Expectation => FailureCause::Expectation(
-                    report.missed.clone().expect("the verdict rests on an expectation"),
-                ),
-            },
-        };
-        let fingerprint = match outcome {
-            Outcome::Finished(report) => Some(Fingerprint(report.fingerprint)),
-            Outcome::Panicked(_) | Outcome::Differed { .. } => None,
-        };
-        let (scenario, argument) = (scenario.to_owned(), argument.to_owned());
-        Some(Self { scenario, argument, seed, cause, fingerprint, artifact: None })
-    }
-}
-
-/// The command that repeats a run that was not saved.
-pub fn replay_command(argument: &str, seed: u64) -> String {
-    format!("{} replay {} --seed {seed}", program(), path_argument(argument))
-}
-
-/// The command that runs a seed twice and compares the runs.
-pub fn verify_command(argument: &str, seed: u64) -> String {
-    format!("{} run {} --seed {seed} --verify-determinism", program(), path_argument(argument))
 }
 
 fn seconds<S: serde::Serializer>(time: &Duration, serializer: S) -> Result<S::Ok, S::Error> {

@@ -1,7 +1,7 @@
-//! A [`Summary`] as JSON. It is not derived, because each failure is written with its evidence, which is another field.
+//! A [`Summary`] as JSON. It is not derived, because some of its keys are computed.
 
 use super::features::{CodeReport, LineUnderFaults};
-use super::{FailureRecord, KnownCause, ScenarioFigures, Shard, Speed, Summary, Tally, UndecidedRun};
+use super::{Failure, KnownCause, ScenarioFigures, Shard, Speed, Summary, Tally, UndecidedRun};
 use crate::base::counted_faults::injected_faults;
 use crate::engine::report::{Fingerprint, Reached};
 use crate::search::protocol_coverage::Coverage;
@@ -31,8 +31,10 @@ struct SummaryRecord<'a> {
     code: Option<CodeReport<'a>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     branches: Option<u64>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    earlier_versions: BTreeMap<&'a str, u64>,
     scenarios: &'a [ScenarioFigures],
-    failures: Vec<FailureRecord>,
+    failures: &'a [Failure],
     undecided: &'a [UndecidedRun],
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     skipped_scenarios: &'a BTreeMap<String, u64>,
@@ -63,12 +65,9 @@ impl Serialize for Summary {
             lines_under_faults: self.features.as_ref().map(|features| features.lines.under_faults()),
             code: self.features.as_ref().and_then(|features| Some(features.code.as_ref()?.report())),
             branches: self.branches,
+            earlier_versions: self.earlier_versions(),
             scenarios: &self.scenarios,
-            failures: self
-                .failures
-                .iter()
-                .map(|failure| FailureRecord::of(&self.with_evidence(failure)))
-                .collect(),
+            failures: &self.failures,
             undecided: &self.undecided,
             skipped_scenarios: &self.skipped_scenarios,
             scenarios_beyond_runs: Some(self.scenarios_beyond_runs).filter(|count| 0 < *count),

@@ -8,14 +8,14 @@ use super::{Source, Summary, catch_panic};
 use crate::base::property::Property;
 use crate::base::safe_text::{path_argument, portable_path};
 use crate::base::short_text::grouped;
-use crate::engine::report::{ReachedExt, RunReport, Suspect};
+use crate::engine::report::{RunReport, Suspect};
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
-use crate::output::artifact::{SUSPECTS, write_sparing};
+use crate::output::artifact::{self, SUSPECTS};
 use crate::scenarios::journal;
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 impl Summary {
     /// The suspects that are not listed as known, the most likely bug first.
@@ -24,7 +24,7 @@ impl Summary {
     }
 
     pub(crate) fn suspects(&self) -> &[Suspect] {
-        &self.reached.internal().suspects.ranked
+        &self.reached.suspects.ranked
     }
 
     /// Whether the user asked to fail for suspects, and there is a new one.
@@ -34,7 +34,7 @@ impl Summary {
 
     /// Marks the suspects that are listed as known causes. Their ids leave that list, which would say that they did not appear.
     pub(crate) fn mark_known_suspects(&mut self) {
-        for suspect in &mut self.reached.internal_mut().suspects.ranked {
+        for suspect in &mut self.reached.suspects.ranked {
             let Some(id) = listed_id(&self.known_causes, &suspect.id, &[]) else { continue };
             let cause = &self.known_causes[&id];
             suspect.known = Some(cause.reason.clone());
@@ -90,17 +90,23 @@ pub(crate) struct SuspectSources(BTreeMap<String, Source>);
 
 impl SuspectSources {
     pub(crate) fn note(&mut self, source: &Source, report: &RunReport) {
-        if !report.reached.internal().suspects.ranked.is_empty() && !self.0.contains_key(source.argument()) {
+        if !report.reached.suspects.ranked.is_empty() && !self.0.contains_key(source.argument()) {
             self.0.insert(source.argument().to_owned(), source.clone());
         }
     }
 
-    /// The sources of the suspects in a resumed `summary`; `None` if one belongs to none of the batches.
+    /// The sources of the suspects in a resumed `summary`; `None` if one of this version belongs to none of the batches.
     #[cfg(feature = "system-cli")]
     pub(crate) fn restored(summary: &Summary, batches: &[super::Batch]) -> Option<Self> {
         let mut sources = Self::default();
-        for argument in summary.suspects().iter().filter_map(|suspect| suspect.argument.as_ref()) {
-            sources.0.insert(argument.clone(), super::source_in(batches, argument)?.into_owned());
+        let examples =
+            summary.suspects().iter().filter_map(|suspect| suspect.argument.as_ref().zip(suspect.seed));
+        for (argument, seed) in examples {
+            if let Some(source) = super::source_in(batches, argument) {
+                sources.0.insert(argument.clone(), source.into_owned());
+            } else if summary.earlier_version_of(argument, seed).is_none() {
+                return None;
+            }
         }
         Some(sources)
     }
@@ -114,21 +120,36 @@ impl SuspectSources {
         must_stop: &dyn Fn() -> bool,
     ) -> Vec<String> {
         let mut warnings = Vec::new();
-        for suspect in &mut summary.reached.internal_mut().suspects.ranked {
+        let out = out.join(SUSPECTS);
+        for position in 0..summary.suspects().len() {
+            let suspect = &summary.suspects()[position];
             if suspect.known.is_some() || must_stop() {
                 continue;
             }
-            match self.save_one(simulator, suspect, &out.join(SUSPECTS)) {
-                Ok(folder) => suspect.artifact = Some(folder),
+            let (argument, seed) =
+                suspect.argument.as_ref().zip(suspect.seed).expect("a sweep names each example");
+            let mut saved = self.save_one(simulator, suspect, (argument, seed), &out);
+            if let (Err(_), Some(version)) = (&saved, summary.earlier_version_of(argument, seed)) {
+                saved = find_saved(simulator, suspect, &out).ok_or_else(|| {
+                    format!("Seaworthy {version} made it, and this version does not repeat it")
+                });
+            }
+            match saved {
+                Ok(folder) => summary.reached.suspects.ranked[position].artifact = Some(folder),
                 Err(why) => warnings.push(format!("the run of {} could not be saved: {why}", suspect.id)),
             }
         }
         warnings
     }
 
-    fn save_one(&self, simulator: &Simulator, suspect: &Suspect, out: &Path) -> Result<String, String> {
-        let source = suspect.argument.as_ref().and_then(|argument| self.0.get(argument));
-        let (source, seed) = source.zip(suspect.seed).expect("each run with a suspect was noted");
+    fn save_one(
+        &self,
+        simulator: &Simulator,
+        suspect: &Suspect,
+        (argument, seed): (&str, u64),
+        out: &Path,
+    ) -> Result<String, String> {
+        let source = self.0.get(argument).ok_or("its scenario no longer exists")?;
         let _noted = journal::begin_named(source.argument(), seed);
         let mut scenario = source.scenario(seed).into_owned();
         scenario.fail_on_suspects.push(suspect.id.clone());
@@ -138,10 +159,20 @@ impl SuspectSources {
             if report.violated() != Some(Property::SUSPECT) {
                 return Err("repeating the run did not show it again".to_owned());
             }
-            let input = source.file().map(Path::new);
-            let folder = write_sparing(input, out, &scenario, &report, Some(&recording));
+            let folder = artifact::write(out, &scenario, &report, &recording);
             folder.map(portable_path).map_err(|error| error.to_string())
         };
         catch_panic(save).map_err(|panic| panic.to_string())?
     }
+}
+
+/// The folder in `out` that has the suspect's run. The progress does not name it, because a sweep saves its suspects last.
+fn find_saved(simulator: &Simulator, suspect: &Suspect, out: &Path) -> Option<String> {
+    let has_run = |folder: &PathBuf| {
+        artifact::read(folder, simulator.system()).is_ok_and(|saved| {
+            Some(saved.result.run.seed) == suspect.seed
+                && saved.scenario.fail_on_suspects.contains(&suspect.id)
+        })
+    };
+    out.read_dir().ok()?.flatten().map(|entry| entry.path()).filter(has_run).min().map(portable_path)
 }

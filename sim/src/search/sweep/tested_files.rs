@@ -1,7 +1,6 @@
 //! The programs that a sweep of a system file has tested.
 
 use super::{Batch, Summary, TestedFile, catch_panic};
-use crate::engine::trace::RecordingExt;
 use crate::engine::world::Options;
 use crate::output::artifact::hash_of_input;
 use crate::simulator::RunRequest;
@@ -37,7 +36,7 @@ pub(crate) fn files_read_at_start(simulator: &Simulator, batches: &[Batch]) -> V
     let options = Options { max_steps: STEPS, ..Options::default() };
     let request = || RunRequest::new(&scenario, seed).with_options(options).recorded_in_any_process();
     let recorded = catch_panic(|| simulator.execute(request()));
-    recorded.iter().flat_map(|(_, recording)| &recording.internal().inputs).cloned().collect()
+    recorded.iter().flat_map(|(_, recording)| &recording.inputs).cloned().collect()
 }
 
 impl TestedFile {

@@ -4,33 +4,23 @@ use super::known_runs::id_of_withdrawn_failure;
 use super::summary::UNDECIDED_KEPT;
 use super::{Summary, UndecidedRun};
 use crate::base::log_template::template;
-use crate::engine::report::{ReachedExt, RunReport};
+use crate::engine::report::RunReport;
 
 impl Summary {
     /// Why a run is undecided, unless it has only reached a limit.
     pub(super) fn unsupported_text(report: &RunReport) -> Option<String> {
-        let reason = report.reached.internal().unsupported.as_ref()?;
+        let reason = report.reached.unsupported.as_ref()?;
         Some(match id_of_withdrawn_failure(report) {
             Some(id) => format!("{reason}\nCause:   {id} (to accept this failure, list the id in --known)"),
             None => reason.clone(),
         })
     }
 
-    /// What one of the listed runs has needed that is not supported, if that has ended it.
-    pub(crate) fn unsupported_in(&self, run: &UndecidedRun) -> Option<&str> {
-        self.unsupported_by_run.get(&(run.argument.clone(), run.seed)).map(String::as_str)
-    }
-
-    /// The limit that has ended one of the listed runs, in words.
-    pub(crate) fn why_undecided(&self, run: &UndecidedRun) -> &str {
-        self.unsupported_in(run).unwrap_or(run.cutoff.words())
-    }
-
     /// Whether the sweep ends with the run that was counted last: its first ten runs are all undecided for one cause.
     pub(crate) fn stop_if_undecided(&mut self) -> bool {
         let Self { tally, undecided, planned, .. } = &*self;
         // The host and the place may differ.
-        let cause = |run| self.why_undecided(run).split(", at ").next().map(template);
+        let cause = |run: &UndecidedRun| run.reason().split(", at ").next().map(template);
         self.stopped_undecided = tally.runs == UNDECIDED_KEPT as u64
             && tally.cutoffs == tally.runs
             && tally.runs < *planned

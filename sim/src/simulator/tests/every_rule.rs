@@ -22,7 +22,7 @@ fn runs_break_their_rule() {
         let source = bug.iter().fold(source, |source, bug| source.with_bug(bug));
         let is_broken = |seed| {
             let scenario = Scenario { expect: Vec::new(), ..source.scenario(seed).into_owned() };
-            broken_in(&simulator.simulate(&scenario, seed)) == Some(name)
+            broken_in(&simulator.run(&scenario, seed)) == Some(name)
         };
         assert!((0..500).any(is_broken), "{name}");
     }
@@ -38,8 +38,9 @@ fn outputs_of_a_process_break_their_rule() {
             while read -r line; do case $line in *reset*) echo {{}};; *) echo '{output}';; esac; done"#
         );
         let system =
-            crate::process::ProcessSystem::start(&command, std::time::Duration::from_secs(60)).unwrap();
+            crate::systems::process::ProcessSystem::start(&command, std::time::Duration::from_secs(60))
+                .unwrap();
         let scenario = crate::scenarios::parse("a.json", r#"{"name": "a", "claim": "It holds."}"#).unwrap();
-        assert_eq!(broken_in(&system.simulator().simulate(&scenario, 0)), Some(*name));
+        assert_eq!(broken_in(&system.simulator().run(&scenario, 0)), Some(*name));
     }
 }

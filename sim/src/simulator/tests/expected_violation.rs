@@ -3,7 +3,7 @@
 use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::engine::report::{RunReport, Verdict};
-use crate::in_tests::{run, run_recorded};
+use crate::internal::built_in::{run, run_recorded};
 use crate::scenarios::model::{Expectation, Predicate, Scenario, TimelineEvent};
 use crate::scenarios::{bundled, parse};
 

@@ -2,9 +2,9 @@
 
 use crate::base::history::{Completion, HistoryEvent};
 use crate::base::time::Time;
-use crate::engine::report::{ReachedExt, Verdict};
-use crate::engine::trace::{Recording, RecordingExt};
-use crate::in_tests::run_recorded;
+use crate::engine::report::Verdict;
+use crate::engine::trace::Recording;
+use crate::internal::built_in::run_recorded;
 use crate::scenarios::model::{Action, FaultPointRule};
 use crate::scenarios::{Scenario, SystemDescription, UnusedPart, parse};
 
@@ -31,10 +31,10 @@ fn early_faults_of_the_timeline_are_left_out_but_not_repairs_and_operations() {
         {"at": "1s", "do": {"invoke": {"client": 1, "command": "SET k v"}}},
         {"at": "2s", "do": {"crash": [2]}}]"#;
     let (report, recording) = run_recorded(&scenario(true, timeline), 0);
-    let applied = Vec::from_iter(recording.internal().applied.iter().map(|applied| &applied.action));
+    let applied = Vec::from_iter(recording.applied.iter().map(|applied| &applied.action));
     assert!(matches!(applied[..], [Action::Heal {}, Action::Invoke { .. }, Action::Crash(_)]), "{applied:?}");
     assert_eq!((report.verdict, report.faults["crash"]), (Verdict::Ok, 1));
-    assert!(report.reached.internal().unused.parts.contains(&UnusedPart::TooEarly(0)));
+    assert!(report.reached.unused.parts.contains(&UnusedPart::TooEarly(0)));
     assert_eq!(run_recorded(&scenario(false, timeline), 0).0.faults["crash"], 2);
 }
 
@@ -44,7 +44,7 @@ fn a_nemesis_begins_after_the_first_answer() {
         "nemesis": [{"fault": "crash", "every": {"constant": "100ms"}, "for": {"constant": "50ms"}}]"#;
     for waits in [true, false] {
         let (_, recording) = run_recorded(&scenario(waits, fields), 0);
-        assert_eq!(first_answer(&recording) <= recording.internal().applied[0].at, waits);
+        assert_eq!(first_answer(&recording) <= recording.applied[0].at, waits);
     }
 }
 
@@ -59,6 +59,6 @@ fn fault_points_fire_only_after_the_first_answer() {
         let points = SystemDescription::default().fault_points;
         scenario.fault_points.extend(points.iter().map(|name| FaultPointRule::named(name)));
         let (_, recording) = run_recorded(&scenario, 0);
-        assert_eq!(first_answer(&recording) <= recording.internal().firings[0].at, waits);
+        assert_eq!(first_answer(&recording) <= recording.firings[0].at, waits);
     }
 }

@@ -5,7 +5,7 @@ use crate::base::excuse::Excuse;
 use crate::base::property::Property;
 use crate::base::randomness::Randomness;
 use crate::base::server_design::{DeclaredServer, ServerDesign};
-use crate::engine::report::{ReachedExt, RunReport, Verdict, headline};
+use crate::engine::report::{RunReport, Verdict, headline};
 use crate::engine::run::{Settings, run_replica};
 use crate::engine::specification::TestedApplication;
 use crate::engine::trace::Recording;
@@ -36,7 +36,7 @@ fn run_as(
 ) -> (RunReport, Recording) {
     let mut system = System::<ToyServer>::new().simulator().system().clone();
     system.declaration.server = system.declaration.server.map(|server| declare(server.builder()).into());
-    let (scenario, _) = system.parse_scenario("toy.json", &text(more, events)).expect("it is valid");
+    let (scenario, _) = system.parse("toy.json", &text(more, events)).expect("it is valid");
     let settings = Settings {
         options: Options { record: true, ..Options::default() },
         ..Settings::of(&system.declaration)
@@ -89,11 +89,9 @@ fn a_run_that_hides_the_refusals_of_datagrams_has_the_same_packets() {
     let simulator = System::<ToyServer>::new().simulator();
     let text = r#"{"name": "x", "claim": "A test.", "duration": "1s", "injected": ["short-backlog"], "workload": {},
         "liveness": {"check": false}, "host_faults": ["refused_datagram"], "timeline": [{"at": "50ms", "do": {"kill": [1]}}]}"#;
-    let (scenario, _) = simulator.system().parse_scenario("x.json", text).unwrap();
-    let (told, hidden) = (
-        simulator.simulate(&scenario, 0),
-        simulator.execute(RunRequest::new(&scenario, 0).hiding_refusals()).0,
-    );
+    let (scenario, _) = simulator.system().parse("x.json", text).unwrap();
+    let (told, hidden) =
+        (simulator.run(&scenario, 0), simulator.execute(RunRequest::new(&scenario, 0).hiding_refusals()).0);
     assert!(told.faults.contains_key("refused_datagram") && hidden.steps < told.steps);
     assert_eq!((told.messages, told.operations), (hidden.messages, hidden.operations));
 }
@@ -142,9 +140,8 @@ fn a_report_names_the_host_fault_that_the_failure_needs_and_no_other() {
             ("500ms", r#"{"wall_clock_back": {"node": 1, "by": "1s"}}"#),
             ("1s", &*format!(r#"{{"{fault}": [1]}}"#)),
         ];
-        let (scenario, _) =
-            simulator.system().parse_scenario("toy.json", &text(&more, &events)).expect("it is valid");
-        let runs = (0..20).map(|seed| simulator.execute(RunRequest::new(&scenario, seed).recorded()));
+        let (scenario, _) = simulator.system().parse("toy.json", &text(&more, &events)).expect("it is valid");
+        let runs = (0..20).map(|seed| simulator.run_recorded(&scenario, seed));
         let (report, mut recording) =
             runs.into_iter().find(|(report, _)| report.violation.is_some()).expect("a run fails");
         compare_with_controls(&simulator, &scenario, &report, &mut recording);
@@ -168,7 +165,7 @@ fn a_supervisor_excuses_an_exit_and_starts_the_node_but_a_panic_stays_a_violatio
     };
     let (report, recording) = command("quit");
     assert_eq!(report.verdict, Verdict::Ok, "{}", headline(&report).1);
-    assert!(report.reached.internal().not_judged.excuses["no_panic"].contains_key(&Excuse::Supervised));
+    assert!(report.reached.not_judged.excuses["no_panic"].contains_key(&Excuse::Supervised));
     assert!(matches!(&lines(&recording, "n2 booted")[..], [_, again] if again.starts_with("110")));
     let (_, recording) = run_as(ServerDesign::supervised, "", &[("1s", r#"{"fail_sync": 1}"#)], 1);
     assert!(

@@ -2,7 +2,7 @@
 
 use crate::engine::report::{Verdict, headline};
 use crate::engine::trace::Record;
-use crate::in_tests::run_recorded;
+use crate::internal::built_in::run_recorded;
 use crate::scenarios::parse;
 
 #[test]

@@ -44,9 +44,8 @@ impl Replica for Echo {
 #[test]
 fn a_run_that_exceeds_a_limit_names_the_messages_that_multiply() {
     let simulator = System::<Echo>::new().simulator();
-    let (scenario, _) =
-        simulator.system().parse_scenario("a.json", r#"{"name": "a", "claim": "It ends."}"#).unwrap();
-    let (_, text) = headline(&simulator.simulate(&scenario, 0));
+    let (scenario, _) = simulator.system().parse("a.json", r#"{"name": "a", "claim": "It ends."}"#).unwrap();
+    let (_, text) = headline(&simulator.run(&scenario, 0));
     assert!(text.ends_with("messages in flight are 100 % Gossip(Ping)"), "{text}");
     let options = Options { max_steps: 20, record: true, ..Options::default() };
     let (report, recording) = simulator.execute(RunRequest::new(&scenario, 0).with_options(options));

@@ -1,7 +1,7 @@
 //! Rules, expectations and searches see the kinds of messages that traces print.
 
-use crate::engine::report::{ReachedExt, RunReport, Verdict};
-use crate::engine::trace::{Record, RecordingExt};
+use crate::engine::report::{RunReport, Verdict};
+use crate::engine::trace::Record;
 use crate::prelude::*;
 use crate::scenarios::{Scenario, warnings_about};
 use crate::search::generators::{LATE_MESSAGES, late_messages};
@@ -93,9 +93,9 @@ fn run(fields: &str) -> Run {
         r#"{{ "name": "a", "claim": "It holds.", "duration": "1s", "cluster": {{ "nodes": 2 }},
             "liveness": {{ "check": false }}, {fields} }}"#
     );
-    let (scenario, file) = simulator.system().parse_scenario("a.json", &text).unwrap();
-    let report = simulator.simulate(&scenario, 0);
-    let warnings = warnings_about(&report.reached.internal().unused, &scenario, &file);
+    let (scenario, file) = simulator.system().parse("a.json", &text).unwrap();
+    let report = simulator.run(&scenario, 0);
+    let warnings = warnings_about(&report.reached.unused, &scenario, &file);
     Run { simulator, scenario, report, warnings: warnings.map(|all| all.to_string()).unwrap_or_default() }
 }
 
@@ -106,7 +106,7 @@ fn dropping(kind: &str) -> Run {
 impl Run {
     /// The kinds in the trace's lines of lost messages.
     fn lost(&self) -> Vec<String> {
-        let (report, recording) = self.simulator.execute(RunRequest::new(&self.scenario, 0).recorded());
+        let (report, recording) = self.simulator.run_recorded(&self.scenario, 0);
         assert_eq!(report.fingerprint, self.report.fingerprint);
         let lost = recording.trace.iter().filter(|line| matches!(line.record, Some(Record::Lost { .. })));
         let kinds = BTreeSet::from_iter(lost.map(|line| line.text.split(' ').nth(3).unwrap().to_owned()));
@@ -153,7 +153,7 @@ fn a_rule_for_an_inner_kind_must_come_before_that_for_its_wrapper() {
     let run = run(&format!(r#""rules": [{inner}, {outer}]"#));
     assert_eq!(run.lost().len(), 3);
     let text = format!(r#"{{ "name": "a", "claim": "It holds.", "rules": [{outer}, {inner}] }}"#);
-    let error = run.simulator.system().parse_scenario("a.json", &text).unwrap_err().to_string();
+    let error = run.simulator.system().parse("a.json", &text).unwrap_err().to_string();
     assert!(error.contains("this rule never applies"), "{error}");
 }
 
@@ -168,7 +168,10 @@ fn an_expectation_names_a_kind_as_a_rule_does() {
     ] {
         let report = run(&format!(r#"{rules}, "expect": {{ "delivered": {{ "other": "{kind}" }} }}"#)).report;
         assert_eq!(report.verdict == Verdict::Ok, missed.is_none(), "{kind}");
-        assert!(report.missed.unwrap_or_default().contains(missed.unwrap_or_default()), "{kind}");
+        assert!(
+            report.missed.map(|it| it.text).unwrap_or_default().contains(missed.unwrap_or_default()),
+            "{kind}"
+        );
     }
 }
 
@@ -185,9 +188,9 @@ fn the_fuzzer_gets_the_inner_kinds_and_a_recording_has_that_of_the_system() {
         let (report, recording) =
             run.simulator.execute(RunRequest::new(&run.scenario, 0).with_records(10_000, None));
         assert_eq!(report.fingerprint, run.report.fingerprint);
-        let seen = kinds(recording.internal().records.iter().map(|(_, record)| *record));
+        let seen = kinds(recording.records.iter().map(|(_, record)| *record));
         assert!(seen.contains("Message(Append)") && !seen.contains("Message"), "{seen:?}");
-        let trace = run.simulator.execute(RunRequest::new(&run.scenario, 0).recorded()).1.trace;
+        let trace = run.simulator.run_recorded(&run.scenario, 0).1.trace;
         assert_eq!(Vec::from_iter(kinds(trace.iter().filter_map(|line| line.record))), ["Message"]);
     }
 }
@@ -205,8 +208,7 @@ fn late_messages_learns_the_kinds_inside_an_envelope() {
 fn shrinking_writes_the_rule_for_a_lost_message_with_its_inner_kind() {
     let Run { simulator, scenario, .. } =
         run(r#""injected": ["needs_each_append"], "network": { "loss": 0.2 }"#);
-    let seed =
-        (0..20).find(|seed| simulator.simulate(&scenario, *seed).verdict == Verdict::Violation).unwrap();
+    let seed = (0..20).find(|seed| simulator.run(&scenario, *seed).verdict == Verdict::Violation).unwrap();
     let jobs = NonZeroUsize::MIN;
     let options =
         Options { simulator: &simulator, jobs, candidates: 2_000, stop: &|| false, progress: &|_| {} };

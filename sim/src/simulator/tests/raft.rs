@@ -2,7 +2,7 @@
 
 use crate::base::property::Property;
 use crate::engine::report::Verdict;
-use crate::in_tests::{run, run_recorded};
+use crate::internal::built_in::{run, run_recorded};
 use crate::scenarios::Scenario;
 
 fn raft(injected: &str) -> Scenario {

@@ -1,6 +1,6 @@
 //! A recording that keeps only the end of a run.
 
-use crate::engine::trace::{Detail, Recording, RecordingExt, RecordingLimit};
+use crate::engine::trace::{Detail, Recording, RecordingLimit};
 use crate::output::explanation::Explanation;
 use crate::prelude::*;
 use crate::simulator::RunRequest;
@@ -45,12 +45,12 @@ fn the_disks_of_any_system_include_the_writes_that_are_left_out() {
         "disk": {"sync": "4ms"},
         "timeline": [{"at": "50ms", "do": {"crash": [1, 2]}}, {"at": "90ms", "do": {"restart": 1}}]}"#;
     let simulator = System::<Adder>::new().simulator();
-    let (scenario, _) = simulator.system().parse_scenario("a.json", text).unwrap();
-    let (report, whole) = simulator.execute(RunRequest::new(&scenario, 0).recorded());
+    let (scenario, _) = simulator.system().parse("a.json", text).unwrap();
+    let (report, whole) = simulator.run_recorded(&scenario, 0);
     let limit = RecordingLimit { lines: 200, ..RecordingLimit::END_ONLY };
     let (_, end) = simulator.execute(RunRequest::new(&scenario, 0).recorded_within(limit));
     let disks = |recording: &Recording| {
-        Vec::from_iter(recording.internal().details.iter().filter_map(|placed| match &placed.detail {
+        Vec::from_iter(recording.details.iter().filter_map(|placed| match &placed.detail {
             Detail::Disk { node, text, .. } => Some((placed.at, *node, text.clone().unwrap())),
             _ => None,
         }))

@@ -4,8 +4,8 @@ use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::engine::network::Owner;
 use crate::engine::report::{RunReport, Verdict};
-use crate::engine::trace::{AppliedAction, RecordingExt, TraceLine};
-use crate::in_tests::run_recorded;
+use crate::engine::trace::{AppliedAction, TraceLine};
+use crate::internal::built_in::run_recorded;
 use crate::scenarios::model::Action;
 use crate::scenarios::scalar::Target;
 use crate::scenarios::{Scenario, parse};
@@ -49,8 +49,7 @@ fn a_leader_transfers_leadership_steps_down_is_replaced_and_rejoins() {
 #[test]
 fn instructions_of_the_recovery_check_are_recorded_as_actions() {
     let (_, recording) = run_recorded(&scenario(r#""nodes": 1, "spares": 1"#, RECOVERY_CHECK), 1);
-    let applied =
-        recording.internal().applied.iter().filter(|applied| applied.owner == Owner::RecoveryCheck).cloned();
+    let applied = recording.applied.iter().filter(|applied| applied.owner == Owner::RecoveryCheck).cloned();
     let mut actions: Vec<Action> = applied.map(|applied| applied.action).collect();
     actions.dedup();
     let change = |add: u64, remove: &[u64]| {
@@ -62,7 +61,7 @@ fn instructions_of_the_recovery_check_are_recorded_as_actions() {
     let (_, recording) = run_recorded(&scenario(r#""nodes": 2"#, RECOVERY_CHECK), 1);
     let transfers =
         |applied: &AppliedAction| matches!(applied.action, Action::TransferLeadership(Target::Node(_)));
-    assert!(recording.internal().applied.iter().any(transfers), "{:?}", recording.internal().applied);
+    assert!(recording.applied.iter().any(transfers), "{:?}", recording.applied);
 }
 
 /// There is no other server to replace it.
@@ -102,7 +101,7 @@ fn a_transfer_to_a_server_that_lost_its_vote_is_not_awaited() {
             })
     };
     let runs = (0..5_000).map(|seed| run_recorded(&scenario, seed));
-    let crossed = { runs }.find(|(_, recording)| crosses(&recording.internal().applied, &recording.trace));
+    let crossed = { runs }.find(|(_, recording)| crosses(&recording.applied, &recording.trace));
     let (report, _) = crossed.expect("in some runs the two instructions cross");
     assert_eq!((report.verdict, report.violation), (Verdict::Ok, None));
 }

@@ -3,7 +3,7 @@
 use super::toy_server::ToyServer;
 use crate::amount::is_left_to_gate;
 use crate::base::fault::FaultKind;
-use crate::engine::report::{RunReportExt, Verdict, headline};
+use crate::engine::report::{Verdict, headline};
 use crate::engine::run::run_replica;
 use crate::engine::specification::TestedApplication;
 use crate::frontend::system::System;
@@ -34,7 +34,7 @@ fn a_correct_server_passes_its_generated_runs_and_answers_often() {
     let simulator = System::<ToyServer>::new().simulator();
     let mut answered = Vec::new();
     for (scenario, seed) in runs(&simulator).take(40) {
-        let report = simulator.simulate(&scenario, seed);
+        let report = simulator.run(&scenario, seed);
         assert_eq!(report.verdict, Verdict::Ok, "{}\n{scenario}", headline(&report).1);
         answered.push(report.operations.ok);
     }
@@ -60,13 +60,13 @@ fn assert_finds(generator: &Generator, runs: u64, commands: &[&str], bug: &str, 
     let failure = |seed| {
         let scenario =
             Scenario { injected: vec![bug.into()], ..generator.scenario(seed, simulator.system()) };
-        let report = simulator.simulate(&scenario, seed);
+        let report = simulator.run(&scenario, seed);
         report.violation.is_some().then_some((scenario, report))
     };
     let (scenario, report) = (0..runs).find_map(failure).expect("a run fails");
     let detail = report.violation.unwrap().detail;
     assert!(detail.contains(text), "{detail}");
-    let control = simulator.simulate(&scenario.without_bugs(), report.seed);
+    let control = simulator.run(&scenario.without_bugs(), report.seed);
     assert_eq!(control.verdict, Verdict::Ok, "{}\n{scenario}", headline(&control).1);
 }
 
@@ -99,7 +99,7 @@ fn each_fault_at_a_file_happens_and_a_correct_server_survives_it() {
     let mut kinds = BTreeSet::new();
     for seed in 0..80 {
         let scenario = FILE_FAULTS.scenario(seed, simulator.system());
-        let report = simulator.simulate(&scenario, seed);
+        let report = simulator.run(&scenario, seed);
         assert_eq!(report.verdict, Verdict::Ok, "{}\n{scenario}", headline(&report).1);
         kinds.extend(report.faults.into_keys());
     }
@@ -117,13 +117,13 @@ fn each_crash_point_of_a_run_is_tried_also_after_a_restart() {
         {"at": "500ms", "do": {"upgrade": [1]}},
         {"at": "1s", "do": {"restart": [1]}},
         {"at": "1500ms", "do": {"invoke": {"client": 1, "command": "GET a"}}}]}"#;
-    let source = Source::parsed("x.json", None, simulator.system().parse_scenario("x.json", text).unwrap());
+    let source = Source::parsed("x.json", None, simulator.system().parse("x.json", text).unwrap());
     // The points at which the power fails, and the first at which some seed fails.
     let results = |source: &Source| {
         let points = 1..=source.count_crash_points(&simulator, 0).unwrap();
         let points =
             Vec::from_iter(points.map(|nth| source.with_crash_point(nth, simulator.system()).unwrap()));
-        let run = |point: &Source, seed| simulator.simulate(&point.scenario(seed), seed);
+        let run = |point: &Source, seed| simulator.run(&point.scenario(seed), seed);
         assert!(points.iter().all(|point| run(point, 0).faults.get("crash_at") == Some(&1)));
         let fails = |point: &&Source| (0..60).any(|seed| run(point, seed).violation.is_some());
         (points.len(), points.iter().find(fails).map(|point| point.argument().to_owned()))
@@ -141,7 +141,7 @@ fn each_crash_point_of_a_run_is_tried_also_after_a_restart() {
 fn a_missing_sync_is_found_and_the_faults_that_it_does_not_need_are_shrunk_away() {
     let simulator = System::<ToyServer>::new().simulator();
     let with_bug = |(scenario, seed)| (Scenario { injected: vec!["no-sync".into()], ..scenario }, seed);
-    let fails = |(scenario, seed): &(Scenario, u64)| simulator.simulate(scenario, *seed).violation.is_some();
+    let fails = |(scenario, seed): &(Scenario, u64)| simulator.run(scenario, *seed).violation.is_some();
     // With held messages, the loss may show only at exactly the times of the random clients, which then stay.
     let is_mixed = |(scenario, _): &(Scenario, u64)| {
         scenario.rules.is_empty() && scenario.enabled_faults().iter().any(|kind| kind.facts().needs_server())
@@ -157,7 +157,7 @@ fn a_missing_sync_is_found_and_the_faults_that_it_does_not_need_are_shrunk_away(
     };
     let ShrunkScenario { scenario: shrunk, size, .. } = shrink(&scenario, seed, &options).unwrap();
     assert!(shrunk.workload.is_none() && size.operations <= 3, "{size}\n{shrunk}");
-    assert_eq!(simulator.system().validate_scenario(&shrunk), Ok(()));
+    assert_eq!(simulator.system().validate(&shrunk), Ok(()));
     assert!(!shrunk.enabled_faults().iter().any(|kind| kind.facts().needs_server()), "{shrunk}");
 }
 
@@ -165,7 +165,7 @@ fn a_missing_sync_is_found_and_the_faults_that_it_does_not_need_are_shrunk_away(
 fn a_shrunk_run_has_the_same_cause_for_any_number_of_threads() {
     let simulator = System::<ToyServer>::new().simulator();
     let with_bug = |(scenario, seed)| (Scenario { injected: vec!["no-sync".into()], ..scenario }, seed);
-    let with_cause = |(scenario, seed)| Some((simulator.simulate(&scenario, seed).cause()?, scenario, seed));
+    let with_cause = |(scenario, seed)| Some((simulator.run(&scenario, seed).cause()?, scenario, seed));
     let (cause, scenario, seed) =
         runs(&simulator).take(200).map(with_bug).find_map(with_cause).expect("a run fails");
     let [one, three] = [1, 3].map(|jobs| {
@@ -174,7 +174,7 @@ fn a_shrunk_run_has_the_same_cause_for_any_number_of_threads() {
             Options { simulator: &simulator, jobs, candidates: 400, stop: &|| false, progress: &|_| {} };
         shrink(&scenario, seed, &options).unwrap()
     });
-    assert_eq!(simulator.simulate(&one.scenario, one.seed).cause(), Some(cause));
+    assert_eq!(simulator.run(&one.scenario, one.seed).cause(), Some(cause));
     assert_eq!((one.scenario, one.candidates), (three.scenario, three.candidates));
 }
 

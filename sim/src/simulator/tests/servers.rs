@@ -2,17 +2,16 @@ use super::toy_server::ToyServer;
 use crate::amount::plain_or_gate;
 use crate::base::catch_panic::catch_panic;
 use crate::base::property::Property;
-use crate::engine::report::{ReachedExt, RunReport, Verdict, headline};
+use crate::engine::report::{RunReport, Verdict, headline};
 use crate::engine::trace::Recording;
 use crate::frontend::system::System;
 use crate::output::explanation::explain;
-use crate::simulator::RunRequest;
 
 fn run(fields: &str, seed: u64) -> (RunReport, Recording) {
     let simulator = System::<ToyServer>::new().simulator();
     let text = format!(r#"{{"name": "toy", "claim": "A test.", "liveness": {{"within": "60s"}}, {fields}}}"#);
-    let (scenario, _) = simulator.system().parse_scenario("toy.json", &text).expect("it is valid");
-    simulator.execute(RunRequest::new(&scenario, seed).recorded())
+    let (scenario, _) = simulator.system().parse("toy.json", &text).expect("it is valid");
+    simulator.run_recorded(&scenario, seed)
 }
 
 /// A run of two busy clients with these events, each a time and an action.
@@ -130,10 +129,7 @@ fn an_exit_needs_a_signal_or_a_fault_of_the_disk() {
     ] {
         let (report, recording) = with_timeline("", &[("1s", action)], 1);
         assert!(has_line(&recording, line), "{action}");
-        assert_eq!(
-            report.reached.internal().not_judged.excuses.contains_key("no_panic"),
-            action.contains("fail_sync")
-        );
+        assert_eq!(report.reached.not_judged.excuses.contains_key("no_panic"), action.contains("fail_sync"));
         assert_eq!(report.verdict, Verdict::Ok, "{}", headline(&report).1);
     }
 }

@@ -4,7 +4,6 @@ use crate::amount::plain_or_gate;
 use crate::base::randomness::Randomness;
 use crate::engine::run::{HAS_SHARED_WORLD, Settings, run_replica};
 use crate::engine::specification::TestedApplication;
-use crate::engine::trace::RecordingExt;
 use crate::engine::world::Options;
 use crate::scenarios::SystemDescription;
 use crate::search::generators::{MEMBERSHIP, STAGED, SWARM};
@@ -42,7 +41,7 @@ fn our_raft_has_the_same_report_and_recording_in_both_worlds() {
         );
         assert_eq!(shared_report, report, "seed {seed}");
         assert!(shared.trace == recording.trace && shared.history == recording.history, "seed {seed}");
-        assert_eq!(shared.internal().details.len(), recording.internal().details.len(), "seed {seed}");
+        assert_eq!(shared.details.len(), recording.details.len(), "seed {seed}");
         failed += u32::from(report.violation.is_some());
         with_files += u32::from(scenario.disk.files);
     }

@@ -1,6 +1,6 @@
 //! The expectations `leaderless_at_most` and `answered_within`.
 
-use crate::in_tests::run;
+use crate::internal::built_in::run;
 use crate::scenarios::parse;
 
 /// What is missed in a run with an action at 1 s, and a write to node 1, the leader, right after it.
@@ -13,7 +13,7 @@ fn missed(action: &str, expectation: &str) -> Option<String> {
     );
     let report = run(&parse("a.json", &text).unwrap(), 0);
     assert_eq!(report.violation, None);
-    report.missed.map(|what| format!("at {}: {what}", report.virtual_time))
+    report.missed.map(|what| format!("at {}: {}", report.virtual_time, what.text))
 }
 
 #[test]

@@ -1,15 +1,6 @@
 //! Test a system written in any language. The system runs as a child process in virtual time, and answers each line of
 //! JSON with one line. `docs/process-protocol.md` specifies the protocol.
 //!
-//! ```no_run
-//! use seaworthy_sim::process::{ProcessSystem, TIMEOUT};
-//!
-//! let simulator = ProcessSystem::start("node raft.js", TIMEOUT)?.simulator();
-//! let scenario = seaworthy_sim::scenario::Scenario::named("calm", "A leader is elected.");
-//! assert_eq!(simulator.run(&scenario, 7).violation, None);
-//! # Ok::<(), seaworthy_sim::process::StartError>(())
-//! ```
-//!
 //! Seaworthy doesn't trust anything that the process prints. Any misbehaviour ends the run with a violation, and the
 //! next run gets a new process. A process counts as hung if it uses too much CPU time for one output, or stays idle for
 //! too long in real time. For a server, a hang ends the run as undecided.
@@ -20,7 +11,7 @@ mod time_spent;
 mod code_observer;
 mod images;
 pub(crate) mod system_file;
-pub mod conformance;
+pub(crate) mod conformance;
 
 use crate::base::interleaving;
 use crate::base::internal_error;
@@ -28,15 +19,15 @@ use crate::base::property::{Property, Violation};
 use crate::base::randomness::Randomness;
 use crate::base::time::Time;
 use crate::base::version::Version;
-use crate::engine::report::{FoundViolation, ReachedExt, RunReport, RunReportExt, Verdict, with_evidence};
+use crate::engine::report::{FoundViolation, RunReport, Verdict};
 use crate::engine::run::{ProcessUse, Settings};
-use crate::engine::trace::{Recording, RecordingExt};
+use crate::engine::trace::Recording;
 use crate::interface::replica::InjectedBug;
 use crate::scenarios::{Diagnostics, Scenario, SystemDescription};
 use crate::simulator::{CodeObserver, Simulator};
 use child::Child;
 use code_observer::HostObserver;
-pub use connection::Exchange;
+pub(crate) use connection::Exchange;
 use connection::{Connection, Placement};
 #[cfg(feature = "system-cli")]
 pub(crate) use determinism::DeterminismFailure;
@@ -58,11 +49,11 @@ use std::sync::Arc;
 use std::time::Duration;
 use system_file::SystemFile;
 #[doc(hidden)]
-pub use system_file::{HOST_ARGUMENT, give_host_its_commands, use_this_program_as_host};
+pub use system_file::{HOST_ARGUMENT, use_this_program_as_host};
 use time_spent::TimeSpent;
 
 /// The default time limit for a process to produce each output.
-pub const TIMEOUT: Duration = Duration::from_secs(5);
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The bytes after which a transcript ends early.
 const TRANSCRIPT_BYTES_MAX: usize = 256 << 20;
@@ -192,7 +183,7 @@ impl ProcessSystem {
     }
 
     /// The lines of a run, without `hello` and `reset`. A transcript has no line of an old program.
-    pub(crate) fn transcript_of(&self, scenario: &Scenario, seed: u64) -> Vec<Exchange> {
+    pub(crate) fn transcript(&self, scenario: &Scenario, seed: u64) -> Vec<Exchange> {
         let settings = Settings::of(&self.description.declaration);
         self.run_with_transcript((Version::New, TRANSCRIPT_BYTES_MAX), scenario, seed, settings).2
     }
@@ -371,13 +362,13 @@ impl ProcessSystem {
             // Only the search of a sweep keeps outputs.
             self.time_spent.add(meter.times, !matches!(settings.process_use, ProcessUse::KeepOutputs { .. }));
         }
-        recording.internal_mut().inputs = std::mem::take(&mut connection.inputs);
-        recording.internal_mut().lookups = std::mem::take(&mut connection.lookups);
-        recording.internal_mut().stalls = std::mem::take(&mut connection.stalls);
+        let inputs = connection.inputs.iter().map(std::path::Path::new);
+        inputs.filter(|path| !self.description.has_in_image(path)).for_each(crate::files::note_input);
+        recording.inputs = std::mem::take(&mut connection.inputs);
+        recording.lookups = std::mem::take(&mut connection.lookups);
+        recording.stalls = std::mem::take(&mut connection.stalls);
         // After a surplus line, each output was taken for that of a later input: no other verdict can be trusted.
         if let Err(violation) = connection.finish() {
-            let (violation, evidence) = with_evidence(violation);
-            report.reached.internal_mut().evidence = Some(evidence);
             let found = FoundViolation::new(violation, Time::ZERO + report.virtual_time, report.steps);
             let verdict =
                 if scenario.expects_violation_of(found.property) { Verdict::Ok } else { Verdict::Violation };
@@ -389,7 +380,7 @@ impl ProcessSystem {
             self.pool.kept_outputs.add((seed, report.fingerprint), log);
         }
         if report.violated() == Some(Property::ProcessProtocol) {
-            report.reached.internal_mut().overrun = connection.overrun.take();
+            report.reached.overrun = connection.overrun.take();
         }
         // A step of a server may be any amount of work, so a long one need not be endless.
         (if self.hello.server.is_some() { report.undecided_after_overrun() } else { report }, recording)

@@ -1,7 +1,6 @@
 //! The declaration of a cluster that has two programs: what both support and promise, and what either needs.
 
 use super::hello::Hello;
-use crate::base::workloads::WorkloadExt;
 use serde_json::{Value, json};
 
 /// How a field of the two answers to `hello` is combined. A field without a row is that of the new program.

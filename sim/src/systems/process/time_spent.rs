@@ -26,7 +26,6 @@ impl TimeSpent {
     }
 
     /// The CPU time of all processes so far, divided like the real time. Only one process of a run works at a time.
-    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(super) fn cpu_seconds(&self, operations_start_processes: bool) -> CpuSeconds {
         let real = self.seconds().clone();
         let factor = cpu_time_with_children().as_secs_f64() / real.values().sum::<f64>().max(1e-9);

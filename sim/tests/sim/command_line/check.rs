@@ -3,6 +3,7 @@
 use crate::amount::is_left_to_gate;
 use crate::program::seaworthy;
 use crate::skip;
+use crate::test_directory::TestDirectory;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::fs;
@@ -176,7 +177,7 @@ const SAVED_FILES: [(&str, i32, &str); 43] = [
     ("line-before-header.csv", 1, "read 1 of process 1 is impossible"),
     ("table-form.tsv", 1, "read 1 of process 1 is impossible"),
     ("csv-cells.csv", 0, "1 operation (register)"),
-    ("wrong-cause.csv", 1, "\"tür\": read 1"),
+    ("wrong-cause.csv", 2, "line 2 is not valid UTF-8; save the file as UTF-8"),
     ("event-size.jsonl.zst", 2, "32 MiB"),
     ("workflow-command.csv", 1, "a ::error::forged"),
     ("failed-cas.txt", 0, "2 operations (register)"),
@@ -240,16 +241,21 @@ fn each_flag_changes_the_verdict_that_depends_on_it() {
 }
 
 #[test]
-fn the_options_for_simulated_runs_are_accepted_but_not_listed_and_have_no_effect() {
+fn the_options_for_simulated_runs_are_rejected() {
     let folder = folder();
-    let run = |arguments: &[&str]| as_text(&seaworthy(folder.path()).args(arguments).output().unwrap());
-    let check = ["check", "all/bad.csv"];
-    for option in [&["--without", "linearizability"][..], &["--harms-only"], &["--upgrade-from", "./old"]] {
-        let expected = format!("{}warning: {} has no effect on `check`\n", run(&check), option[0]);
-        assert_eq!(run(&[&check, option].concat()), expected);
-        assert_eq!(run(&[option, &check].concat()), expected);
-        assert!(!run(&["check", "--help"]).contains(option[0]));
+    let run =
+        |line: String| crate::program::CommandResult::of(seaworthy(folder.path()).args(line.split(' ')));
+    for (option, error) in [
+        ("--without linearizability", "--without linearizability needs --workload"),
+        ("--harms-only", "--harms-only does not apply to `check`"),
+        ("--upgrade-from ./old", "--upgrade-from does not apply to `check`"),
+    ] {
+        run(format!("check all/bad.csv {option}")).expect(2, error);
+        run(format!("{option} check all/bad.csv")).expect(2, error);
     }
+    run("check all/bad.csv --workload log --without vote_once".into()).expect(2, "no workload has this rule");
+    let help = run("check --help".into()).expect(0, "--without <RULE>").stdout;
+    assert!(!help.contains("--harms-only") && !help.contains("--upgrade-from"), "{help}");
 }
 
 #[test]
@@ -442,5 +448,23 @@ fn recorded_histories_have_the_known_verdicts() {
     assert!(knossos.iter().any(|(_, is_linearizable)| !**is_linearizable));
     for (file, is_linearizable) in knossos {
         assert_eq!(*is_linearizable, file.contains("/good/"), "{file}");
+    }
+}
+
+#[test]
+fn a_folder_skips_a_picture_but_not_a_history_in_the_wrong_encoding() {
+    let directory = TestDirectory::new();
+    let history = "1,invoke,write,é\n1,ok,write,\n1,invoke,read,\n1,ok,read,é\n";
+    fs::create_dir(directory.path("all")).unwrap();
+    fs::write(directory.path("all/good.csv"), history).unwrap();
+    fs::write(directory.path("all/latency.png"), b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR").unwrap();
+    fs::write(directory.path("all/zeros"), [0; 100]).unwrap();
+    directory.run("check all").expect(0, "ok");
+    for (bytes, error) in [
+        (Vec::from_iter(history.chars().map(|character| character as u8)), "line 1 is not valid UTF-8"),
+        (history.encode_utf16().flat_map(u16::to_le_bytes).collect(), "without a byte order mark"),
+    ] {
+        fs::write(directory.path("all/other.csv"), bytes).unwrap();
+        directory.run("check all").expect(2, error);
     }
 }

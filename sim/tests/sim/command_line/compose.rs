@@ -242,3 +242,64 @@ fn arguments_and_variables_reach_the_program_as_they_are() {
             .expect(0, "");
     }
 }
+
+/// A stand-in for Compose prints the resolved project.
+#[test]
+fn values_that_the_compose_file_does_not_show_stay_out_of_the_system_file() {
+    require!(linux_host);
+    let directory = TestDirectory::new();
+    let script = "echo got $$MODE $$URL $$1 $(cat /settings) && echo always false stops >/proc/seaworthy";
+    let yaml =
+        format!("a: sh -c '{script}' sh ${{ARGUMENT}} MODE=test URL=db://me:${{PASSWORD}}@db key = ${{KEY}}");
+    let project = json!({
+        "name": "shop",
+        "services": {"a": {
+            "image": "a", "command": ["sh", "-c", script, "sh", "hidden-1"], "configs": [{"source": "settings"}],
+            "environment": {"MODE": "test", "URL": "db://me:hidden$$ID@db"},
+        }},
+        "configs": {"settings": {"content": "key = hidden-2"}},
+    });
+    fs::write(directory.path("compose.yaml"), yaml).unwrap();
+    fs::write(directory.path("c.json"), project.to_string()).unwrap();
+    fs::write(
+        directory.path("docker"),
+        "#!/bin/sh\ncase $* in *--help) echo --format ;; *) cat c.json ;; esac",
+    )
+    .unwrap();
+    let convert = "chmod +x docker; umask 022; PATH=$PWD:$PATH seaworthy new --compose compose.yaml";
+    directory.shell(convert).expect(0, "wrote seaworthy.secrets/values.toml");
+    directory.shell(&format!("rm seaworthy.toml; {convert}")).expect(0, "");
+    let text = fs::read_to_string(directory.path("seaworthy.toml")).unwrap();
+    assert!(
+        !text.contains("hidden") && text.contains("MODE = \"test\"") && text.contains("echo got"),
+        "{text}"
+    );
+    let modes = directory.shell("stat -c %a seaworthy.toml seaworthy.secrets seaworthy.secrets/values.toml");
+    assert_eq!(modes.stdout, "644\n700\n600\n");
+
+    fs::write(directory.path("x.json"), r#"{"name": "x", "claim": "It runs.", "duration": "1s"}"#).unwrap();
+    let arrived = "got test db://me:hidden$ID@db hidden-1 key = hidden-2\n";
+    directory
+        .shell("sed -i.old '/^root =/d; /^image =/d' seaworthy.toml; seaworthy run x.json --trace")
+        .expect(1, arrived);
+    directory.run("pack -o x.pack").expect(2, "--include seaworthy.secrets\n");
+    directory.run("pack -o x.pack --include seaworthy.secrets").expect(0, "/values.toml\n");
+    directory.replace("seaworthy.secrets/values.toml", "a.URL", "a.OTHER");
+    directory.run("run x.json").expect(2, "has no secret \"a.URL\"");
+    directory.shell("rm -r seaworthy.secrets; seaworthy run x.json").expect(2, "the file cannot be read");
+    directory.run("replay x.pack").expect(1, "same fingerprint");
+}
+
+#[test]
+fn the_system_file_of_a_private_or_piped_project_is_private() {
+    require!(linux_host);
+    let directory = TestDirectory::new();
+    fs::write(
+        directory.path("c.json"),
+        json!({"name": "shop", "services": {"a": {"image": "a"}}}).to_string(),
+    )
+    .unwrap();
+    let script = "umask 022; cat c.json | seaworthy new --compose - piped.toml >&2; chmod 600 c.json
+                  seaworthy new --compose c.json private.toml >&2; stat -c %a piped.toml private.toml";
+    assert_eq!(directory.shell(script).stdout, "600\n600\n");
+}

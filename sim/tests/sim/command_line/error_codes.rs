@@ -3,7 +3,8 @@
 use crate::amount::plain_or_gate;
 use crate::requirements;
 use crate::test_directory::TestDirectory;
-use seaworthy_sim::scenario::{load, parse_with_warnings};
+use seaworthy_sim::internal::built_in::load;
+use seaworthy_sim::scenario::SystemDescription;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
@@ -23,7 +24,7 @@ fn messages(example: &str) -> String {
         let path = Path::new(ROOT).join(example.split('"').nth(1).unwrap());
         load(&path).err().map(|errors| errors.to_string()).unwrap_or_default()
     } else {
-        let (Ok((_, messages)) | Err(messages)) = parse_with_warnings("example.json", example);
+        let (Ok((_, messages)) | Err(messages)) = SystemDescription::default().parse("example.json", example);
         messages.to_string()
     }
 }

@@ -110,10 +110,12 @@ fn quiet_leaves_verdicts_and_failures() {
 fn list_shows_names_with_their_descriptions() {
     let directory = TestDirectory::new();
     let names = |list: &str| directory.run(&format!("list {list} -q")).stdout;
-    assert!(names("bugs").lines().eq(seaworthy_sim::bug_catalogue::names()));
-    // `late-messages` is listed too, but the library cannot offer it without a system.
-    let random = seaworthy_sim::swarm::RandomScenarios::all().count() + 1;
-    assert_eq!(names("scenarios").lines().count(), random + seaworthy_sim::scenario::bundled().len());
+    assert!(names("bugs").lines().eq(seaworthy_sim::internal::bug_catalogue::names()));
+    let random = seaworthy_sim::internal::built_in::generators().count();
+    assert_eq!(
+        names("scenarios").lines().count(),
+        random + seaworthy_sim::internal::scenarios::bundled().len()
+    );
     assert_eq!(names("."), "./calm.json\n./failing.json\n");
     directory.run("list").expect(0, "properties:\n  election_safety ").expect(0, "At most one leader");
     let entry = json(&directory.run("list drift --format json").stdout);

@@ -78,7 +78,7 @@ fn a_test_passes_with_a_known_cause_whose_rule_is_counted_as_violated() {
         .run("sweep swarm --inject votes_twice --seeds 2 --known known.txt")
         .expect(0, "from a rule alone");
     let seed = cause["shortest"]["seed"].as_u64().unwrap();
-    Sweep::<Raft>::swarm()
+    Sweep::<Raft>::generator("swarm")
         .inject("votes_twice")
         .seeds(seed..seed + 1)
         .known(directory.path("known.txt"))
@@ -99,10 +99,17 @@ fn the_file_may_have_any_ends_of_lines_a_byte_order_mark_or_utf_16() {
         marked.clone().into_bytes(),
         utf_16(&marked, u16::to_le_bytes),
         utf_16(&marked, u16::to_be_bytes),
-        utf_16(&text, u16::to_le_bytes),
+        text.replace("\r\n", "\n").into_bytes(),
     ] {
         fs::write(directory.path("known.txt"), bytes).unwrap();
         assert_eq!(result(&directory, &sweep, 0)["known_causes"], clean);
+    }
+    for (bytes, error) in [
+        (utf_16(&text, u16::to_le_bytes), "UTF-16 without a byte order mark"),
+        (b"# one\r# caf\xe9\r".to_vec(), "line 2 is not valid UTF-8; save the file as UTF-8"),
+    ] {
+        fs::write(directory.path("known.txt"), bytes).unwrap();
+        directory.run(&sweep).expect(2, error);
     }
 }
 

@@ -5,6 +5,7 @@ mod runs;
 mod output_formats;
 mod replays;
 pub(crate) mod resume;
+mod resume_after_upgrade;
 mod sweeps;
 mod shrink_and_keep;
 mod harm;

@@ -154,7 +154,7 @@ fn a_scenario_is_not_taken_for_another_kind_of_file() {
     fs::write(directory.path("a.toml"), "name = 'a'\nclaim = 'Nothing happens.'\n").unwrap();
     fs::write(directory.path("a.yaml"), "name: a\n").unwrap();
     for file in ["a.toml", "a.yaml"] {
-        directory.run(&format!("run {file}")).expect(2, "convert it to JSON");
+        directory.run(&format!("run {file}")).expect(2, "a scenario is JSON");
     }
 }
 
@@ -216,15 +216,6 @@ fn the_options_of_the_system_may_follow_the_command() {
 }
 
 #[test]
-fn budget_and_for_are_the_same_option() {
-    let directory = directory();
-    directory.run("sweep calm.json --budget 1h --runs 1").expect(0, "ok: 1 run");
-    for command in ["sweep", "shrink", "keep", "harm"] {
-        directory.run(&format!("{command} --for 1s --budget 1s")).expect(2, "cannot be used multiple times");
-    }
-}
-
-#[test]
 fn a_sweep_says_that_seeds_do_not_limit_its_random_runs() {
     // The bug ends the sweep early.
     let has_note = |options: &str| {
@@ -260,10 +251,6 @@ fn the_options_that_the_help_hides_are_accepted() {
     for command in ["explain crash", "schema", "completions bash", "new -"] {
         directory.run(&format!("{command} --without vote_once --harms-only")).expect(0, "");
         directory.run(&format!("{command} --upgrade-from old")).expect(2, "names only the old version");
-    }
-    for generator in ["swarm", "message-orders", "transitions"] {
-        let long = directory.run(&format!("new - --generator {generator} --seed 3")).expect(0, generator);
-        assert_eq!(directory.run(&format!("new - --{generator} 3")).stdout, long.stdout);
     }
 }
 

@@ -75,8 +75,9 @@ fn a_property_that_is_switched_off_or_ruled_out_is_not_judged() {
 #[test]
 fn the_checkers_that_rely_on_a_broken_rule_are_not_judged() {
     let directory = TestDirectory::new();
-    let bundled =
-        seaworthy_sim::scenario::bundled().iter().find(|file| file.stem() == "read-index-raises-commit");
+    let bundled = seaworthy_sim::internal::scenarios::bundled()
+        .iter()
+        .find(|file| file.stem() == "read-index-raises-commit");
     let mut scenario: Value = serde_json::from_str(bundled.unwrap().text).unwrap();
     scenario["expect"] = json!([]);
     std::fs::write(directory.path("broken.json"), scenario.to_string()).unwrap();

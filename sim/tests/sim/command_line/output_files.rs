@@ -53,3 +53,97 @@ fn the_edited_scenario_of_a_saved_failure_stays() {
     directory.run(&format!("run {file}")).expect(1, "-2\n");
     assert!(fs::read_to_string(directory.path(&file)).unwrap().contains("My note."));
 }
+
+#[test]
+fn an_output_is_replaced_until_it_is_edited() {
+    let directory = TestDirectory::new();
+    for (command, file, from) in [
+        ("shrink failing.json --seed 0 --candidates 3 -o", "small.json", "\"claim\""),
+        ("run calm.json --html", "run.html", "<title>"),
+        ("sweep calm.json --runs 1 --html", "sweep.html", "<title>"),
+    ] {
+        let command = format!("{command} {file}");
+        directory.run(&command).expect(0, "");
+        directory.run(&command).expect(0, "");
+        directory.replace(file, from, &format!(" {from}"));
+        let edited = fs::read(directory.path(file)).unwrap();
+        directory.run(&command).expect(2, "was not changed");
+        assert_eq!(fs::read(directory.path(file)).unwrap(), edited);
+    }
+}
+
+#[test]
+fn a_handwritten_scenario_is_not_taken_for_a_shrunk_one() {
+    let directory = TestDirectory::new();
+    let shrunk = directory.run("shrink failing.json --seed 0 --candidates 3 -o -").expect(0, "").stdout;
+    fs::write(directory.path("mine.json"), &shrunk).unwrap();
+    for command in ["shrink", "harm"] {
+        directory.run(&format!("{command} failing.json --seed 0 -o mine.json")).expect(2, "was not changed");
+    }
+    assert_eq!(fs::read_to_string(directory.path("mine.json")).unwrap(), shrunk);
+}
+
+#[test]
+fn saving_a_failure_again_keeps_the_notes_in_its_files() {
+    let directory = TestDirectory::new();
+    directory.run("run failing.json").expect(1, "Replay:");
+    directory.run("run failing.json").expect(1, "Replay:");
+    let file = directory.path(&format!("{}/repro.txt", directory.artifact().display()));
+    directory.edit_artifact("repro.txt", "Replay:", "My note.\nReplay:");
+    directory.run("run failing.json").expect(1, "-2\n");
+    assert!(fs::read_to_string(file).unwrap().contains("My note."));
+}
+
+/// A limit on the size of files stands in for a full disk if its signal is ignored, and otherwise for a kill in the middle of a write.
+#[test]
+fn a_failed_write_leaves_nothing_that_blocks_the_retry() {
+    require!(bash);
+    for prepare in ["trap '' XFSZ", "ulimit -c 0"] {
+        let directory = TestDirectory::new();
+        for (command, output) in [
+            ("new", "new.json"),
+            ("new --program --system", "project"),
+            ("keep failing.json --seed 0 -o", "kept.json"),
+            ("shrink failing.json --seed 0 --candidates 3 -o", "small.json"),
+            ("run calm.json --html", "run.html"),
+        ] {
+            directory.shell(&format!("{prepare}; ulimit -f 0; seaworthy {command} {output} || true"));
+            assert!(!directory.path(output).exists(), "{prepare}: {command}");
+            directory.run(&format!("{command} {output}")).expect(0, "");
+        }
+        let page = fs::read(directory.path("run.html")).unwrap();
+        directory
+            .shell(&format!("{prepare}; ulimit -f 4; seaworthy run failing.json --html run.html || true"));
+        assert_eq!(fs::read(directory.path("run.html")).unwrap(), page);
+    }
+}
+
+#[test]
+fn a_link_to_an_output_stays_a_link() {
+    require!(bash);
+    let write = "seaworthy run calm.json --html link";
+    TestDirectory::new()
+        .shell(&format!("mkdir pages; ln -s pages/a link; {write} && {write} && test -L link -a -s pages/a"))
+        .expect(0, "");
+}
+
+#[test]
+fn the_outputs_of_a_private_input_are_private() {
+    require!(bash);
+    for (mode, file, folder) in [("644", "-rw-r--r--", "drwxr-xr-x"), ("600", "-rw-------", "drwx------")] {
+        let directory = TestDirectory::new();
+        fs::write(directory.path("a.csv"), "1,invoke,write,a\n1,ok,write,\n1,invoke,read,\n1,ok,read,b\n")
+            .unwrap();
+        let script = format!(
+            "umask 022; chmod {mode} a.csv failing.json; : >history.html
+             {{
+                 seaworthy check a.csv --html history.html
+                 seaworthy run failing.json --html run.html
+                 seaworthy keep -o kept.json
+                 seaworthy shrink failing.json --seed 0 --candidates 3 -o small.json
+             }} >&2
+             for path in history.html run.html kept.json small.json seaworthy.out/*/; do ls -ld $path | cut -c 1-10; done"
+        );
+        assert_eq!(Vec::from_iter(directory.shell(&script).stdout.lines()), [file, file, file, file, folder]);
+    }
+}

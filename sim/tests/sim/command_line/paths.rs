@@ -1,7 +1,7 @@
 //! A path stands for the user's own files, and none of them is left out silently.
 
 use crate::test_directory::TestDirectory;
-use seaworthy_sim::sweep::catch_panic;
+use seaworthy_sim::internal::catch_panic;
 use seaworthy_sim::{Raft, Sweep};
 use std::fs;
 
@@ -15,7 +15,6 @@ fn a_missing_path_is_an_error_that_suggests_the_bundled_name() {
         ("scenarios/clocks/drift", "clocks/drift"),
         ("clocks/drift.json#inject=votes_twice", "clocks/drift"),
         ("drift.json", "clocks/drift"),
-        ("clocks/jump.json", "clocks/jump-causes-no-election"),
     ] {
         for command in ["run", "sweep", "list", "replay --seed 0", "shrink --seed 0", "keep --seed 0"] {
             directory.run(&format!("{command} {path}")).expect(2, &format!("did you mean {name:?}?"));

@@ -87,12 +87,21 @@ fn a_replay_warns_about_a_run_of_another_version() {
 #[test]
 fn a_replay_does_not_call_a_failure_fixed_that_it_cannot_judge() {
     let directory = TestDirectory::new();
-    let scenario = seaworthy_sim::scenario::load(&directory.path("calm.json")).unwrap();
-    let (mut report, recording) = seaworthy_sim::run::run_recorded(&scenario, 7);
+    let scenario = seaworthy_sim::internal::built_in::load(&directory.path("calm.json")).unwrap();
+    let (mut report, recording) = seaworthy_sim::internal::built_in::run_recorded(&scenario, 7);
     assert_eq!(report.verdict, Verdict::Ok);
     report.verdict = Verdict::Expectation;
-    report.missed = Some("no account is overdrawn".to_owned());
-    seaworthy_sim::artifact::write(&directory.path("seaworthy.out"), &scenario, &report, &recording).unwrap();
+    report.missed = Some(seaworthy_sim::report::Missed {
+        text: "no account is overdrawn".into(),
+        evidence: Box::default(),
+    });
+    seaworthy_sim::internal::artifact::write(
+        &directory.path("seaworthy.out"),
+        &scenario,
+        &report,
+        &recording,
+    )
+    .unwrap();
     let result = directory.replay();
     assert_eq!(result.code, 3);
     let expected = "not judged: it is the same run, but no account is overdrawn is not checked here: run the test that \

@@ -172,7 +172,7 @@ fn a_changed_scenario_is_named_and_its_long_progress_is_set_aside() {
 }
 
 #[test]
-fn a_damaged_file_or_one_from_another_version_is_refused_and_kept() {
+fn a_damaged_file_or_one_in_a_newer_format_is_refused_and_kept() {
     let directory = TestDirectory::new();
     directory.run("sweep calm.json --for 0s").expect(0, "");
     let file = progress_file(&directory);
@@ -181,8 +181,7 @@ fn a_damaged_file_or_one_from_another_version_is_refused_and_kept() {
         (String::new(), "it is damaged"),
         (text[..text.len() - 20].to_owned(), "it was cut short or changed"),
         (text.replace(r#""ok":1"#, r#""ok":2"#), "it was cut short or changed"),
-        (text.replace(env!("CARGO_PKG_VERSION"), "0.0.1"), "Seaworthy 0.0.1 wrote it"),
-        (text.replace(r#""format":1"#, r#""format":9"#), "it has format 9"),
+        (text.replace(r#""format":1"#, r#""format":9"#), "in format 9, which needs a newer version"),
     ] {
         fs::write(&file, &content).unwrap();
         directory.run("sweep calm.json --for 0s --resume").expect(2, message);

@@ -2,6 +2,7 @@
 
 use crate::program::CommandResult;
 use crate::test_directory::{TestDirectory, json, keys};
+use seaworthy_sim::internal::built_in::{generate, generators};
 use serde_json::Value;
 use std::fs;
 
@@ -99,12 +100,12 @@ fn random_and_bundled_scenarios_can_be_run_by_name() {
 #[test]
 fn new_writes_the_scenario_of_each_generator() {
     let directory = TestDirectory::new();
-    for random in seaworthy_sim::swarm::RandomScenarios::all() {
-        let written = directory.run(&format!("new - --generator {} --seed 8", random.argument));
-        assert_eq!(written.stdout.trim_end(), (random.generate)(8).to_json().trim_end());
+    // `late-messages` first observes the system, which `generate` does not do.
+    for name in generators().filter(|name| *name != "late-messages") {
+        let written = directory.run(&format!("new - --generator {name} --seed 8"));
+        assert_eq!(written.stdout.trim_end(), generate(name, 8).to_json().trim_end());
     }
     directory.run("new x.json --generator storms --inject votes_twice").expect(0, "run x.json --seed 0");
     directory.run("new - --generator calm.json").expect(2, "there is no generator \"calm.json\"");
     directory.run("new - --seed 7").expect(2, "--generator");
-    directory.run("new - --swarm 1 --seed 7").expect(2, "cannot be used with");
 }

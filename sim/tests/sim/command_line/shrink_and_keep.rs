@@ -43,7 +43,8 @@ fn a_failure_is_shrunk_to_a_scenario_with_the_same_violation() {
     let again = directory.run(replay);
     assert_eq!(again.code, 0, "{}", again.stdout);
     assert!(again.stdout.starts_with("ok expected violation: vote_once"), "{}", again.stdout);
-    let small = json(&fs::read_to_string(directory.path("small.json")).unwrap());
+    let mut small = json(&fs::read_to_string(directory.path("small.json")).unwrap());
+    small.as_object_mut().unwrap().remove("$checksum").expect("a file has a checksum");
     assert_eq!((&small["name"], &small["nemesis"]), (&Value::from("votes-twice"), &Value::Null));
     // Without -o, the scenario is printed to stdout.
     let printed = directory.run("shrink stormy.json --seed 0 --candidates 400");

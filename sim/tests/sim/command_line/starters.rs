@@ -96,7 +96,7 @@ fn wrong_usage_writes_nothing() {
         ("--system mine/a --kind paxos", "linearizable, convergent, raft"),
         ("--system mine/a --kind raft --language go", "requires --language rust"),
         ("mine/a --program --seed 1", "cannot be used with"),
-        ("mine/a --kind convergent --swarm 1", "cannot be used with"),
+        ("mine/a --kind convergent --generator swarm", "cannot be used with"),
         ("--system mine/1st --language java", "not a valid project name"),
         ("--system mine/seaworthy_sim --language python", "reserved by the SDK"),
         ("--system mine/serde --kind convergent", "a reserved name"),

@@ -11,7 +11,8 @@ fn read(directory: &TestDirectory, file: &str) -> String {
 
 /// The page from the table of the checks on.
 fn tables(page: &str) -> &str {
-    page.split_once("<section id=\"checks\">").unwrap().1
+    let (_, rest) = page.split_once("<section id=\"checks\">").unwrap();
+    rest.rsplit_once("</html>").unwrap().0
 }
 
 #[test]
@@ -70,12 +71,12 @@ fn a_bad_path_is_refused_before_the_first_run() {
         fs::write(directory.path(file), "mine\n").unwrap();
     }
     for (path, reason) in [
-        ("calm.json", "is not a page"),
+        ("calm.json", "is not an unedited page"),
         ("failing.json", "is an input"),
         ("folder", "is a directory"),
         ("missing/", "is a directory"),
         ("missing/sweep.html", "cannot write"),
-        ("mine.html", "7.html is not a page"),
+        ("mine.html", "7.html is not an unedited page"),
         ("file.html", "cannot write file-causes"),
     ] {
         for command in ["sweep", "merge"] {

@@ -124,13 +124,13 @@ fn the_default_sweep_runs_every_bundled_scenario_and_random_ones() {
     let result = directory.run(&format!("sweep --seeds 0..1 --swarm-seeds 0..{seeds} --format json"));
     assert_eq!(result.code, 0, "{}{}", result.stdout, result.stderr);
     let summary = json(&result.stdout);
-    let bundled = seaworthy_sim::scenario::bundled();
+    let bundled = seaworthy_sim::internal::scenarios::bundled();
     // Each scenario with an injected bug is also run without it.
     let with_bugs = bundled.iter().filter(|entry| entry.topic() == "injected").count();
     let scenarios = summary["scenarios"].as_array().unwrap();
     assert_eq!(scenarios.len(), bundled.len() + with_bugs + 12);
-    let listed = |entry: &seaworthy_sim::scenario::Bundled| {
-        seaworthy_sim::scenario::parse(entry.path, entry.text)
+    let listed = |entry: &seaworthy_sim::internal::scenarios::Bundled| {
+        seaworthy_sim::internal::built_in::parse(entry.path, entry.text)
             .unwrap()
             .seeds
             .into_iter()
@@ -218,9 +218,9 @@ fn an_interrupted_sweep_prints_its_partial_summary_and_exits_with_130() {
 #[test]
 fn the_coverage_of_a_sweep_is_that_of_a_full_recording() {
     let directory = TestDirectory::new();
-    let scenario = seaworthy_sim::scenario::load(&directory.path("calm.json")).unwrap();
-    let (report, recording) = seaworthy_sim::run::run_recorded(&scenario, 0);
-    let full = seaworthy_sim::protocol_coverage::Coverage::of(&report, &recording);
+    let scenario = seaworthy_sim::internal::built_in::load(&directory.path("calm.json")).unwrap();
+    let (report, recording) = seaworthy_sim::internal::built_in::run_recorded(&scenario, 0);
+    let full = seaworthy_sim::internal::Coverage::of(&report, &recording);
     let sweep = json(&directory.run("sweep calm.json --seeds 1 --coverage --format json").stdout);
     assert_eq!(sweep["coverage"], serde_json::to_value(full).unwrap());
 }

@@ -214,7 +214,7 @@ fn schema_prints_the_schema_of_the_library() {
     let output = in_empty_dir(&["schema"]);
     assert_eq!(output.status.code(), Some(0));
     let text = String::from_utf8(output.stdout).unwrap();
-    assert_eq!(text.trim_end(), seaworthy_sim::scenario::schema().trim_end());
+    assert_eq!(text.trim_end(), seaworthy_sim::internal::scenarios::schema().trim_end());
 }
 
 #[test]
@@ -224,7 +224,7 @@ fn a_new_scenario_is_valid_and_never_replaces_a_file() {
     let new = || seaworthy(dir.path()).args(["new", "My Storm.json"]).output().unwrap();
     let expected = "exit 0\n--- stdout\nwrote My Storm.json; to run it: seaworthy run 'My Storm.json'\n";
     assert_eq!(with_unix_quotes(&as_text(&new()), "My Storm.json"), expected);
-    assert_eq!(seaworthy_sim::scenario::load(&path).unwrap().name, "my-storm");
+    assert_eq!(seaworthy_sim::internal::built_in::load(&path).unwrap().name, "my-storm");
 
     std::fs::write(&path, "precious").unwrap();
     let expected = "exit 2\n--- stderr\nerror: My Storm.json already exists, and was not changed\n";
@@ -292,7 +292,7 @@ fn injected_bugs_are_found_and_only_the_time_depends_on_the_threads() {
             let seconds = bug.as_object_mut().unwrap().remove("cpu_seconds");
             assert!(seconds.unwrap()["median"].is_f64());
             assert_eq!(bug["verdict"], "found", "{bug}");
-            assert_eq!((&bug["searched_in"], &bug["ground"]), (&"swarm".into(), &"swarm".into()));
+            assert_eq!(bug["searched_in"], "swarm");
             assert!(bug["found_by"].as_array().unwrap().contains(&bug["caught_by"][0]), "{bug}");
         }
     }
@@ -325,8 +325,6 @@ fn a_study_has_three_levels_of_visibility_and_runs_without_a_bug() {
         let results = study["bugs"][1]["results"].as_array().unwrap();
         results.iter().find(|result| result["visibility"] == visibility).unwrap()["found"].as_u64().unwrap()
     });
-    let sight = &study["bugs"][1]["sights"][0];
-    assert_eq!((&sight["sight"], &sight["found"]), (&"all".into(), &all.into()));
     assert_eq!(all, 2, "checkers that see disks find a vote that is not written");
     assert!(nodes < all && clients < all, "other checkers rarely do: {nodes} and {clients}");
 }
@@ -362,7 +360,7 @@ fn a_bug_that_does_not_exist_exits_with_2() {
     assert_eq!(output.status.code(), Some(4), "{}", as_text(&output));
 }
 
-/// The file gives the same run as the swarm with this seed. Also tests the former names of options and bugs.
+/// The file gives the same run as the swarm with this seed. Also tests the former name of a bug.
 #[test]
 fn a_random_scenario_can_be_written_to_a_file() {
     let dir = tempfile::tempdir().unwrap();
@@ -370,17 +368,37 @@ fn a_random_scenario_can_be_written_to_a_file() {
         let output = seaworthy(dir.path()).args(arguments).output().unwrap();
         (output.status.code(), String::from_utf8(output.stdout).unwrap())
     };
-    assert_eq!(run(&["new", "random.json", "--swarm", "3"]).0, Some(0));
+    assert_eq!(run(&["new", "random.json", "--generator", "swarm", "--seed", "3"]).0, Some(0));
     let fingerprint = |(code, json): (Option<i32>, String)| {
         assert_eq!(code, Some(0), "{json}");
         serde_json::from_str::<serde_json::Value>(&json).unwrap()["fingerprint"].clone()
     };
     let written = fingerprint(run(&["run", "random.json", "--seed", "3", "--format", "json"]));
     assert_eq!(written, fingerprint(run(&["run", "swarm", "--seed", "3", "--format", "json"])));
-    assert_eq!(run(&["new", "injected.json", "--swarm", "3", "--inject", "vote_not_persisted"]).0, Some(0));
+    assert_eq!(
+        run(&[
+            "new",
+            "injected.json",
+            "--generator",
+            "swarm",
+            "--seed",
+            "3",
+            "--inject",
+            "vote_not_persisted"
+        ])
+        .0,
+        Some(0)
+    );
     assert_eq!(run(&["run", "injected.json", "--seed", "3"]).0, Some(1));
-    assert_eq!(run(&["new", "former.json", "--swarm", "3", "--plant", "amnesia_at_restart"]).0, Some(0));
-    assert_eq!(run(&["new", "other.json", "--swarm", "3", "--inject", "votes_thrice"]).0, Some(2));
+    assert_eq!(
+        run(&["new", "former.json", "--generator", "swarm", "--seed", "3", "--inject", "amnesia_at_restart"])
+            .0,
+        Some(0)
+    );
+    assert_eq!(
+        run(&["new", "other.json", "--generator", "swarm", "--seed", "3", "--inject", "votes_thrice"]).0,
+        Some(2)
+    );
 }
 
 #[test]

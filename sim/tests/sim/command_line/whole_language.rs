@@ -1,10 +1,9 @@
-//! The commands and `Sweep` work with a scenario that the released type cannot express.
+//! The commands and `Sweep` work with a field that no generator for protocols sets.
 
 use crate::test_directory::{TestDirectory, json};
-use seaworthy_sim::link::Link;
+use seaworthy_sim::internal::Link;
+use seaworthy_sim::internal::built_in::load;
 use seaworthy_sim::prelude::{Property, Raft, Sweep};
-use seaworthy_sim::scenario::{SystemDescription, load};
-use seaworthy_sim::sweep::Source;
 use std::fs;
 
 const SCENARIO: &str = r#"{
@@ -38,19 +37,14 @@ fn a_failure_is_saved_replayed_shown_shrunk_and_kept() {
     assert_eq!(directory.run(&format!("replay https://example.org/{}", link.fragment())).code, 1);
     directory.run(&format!("shrink {folder} --candidates 200")).expect(0, "shrunk to ");
     assert_eq!(directory.run(&format!("keep {folder}")).code, 0);
-    let error =
-        seaworthy_sim::artifact::read(&directory.dir.path().join(&artifact), &SystemDescription::default())
-            .unwrap_err();
-    assert!(error.to_string().contains("E0222"), "{error}");
 }
 
 #[test]
-fn a_sweep_runs_the_file_and_a_function_that_returns_its_scenario_says_why_it_cannot() {
+fn a_sweep_runs_the_file_and_its_scenario() {
     let directory = directory();
     let file = directory.path("late.json");
-    Sweep::<Raft>::file(&file).assert_violates(Property::PersistBeforeSend);
-    let problem = load(&file).unwrap_err().problems.remove(0);
-    assert_eq!((problem.code, problem.line), ("E0222", 5));
-    let error = Source::find(&file.to_string_lossy(), &SystemDescription::default()).unwrap_err();
-    assert!(error.to_string().contains("cannot express `faults_after_first_answer`"), "{error}");
+    let scenario = load(&file).unwrap();
+    assert!(scenario.faults_after_first_answer);
+    let found = Sweep::<Raft>::file(&file).assert_violates(Property::PersistBeforeSend);
+    assert_eq!(Sweep::<Raft>::scenario(scenario).assert_violates(Property::PersistBeforeSend), found);
 }

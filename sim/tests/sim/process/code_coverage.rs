@@ -47,7 +47,7 @@ fn the_report_has_the_code_that_never_ran_and_the_code_that_needs_a_fault() {
         page.contains("<code>send_snapshot</code>") && page.contains("are unlikely to reach new code"),
         "{page}"
     );
-    directory.run("sweep x.json --lcov server.c").expect(2, "is not a file written by --lcov");
+    directory.run("sweep x.json --lcov server.c").expect(2, "is not an unedited file from --lcov");
 }
 
 #[test]

@@ -155,7 +155,7 @@ fn a_failure_is_saved_replayed_shrunk_and_drawn() {
         &system,
         "run calm.json",
         1,
-        &["VIOLATION persist_before_send", "Replay:  seaworthy --system '"],
+        &["VIOLATION persist_before_send", "Replay:  seaworthy --system \""],
     );
     let saved = text.split_whitespace().find(|word| word.starts_with("seaworthy.out/")).unwrap();
     seaworthy.expect(

@@ -85,7 +85,7 @@ fn random_scenarios_have_none_of_rafts_words() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     let system = format!("'{}' -S '{FOLDER}/../examples/python/last_writer_wins.py' --fixed", *PYTHON);
     let texts = Vec::from_iter((0..short_or_full(1, 4)).map(|seed| {
-        seaworthy.expect(&system, &format!("new {seed}.json --swarm {seed}"), 0, &[]);
+        seaworthy.expect(&system, &format!("new {seed}.json --generator swarm --seed {seed}"), 0, &[]);
         let text = seaworthy.read(&format!("{seed}.json"));
         let report = seaworthy.expect(&system, &format!("run {seed}.json"), 0, &[]);
         assert!(!report.contains("W0004"), "{report}");

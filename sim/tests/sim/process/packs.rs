@@ -74,6 +74,40 @@ fn a_replay_names_the_inputs_that_have_changed_in_a_moved_checkout() {
     directory.run("--system moved/test/s.toml pack").expect(2, "nothing to pack");
 }
 
+#[test]
+fn a_private_file_is_packed_only_when_it_is_named() {
+    require!(linux_host);
+    let prepare = "echo A=1 >.env; chmod 600 .env; mkdir -m 700 keys; echo B=2 >keys/key";
+    let directory = checkout("/tmp", prepare, "start = '. ./.env; . ./keys/key; exit 7'");
+    directory.run(RUN).expect(1, "VIOLATION");
+    directory.run(PACK).expect(2, "add:\n  --include checkout/test/.env\n  --include checkout/test/keys\n");
+    let named = format!("{PACK} --include checkout/test/.env");
+    directory.run(&named).expect(2, "add:\n  --include checkout/test/keys\n");
+    assert!(!directory.path("x.pack").exists());
+    directory.run(&format!("{named} --include checkout/test/keys")).expect(0, "packed as x.pack");
+    assert_eq!(directory.shell("stat -c %a x.pack seaworthy.out/*").stdout, "600\n700\n");
+}
+
+#[test]
+fn a_pack_replaces_only_an_intact_pack() {
+    require!(linux_host);
+    let (directory, pack) = (failure(), "seaworthy --system checkout/test/s.toml pack");
+    directory.shell(&format!("{pack} && {pack}")).expect(0, "packed as");
+    directory.shell(&format!("echo mine | tee seaworthy.out/*.pack; {pack}")).expect(2, "was not changed");
+}
+
+#[test]
+fn an_interrupted_export_does_not_block_the_next_one() {
+    require!(linux_host);
+    let (directory, export) = (failure(), "seaworthy --system checkout/test/s.toml replay --export files");
+    directory.shell("mkdir files; touch files/unfinished-seaworthy-export files/notes").expect(0, "");
+    directory.shell(export).expect(1, "moved an unfinished export to");
+    assert!(
+        directory.path("files.unfinished/notes").exists() && directory.path("files/history.jsonl").exists()
+    );
+    directory.shell(export).expect(2, "needs a new or empty folder");
+}
+
 type Entries = Vec<(tar::Header, Vec<u8>)>;
 
 fn entries(directory: &TestDirectory) -> Entries {

@@ -88,7 +88,7 @@ fn a_change_of_a_command_is_noticed_in_its_modules_or_in_a_run() {
     sweep(4).expect(2, "changed files: detector.py\n");
 }
 
-/// The file comes from a sweep of the server in `branches.rs`. If this test fails, raise `FORMAT` and store a new file.
+/// The file comes from a sweep of the server in `branches.rs`. It contains branches, and must always stay readable.
 #[test]
 fn stored_progress_is_found_and_read() {
     require!(linux_host);
@@ -96,8 +96,7 @@ fn stored_progress_is_found_and_read() {
     fs::create_dir_all(directory.path("seaworthy.out/.progress")).unwrap();
     let stored = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/sim/process/stored_progress");
     for entry in fs::read_dir(stored).unwrap().map(Result::unwrap) {
-        let text = fs::read_to_string(entry.path()).unwrap().replacen("0.1.7", env!("CARGO_PKG_VERSION"), 1);
-        fs::write(directory.path("seaworthy.out/.progress").join(entry.file_name()), text).unwrap();
+        fs::copy(entry.path(), directory.path("seaworthy.out/.progress").join(entry.file_name())).unwrap();
     }
     directory
         .run("sweep walk --branch --coverage --runs 200 --resume")

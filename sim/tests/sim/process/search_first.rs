@@ -2,18 +2,19 @@
 
 use super::system_files::{system, write_scenario};
 use crate::amount::is_left_to_gate;
-use crate::program::PROGRAM;
 use crate::test_directory::{TestDirectory, json};
 use std::fs;
 
 const SHARED: &str = r#""shared_start": {"seed": 1, "until": "500ms"}"#;
 
-/// The option for the folder's system, whose hosts first run a command each time that they start from nothing.
+/// The program, set up so that its hosts first run a command each time that they start from nothing.
 fn with_hook(directory: &TestDirectory, command: &str) -> &'static str {
     fs::write(directory.path("hook"), command).unwrap();
-    let host = format!(r#"'{PROGRAM}' linux-host seaworthy.toml | sed -u 's|"command":"|&. ./hook; |'"#);
-    fs::write(directory.path("host"), host).unwrap();
-    "seaworthy --system 'sh host'"
+    // The simulator starts each host through `sh`. Only the first process, which runs no node, is not started from `/proc`.
+    let shell = "#!/bin/sh\ncase $2 in *' exec /proc/'*) . ./hook;; esac\nexec /bin/sh \"$@\"\n";
+    fs::write(directory.path("shell"), shell).unwrap();
+    // A program that this process wrote could still be open in the child of another test, and would not start.
+    "mkdir -p bin && cp shell bin/sh && chmod +x bin/sh && PATH=$PWD/bin:$PATH seaworthy"
 }
 
 #[test]

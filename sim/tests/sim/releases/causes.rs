@@ -74,6 +74,16 @@ pub(super) fn of(release: &str, archive: &str) -> &'static [Cause] {
             ("failure-suite/scenario.json", "known cause suite-2a43b8b3 in 2 runs"),
             ("shard-2.json", "code of srv: *66 of 86 lines"),
         ],
+        ("cb7c272c", "waits-and-late-messages") => &[
+            ("failure", "VIOLATION linearizability"),
+            ("--max-failures 1", "VIOLATION linearizability"),
+            ("known.txt", "known cause linearizability-4bf1e91c in 1 run"),
+        ],
+        ("cb7c272c", "suspects") => &[
+            ("replay suspect", "SUSPECT *[suspect.failed_stop]"),
+            ("replay suspect", "same violation"),
+            ("known.txt --fail-on-suspects", "known suspect suspect.failed_stop-6d646dec, 1 run"),
+        ],
         _ => &[],
     }
 }

@@ -4,11 +4,11 @@ use crate::amount::plain_or_gate;
 use crate::program::seaworthy;
 use std::path::Path;
 
-/// Written by `.ci/compatibility/record-verdicts`.
-const RELEASED: &str = include_str!("../../released/6dab60a3/check-verdicts.txt");
+/// Written by `.ci/record-release`.
+const RELEASED: &str = include_str!("../../released/cb7c272c/check-verdicts.txt");
 
 /// The files in their order, each with the exit code of the release and the right one. Each needs a line in the changelog.
-const CORRECTED: &[(&str, i32, i32)] = &[];
+const CORRECTED: &[(&str, i32, i32)] = &[("wrong-cause.csv", 1, 2)];
 
 #[test]
 fn no_verdict_of_the_last_release_changes_unnoticed() {

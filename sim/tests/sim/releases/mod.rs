@@ -1,11 +1,10 @@
-//! The files, programs and scripts that were written with a release keep working.
+//! The files that releases stored still open, and keep their meaning.
 
 mod stored_files;
 mod causes;
+mod known_failures;
 mod server_protocol;
-mod scripts;
+mod system_files;
 mod system_schema;
 mod check_verdicts;
-mod former_names;
-mod former_programs;
 mod json_subset;

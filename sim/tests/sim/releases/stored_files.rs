@@ -6,9 +6,9 @@ use crate::amount::part_or_whole;
 use crate::requirements;
 use crate::test_directory::{TestDirectory, json};
 use flate2::read::GzDecoder;
-use seaworthy_sim::artifact::{self, HistoryRecord, TraceRecord};
-use seaworthy_sim::link::Link;
-use seaworthy_sim::report::{SCHEMA_VERSION, VERSION};
+use seaworthy_sim::internal::Link;
+use seaworthy_sim::internal::artifact::{self, HistoryRecord, TraceRecord};
+use seaworthy_sim::internal::report::{SCHEMA_VERSION, VERSION};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::fs;
@@ -22,6 +22,7 @@ const FIFTH: &str = "d74d3336";
 const SIXTH: &str = "280ac651";
 const SEVENTH: &str = "22c8f7f2";
 const EIGHTH: &str = "6dab60a3";
+pub(super) const NINTH: &str = "cb7c272c";
 
 /// This scenario's bug shows only if a snapshot is half sent at a fixed time, and snapshots are sent faster than it assumes.
 const OUTDATED: &str = "scenarios/planted/snapshots-mixed.json";
@@ -37,11 +38,11 @@ const CORRECTED: &[(&str, &str, &str)] = &[
     ),
 ];
 
-fn releases() -> PathBuf {
+pub(super) fn releases() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/released")
 }
 
-fn names_in(folder: &Path) -> Vec<String> {
+pub(super) fn names_in(folder: &Path) -> Vec<String> {
     let entries = fs::read_dir(folder).unwrap();
     entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect()
 }
@@ -52,7 +53,7 @@ impl TestDirectory {
         Self::of_archive(release, &format!("sim-{name}"))
     }
 
-    fn of_archive(release: &str, name: &str) -> Self {
+    pub(super) fn of_archive(release: &str, name: &str) -> Self {
         let directory = Self { dir: tempfile::tempdir().unwrap() };
         let archive = releases().join(release).join(format!("{name}.tar.gz"));
         let mut archive = tar::Archive::new(GzDecoder::new(fs::File::open(archive).unwrap()));
@@ -110,9 +111,9 @@ fn changed_results(directory: &TestDirectory, causes: &[causes::Cause], step: us
 
 fn assert_stored_exit_codes(release: &str) {
     let mut archives = names_in(&releases().join(release));
-    // The tests of the SDKs run the archives that need their tools.
-    archives.retain(|name| name.ends_with(".tar.gz") && !name.starts_with("sdk-"));
+    archives.retain(|name| name.starts_with("sim-"));
     let least = match release {
+        NINTH => 1,
         SEVENTH | EIGHTH => 2,
         SIXTH => 3,
         _ => 4,
@@ -143,6 +144,17 @@ fn linux_programs_give_their_stored_exit_codes_and_causes() {
         directory.shell("./build").expect(0, "");
         assert_stored_results(&directory, release, name);
     }
+}
+
+#[test]
+fn a_stored_suspect_is_replayed_listed_and_merged() {
+    require!(linux_host);
+    let directory = TestDirectory::of_archive(NINTH, "sdk-suspects");
+    // A simulated host has only the system's folders on its path.
+    if !Path::new("/usr/bin/python3").exists() {
+        return crate::skip::needs("/usr/bin/python3");
+    }
+    assert_stored_results(&directory, NINTH, "suspects");
 }
 
 #[test]
@@ -179,7 +191,7 @@ fn every_file_of_a_later_release_gives_its_stored_exit_code() {
     let mut later = names_in(&releases());
     later.retain(|name| name != FIRST && name != "README.md");
     assert!(
-        [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH]
+        [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH]
             .iter()
             .all(|release| later.iter().any(|name| name == release))
     );
@@ -199,6 +211,7 @@ fn every_record_of_a_saved_failure_is_read() {
         (SIXTH, "saved-failures"),
         (SEVENTH, "saved-failures"),
         (EIGHTH, "saved-failures"),
+        (NINTH, "waits-and-late-messages"),
     ] {
         let directory = TestDirectory::unpacked(release, name);
         let mut replays = directory.stored_commands();
@@ -226,6 +239,7 @@ fn every_record_of_a_saved_failure_is_read() {
             let same =
                 if result["verdict"] == "violation" { "same violation" } else { "same missed expectation" };
             let version = match release {
+                NINTH => "0.1.7",
                 EIGHTH => "0.1.6",
                 SEVENTH => "0.1.5",
                 SIXTH => "0.1.4",
@@ -327,6 +341,22 @@ fn merged_shards_give_the_stored_totals() {
     let directory = TestDirectory::unpacked(SECOND, "shards-with-failures");
     let merged = json(&directory.run("merge 1.json 2.jsonl --format json").stdout);
     assert_contains(&merged, &json(&directory.read("merged.json")), "merged");
+}
+
+#[test]
+fn damaged_disks_are_counted_once_under_their_current_key() {
+    let directory = TestDirectory::unpacked(SECOND, "shards");
+    // The first releases wrote only the former key, and later ones wrote both.
+    for (file, keys, count) in [("1.json", &["rot"][..], 1), ("2.json", &["rot", "corrupt_disk"], 2)] {
+        directory.edit(file, |shard| {
+            for key in keys {
+                shard["faults"][key] = count.into();
+                shard["scenarios"][0]["faults"][key] = count.into();
+            }
+        });
+    }
+    let faults = &json(&directory.run("merge 1.json 2.json --format json").stdout)["faults"];
+    assert_eq!((faults.get("rot"), faults["corrupt_disk"].as_u64()), (None, Some(3)));
 }
 
 #[test]

@@ -1,10 +1,10 @@
-//! The schema of system files accepts all that it accepted in the last release. `scripts.rs` tests the effects of the keys.
+//! The schema of system files accepts all that it accepted in the last release. `system_files.rs` tests the effects of the keys.
 
 use crate::test_directory::{TestDirectory, json};
 use serde_json::{Value, json};
 
 /// The output of `seaworthy schema --system`.
-const RELEASED: &str = include_str!("../../released/6dab60a3/system.schema.json");
+const RELEASED: &str = include_str!("../../released/cb7c272c/system.schema.json");
 
 /// The places at which `now` lacks a key or a default of `released`, or is stricter.
 fn losses(now: &Value, released: &Value, place: &str) -> Vec<String> {
@@ -16,8 +16,7 @@ fn losses(now: &Value, released: &Value, place: &str) -> Vec<String> {
             None => lost.push(place),
         }
     }
-    if default(released).is_some_and(|old| default(now).map(in_current_words) != Some(in_current_words(old)))
-    {
+    if default(released).is_some_and(|old| default(now) != Some(old)) {
         lost.push(format!("{place}/description"));
     }
     for (keyword, new) in now.as_object().into_iter().flatten() {
@@ -46,41 +45,6 @@ fn losses(now: &Value, released: &Value, place: &str) -> Vec<String> {
 fn default(schema: &Value) -> Option<&str> {
     let (_, rest) = schema["description"].as_str()?.split_once("default is ")?;
     rest.trim_end_matches('.').split(". ").next()
-}
-
-/// Translates a released default whose wording has changed, but whose meaning has not.
-fn in_current_words(released: &str) -> &str {
-    match released {
-        "the `start` of the file" => "the top-level `start`",
-        "the `install` of the file" => "the top-level `install`",
-        "the `tests` of the file" => "the top-level `tests`",
-        "the `supervised` of the file" => "the top-level `supervised`",
-        "the `ready` of the file, except for a job" => {
-            "the top-level `ready`, but a job does not inherit that check"
-        }
-        "the `ready_timeout` of the file, or else the timeout of its image's health check" => {
-            "the top-level `ready_timeout`, or otherwise the timeout of the image's health check"
-        }
-        "/opt/antithesis/test/v1 with `root` or `mounts`, and else none" => {
-            "/opt/antithesis/test/v1 if you set `root` or `mounts`, and no folder otherwise"
-        }
-        "the keys of `operations`, or else read and write" => {
-            "every operation that `operations` defines, or read and write if it defines none"
-        }
-        "the user of the image, or 1000 without an image" => "the image's user, or 1000 without an image",
-        "that of the image, or the folder of the system file without an image" => {
-            "the image's working directory, or the system file's folder without an image"
-        }
-        "that of the image, or else SIGTERM" => "the image's stop signal, or SIGTERM if it has none",
-        "the Entrypoint of the image" => "the image's Entrypoint",
-        "the Cmd of the image, unless `entrypoint` is set" => "the image's Cmd, unless `entrypoint` is set",
-        "the user of the role" => "the role's user",
-        "that of the role" => "the role's working directory",
-        "`user`, whom `initdb` creates on a host" => {
-            "`user`, which is the account that `initdb` creates when it runs on a simulated host"
-        }
-        unchanged => unchanged,
-    }
 }
 
 /// A single value counts as a list of one.

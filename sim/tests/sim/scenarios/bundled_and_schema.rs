@@ -4,7 +4,9 @@
 
 use super::reference::Reference;
 use crate::generated_files::{assert_current, assert_section_current};
-use seaworthy_sim::scenario::{bundled, index, load, parse, parse_with_warnings, schema, template};
+use seaworthy_sim::internal::built_in::{load, parse};
+use seaworthy_sim::internal::scenarios::{bundled, index, schema, template};
+use seaworthy_sim::scenario::SystemDescription;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -53,8 +55,9 @@ fn a_field_without_an_example_is_named() {
 #[test]
 fn every_bundled_scenario_is_valid_and_named_after_its_file() {
     for bundled in bundled() {
-        let (scenario, diagnostics) =
-            parse_with_warnings(bundled.path, bundled.text).unwrap_or_else(|problems| panic!("{problems}"));
+        let (scenario, diagnostics) = SystemDescription::default()
+            .parse(bundled.path, bundled.text)
+            .unwrap_or_else(|problems| panic!("{problems}"));
         assert!(diagnostics.warnings.is_empty(), "{diagnostics}");
         assert_eq!(scenario.name, bundled.stem(), "{}: `name` is the name of the file", bundled.path);
         let up = "../".repeat(bundled.path.matches('/').count());
@@ -133,8 +136,9 @@ fn a_file_that_cannot_be_read_is_refused_with_a_reason() {
         ("E0003", huge),
         ("E0003", PathBuf::from("/dev/zero")),
         ("E0004", write("packed.json", b"\x1f\x8b\x08\0\0")),
+        ("E0004", write("latin-1.json", b"{\r\n\"claim\": \"caf\xe9\"}")),
+        ("E0004", write("utf-16.json", b"{\0}\0")),
         ("E0005", write("empty.json", b"")),
-        ("E0006", write("mark.json", b"{\xef\xbb\xbf}")),
     ];
     let mut answers = String::new();
     for (code, path) in cases {
@@ -162,11 +166,10 @@ fn comments_trailing_commas_and_encodings_do_not_change_a_scenario() {
         "// [[ \"é\n{\"name\": /* , */ \"a\",\n\"claim\": \"Été // \\\"/* ,] \", \"injected\": [], // é\n}\n";
     let utf_16 =
         |bytes: fn(u16) -> [u8; 2]| format!("\u{feff}{written}").encode_utf16().flat_map(bytes).collect();
-    let files: [Vec<u8>; 6] = [
+    let files: [Vec<u8>; 5] = [
         written.into(),
         format!("\u{feff}{}", written.replace('\n', "\r\n")).into(),
         written.replace('\n', "\r").into(),
-        written.chars().map(|character| character as u8).collect(),
         utf_16(u16::to_le_bytes),
         utf_16(u16::to_be_bytes),
     ];

@@ -2,7 +2,8 @@
 
 use crate::program::CommandResult;
 use crate::test_directory::TestDirectory;
-use seaworthy_sim::scenario::{parse, parse_with_warnings};
+use seaworthy_sim::internal::built_in::parse;
+use seaworthy_sim::scenario::SystemDescription;
 use std::fs;
 
 /// The message for a valid scenario with further lines, which have the mistake.
@@ -113,6 +114,7 @@ fn all_mistakes_are_reported() {
 #[test]
 fn texts_that_are_no_scenario_are_refused() {
     let deep_lists = "[".repeat(100_000);
+    let closed_lists = "[".repeat(65) + &"]".repeat(65);
     let deep_objects = "{\"a\":".repeat(100_000);
     let all = [
         "",
@@ -125,6 +127,7 @@ fn texts_that_are_no_scenario_are_refused() {
         "{\u{feff}}",
         "{\"name\": \"a\",",
         &deep_lists,
+        &closed_lists,
         &deep_objects,
     ];
     let all = all.map(|text| format!("# {}\n{}\n", &text[..text.len().min(20)], refused(text)));
@@ -164,7 +167,7 @@ fn old_names_are_reported_with_the_new_ones() {
   "workload": { "clients": 3, "loyal_readers": 1 },
   "expect": [{ "at": "1s", "that": { "level": true } }, { "that": { "level": true } }]
 }"#;
-    let (_, warnings) = parse_with_warnings("old.json", text).expect("old names are valid");
+    let (_, warnings) = SystemDescription::default().parse("old.json", text).expect("old names are valid");
     insta::assert_snapshot!("old_names", warnings);
 }
 

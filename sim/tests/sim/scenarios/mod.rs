@@ -6,3 +6,4 @@ mod mistakes;
 mod spellings;
 mod random_files;
 mod waits;
+mod built_in_rust;

@@ -1,11 +1,14 @@
 //! Random tests of the scenario reader: valid scenarios survive their text, and other bytes never cause a panic.
 
 use crate::amount::short_or_full;
-use seaworthy_sim::fault::FAULTS;
+use seaworthy_sim::internal::SWARM_FAULTS;
+use seaworthy_sim::internal::built_in::{parse, validate};
+use seaworthy_sim::internal::scenarios::CRASH_POINTS;
+use seaworthy_sim::internal::scenarios::{bundled, template};
 use seaworthy_sim::randomness::{Randomness, Stream};
+use seaworthy_sim::scenario::Scenario;
 use seaworthy_sim::scenario::model::*;
 use seaworthy_sim::scenario::scalar::{Ppm, Target};
-use seaworthy_sim::scenario::{Scenario, bundled, parse, template, validate};
 use seaworthy_sim::time::Span;
 
 /// Generates valid scenarios at random.
@@ -96,7 +99,7 @@ impl Draw {
             self.some(|draw| TimelineEvent { at: draw.span(), action: draw.action(servers, leases) });
         scenario.rules = self.maybe(|draw| vec![draw.rule(servers)]).unwrap_or_default();
         scenario.nemesis = self.some(|draw| Nemesis {
-            fault: FAULTS[draw.below(FAULTS.len() as u64) as usize],
+            fault: SWARM_FAULTS[draw.below(SWARM_FAULTS.len() as u64) as usize],
             every: draw.distribution(),
             duration: draw.distribution(),
         });

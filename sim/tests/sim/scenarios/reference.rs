@@ -4,8 +4,8 @@
 use jsonc_parser::ast;
 use jsonc_parser::common::Ranged;
 use seaworthy_sim::bug_catalogue;
+use seaworthy_sim::internal::scenarios::schema;
 use seaworthy_sim::prelude::{Raft, System};
-use seaworthy_sim::scenario::schema;
 use serde_json::Value;
 
 const INTRODUCTION: &str = "# Every field of a scenario
@@ -159,15 +159,13 @@ fn valid_scenario(line: &str) -> String {
     let simulator = System::<Raft>::new().always("no money is lost", |_| true).simulator();
     let (Ok((_, diagnostics)) | Err(diagnostics)) =
         simulator.system().parse("a line of docs/scenario-examples.jsonl", &text);
-    // The fault point of the examples is that of another system, and some faults are those of a server or of upgrades. E0222 comes only
-    // after a scenario has passed all checks.
+    // The examples name another system's fault point, and some faults need a server or upgrades.
     let is_valid = diagnostics.problems.iter().all(|problem| {
         problem.message == "there is no fault point `short_batch`"
             || problem.message == "there is no fault point `stall`"
             || problem.message.contains("which is only for servers")
             || problem.message.contains("which is only for system files")
             || problem.message.ends_with("it has only one version")
-            || problem.code == "E0222"
     });
     assert!(is_valid && diagnostics.warnings.is_empty(), "{diagnostics}");
     text

@@ -1,6 +1,7 @@
 //! Scenarios as people type them: the error gives the right spelling, and never one with another meaning.
 
-use seaworthy_sim::scenario::parse;
+use seaworthy_sim::internal::built_in::parse;
+use seaworthy_sim::time::Span;
 
 /// The help for a scenario with one event; `None` if it is valid.
 fn help(at: &str, action: &str) -> Option<String> {
@@ -11,23 +12,44 @@ fn help(at: &str, action: &str) -> Option<String> {
 }
 
 #[test]
-fn a_duration_gets_its_right_spelling() {
-    for (typed, right) in [
-        ("500 ms", "500ms"),
-        ("1m30s", "90s"),
-        ("1 min 30.5 secs", "90.5s"),
-        ("2m", "2min"),
-        (" 3 Seconds", "3s"),
-        ("250µs", "250us"),
-        (".5s", "0.5s"),
-        ("1_000ms", "1000ms"),
-        ("PT1M5S", "65s"),
+fn a_duration_has_exactly_its_nanoseconds() {
+    const SECOND: u64 = 1_000_000_000;
+    for (text, nanoseconds) in [
+        // Every form that the manual shows.
+        ("0s", 0),
+        ("1ns", 1),
+        ("250us", 250_000),
+        ("150ms", 150_000_000),
+        ("1.5ms", 1_500_000),
+        ("2s", 2 * SECOND),
+        ("2.5s", 2_500_000_000),
+        ("10min", 600 * SECOND),
+        ("8h", 28_800 * SECOND),
+        // The finest and the largest that a saved scenario can contain.
+        ("1.001us", 1_001),
+        ("1.000001ms", 1_000_001),
+        ("3.000000007s", 3 * SECOND + 7),
+        ("18446744073.709551615s", u64::MAX),
+        // As people type them.
+        ("1.5min", 90 * SECOND),
+        ("0.25h", 900 * SECOND),
+        ("500 ms", 500_000_000),
+        ("1m30s", 90 * SECOND),
+        ("1 min 30.5 secs", 90_500_000_000),
+        ("10M", 600 * SECOND),
+        (" 3 Seconds", 3 * SECOND),
+        ("250µs", 250_000),
     ] {
-        assert_eq!(help(typed, r#""heal""#), Some(format!("write \"{right}\"")));
-        assert_eq!(help(right, r#""heal""#), None);
+        assert_eq!(text.parse(), Ok(Span(nanoseconds)), "{text}");
     }
-    for doubtful in ["1,500ms", "1 500ms", "1s 2s", "1-2s", "1m30", "-1s", "ms"] {
-        assert!(help(doubtful, r#""heal""#).unwrap().starts_with("write a duration as"), "{doubtful}");
+}
+
+#[test]
+fn a_doubtful_duration_is_refused_with_an_example() {
+    for text in
+        ["1,500ms", "1-2s", "1m30", "-1s", "ms", ".5s", "0.5ns", "PT1M5S", "18446744073709551615s1000ms"]
+    {
+        assert!(help(text, r#""heal""#).unwrap().starts_with("write a duration as"), "{text}");
     }
 }
 
@@ -70,19 +92,9 @@ fn a_hint_for_an_action_does_the_same_and_is_valid() {
 }
 
 #[test]
-fn another_format_is_named() {
-    for (name, text, format) in [
-        ("t.json", "# Mine.\r\nname: t\r\n", "YAML"),
-        ("t", "---\nname: t", "YAML"),
-        ("t.yml", "{name: t}", "YAML"),
-        ("t.json", "name = \"t\"", "TOML"),
-        ("t.json", "[[timeline]]\nat = \"1s\"", "TOML"),
-        ("t.json", "Scenario:\n```json\n{}\n```", "Markdown"),
-        ("t.json", "{}\n```", "Markdown"),
-        ("t.json", "{“name”: 1}", "typographic"),
-        ("t.json", "{\nname: 1}", "expected a field name"),
-    ] {
-        let message = &parse(name, text).unwrap_err().problems[0].message;
-        assert!(message.contains(format), "{text}: {message}");
+fn another_format_is_told_that_a_scenario_is_json() {
+    for text in ["# Mine.\r\nname: t\r\n", "---\nname: t", "name = \"t\"", "{“name”: 1}", "{\nname: 1}"] {
+        let help = &parse("t.json", text).unwrap_err().problems[0].help;
+        assert!(help.starts_with("a scenario is JSON"), "{text}: {help}");
     }
 }

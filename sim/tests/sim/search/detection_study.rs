@@ -2,14 +2,14 @@
 
 use crate::amount::{is_left_to_gate, part_or_whole, short_or_full};
 use seaworthy_sim::bug_catalogue::find;
-use seaworthy_sim::check::VISIBILITIES;
-use seaworthy_sim::injected_bug_search::BugSearch;
-use seaworthy_sim::injected_bug_search::detection_study::{Study, search_by_visibility};
+use seaworthy_sim::internal::VISIBILITIES;
+use seaworthy_sim::internal::injected_bug_search::BugSearch;
+use seaworthy_sim::internal::injected_bug_search::{Study, search_by_visibility};
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
 fn swarm(bug: &str) -> BugSearch {
-    BugSearch::in_swarm(find(bug).expect("it is in the catalogue"))
+    BugSearch::at_random(&Default::default(), find(bug).expect("it is in the catalogue"))
 }
 
 /// Searches that share their clean runs find what each would find alone.

@@ -6,13 +6,13 @@ mod shrink;
 mod shrunk_cause;
 
 use crate::amount::short_or_full;
-use seaworthy_sim::scenario::{parse, validate};
-use seaworthy_sim::swarm::{generate, random_message_order, transitions};
+use seaworthy_sim::internal::built_in::generate;
+use seaworthy_sim::internal::built_in::{parse, validate};
 
 #[test]
 fn every_scenario_is_valid_and_survives_its_text() {
-    let kinds = [generate, random_message_order::generate, transitions::generate];
-    for scenario in (0..short_or_full(50, 2_000)).flat_map(|seed| kinds.map(|generate| generate(seed))) {
+    let kinds = ["swarm", "message-orders", "transitions"];
+    for scenario in (0..short_or_full(50, 2_000)).flat_map(|seed| kinds.map(|kind| generate(kind, seed))) {
         assert_eq!(validate(&scenario), Ok(()), "{}", scenario.name);
         let read = parse("drawn.json", &scenario.to_json());
         assert_eq!(read.as_ref(), Ok(&scenario), "{}", scenario.name);

@@ -1,27 +1,29 @@
 //! Shrinking.
 
 use crate::amount::{is_left_to_gate, part_or_whole, short_or_full};
+use seaworthy_sim::internal::built_in::generate;
+use seaworthy_sim::internal::built_in::run;
+use seaworthy_sim::internal::built_in::{parse, validate};
+use seaworthy_sim::internal::shrink::{Failure, Options, ShrunkScenario, Size, shrink};
 use seaworthy_sim::report::Verdict;
-use seaworthy_sim::run::{Simulator, run};
+use seaworthy_sim::run::Simulator;
+use seaworthy_sim::scenario::Scenario;
 use seaworthy_sim::scenario::model::{Action, Liveness, TimelineEvent};
-use seaworthy_sim::scenario::{Scenario, parse, validate};
-use seaworthy_sim::shrink::{Failure, Options, ShrunkScenario, Size, shrink};
-use seaworthy_sim::{Property, bug_catalogue, swarm};
+use seaworthy_sim::{Property, bug_catalogue};
 use std::num::NonZeroUsize;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 /// The swarm's scenario of `seed` with an injected bug.
 fn injected(name: &str, seed: u64) -> Scenario {
     assert!(bug_catalogue::find(name).is_some(), "there is no injected bug {name}");
-    Scenario { injected: vec![name.into()], ..swarm::generate(seed) }
+    Scenario { injected: vec![name.into()], ..generate("swarm", seed) }
 }
 
 /// The first random scenario from the seed `first` on in which a bug shows, with its seed and the violated property.
 fn first_failure(name: &str, first: u64) -> (Scenario, u64, Property) {
-    let generate =
-        short_or_full::<fn(u64) -> Scenario>(swarm::random_message_order::generate, swarm::generate);
+    let generator = short_or_full("message-orders", "swarm");
     let fails = |seed| {
-        let scenario = Scenario { injected: vec![name.into()], ..generate(seed) };
+        let scenario = Scenario { injected: vec![name.into()], ..generate(generator, seed) };
         broken(&scenario, seed).map(|property| (scenario, seed, property))
     };
     (first..first + 1_000).find_map(fails).expect("the bug is found soon")

@@ -2,11 +2,13 @@
 
 use crate::amount::{plain_or_gate, short_or_full};
 use proptest::prelude::*;
+use seaworthy_sim::internal::built_in::parse;
+use seaworthy_sim::internal::built_in::run;
+use seaworthy_sim::internal::shrink::{Options, ShrunkScenario, shrink};
 use seaworthy_sim::report::Verdict;
-use seaworthy_sim::run::{Simulator, run};
+use seaworthy_sim::run::Simulator;
+use seaworthy_sim::scenario::Scenario;
 use seaworthy_sim::scenario::model::{self, Distribution};
-use seaworthy_sim::scenario::{Scenario, parse};
-use seaworthy_sim::shrink::{Options, ShrunkScenario, shrink};
 use std::num::NonZeroUsize;
 
 /// Bugs that show within a short run.

@@ -4,12 +4,12 @@ mod detector;
 
 use crate::amount::{is_left_to_gate, plain_or_gate};
 use detector::{Detector, all_are_alive, system};
-use seaworthy_sim::explanation::Explanation;
+use seaworthy_sim::internal::output::Explanation;
+use seaworthy_sim::internal::sweep::Source;
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::report::{RunReport, Verdict};
 use seaworthy_sim::run::Simulator;
 use seaworthy_sim::scenario::Scenario;
-use seaworthy_sim::sweep::Source;
 use seaworthy_sim::time::Span;
 use std::sync::{Arc, Mutex};
 
@@ -35,7 +35,7 @@ fn the_correct_system_passes_the_mix() {
         return;
     }
     Sweep::random().system(system()).seeds(0..plain_or_gate(1, 3)).assert_holds();
-    Sweep::swarm().system(system()).seeds(0..plain_or_gate(4, 20)).assert_holds();
+    Sweep::generator("swarm").system(system()).seeds(0..plain_or_gate(4, 20)).assert_holds();
 }
 
 #[test]

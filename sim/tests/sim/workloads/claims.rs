@@ -7,7 +7,7 @@ use super::sentences::{SCRIPTS, SEEDS, run_recorded, stage, what_happened};
 use super::server::DESIGN;
 use crate::amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use seaworthy_sim::ServerDesign;
-use seaworthy_sim::explanation::Explanation;
+use seaworthy_sim::internal::output::Explanation;
 use seaworthy_sim::workloads::Workload;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;

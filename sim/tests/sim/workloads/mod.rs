@@ -285,6 +285,7 @@ fn the_operator_grows_shrinks_and_replaces() {
     }
     written(design(), "never promotes", fields, |sweep| {
         let found = sweep.assert_violates(Property::Liveness);
-        assert!(found.detail.ends_with("was unable to promote n4 [liveness.operators]"), "{}", found.detail);
+        assert!(found.detail.ends_with("was unable to promote n4"), "{}", found.detail);
+        assert_eq!(found.rule(), "liveness.operators");
     });
 }

@@ -2,7 +2,7 @@
 //! events, the flows of data or the code from which the report is made.
 
 use super::diary::Entry;
-use seaworthy_sim::run::Recording;
+use seaworthy_sim::internal::trace::Recording;
 
 /// The time that each packet takes.
 pub(super) const LATENCY: u64 = 1_000_000;

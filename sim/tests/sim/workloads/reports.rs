@@ -3,7 +3,7 @@
 use super::server::{DESIGN, Server};
 use crate::amount::is_left_to_gate;
 use seaworthy_sim::ServerDesign;
-use seaworthy_sim::explanation::explain;
+use seaworthy_sim::internal::output::explain;
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::workloads::Workload;
 

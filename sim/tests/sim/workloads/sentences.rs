@@ -8,9 +8,9 @@ use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::engine::run::{Settings, run_replica};
 use seaworthy_engine::engine::specification::TestedApplication;
 use seaworthy_sim::ServerDesign;
-use seaworthy_sim::explanation::Explanation;
+use seaworthy_sim::internal::output::Explanation;
+use seaworthy_sim::internal::trace::Recording;
 use seaworthy_sim::report::RunReport;
-use seaworthy_sim::run::Recording;
 use seaworthy_sim::workloads::{Workload, Workloads};
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -92,7 +92,7 @@ pub(super) fn stage(script: &'static [&'static str]) -> serde_json::Value {
     })
 }
 
-/// The released `Simulator` takes no scenario with the faults of a server.
+/// Makes one recorded run, without the control runs that a `Simulator` would add.
 pub(super) fn run_recorded(scenario: &serde_json::Value, seed: u64) -> (RunReport, Recording) {
     let (scenario, declaration) =
         (serde_json::from_value(scenario.clone()).unwrap(), Declaration::of::<Server>());

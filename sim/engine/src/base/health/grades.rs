@@ -2,7 +2,6 @@
 
 use crate::base::excuse::Excuse;
 use crate::base::node_sets::{Nodes, only};
-use crate::base::observation::Environment;
 use crate::base::time::Span;
 use seaworthy_core::types::NodeId;
 
@@ -110,31 +109,6 @@ impl LinkGrade {
             Self::Leaky => Some(Excuse::LostMessages),
             Self::Slow => Some(Excuse::SlowLink),
             Self::Lossy | Self::Reliable => None,
-        }
-    }
-}
-
-impl Grades {
-    /// The released description of so many nodes. It never promises that a host is fast, or that a link loses nothing.
-    pub(super) fn of(environment: &Environment, nodes: usize) -> Self {
-        let facts = |place: usize| environment.hosts.get(place).copied().unwrap_or_default();
-        let host = |place| match (facts(place).responds, facts(place).disk_works) {
-            (false, _) => HostGrade::Stopped,
-            (true, false) => HostGrade::SlowDisk,
-            (true, true) => HostGrade::Slow,
-        };
-        let link =
-            |from: usize, to| match (facts(to).hears >> from & 1, facts(to).hears_eventually >> from & 1) {
-                (1, _) => LinkGrade::Lossy,
-                (_, 1) => LinkGrade::Slow,
-                _ => LinkGrade::Blocked,
-            };
-        Self {
-            hosts: (0..nodes).map(|place| (host(place), Span::ZERO)).collect(),
-            links: (0..nodes * nodes).map(|place| (link(place / nodes, place % nodes), Span::ZERO)).collect(),
-            has_same_links: false,
-            touched: Nodes::MAX,
-            unrest: environment.undisturbed_since.is_none().then_some(Excuse::FrequentFaults),
         }
     }
 }

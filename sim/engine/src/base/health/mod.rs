@@ -16,7 +16,6 @@ pub(crate) use thresholds::Thresholds;
 
 use crate::base::excuse::Excuse;
 use crate::base::node_sets::{Nodes, members, only, position};
-use crate::base::observation::Environment;
 use crate::base::time::{Span, Time};
 use seaworthy_core::types::NodeId;
 
@@ -157,12 +156,6 @@ impl Health {
             self.changed_at = at;
         }
         any
-    }
-
-    /// Like `regrade`, but takes the grades from the released [`Environment`] type.
-    pub(crate) fn adopt(&mut self, at: Time, environment: &Environment) {
-        self.regrade(at, &Grades::of(environment, self.hosts.len()));
-        self.disturbance = LastFault::change(environment.undisturbed_since.unwrap_or(at));
     }
 
     /// Notes a mishap that ends at `until`.

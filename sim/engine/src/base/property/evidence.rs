@@ -1,6 +1,6 @@
 //! What a violation rests on, as data. Its text, its cause, its report and its page are made from this, and the text is never read back.
 
-use super::{Property, PropertyExt, PropertyRule, Subjects};
+use super::{Property, PropertyRule, Subjects};
 use crate::base::fault::FaultKind;
 use crate::base::history::{ClientId, OperationId};
 use crate::base::time::Time;

@@ -2,7 +2,6 @@
 
 use super::table::{TABLE, VARIANTS};
 use super::{Property, PropertyName};
-use crate::base::property::PropertyExt;
 use serde::de::{EnumAccess, Error, VariantAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::fmt;

@@ -440,7 +440,7 @@ pub fn is_name_of_suspects(name: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::property::{PropertyExt, Unchecked};
+    use crate::base::property::Unchecked;
 
     #[test]
     fn a_switch_drops_the_violations_of_its_rule_and_no_others() {

@@ -6,7 +6,7 @@ use seaworthy_history::workloads::Workload as Name;
 /// A row of the table.
 #[derive(Clone, Copy)]
 pub struct Definition {
-    /// The corresponding value of the released enum.
+    /// The variant or the constant that stands for the row.
     pub property: Property,
     /// The name in files and reports.
     pub name: &'static str,

@@ -1,4 +1,4 @@
-//! A violation inside the simulator. It becomes [the public one](super::reported::Violation) when it ends a run.
+//! A violation as a checker reports it. The report of the run adds the time and the step.
 
 use super::{DiskFault, Evidence, FormerFailure, Property, PropertyRule, Sentence};
 use crate::base::history::OperationId;
@@ -29,6 +29,11 @@ impl Violation {
         let Sentence { text: detail, subjects } = detail.into();
         let evidence = Box::new(Evidence { subjects: *subjects, ..Evidence::default() });
         Self { property, rule: None, node: None, detail, declaration: None, evidence }
+    }
+
+    /// The detail as reports print it.
+    pub fn text(&self) -> String {
+        PropertyRule::append_name(self.rule, &self.detail)
     }
 
     /// Replaces the evidence, but keeps the existing subjects.
@@ -121,6 +126,14 @@ impl Violation {
 }
 
 impl PropertyRule {
+    /// Appends the rule's name in brackets, as a linter does, unless the property's name says as much.
+    pub(crate) fn append_name(rule: Option<&Self>, detail: &str) -> String {
+        match rule.filter(|rule| !rule.is_whole_property()) {
+            Some(rule) => format!("{detail} [{}]", rule.name),
+            None => detail.to_owned(),
+        }
+    }
+
     /// A violation of this rule.
     #[cold]
     pub(crate) fn violation(

@@ -3,7 +3,6 @@
 use super::command::Command;
 use super::values::{self, checked_value};
 use crate::base::short_text::printable;
-use crate::base::workloads::CommandExt;
 use seaworthy_history::Value;
 use seaworthy_history::workloads as checked;
 use seaworthy_protocol::workloads::values::{from_json, to_json};

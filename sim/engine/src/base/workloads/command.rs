@@ -222,10 +222,9 @@ impl Command {
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(CommandExt)]
-pub impl Command {
+impl Command {
     /// Reads a command of a scenario. The error says what would be right.
-    fn parse(text: &str) -> Result<Command, String> {
+    pub fn parse(text: &str) -> Result<Command, String> {
         let json = serde_json::from_str::<serde_json::Value>(text).unwrap_or_default();
         match Self::deserialize(json).map_err(|error| error.to_string().replace(", `settle`", ""))? {
             Self::Settle {} => Err("only the simulator decides when a server has had time to settle".into()),
@@ -245,7 +244,7 @@ pub impl Command {
     }
 
     /// The command's `type` in JSON.
-    fn name(&self) -> &'static str {
+    pub fn name(&self) -> &'static str {
         match self {
             Self::Use { .. } => "use",
             _ => self.operation().map_or("settle", |operation| operation.name),
@@ -253,7 +252,7 @@ pub impl Command {
     }
 
     /// The workload that the command belongs to.
-    fn kind(&self) -> Option<Kind> {
+    pub fn kind(&self) -> Option<Kind> {
         match self {
             Self::Use { .. } => Some(Kind::Lock),
             _ => self.operation().map(|operation| operation.workload),
@@ -261,7 +260,7 @@ pub impl Command {
     }
 
     /// Whether the command leaves the data unchanged.
-    fn is_read(&self) -> bool {
+    pub fn is_read(&self) -> bool {
         match self {
             Self::Transaction { accesses } => accesses.iter().all(|it| matches!(it, Access::Read { .. })),
             _ => self.operation().is_some_and(|operation| operation.only_reads),
@@ -269,7 +268,7 @@ pub impl Command {
     }
 
     /// The values that it stores or compares.
-    fn values_mut(&mut self) -> Vec<&mut String> {
+    pub fn values_mut(&mut self) -> Vec<&mut String> {
         match self {
             Self::Write { value, .. }
             | Self::Append { value, .. }

@@ -3,7 +3,6 @@
 use super::command::{Command, Start};
 use crate::base::property::Property;
 use crate::base::time::Span;
-use crate::base::workloads::CommandExt;
 use seaworthy_history::workloads::{self as checked, Promises, Rule};
 use seaworthy_protocol::workloads::Kind;
 use serde::Deserialize;
@@ -282,32 +281,31 @@ impl Workload {
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(WorkloadExt)]
-pub impl Workload {
-    fn kind(&self) -> Kind {
+impl Workload {
+    pub fn kind(&self) -> Kind {
         self.kind
     }
 
     /// The longest time after which a queue delivers a message again that is not confirmed.
-    fn redelivery_time(&self) -> Span {
+    pub fn redelivery_time(&self) -> Span {
         self.options.redelivers_within.map_or(USUAL_REDELIVERY, |micros| Span(micros.get() * 1_000))
     }
 
     /// Whether the command must go to the node at which its client has taken a message.
-    fn binds_to_node(&self, command: &Command) -> bool {
+    pub fn binds_to_node(&self, command: &Command) -> bool {
         self.kind == Kind::Queue
             && !self.options.confirms_anywhere
             && matches!(command, Command::Confirm { .. })
     }
 
     /// The `type` of each of its operations.
-    fn operations(&self) -> Vec<&'static str> {
+    pub fn operations(&self) -> Vec<&'static str> {
         let has = |name: &&str| !self.lacks(name) && (*name != "tombstone" || self.options.tombstones);
         self.kind.operations().map(|operation| operation.name).filter(has).collect()
     }
 
     /// Whether a client may give this command.
-    fn has(&self, command: &Command) -> bool {
+    pub fn has(&self, command: &Command) -> bool {
         let is_ahead = matches!(command, Command::Subscribe { from: Start::End(1..), .. });
         let is_use = self.kind == Kind::Lock && matches!(command, Command::Use { .. });
         is_use || self.operations().contains(&command.name()) && (!is_ahead || self.options.starts_ahead)

@@ -8,10 +8,10 @@ mod values;
 mod words;
 
 pub use answer::{Answer, Entries, Entry};
-pub use command::{Command, CommandExt, Start};
+pub use command::{Command, Start};
 #[cfg(feature = "process")]
 pub(crate) use declared::Options;
-pub use declared::{KindExt, Workload, WorkloadExt, promises};
+pub use declared::{KindExt, Workload, promises};
 pub use seaworthy_protocol::workloads::{Access, Kind};
 pub use values::without_size;
 pub(crate) use values::{SIZE_MAX, with_size};

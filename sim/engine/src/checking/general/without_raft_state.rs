@@ -6,10 +6,11 @@ use super::replicas_agree::ReplicasAgree;
 use crate::base::capabilities::Shows;
 use crate::base::node_role::NodeRoles;
 use crate::base::node_sets::{Nodes, only};
-use crate::base::observation::{Fact, View};
+use crate::base::observation::View;
 use crate::base::property::{About, Sentence, Unchecked, Violation, rule};
 use crate::base::short_text::{entry_count, ordinal};
 use crate::base::sorted_map::SortedMap;
+use crate::checking::Observation;
 use crate::checking::observed::node_and_membership_text::nth_applied;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use crate::checking::observed::per_index::PerIndex;
@@ -91,34 +92,34 @@ impl WithoutRaftState {
 
     pub(crate) fn observe(
         &mut self,
-        fact: &Fact<'_>,
+        fact: &Observation<'_>,
         limits: &Limits,
         unchecked: &Unchecked,
     ) -> Result<(), Violation> {
-        if let Fact::Stepped { view, .. } = fact
+        if let Observation::Stepped { view, .. } = fact
             && !self.is_raft
         {
             bounded_resources::check_reported(limits, view, unchecked)?;
         }
         match *fact {
             _ if self.shows == Shows::Answers => Ok(()),
-            Fact::Applied { node, id, request, executed, state_hash } => {
+            Observation::Applied { node, id, request, executed, state_hash } => {
                 self.on_applied(node, id.index, request)?;
                 unchecked.filter(self.replicas_agree.on_applied(node, id, state_hash))?;
                 let Some(request) = request.filter(|_| executed) else { return Ok(()) };
                 unchecked.filter(self.exactly_once.on_executed(node, id, request))
             }
-            Fact::Stepped { view, .. } if self.roles.of(view.node).has_state => {
+            Observation::Stepped { view, .. } if self.roles.of(view.node).has_state => {
                 unchecked.filter(self.on_step(view))
             }
-            Fact::Acknowledged { session, sequence } => {
+            Observation::Acknowledged { session, sequence } => {
                 unchecked.filter(self.on_acknowledged((session, sequence)))
             }
-            Fact::Crashed { node } => {
+            Observation::Crashed { node } => {
                 self.running.remove(&node);
                 Ok(())
             }
-            Fact::Wiped { node } | Fact::BackupRestored { node } if self.is_raft => {
+            Observation::Wiped { node } | Observation::BackupRestored { node } if self.is_raft => {
                 self.lost_disks |= only(node);
                 Ok(())
             }

@@ -7,7 +7,7 @@ use crate::base::history::{ClientId, HistoryEvent, OperationId};
 use crate::base::property::{Evidence, Property, PropertyRule, Violation};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
-use crate::base::workloads::{Carrier, Command, CommandExt, Kind, KindExt, promises};
+use crate::base::workloads::{Carrier, Command, Kind, KindExt, promises};
 use crate::checking::ApplicationChecker;
 use seaworthy_core::Application;
 use seaworthy_history::workloads::{Anomaly, Checker, Promises, Rule};

@@ -6,11 +6,12 @@
 //! many writes per second in the second. Clients may just ask less often, and another leader may have slower links. So the mean
 //! write, and at least a quarter of all, must also wait much longer than before, and longer than latencies and syncs explain.
 
-use super::{ClientRequest, ProgressSettings};
+use super::ProgressSettings;
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::Health;
 use crate::base::property::{Property, Violation};
 use crate::base::time::{Span, Time};
+use crate::checking::ClientRequest;
 use seaworthy_core::types::Token;
 
 /// The election timeouts that a cluster gets to recover, and the length of the second period.

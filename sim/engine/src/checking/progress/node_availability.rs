@@ -17,10 +17,11 @@
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::{Health, LastFault};
 use crate::base::node_sets::{Nodes, is_quorum, members, only, those_of};
-use crate::base::observation::{Fact, RequestKind, View};
+use crate::base::observation::{RequestKind, View};
 use crate::base::property::{About, Property, Violation};
 use crate::base::quorums::{Quorum, Quorums};
 use crate::base::time::{Span, Time};
+use crate::checking::Observation;
 use crate::checking::observed::observed_cluster::position;
 use crate::checking::violation;
 use seaworthy_core::membership::Membership;
@@ -91,22 +92,24 @@ impl NodeAvailability {
     }
 
     #[inline(always)]
-    pub(crate) fn observe(&mut self, fact: &Fact<'_>, health: &Health) -> Result<(), Violation> {
+    pub(crate) fn observe(&mut self, fact: &Observation<'_>, health: &Health) -> Result<(), Violation> {
         match *fact {
-            Fact::Stepped { at, view } => return self.on_step(view, at, health),
-            Fact::Requested { node, token, asks: RequestKind::Read(mode) } => {
+            Observation::Stepped { at, view } => return self.on_step(view, at, health),
+            Observation::Requested { node, token, asks: RequestKind::Read(mode) } => {
                 let node = &mut self.nodes[position(node)];
                 node.is_asked = mode == ReadMode::Follower;
                 node.stale_read = (mode == ReadMode::Stale).then_some(token).or(node.stale_read);
             }
-            Fact::Replied { node, token, granted: true } => {
+            Observation::Replied { node, token, granted: true } => {
                 let node = &mut self.nodes[position(node)];
                 if node.stale_read != Some(token) {
                     (node.trials, node.has_answered) = (None, node.is_asked);
                     self.answers += 1;
                 }
             }
-            Fact::Wiped { node } | Fact::BackupRestored { node } => self.lost_disks |= only(node),
+            Observation::Wiped { node } | Observation::BackupRestored { node } => {
+                self.lost_disks |= only(node)
+            }
             _ => {}
         }
         Ok(())

@@ -1,9 +1,9 @@
 //! A steady leader does not refuse one request forever, while it carries out others.
 
-use super::ClientRequest;
 use crate::base::history::ClientId;
 use crate::base::property::{Evidence, Violation, rule};
 use crate::base::time::{Span, Time};
+use crate::checking::ClientRequest;
 
 /// The number of refusals, each at least an election timeout after the one before, that is a violation.
 const REFUSALS: u32 = 6;

@@ -10,15 +10,15 @@
 //! A node that shows no role counts as that if it has carried out a write in a cluster that has long been calm. With the
 //! declaration `answers_every_request`, each node owes a reply to each request until it crashes.
 
-use super::ClientRequest;
 use super::repeated_refusals::Refusals;
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::{Health, LastFault, Mishap};
 use crate::base::node_sets::{Nodes, only};
-use crate::base::observation::{Fact, View};
+use crate::base::observation::View;
 use crate::base::property::{Evidence, Violation, rule};
 use crate::base::time::{Span, Time};
 use crate::checking::observed::observed_cluster::position;
+use crate::checking::{ClientRequest, Observation};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::Refusal;
 use seaworthy_core::role::Role;
@@ -221,10 +221,10 @@ impl RequestsAnswered {
     }
 
     #[inline(always)]
-    pub(crate) fn observe(&mut self, fact: &Fact<'_>) -> Result<(), Violation> {
+    pub(crate) fn observe(&mut self, fact: &Observation<'_>) -> Result<(), Violation> {
         match *fact {
-            Fact::Stepped { at, view } => return self.on_step(at, view),
-            Fact::Crashed { node } => {
+            Observation::Stepped { at, view } => return self.on_step(at, view),
+            Observation::Crashed { node } => {
                 self.open.retain(|open| open.request.node != node);
                 self.nodes[position(node)] = ServingNode::default();
             }

@@ -2,8 +2,8 @@
 
 use super::scripted_cluster::ScriptedCluster;
 use crate::base::design::Design;
-use crate::base::observation::Fact;
 use crate::base::property::Property::{self, *};
+use crate::checking::Observation;
 
 /// All nodes have two entries, and n1 has applied one. n2 commits beyond its log.
 fn after_wrong_commit_index(design: Design) -> ScriptedCluster {
@@ -63,7 +63,7 @@ fn without_the_applied_entries_the_answers_are_still_judged() {
     cluster.step(3);
     cluster.assert_no_violation();
     assert!(is_abandoned(&cluster, ReplicasAgree) && !is_abandoned(&cluster, Linearizability));
-    for fact in [Fact::OperationBegan, Fact::Healed, Fact::Ended] {
+    for fact in [Observation::OperationBegan, Observation::Healed, Observation::Ended] {
         cluster.observe(&fact);
     }
     cluster.assert_violation(Liveness, "1 operation has no answer");

@@ -2,9 +2,10 @@
 
 use super::scripted_cluster::ScriptedCluster;
 use crate::base::health::{Grades, HostGrade};
-use crate::base::observation::{CarriedEntries, Fact, Promise};
+use crate::base::observation::{CarriedEntries, Promise};
 use crate::base::property::Property;
 use crate::base::time::{Span, Time};
+use crate::checking::Observation;
 use seaworthy_core::types::{LogIndex, NodeId, Term};
 
 /// n1 has led term 1 with one entry. At 100 ns it has voted for n2 in term 2, and has got its entry, which is not durable.
@@ -37,7 +38,7 @@ fn send(cluster: &mut ScriptedCluster, at: u64, count: u32) {
     cluster.step(1);
     let (from, to) = (NodeId::new(1), NodeId::new(3));
     let entries = CarriedEntries { previous: LogIndex::ZERO, count };
-    cluster.observe(&Fact::Released { from, to, term: Term(1), promise: Promise::Lead, entries });
+    cluster.observe(&Observation::Released { from, to, term: Term(1), promise: Promise::Lead, entries });
 }
 
 #[test]

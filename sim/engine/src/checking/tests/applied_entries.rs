@@ -2,8 +2,8 @@
 
 use super::scripted_cluster::ScriptedCluster;
 use crate::base::observation::EntryFact;
-use crate::base::observation::Fact;
 use crate::base::property::Property::*;
+use crate::checking::Observation;
 use seaworthy_core::types::EntryId;
 
 /// n1 is leader of n2 and n3. All have three entries on disk, and n1 has committed them.
@@ -61,7 +61,7 @@ fn an_applied_entry_is_in_the_log_and_equal_on_all_nodes() {
     let mut cluster = three_committed();
     let id = EntryId::new(1, 4);
     cluster.commit(2, 3);
-    let fact = |id| Fact::Applied {
+    let fact = |id| Observation::Applied {
         node: seaworthy_core::types::NodeId::new(2),
         id,
         request: None,
@@ -118,15 +118,15 @@ fn a_cluster_has_converged_with_a_leader_no_open_operation_and_caught_up_replica
         "no running member is leader in term 0, the highest"
     );
     cluster = three_committed();
-    cluster.observe(&Fact::OperationBegan);
+    cluster.observe(&Observation::OperationBegan);
     assert_eq!(cluster.checkers.missing_for_convergence().unwrap(), "1 operation has no answer");
-    cluster.observe(&Fact::OperationEnded);
+    cluster.observe(&Observation::OperationEnded);
     assert_eq!(
         cluster.checkers.missing_for_convergence().unwrap(),
         "the log of n2@1 ends at 3@1, is committed up to 0 and applied up to 0, but the leader's log ends at 3@1"
     );
     cluster.commit(2, 3);
-    cluster.observe(&Fact::Crashed { node: seaworthy_core::types::NodeId::new(3) });
+    cluster.observe(&Observation::Crashed { node: seaworthy_core::types::NodeId::new(3) });
     assert!(cluster.checkers.has_converged(), "a node that is down need not have caught up");
     cluster.adopt(2, 2, None);
     assert_eq!(
@@ -138,10 +138,10 @@ fn a_cluster_has_converged_with_a_leader_no_open_operation_and_caught_up_replica
 #[test]
 fn an_end_without_convergence_is_a_violation_only_after_the_last_fault() {
     let mut cluster = three_committed();
-    cluster.observe(&Fact::Ended);
+    cluster.observe(&Observation::Ended);
     cluster.assert_no_violation();
-    cluster.observe(&Fact::Healed);
-    cluster.observe(&Fact::Ended);
+    cluster.observe(&Observation::Healed);
+    cluster.observe(&Observation::Ended);
     cluster.assert_violation(
         Liveness,
         "all faults were over, but at the end of the run the log of n2@1 ends at 3@1",
@@ -149,7 +149,7 @@ fn an_end_without_convergence_is_a_violation_only_after_the_last_fault() {
     let mut cluster = three_committed();
     cluster.commit(2, 3);
     cluster.commit(3, 3);
-    cluster.observe(&Fact::Healed);
-    cluster.observe(&Fact::Ended);
+    cluster.observe(&Observation::Healed);
+    cluster.observe(&Observation::Ended);
     cluster.assert_no_violation();
 }

@@ -1,9 +1,12 @@
 //! Requests are answered while faults last, if a majority works and its members reach each other.
 
 use super::scripted_cluster::ScriptedCluster;
-use crate::base::observation::{Environment, Fact, HostFacts, RequestKind};
+use crate::base::health::{Grades, HostGrade, LinkGrade};
+use crate::base::node_sets::Nodes;
+use crate::base::observation::RequestKind;
 use crate::base::property::Property::Availability;
 use crate::base::time::{Span, Time};
+use crate::checking::Observation;
 use crate::checking::Patience;
 use seaworthy_core::raft::ReadMode;
 
@@ -24,21 +27,26 @@ fn disturbed(links: &[(usize, usize)], hanging: &[usize]) -> ScriptedCluster {
 }
 
 fn change_environment(cluster: &mut ScriptedCluster, links: &[(usize, usize)], hanging: &[usize]) {
-    cluster.observe(&Fact::EnvironmentChanged { at: cluster.now, environment: &environment(links, hanging) });
+    cluster.observe(&Observation::Graded { at: cluster.now, grades: &grades(links, hanging) });
 }
 
-fn environment(links: &[(usize, usize)], hanging: &[usize]) -> Environment {
-    let works = HostFacts { responds: true, disk_works: true, ..HostFacts::default() };
-    let mut environment = Environment { hosts: vec![works; 5], undisturbed_since: None };
+fn grades(links: &[(usize, usize)], hanging: &[usize]) -> Grades {
+    let host = |node| if hanging.contains(&node) { HostGrade::SlowDisk } else { HostGrade::Slow };
+    let mut grades = Grades {
+        hosts: (1..=5).map(|node| (host(node), Span::ZERO)).collect(),
+        links: vec![(LinkGrade::Blocked, Span::ZERO); 5 * 5],
+        touched: Nodes::MAX,
+        ..Grades::default()
+    };
+    grade_links(&mut grades, links, LinkGrade::Lossy);
+    grades
+}
+
+fn grade_links(grades: &mut Grades, links: &[(usize, usize)], grade: LinkGrade) {
     for (one, other) in links {
-        environment.hosts[one - 1].hears |= 1 << (other - 1);
-        environment.hosts[other - 1].hears |= 1 << (one - 1);
+        grades.links[(one - 1) * 5 + other - 1].0 = grade;
+        grades.links[(other - 1) * 5 + one - 1].0 = grade;
     }
-    environment.hosts.iter_mut().for_each(|host| host.hears_eventually = host.hears);
-    for node in hanging {
-        environment.hosts[node - 1].disk_works = false;
-    }
-    environment
 }
 
 /// A request arrives at each of the `nodes`, which do not answer it.
@@ -115,13 +123,10 @@ fn only_a_majority_that_can_commit_is_expected_to_answer() {
 #[test]
 fn slow_links_excuse_a_cluster_only_if_they_give_its_leader_a_quorum() {
     let is_accused_with = |slow: &[(usize, usize)]| {
-        let mut environment = environment(OLD_LEADER_KEEPS_ONE_LINK, &[]);
-        for (one, other) in slow {
-            environment.hosts[one - 1].hears_eventually |= 1 << (other - 1);
-            environment.hosts[other - 1].hears_eventually |= 1 << (one - 1);
-        }
+        let mut grades = grades(OLD_LEADER_KEEPS_ONE_LINK, &[]);
+        grade_links(&mut grades, slow, LinkGrade::Slow);
         let mut cluster = disturbed(&[], &[]);
-        cluster.observe(&Fact::EnvironmentChanged { at: cluster.now, environment: &environment });
+        cluster.observe(&Observation::Graded { at: cluster.now, grades: &grades });
         ask(&mut cluster, 1_100, &[1, 2, 3, 4, 5], READ);
         ask(&mut cluster, 1_110, &[1], READ);
         cluster.found().is_some()

@@ -1,9 +1,10 @@
 //! The memory of a node stays within its configured limits.
 
 use super::scripted_cluster::{ENTRY, ScriptedCluster, Write, limits};
-use crate::base::observation::{EntryFact, Fact, RequestKind};
+use crate::base::observation::{EntryFact, RequestKind};
 use crate::base::property::Property::BoundedResources;
 use crate::checking::Limits;
+use crate::checking::Observation;
 use seaworthy_core::config::Usage;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{EntryId, NodeId, SessionId};
@@ -289,10 +290,10 @@ fn a_snapshot_is_taken_after_the_configured_number_of_entries() {
     );
     // While the node encodes its state beside its steps, it need not begin with another snapshot.
     let mut cluster = ScriptedCluster::limited(3, every(2));
-    cluster.observe(&Fact::BackgroundWork { node: NodeId::new(1), count: 1 });
+    cluster.observe(&Observation::BackgroundWork { node: NodeId::new(1), count: 1 });
     apply_three(&mut cluster);
     cluster.assert_no_violation();
-    cluster.observe(&Fact::BackgroundWork { node: NodeId::new(1), count: 0 });
+    cluster.observe(&Observation::BackgroundWork { node: NodeId::new(1), count: 0 });
     cluster.step(1);
     cluster.assert_violation(BoundedResources, "one is due every 2 entries");
 

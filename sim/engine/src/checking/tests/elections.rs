@@ -1,9 +1,10 @@
 //! Election Safety, one vote per term, votes of a quorum, Leader Completeness, and monotonicity.
 
 use super::scripted_cluster::ScriptedCluster;
+use crate::base::observation::HardStateFact;
 use crate::base::observation::Promise;
-use crate::base::observation::{Fact, HardStateFact};
 use crate::base::property::Property::*;
+use crate::checking::Observation;
 use seaworthy_core::types::{NodeId, Term};
 
 #[test]
@@ -71,8 +72,8 @@ fn a_disk_that_replaces_a_vote_within_a_term_is_found() {
     cluster.adopt(3, 1, Some(1));
     cluster.sync(3);
     let hard_state = HardStateFact { term: Term(1), vote: Some(NodeId::new(2)) };
-    cluster.observe(&Fact::HardStateWritten { node: NodeId::new(3), hard_state });
-    cluster.observe(&Fact::DurableHardState { node: NodeId::new(3), hard_state });
+    cluster.observe(&Observation::HardStateWritten { node: NodeId::new(3), hard_state });
+    cluster.observe(&Observation::DurableHardState { node: NodeId::new(3), hard_state });
     cluster.assert_violation(VoteOnce, "the disk of n3@1 held a vote for n1, but now holds one for n2");
 }
 
@@ -84,8 +85,8 @@ fn storing_after_a_vote(states: &[(u64, Option<u64>)], sends: bool) -> ScriptedC
     cluster.send_vote(3, 1);
     for (position, &(term, vote)) in states.iter().enumerate() {
         let hard_state = HardStateFact { term: Term(term), vote: vote.map(NodeId::new) };
-        cluster.observe(&Fact::HardStateWritten { node, hard_state });
-        cluster.observe(&Fact::DurableHardState { node, hard_state });
+        cluster.observe(&Observation::HardStateWritten { node, hard_state });
+        cluster.observe(&Observation::DurableHardState { node, hard_state });
         if sends && position == 0 {
             cluster.release(3, 1, term, Promise::Vote);
         }

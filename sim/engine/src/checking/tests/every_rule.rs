@@ -5,11 +5,12 @@ use super::scripted_cluster::{ScriptedCluster, Write, limits};
 use crate::base::capabilities::{Capabilities, Shows};
 use crate::base::declaration::Declaration;
 use crate::base::health::Grades;
-use crate::base::observation::{EntryFact, Fact, Promise, RequestKind, SnapshotFact};
+use crate::base::observation::{EntryFact, Promise, RequestKind, SnapshotFact};
 use crate::base::property::rule::RULES;
 use crate::base::property::{Property, PropertyRule};
 use crate::base::time::Time;
 use crate::checking::Limits;
+use crate::checking::Observation;
 use crate::testing::{RULES_OF_OUTPUTS, RULES_OF_RUNS};
 use seaworthy_core::journal::File;
 use seaworthy_core::membership::Membership;
@@ -72,7 +73,7 @@ const STEPS: &[(&str, Steps)] = &[
         it.step(1);
         let mut view = it.view(1);
         view.snapshot = Some(EntryId::ZERO);
-        it.observe(&Fact::Stepped { at: it.now, view: &view });
+        it.observe(&Observation::Stepped { at: it.now, view: &view });
     }),
     ("order.applied_in_order", |it| { it.node(2).applied = 2; it.step(2) }),
     ("order.log_written", |it| { it.node(2).log.push(entry(1, 3)); it.step(2) }),
@@ -81,7 +82,7 @@ const STEPS: &[(&str, Steps)] = &[
     ("order.match_below_next", |it| {
         let mut view = it.view(1);
         view.followers[0].next = view.followers[0].matched;
-        it.observe(&Fact::Stepped { at: it.now, view: &view });
+        it.observe(&Observation::Stepped { at: it.now, view: &view });
     }),
     ("order.match_within_log", |it| it.receive_ack(1, 2, 9)),
     ("persist_before_send.vote", |it| { it.adopt(2, 2, Some(3)); it.send_vote(2, 3) }),
@@ -93,7 +94,7 @@ const STEPS: &[(&str, Steps)] = &[
     ("crash_consistency.no_gap", |it| { it.node(2).queue.push_back(Write::Append(vec![entry(1, 9)])); it.sync(2) }),
     ("crash_consistency.restart", |it| it.restart_without_log(2)),
     ("durability.committed", |it| { it.restart_without_log(2); it.restart_without_log(3) }),
-    ("durability.commit_first", |it| it.observe(&Fact::Acknowledged { session: SessionId(1), sequence: 2 })),
+    ("durability.commit_first", |it| it.observe(&Observation::Acknowledged { session: SessionId(1), sequence: 2 })),
     ("durability.lost_disk", |it| { it.wipe(2); it.adopt(2, 2, Some(3)); it.send_vote(2, 3) }),
     ("lost_disks", |it| { it.node(1).given_up = Some(2); it.step(1) }),
     ("membership_safety.in_use", |it| { it.node(2).wrong_membership = Some(voters(&[1, 2])); it.step(2) }),
@@ -123,9 +124,9 @@ const STEPS: &[(&str, Steps)] = &[
     ("bounded_resources.snapshot_due", |it| it.commit(1, 2)),
     ("bounded_resources.log_size", |it| { it.node(1).usage.log_entries = 9; it.step(1) }),
     ("bounded_resources.reported", |it| { it.node(1).underreports_usage = true; it.step(1) }),
-    ("bounded_resources.files", |it| it.observe(&Fact::Recovered { node: NodeId::new(1), unneeded_files: &[File::Temporary(1)] })),
+    ("bounded_resources.files", |it| it.observe(&Observation::Recovered { node: NodeId::new(1), unneeded_files: &[File::Temporary(1)] })),
     ("liveness.leader", |it| { it.crash(1, 0); it.end_after_faults() }),
-    ("liveness.answers", |it| { it.observe(&Fact::OperationBegan); it.end_after_faults() }),
+    ("liveness.answers", |it| { it.observe(&Observation::OperationBegan); it.end_after_faults() }),
     ("liveness.caught_up", |it| it.end_after_faults()),
     ("catch_up.standstill", |it| { it.watch_progress(); (0..20).for_each(|timeouts| it.commit_without_n3_at(100 * timeouts)) }),
     ("catch_up.search", |it| {
@@ -142,7 +143,7 @@ const STEPS: &[(&str, Steps)] = &[
 /// Like `STEPS`, for a system that exposes only the entries that it applies.
 const STEPS_WITHOUT_RAFT_STATE: &[(&str, Steps)] = &[("durability.answered", |it| {
     it.commit(1, 2);
-    it.observe(&Fact::Acknowledged { session: SessionId(1), sequence: 2 });
+    it.observe(&Observation::Acknowledged { session: SessionId(1), sequence: 2 });
     it.node(2).log[1].payload = 99;
     it.commit(2, 2);
 })];
@@ -243,7 +244,7 @@ impl ScriptedCluster {
     fn invent_snapshot(&mut self, index: u64, members: &[u64]) {
         let last = EntryId::new(1, index);
         let snapshot = SnapshotFact { last, membership: &voters(members), data: 99 };
-        self.observe(&Fact::SnapshotWritten { node: NodeId::new(2), snapshot, compacted: last.index });
+        self.observe(&Observation::SnapshotWritten { node: NodeId::new(2), snapshot, compacted: last.index });
         self.step(2);
     }
 
@@ -259,7 +260,7 @@ impl ScriptedCluster {
     }
 
     fn end_after_faults(&mut self) {
-        self.observe(&Fact::Healed);
-        self.observe(&Fact::Ended);
+        self.observe(&Observation::Healed);
+        self.observe(&Observation::Ended);
     }
 }

@@ -1,7 +1,9 @@
 //! A leader that nothing disturbs keeps its leadership.
 
 use super::scripted_cluster::ScriptedCluster;
-use crate::base::observation::{Environment, Fact};
+use crate::base::excuse::Excuse;
+use crate::base::health::Grades;
+use crate::base::node_sets::Nodes;
 use crate::base::property::Property::LeaderStability;
 use crate::base::time::{Span, Time};
 use crate::checking::observation::Observation;
@@ -13,8 +15,9 @@ fn led(calm: bool) -> ScriptedCluster {
         ScriptedCluster::new(3).map_checkers(|checkers| checkers.with_leader_stability_checks(Span(100)));
     cluster.elect(1, &[2]);
     cluster.adopt(3, 1, None);
-    let environment = Environment { hosts: Vec::new(), undisturbed_since: calm.then_some(Time(1_000)) };
-    cluster.observe(&Fact::EnvironmentChanged { at: Time(1_050), environment: &environment });
+    let unrest = (!calm).then_some(Excuse::FrequentFaults);
+    let grades = Grades { touched: Nodes::MAX, unrest, ..Grades::default() };
+    cluster.observe(&Observation::Graded { at: Time(1_000), grades: &grades });
     cluster
 }
 
@@ -33,7 +36,7 @@ fn a_leader_that_is_replaced_or_steps_down_without_a_disturbance_is_a_violation(
 #[test]
 fn a_leader_that_was_told_to_transfer_may_do_so_late_but_its_successor_must_stay() {
     let mut cluster = led(true);
-    cluster.checkers.check(Observation::TransferRequest { node: NodeId::new(1) }).unwrap();
+    cluster.checkers.check(&Observation::TransferRequest { node: NodeId::new(1) }).unwrap();
     cluster.now = Time(2_000);
     cluster.elect(3, &[2]);
     cluster.assert_no_violation();

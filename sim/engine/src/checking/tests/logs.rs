@@ -4,8 +4,8 @@
 use super::scripted_cluster::ScriptedCluster;
 use crate::base::excuse::Excuse;
 use crate::base::observation::EntryFact;
-use crate::base::observation::Fact;
 use crate::base::property::Property::*;
+use crate::checking::Observation;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::quorum::{JointMajority, Majority};
 use seaworthy_core::types::{EntryId, NodeId, SessionId};
@@ -370,7 +370,7 @@ fn a_conflicting_tail_below_the_commit_index_may_be_replaced() {
 #[test]
 fn a_request_is_acknowledged_only_after_it_was_committed() {
     let mut cluster = divergent();
-    let acknowledged = Fact::Acknowledged { session: SessionId(1), sequence: 1 };
+    let acknowledged = Observation::Acknowledged { session: SessionId(1), sequence: 1 };
     cluster.observe(&acknowledged);
     cluster.assert_violation(
         Durability,
@@ -401,7 +401,7 @@ fn indices_keep_their_order() {
     let mut cluster = divergent();
     let mut view = cluster.view(1);
     view.followers[0].next = view.followers[0].matched;
-    cluster.observe(&Fact::Stepped { at: cluster.now, view: &view });
+    cluster.observe(&Observation::Stepped { at: cluster.now, view: &view });
     cluster.assert_violation(Order, "n1@2 has match index 1 for n2, but next index 1");
 
     let mut cluster = divergent();

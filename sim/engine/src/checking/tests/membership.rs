@@ -1,8 +1,8 @@
 //! Membership changes, and which nodes count for votes and commits during a change.
 
 use super::scripted_cluster::ScriptedCluster;
-use crate::base::observation::Fact;
 use crate::base::property::Property::*;
+use crate::checking::Observation;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::quorum::{JointMajority, Majority};
 use seaworthy_core::types::NodeId;
@@ -377,7 +377,7 @@ fn a_follower_that_was_removed_and_added_again_starts_with_a_new_match_index() {
     cluster.catch_up(1, 3);
     let mut dropped = cluster.view(1);
     dropped.followers.retain(|follower| follower.node != NodeId::new(3));
-    cluster.observe(&Fact::Stepped { at: cluster.now, view: &dropped });
+    cluster.observe(&Observation::Stepped { at: cluster.now, view: &dropped });
     cluster.node(1).matched[2] = 1;
     cluster.step(1);
     cluster.assert_no_violation();

@@ -5,9 +5,10 @@ use crate::base::capabilities::{Capabilities, Shows};
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::health::{Grades, HostGrade, LinkGrade, Mishap};
-use crate::base::observation::{CarriedEntries, Fact, Promise, RequestKind};
+use crate::base::observation::{CarriedEntries, Promise, RequestKind};
 use crate::base::property::Property;
 use crate::base::time::{Span, Time};
+use crate::checking::Observation;
 use crate::checking::{Checkers, ProgressSettings};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{LogIndex, NodeId};
@@ -215,7 +216,7 @@ fn a_majority_must_elect_a_leader_if_it_is_healthy_and_fast() {
 #[test]
 fn after_the_last_fault_liveness_sets_the_deadline() {
     let mut cluster = cluster(SETTINGS, healthy());
-    cluster.observe(&Fact::Healed);
+    cluster.observe(&Observation::Healed);
     assert!(!has_no_leader(cluster, 9_000));
 }
 
@@ -252,7 +253,7 @@ fn searches(entries: u64, is_elected_again: bool) -> Option<&'static str> {
     let offer = |cluster: &mut ScriptedCluster, previous| {
         let (from, to, term) = (NodeId::new(1), NodeId::new(3), cluster.last(1).term);
         let entries = CarriedEntries { previous: LogIndex(previous), count: 0 };
-        cluster.observe(&Fact::Released { from, to, term, promise: Promise::Lead, entries });
+        cluster.observe(&Observation::Released { from, to, term, promise: Promise::Lead, entries });
     };
     offer(&mut cluster, 2);
     (0..entries).for_each(|_| _ = write(&mut cluster, 0));

@@ -3,9 +3,10 @@
 use super::progress::lossy;
 use crate::base::health::{Grades, Health, Mishap};
 use crate::base::history::ClientId;
-use crate::base::observation::{Fact, View};
+use crate::base::observation::View;
 use crate::base::time::{Span, Time};
-use crate::checking::progress::{ClientRequest, RequestsAnswered};
+use crate::checking::progress::RequestsAnswered;
+use crate::checking::{ClientRequest, Observation};
 use seaworthy_core::raft::Refusal;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{NodeId, SessionId, Token};
@@ -57,7 +58,7 @@ impl Cluster {
         for _ in 0..timeouts {
             self.now += 100;
             self.is_accused |=
-                self.checker.observe(&Fact::Stepped { at: Time(self.now), view: &self.view }).is_err();
+                self.checker.observe(&Observation::Stepped { at: Time(self.now), view: &self.view }).is_err();
             if works {
                 self.ask(2, self.now);
                 self.reply(None);
@@ -101,7 +102,8 @@ fn a_fault_a_lag_and_a_cluster_that_stands_still_are_excuses() {
     let loss = Mishap::LostMessage { from: NodeId::new(1), to: NodeId::new(2) };
     assert_eq!(ignores(Role::Leader, |it| it.checker.on_mishap(loss, Time(it.now))), [false, true]);
     assert_eq!(ignores(Role::Leader, |it| it.view.last.index.0 += 1), [false, false]);
-    let crashes = |it: &mut Cluster| it.checker.observe(&Fact::Crashed { node: it.view.node }).unwrap();
+    let crashes =
+        |it: &mut Cluster| it.checker.observe(&Observation::Crashed { node: it.view.node }).unwrap();
     assert_eq!(ignores(Role::Leader, crashes), [false, false]);
     let mut cluster = Cluster::new(Role::Leader, true);
     cluster.ask(1, 1);

@@ -5,8 +5,8 @@ use crate::base::capabilities::Capabilities;
 use crate::base::declaration::Declaration;
 use crate::base::design::Design;
 use crate::base::observation::{
-    CarriedEntries, EntryFact, Fact, FollowerView, HardStateFact, LogFacts, Promise, RequestKind,
-    SnapshotFact, View,
+    CarriedEntries, EntryFact, FollowerView, HardStateFact, LogFacts, Promise, RequestKind, SnapshotFact,
+    View,
 };
 use crate::base::property::{Property, Violation};
 use crate::base::time::Time;
@@ -202,9 +202,9 @@ impl ScriptedCluster {
         self.node(node).log.last().map_or(EntryId::ZERO, |entry| entry.id)
     }
 
-    pub(super) fn observe(&mut self, fact: &Fact<'_>) {
+    pub(super) fn observe(&mut self, fact: &Observation<'_>) {
         if self.found.is_none() {
-            self.found = self.checkers.check(Observation::Fact(fact)).err();
+            self.found = self.checkers.check(fact).err();
         }
     }
 
@@ -220,7 +220,7 @@ impl ScriptedCluster {
         it.role = Role::Follower;
         it.hard_state = hard_state;
         it.queue.push_back(Write::HardState(hard_state));
-        self.observe(&Fact::HardStateWritten { node: NodeId::new(node), hard_state });
+        self.observe(&Observation::HardStateWritten { node: NodeId::new(node), hard_state });
         self.step(node);
     }
 
@@ -346,7 +346,13 @@ impl ScriptedCluster {
         let state_hash = it.state;
         let is_request = entry.payload > 0 && !self.memberships.contains_key(&entry.payload);
         let request = is_request.then_some((SessionId(1), entry.payload));
-        self.observe(&Fact::Applied { node: NodeId::new(node), id: entry.id, request, executed, state_hash });
+        self.observe(&Observation::Applied {
+            node: NodeId::new(node),
+            id: entry.id,
+            request,
+            executed,
+            state_hash,
+        });
     }
 
     // Snapshots.
@@ -404,7 +410,7 @@ impl ScriptedCluster {
     }
 
     fn write_snapshot(&mut self, node: u64, snapshot: Snapshot, log: Vec<EntryFact>) {
-        self.observe(&Fact::SnapshotWritten {
+        self.observe(&Observation::SnapshotWritten {
             node: NodeId::new(node),
             snapshot: fact(&snapshot),
             compacted: snapshot.last.index,
@@ -437,25 +443,29 @@ impl ScriptedCluster {
         match it.queue.pop_front().expect("something is queued") {
             Write::HardState(hard_state) => {
                 it.disk.hard_state = hard_state;
-                self.observe(&Fact::DurableHardState { node: id, hard_state });
+                self.observe(&Observation::DurableHardState { node: id, hard_state });
             }
             Write::Append(entries) => {
                 put(&mut it.disk.log, &entries);
                 let log = self.facts(&entries);
-                self.observe(&Fact::DurableAppend { node: id, log: &log });
+                self.observe(&Observation::DurableAppend { node: id, log: &log });
             }
             Write::Snapshot(snapshot, log) => {
                 it.snapshot = Some(snapshot.clone());
                 it.disk.take(&snapshot, log);
                 let compacted = snapshot.last.index;
-                self.observe(&Fact::DurableSnapshot { node: id, snapshot: fact(&snapshot), compacted });
+                self.observe(&Observation::DurableSnapshot {
+                    node: id,
+                    snapshot: fact(&snapshot),
+                    compacted,
+                });
             }
         }
     }
 
     /// A node crashes. Only the first `survive` writes of its queue reach the disk, without a report.
     pub(super) fn crash(&mut self, node: u64, survive: usize) {
-        self.observe(&Fact::Crashed { node: NodeId::new(node) });
+        self.observe(&Observation::Crashed { node: NodeId::new(node) });
         let it = self.node(node);
         it.up = false;
         for write in it.queue.drain(..).take(survive) {
@@ -471,7 +481,7 @@ impl ScriptedCluster {
     pub(super) fn wipe(&mut self, node: u64) {
         self.crash(node, 0);
         self.node(node).disk = Disk::default();
-        self.observe(&Fact::Wiped { node: NodeId::new(node) });
+        self.observe(&Observation::Wiped { node: NodeId::new(node) });
         self.boot(node);
     }
 
@@ -502,7 +512,7 @@ impl ScriptedCluster {
         let hard_state = HardStateFact { term: Term(self.term(node) + 1), vote: Some(NodeId::new(node)) };
         self.node(node).hard_state = hard_state;
         self.node(node).queue.push_back(Write::HardState(hard_state));
-        self.observe(&Fact::HardStateWritten { node: NodeId::new(node), hard_state });
+        self.observe(&Observation::HardStateWritten { node: NodeId::new(node), hard_state });
         self.sync_one(node);
         self.lead(node);
     }
@@ -518,7 +528,7 @@ impl ScriptedCluster {
 
     pub(super) fn step(&mut self, node: u64) {
         let view = self.view(node);
-        self.observe(&Fact::Stepped { at: self.now, view: &view });
+        self.observe(&Observation::Stepped { at: self.now, view: &view });
     }
 
     /// The node's view of itself.
@@ -573,19 +583,19 @@ impl ScriptedCluster {
 
     fn release_with(&mut self, from: u64, to: u64, term: u64, promise: Promise, entries: CarriedEntries) {
         let (from, to) = (NodeId::new(from), NodeId::new(to));
-        self.observe(&Fact::Released { from, to, term: Term(term), promise, entries });
+        self.observe(&Observation::Released { from, to, term: Term(term), promise, entries });
     }
 
     // Client requests.
 
     /// A request arrives at a node.
     pub(super) fn request(&mut self, node: u64, token: u64, asks: RequestKind) {
-        self.observe(&Fact::Requested { node: NodeId::new(node), token: Token(token), asks });
+        self.observe(&Observation::Requested { node: NodeId::new(node), token: Token(token), asks });
     }
 
     /// A node answers a request.
     pub(super) fn reply(&mut self, node: u64, token: u64, granted: bool) {
-        self.observe(&Fact::Replied { node: NodeId::new(node), token: Token(token), granted });
+        self.observe(&Observation::Replied { node: NodeId::new(node), token: Token(token), granted });
     }
 
     /// A node appends entries to its log, which is truncated before the first of them.
@@ -593,7 +603,7 @@ impl ScriptedCluster {
         put(&mut self.node(node).log, entries);
         self.node(node).queue.push_back(Write::Append(entries.to_vec()));
         let log = self.facts(entries);
-        self.observe(&Fact::Appended { node: NodeId::new(node), log: &log });
+        self.observe(&Observation::Appended { node: NodeId::new(node), log: &log });
     }
 
     fn facts(&self, entries: &[EntryFact]) -> LogFacts {
@@ -634,7 +644,7 @@ impl ScriptedCluster {
         let base = usize::try_from(disk.base).unwrap();
         let mut log = self.facts(&disk.log[base..]);
         log.base = disk.log[..base].last().map_or(EntryId::ZERO, |entry| entry.id);
-        self.observe(&Fact::Booted {
+        self.observe(&Observation::Booted {
             node: NodeId::new(node),
             hard_state: disk.hard_state,
             snapshot: disk.snapshot.as_ref().map(fact),

@@ -253,20 +253,12 @@ impl<A: Application, R: Replica<Application = A>> StorageFormat<Erased<A>> for F
         self.0.durable()
     }
 
-    fn recover(&mut self, files: &[(String, &[u8])]) -> Result<ErasedDisk<A>, RecoveryError> {
+    fn recover(&mut self, files: &[SparseFile<'_>]) -> Result<ErasedDisk<A>, RecoveryError> {
         self.0.recover(files).map(DiskOf::<R>::erase)
     }
 
-    fn unneeded_files(&self, files: &[(String, &[u8])]) -> Vec<File> {
+    fn unneeded_files(&self, files: &[SparseFile<'_>]) -> Vec<File> {
         self.0.unneeded_files(files)
-    }
-
-    fn recover_sparse(&mut self, files: &[SparseFile<'_>]) -> Result<ErasedDisk<A>, RecoveryError> {
-        self.0.recover_sparse(files).map(DiskOf::<R>::erase)
-    }
-
-    fn unneeded_sparse_files(&self, files: &[SparseFile<'_>]) -> Vec<File> {
-        self.0.unneeded_sparse_files(files)
     }
 }
 

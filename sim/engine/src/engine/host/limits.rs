@@ -2,9 +2,6 @@
 
 use std::sync::LazyLock;
 
-/// The bytes that a packet, an event or the end of a connection counts besides its data.
-pub(crate) const ITEM_BYTES: usize = 100;
-
 /// A number of bytes, which a variable of the environment sets in MiB.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Limit {

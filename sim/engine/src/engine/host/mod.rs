@@ -1,10 +1,9 @@
-//! The simulated machine of one node: its clock, its program, its storage and its connections.
+//! The simulated machine of one node: its clock, its program and its storage.
 
 pub mod clock;
 pub mod cpu;
 pub(crate) mod process;
 pub mod storage;
-pub(crate) mod connections;
 pub mod limits;
 
 use crate::base::history::ClientId;

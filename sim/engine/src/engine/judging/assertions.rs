@@ -4,7 +4,7 @@ use super::{Judge, Situation};
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::log_template::{Masks, template};
-use crate::base::property::{About, Property, PropertyExt, Quoted, Violation};
+use crate::base::property::{About, Property, Quoted, Violation};
 use crate::base::short_text::printable;
 use crate::checking::{Disagreement, Statement, kind_of_fact};
 use crate::interface::host::HostId;
@@ -70,11 +70,8 @@ impl<R: Replica> Judge<R> {
         statement: Statement,
     ) -> Result<(), (Violation, Box<Disagreement>)> {
         let Err(disagreement) = self.facts.count(key, statement) else { return Ok(()) };
-        // Releases up to 0.1.4 end the name of a kind before its first "is", and tests may have switched it off by that name.
-        let (key, short) =
-            (disagreement.key.as_str(), disagreement.key.split(" is ").next().unwrap_or_default());
-        let kinds = |key| [Masks::Current, Masks::Released].map(|masks| kind_of_fact(key, masks));
-        if [key, short].into_iter().flat_map(kinds).any(|kind| declaration.unchecked.has_custom(&kind)) {
+        let kinds = [Masks::Current, Masks::Released].map(|masks| kind_of_fact(&disagreement.key, masks));
+        if kinds.iter().any(|kind| declaration.unchecked.has_custom(kind)) {
             return Ok(());
         }
         Err((disagreement.violation(&|node| declaration.name_of(node, nodes)), disagreement))

@@ -5,7 +5,7 @@
 
 use super::{Judge, Situation};
 use crate::base::excuse::Excuse;
-use crate::base::property::{Property, PropertyExt};
+use crate::base::property::Property;
 use crate::base::quorums::Quorum;
 use crate::base::workloads::KindExt;
 use crate::engine::host::Host;

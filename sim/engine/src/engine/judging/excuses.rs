@@ -4,7 +4,7 @@ use super::{Judge, ServiceChecks, Situation, Stop};
 use crate::base::capabilities::Shows;
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
-use crate::base::property::{Definition, Property, PropertyExt, PropertyRule, TABLE, rule};
+use crate::base::property::{Definition, Property, PropertyRule, TABLE, rule};
 use crate::base::service::FinalAnswers;
 use crate::base::time::Time;
 use crate::base::workloads::{Kind, KindExt};

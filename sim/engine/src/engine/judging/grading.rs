@@ -194,7 +194,7 @@ impl<R: Replica> Judge<R> {
         self.find_faults(run, at);
         self.grading.grade(run, at);
         let observation = Observation::Graded { at, grades: &self.grading.grades };
-        let verdict = self.checkers.as_mut().map_or(Ok(()), |checkers| checkers.check(observation));
+        let verdict = self.checkers.as_mut().map_or(Ok(()), |checkers| checkers.check(&observation));
         self.grading.grades.touched = 0;
         Ok(verdict?)
     }
@@ -271,7 +271,7 @@ impl<R: Replica> Judge<R> {
     }
 
     fn on_mishap(&mut self, mishap: Mishap, at: Time, until: Time) -> Result<(), Stop> {
-        self.observe(Observation::Mishap { mishap, at, until })
+        self.observe(&Observation::Mishap { mishap, at, until })
     }
 }
 

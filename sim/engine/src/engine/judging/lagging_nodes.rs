@@ -10,7 +10,7 @@ use crate::base::history::{ClientId, Completion, HistoryEvent};
 use crate::base::property::{Evidence, PropertyRule, Subjects, Violation, rule};
 use crate::base::short_text::{first_items, listed, printable};
 use crate::base::time::{Span, Time};
-use crate::base::workloads::{Answer, Carrier, Command, CommandExt};
+use crate::base::workloads::{Answer, Carrier, Command};
 use crate::checking::checker_without;
 use crate::engine::host::position;
 use crate::interface::replica::Replica;

@@ -2,7 +2,7 @@
 //! marks, messages and snapshots that it expects occur.
 
 use super::{Judge, Situation};
-use crate::base::capabilities::{CapabilitiesExt, Shows};
+use crate::base::capabilities::Shows;
 use crate::base::fault::FaultKind;
 use crate::base::nearest_name::nearest;
 use crate::base::observation::LogFacts;
@@ -10,7 +10,7 @@ use crate::base::property::{About, Property};
 use crate::base::time::Time;
 use crate::engine::host::position;
 use crate::engine::trace::InnerKinds;
-use crate::interface::replica::{MessageKind, MessageKindExt, Replica, WriteFacts};
+use crate::interface::replica::{MessageKind, Replica, WriteFacts};
 use crate::scenarios::evaluate_expectations::Missed;
 use crate::scenarios::message_wording::quoted;
 use crate::scenarios::model::Workload;

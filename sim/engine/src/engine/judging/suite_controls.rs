@@ -2,7 +2,7 @@
 
 use crate::base::suite_control::SuiteControls;
 use crate::base::time::Span;
-use crate::engine::report::{Cutoff, ReachedExt, RunReport, Verdict};
+use crate::engine::report::{Cutoff, RunReport, Verdict};
 
 /// A random run has so many times `election_timeout_max` to recover.
 const TIMEOUTS_TO_RECOVER: u64 = 20;
@@ -14,26 +14,19 @@ pub fn judge_with_controls(mut failed: RunReport, controls: &SuiteControls) -> R
         && failed.verdict == Verdict::Violation
     {
         let withdrawn = Box::new(failed.clone());
-        let internal = failed.reached.internal_mut();
-        internal.withdrawn_failure = Some(withdrawn);
-        internal.unsupported = Some(reason.clone());
-        internal.evidence = None;
-        internal.not_judged.blame_limit();
+        failed.reached.withdrawn_failure = Some(withdrawn);
+        failed.reached.unsupported = Some(reason.clone());
+        failed.reached.not_judged.blame_limit();
         return RunReport {
             verdict: Verdict::Cutoff,
             violation: None,
-            cutoff: Some(Cutoff::Steps),
+            cutoff: Some(Cutoff::Unsupported),
             ..failed
         };
     }
     let sentence = match (controls.longer_wait.last_failure, controls.longer_wait.recovery) {
         (Some(failure), Some(recovery)) => {
-            failed
-                .reached
-                .internal_mut()
-                .evidence
-                .iter_mut()
-                .for_each(|evidence| evidence.recovers_late = true);
+            failed.violation.iter_mut().for_each(|found| found.evidence.recovers_late = true);
             late_recovery(failure, recovery)
         }
         (Some(failure), None) => {

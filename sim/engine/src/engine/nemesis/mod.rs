@@ -46,7 +46,7 @@ const MIN_WAIT: Span = Span::micros(1);
 
 impl Nemeses {
     /// The nemeses of `scenario`.
-    pub(crate) fn of(scenario: &Scenario) -> Self {
+    pub(crate) fn new(scenario: &Scenario) -> Self {
         let state = |nemesis: &Nemesis| State {
             fault: nemesis.fault,
             every: Sampler::from(&nemesis.every),
@@ -88,7 +88,7 @@ impl Nemeses {
     ///
     /// # Panics
     /// If there is no nemesis at `position`.
-    pub(crate) fn advance(
+    pub(crate) fn wake(
         &mut self,
         position: usize,
         now: Time,

@@ -61,6 +61,8 @@ pub fn resolve(
     let count = members().len();
     match target {
         Target::Node(number) => status.nodes_where(|node| node.node.get() == number),
+        // The world has already replaced each name that stands for a node.
+        Target::Named(_) => Vec::new(),
         Target::Leader => status.leader().into_iter().collect(),
         Target::AFollower => {
             sample(status.nodes_where(|node| node.up && node.leads.is_none()), 1, random, stream)

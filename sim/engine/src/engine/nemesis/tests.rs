@@ -194,7 +194,7 @@ fn a_nemesis_ends_every_fault_that_it_begins() {
             let loses_disks = matches!(fault, Fault::Wipe | Fault::CorruptDisk);
             scenario.cluster.spares = if loses_disks { 200 } else { 0 };
             let mut random = Randomness::seeded(nodes);
-            let mut nemeses = Nemeses::of(&scenario).with_operator_commands(&["compact".into()]);
+            let mut nemeses = Nemeses::new(&scenario).with_operator_commands(&["compact".into()]);
             let mut world = World::new(&scenario);
             let Some((position, mut now)) = nemeses.start(&mut random).first().copied() else {
                 assert!(nodes < 3, "{fault:?} never begins on {nodes} nodes");
@@ -209,7 +209,7 @@ fn a_nemesis_ends_every_fault_that_it_begins() {
                 }
                 let before = world.is_undisturbed();
                 stage = if before { 0 } else { stage + 1 };
-                let next = nemeses.advance(position, now, &world.status, &mut random, &mut actions).unwrap();
+                let next = nemeses.wake(position, now, &world.status, &mut random, &mut actions).unwrap();
                 assert!(now < next);
                 now = next;
                 let acted = !actions.is_empty();
@@ -243,15 +243,15 @@ fn a_fault_of_the_leader_waits_for_a_leader() {
     let faults = [Fault::IsolateLeader, Fault::CrashLeader, Fault::PauseLeader, Fault::SlowLeaderDisk];
     let scenario = scenario(3, &faults, every);
     let mut random = Randomness::seeded(1);
-    let mut nemeses = Nemeses::of(&scenario);
+    let mut nemeses = Nemeses::new(&scenario);
     let mut world = World::new(&scenario);
     let mut actions = Vec::new();
     for (position, at) in nemeses.start(&mut random) {
-        let next = nemeses.advance(position, at, &world.status, &mut random, &mut actions).unwrap();
+        let next = nemeses.wake(position, at, &world.status, &mut random, &mut actions).unwrap();
         assert_eq!(next, at + scenario.cluster.heartbeat_interval);
         assert!(actions.is_empty());
         world.status.nodes[1].leads = Some(Term(4));
-        nemeses.advance(position, next, &world.status, &mut random, &mut actions);
+        nemeses.wake(position, next, &world.status, &mut random, &mut actions);
         let text = serde_json::to_string(&std::mem::take(&mut actions)).unwrap();
         let about = [r#"{"isolate":2"#, r#"{"crash":[2]"#, r#"{"pause":2"#, r#"{"slow_disk":{"node":2"#];
         assert!(text.starts_with(&format!("[{}", about[position])), "{text}");
@@ -268,12 +268,12 @@ fn removing_one_nemesis_does_not_change_the_others() {
             scenario.nemesis[0].every = Distribution::Constant(Span::millis(7));
         }
         let mut random = Randomness::seeded(4);
-        let mut nemeses = Nemeses::of(&scenario);
+        let mut nemeses = Nemeses::new(&scenario);
         let world = World::new(&scenario);
         let mut actions = Vec::new();
         let starts = nemeses.start(&mut random);
-        nemeses.advance(0, starts[0].1, &world.status, &mut random, &mut Vec::new());
-        nemeses.advance(position, starts[position].1, &world.status, &mut random, &mut actions);
+        nemeses.wake(0, starts[0].1, &world.status, &mut random, &mut Vec::new());
+        nemeses.wake(position, starts[position].1, &world.status, &mut random, &mut actions);
         (starts[position], actions)
     };
     assert_eq!(plans(&[Fault::Partition, Fault::Crash], 1), plans(&[Fault::Campaign, Fault::Crash], 1));
@@ -282,10 +282,10 @@ fn removing_one_nemesis_does_not_change_the_others() {
 /// The actions of one wake of the only nemesis.
 fn plan(scenario: &Scenario, status: &ClusterStatus, seed: u64) -> Vec<Action> {
     let mut random = Randomness::seeded(seed);
-    let mut nemeses = Nemeses::of(scenario);
+    let mut nemeses = Nemeses::new(scenario);
     let mut actions = Vec::new();
     let (position, at) = nemeses.start(&mut random)[0];
-    nemeses.advance(position, at, status, &mut random, &mut actions);
+    nemeses.wake(position, at, status, &mut random, &mut actions);
     actions
 }
 

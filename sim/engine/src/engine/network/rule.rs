@@ -1,7 +1,7 @@
 //! The rules of a scenario for single messages.
 
 use crate::base::time::{Span, Time};
-use crate::interface::replica::{MessageFacts, MessageKindExt};
+use crate::interface::replica::MessageFacts;
 use crate::scenarios::model::{Rule, Verdict};
 use seaworthy_core::types::NodeId;
 
@@ -38,15 +38,6 @@ impl Rules {
     /// The verdicts of the rules that apply to any number of messages, or to one that was not sent yet.
     pub fn verdicts(&self) -> impl Iterator<Item = &Verdict> {
         self.unspent().map(|rule| &rule.verdict)
-    }
-
-    /// Of those, the verdicts of the rules that can still match a message, or whose delayed messages can be under way.
-    pub(super) fn verdicts_in_effect(&self, now: Time) -> impl Iterator<Item = &Verdict> {
-        let is_over = move |rule: &Rule| {
-            let delay = if let Verdict::Delay(delay) = rule.verdict { delay } else { Span::ZERO };
-            rule.before.is_some_and(|before| before.0 + delay.0 <= now.0)
-        };
-        self.unspent().filter(move |rule| !is_over(rule)).map(|rule| &rule.verdict)
     }
 
     /// The verdicts of the rules for this link and time that apply to any number of messages.

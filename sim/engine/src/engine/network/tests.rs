@@ -7,7 +7,7 @@ use seaworthy_core::types::{EntryId, Term};
 fn network(fields: &str) -> (Scenario, Network) {
     let text = format!(r#"{{"name": "net", "claim": "a test"{fields}}}"#);
     let scenario: Scenario = serde_json::from_str(&text).expect("a valid scenario");
-    let network = Network::of(&scenario);
+    let network = Network::new(&scenario);
     (scenario, network)
 }
 
@@ -44,14 +44,6 @@ fn later_messages_wait_for_a_held_one_only_if_the_system_assumes_ordered_links()
     };
     assert_eq!(arrivals(false), [100, 11, 201]);
     assert_eq!(arrivals(true), [100, 100, 201]);
-}
-
-#[test]
-fn a_link_is_usable_again_when_the_last_delayed_message_has_arrived() {
-    let (_, network) = network(r#", "rules": [{"before": "1s", "verdict": {"delay": "2s"}}]"#);
-    let is_usable =
-        |seconds| network.is_usable(Time::ZERO + Span::seconds(seconds), n(1), n(2), Span::seconds(1));
-    assert_eq!([0, 2, 3].map(is_usable), [false, false, true]);
 }
 
 #[test]
@@ -176,7 +168,7 @@ fn a_link_keeps_its_own_settings_until_faults_end() {
         |network: &mut Network, to| network.route(Time(0), &message(1, to), &mut random).arrival;
     assert_eq!(arrival(&mut network, 2), Err(LossCause::Random));
     assert_eq!(arrival(&mut network, 3), Ok(Time(4_000_000)));
-    network.end_faults_of(&scenario);
+    network.end_faults(&scenario);
     assert_eq!(arrival(&mut network, 2), Ok(Time(9_000_000)));
     assert_eq!(arrival(&mut network, 3), Ok(Time(1_000_000)));
 }

@@ -6,7 +6,7 @@ use super::{go, javascript, jvm, python, rust};
 /// In the text of an exit, the words between its cause and what the process has printed before.
 pub(crate) const EARLIER_LINES: &str = "its lines before that:";
 
-/// The place of a panic in the text of a released violation, which has no field for it.
+/// The place of a panic in the text of a violation that was stored without evidence.
 pub(crate) fn place_in_violation(text: &str) -> Option<String> {
     // The log before an exit names places that have nothing to do with it.
     place_of_panic(text.split("\n  input: ").next()?.split(EARLIER_LINES).next()?)

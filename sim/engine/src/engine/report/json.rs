@@ -1,8 +1,9 @@
 //! A run as a JSON object.
 
-use super::old_evidence::{evidence_in_old_run, with_old_evidence};
-use super::{Cutoff, FoundViolation, MessageCounts, OperationCounts, RunReport, Verdict, WithEvidence};
-use crate::base::property::PropertyRule;
+use super::{
+    Cutoff, FoundViolation, MessageCounts, Missed, OperationCounts, RunReport, Verdict, evidence_in,
+};
+use crate::base::property::Evidence;
 use crate::base::shared_sort::tree_of;
 use serde::ser::SerializeStruct;
 use serde::{Deserialize, Serialize};
@@ -18,7 +19,7 @@ pub const SCHEMA_VERSION: u32 = 1;
 pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The JSON form of a run's result.
-#[derive(Clone, Debug, PartialEq, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunRecord {
     /// [`SCHEMA_VERSION`].
     pub schema_version: u32,
@@ -34,7 +35,7 @@ pub struct RunRecord {
     /// The violation that was found, even if the scenario expected it.
     pub violation: Option<FoundViolation>,
     /// The expectation that was not met, in words.
-    pub missed: Option<String>,
+    pub missed: Option<Missed>,
     /// The limit that the run reached, if the verdict is `cutoff`.
     pub cutoff: Option<Cutoff>,
     /// A hash of all trace records.
@@ -44,7 +45,7 @@ pub struct RunRecord {
     /// Virtual time, in seconds.
     pub virtual_seconds: f64,
     /// The real time in seconds, if it was measured. This is the only field that can differ between identical runs.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wall_seconds: Option<f64>,
     /// The messages between nodes.
     pub messages: MessageCounts,
@@ -79,58 +80,15 @@ impl RunRecord {
             faults: tree_of(report.faults.iter().map(|(name, count)| ((*name).to_owned(), *count))),
         }
     }
-}
 
-impl Serialize for RunRecord {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let evidence = Box::new(evidence_in_old_run(self.violation.as_ref(), None));
-        WithEvidence { value: self.clone(), evidence }.serialize(serializer)
-    }
-}
-
-impl Serialize for WithEvidence<RunRecord> {
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        #[derive(Serialize)]
-        #[serde(transparent)]
-        struct Faults<'a>(
-            #[serde(serialize_with = "crate::base::fault_counts::write_faults")] &'a BTreeMap<String, u64>,
-        );
-
-        let mut object =
-            serializer.serialize_struct("RunRecord", 15 + usize::from(self.wall_seconds.is_some()))?;
-        object.serialize_field("schema_version", &self.schema_version)?;
-        object.serialize_field("system", &self.system)?;
-        object.serialize_field("scenario", &self.scenario)?;
-        object.serialize_field("seed", &self.seed)?;
-        object.serialize_field("verdict", &self.verdict)?;
-        object.serialize_field(
-            "violation",
-            &self.violation.clone().map(|value| WithEvidence { value, evidence: self.evidence.clone() }),
-        )?;
-        object.serialize_field("missed", &self.missed)?;
-        object.serialize_field("cutoff", &self.cutoff)?;
-        object.serialize_field("fingerprint", &self.fingerprint)?;
-        object.serialize_field("steps", &self.steps)?;
-        object.serialize_field("virtual_seconds", &self.virtual_seconds)?;
-        if let Some(seconds) = self.wall_seconds {
-            object.serialize_field("wall_seconds", &seconds)?;
-        }
-        object.serialize_field("messages", &self.messages)?;
-        object.serialize_field("operations", &self.operations)?;
-        object.serialize_field("elections", &self.elections)?;
-        object.serialize_field("faults", &Faults(&self.faults))?;
-        object.end()
+    /// What the run's failure rests on.
+    pub fn evidence(&self) -> &Evidence {
+        evidence_in(self.violation.as_ref(), self.missed.as_ref())
     }
 }
 
 impl Serialize for FoundViolation {
     /// Serializes the fields, along with the results of `rule` and `is_harm`, and the location of a panic.
-    fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        with_old_evidence(self).serialize(serializer)
-    }
-}
-
-impl Serialize for WithEvidence<FoundViolation> {
     fn serialize<S: serde::Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
         let place = &self.evidence.place;
         let mut object = serializer.serialize_struct("FoundViolation", 7 + usize::from(place.is_some()))?;
@@ -138,9 +96,9 @@ impl Serialize for WithEvidence<FoundViolation> {
         object.serialize_field("at", &self.at)?;
         object.serialize_field("step", &self.step)?;
         object.serialize_field("node", &self.node)?;
-        object.serialize_field("detail", &self.detail)?;
-        object.serialize_field("rule", self.evidence.rule_name(self.property))?;
-        object.serialize_field("harm", &PropertyRule::is_harm(self.property, self.evidence.rule))?;
+        object.serialize_field("detail", &self.text())?;
+        object.serialize_field("rule", self.rule())?;
+        object.serialize_field("harm", &self.is_harm())?;
         if let Some(place) = place {
             object.serialize_field("place", &place)?;
         }

@@ -1,9 +1,14 @@
-//! The evidence in the text of a violation that comes without any: one that a user has made, or one in a shard of a release up to
-//! 0.1.4. The words here are those of these releases, and never change.
+//! Gives a failure from a file its evidence back. Only the readers of stored files call this.
+//!
+//! Releases up to 0.1.4 stored only a text, so the evidence is parsed from it. The words here are the ones that those releases
+//! wrote, and never change.
 
-use super::{FoundViolation, WithEvidence, with_evidence};
+use super::{FoundViolation, Missed, RunRecord};
 use crate::base::log_template::Masks;
-use crate::base::property::{DiskFault, Evidence, Property, Quoted, Subjects, Violation, reported};
+use crate::base::property::{
+    DiskFault, Evidence, Property, PropertyRule, Quoted, Sentence, Subjects, Violation,
+};
+use crate::base::time::Time;
 use crate::base::workloads::{Kind, KindExt};
 use crate::checking::kind_of_fact;
 use crate::engine::printed::stack::place_in_violation;
@@ -16,51 +21,56 @@ const DISK_FAULTS: [(&str, DiskFault); 5] = [
     ("A power loss had undone unsynced changes.", DiskFault::PowerLoss),
 ];
 
-/// With its rule, its subjects and the place of a panic.
-pub(crate) fn violation_in_text(violation: reported::Violation) -> Violation {
-    let violation = Violation::from(violation);
-    let place = place_in_violation(&violation.detail).filter(|_| violation.property == Property::NoPanic);
-    violation.at_place(place)
+impl RunRecord {
+    /// Completes a record that was read from a file. `stored` is the evidence beside it, if the file has any.
+    pub fn restore_evidence(&mut self, stored: Option<Evidence>) {
+        match (&mut self.violation, &mut self.missed) {
+            (Some(found), _) => found.restore_evidence(stored),
+            (None, Some(missed)) => missed.restore_evidence(stored),
+            (None, None) => {}
+        }
+    }
+}
+
+#[doc(hidden)]
+impl FoundViolation {
+    /// See [`RunRecord::restore_evidence`].
+    pub fn restore_evidence(&mut self, stored: Option<Evidence>) {
+        *self.evidence = stored.unwrap_or_else(|| evidence_in_violation(self.property, &self.detail));
+        self.detail = without_rule(&self.detail, self.evidence.rule);
+    }
+}
+
+#[doc(hidden)]
+impl Missed {
+    /// See [`RunRecord::restore_evidence`].
+    pub fn restore_evidence(&mut self, stored: Option<Evidence>) {
+        let text = &self.text;
+        *self.evidence = stored.unwrap_or_else(|| Evidence {
+            subjects: Subjects::of(&[&Quoted(text)]),
+            expected: Some(text.split_once("; ").map_or(&**text, |(expected, _)| expected).to_owned()),
+            ..Evidence::default()
+        });
+    }
 }
 
 /// For a panic that has left a run without a report.
 pub fn evidence_in_old_panic(text: &str) -> Evidence {
-    general_evidence(Property::NoPanic, text)
+    evidence_in_violation(Property::NoPanic, text)
 }
 
-/// For a missed expectation.
-pub fn evidence_in_old_miss(text: &str) -> Evidence {
-    let expected = text.split_once("; ").map_or(text, |(expected, _)| expected);
-    Evidence {
-        subjects: Subjects::of(&[&Quoted(text)]),
-        expected: Some(expected.to_owned()),
-        ..Evidence::default()
-    }
-}
-
-/// For a run that has this violation or has missed this expectation.
-pub fn evidence_in_old_run(violation: Option<&FoundViolation>, missed: Option<&str>) -> Evidence {
-    violation.map(evidence_in_old_text).or_else(|| missed.map(evidence_in_old_miss)).unwrap_or_default()
-}
-
-pub(super) fn with_old_evidence(found: &FoundViolation) -> WithEvidence<FoundViolation> {
-    WithEvidence { value: found.clone(), evidence: Box::new(evidence_in_old_text(found)) }
-}
-
-fn general_evidence(property: Property, text: &str) -> Evidence {
-    *with_evidence(violation_in_text(reported::Violation { property, node: None, detail: text.to_owned() })).1
-}
-
-/// What tells its cause from others.
-pub fn evidence_in_old_text(found: &FoundViolation) -> Evidence {
-    let (text, mut evidence) = (
-        reported::without_rule(found.property, &found.detail),
-        general_evidence(found.property, &found.detail),
-    );
-    if found.property == Property::FACTS_AGREE {
+fn evidence_in_violation(property: Property, detail: &str) -> Evidence {
+    let name = detail.strip_suffix(']').and_then(|text| text.rsplit_once(" [")).map(|(_, name)| name);
+    let rule =
+        PropertyRule::all_of(property).find(|rule| rule.is_whole_property() || Some(rule.name) == name);
+    let text = without_rule(detail, rule);
+    let place = place_in_violation(&text).filter(|_| property == Property::NoPanic);
+    let violation = Violation { rule, ..Violation::new(property, Sentence::quoted(text.clone())) };
+    let mut evidence = *FoundViolation::new(violation.at_place(place), Time::ZERO, 0).evidence;
+    if property == Property::FACTS_AGREE {
         let statement = text.split_once(" stated that ").map_or("", |(_, statement)| statement);
         evidence.kind_of_fact = statement.split(" is ").next().map(|key| kind_of_fact(key, Masks::Released));
-    } else if found.property == Property::Linearizability || Kind::of(found.property).is_some() {
+    } else if property == Property::Linearizability || Kind::of(property).is_some() {
         evidence.never_written = text.contains("no operation that began before its end leads to this answer");
         evidence.disk_fault =
             DISK_FAULTS.iter().find(|(sentence, _)| text.ends_with(sentence)).map(|(_, fault)| *fault);
@@ -68,11 +78,16 @@ pub fn evidence_in_old_text(found: &FoundViolation) -> Evidence {
     evidence
 }
 
+/// Files store the detail as it is printed, with the name of the rule.
+fn without_rule(detail: &str, rule: Option<&PropertyRule>) -> String {
+    let rule = rule.filter(|rule| !rule.is_whole_property());
+    let parts = rule.and_then(|rule| detail.rsplit_once(&format!(" [{}]", rule.name)));
+    parts.map_or_else(|| detail.to_owned(), |(before, after)| [before, after].concat())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::time::Time;
-    use crate::engine::report::FoundViolationExt;
 
     #[test]
     fn an_old_text_gives_the_cause_that_its_release_has_given() {
@@ -94,13 +109,24 @@ mod tests {
             (Property::FACTS_AGREE, "n1 stated that entry 1 is a, but", "facts_agree: entry #", ""),
             (Property::VoteOnce, "A sync had failed.", "vote_once", ""),
         ] {
-            let found =
-                FoundViolation { property, at: Time::ZERO, step: 0, node: None, detail: detail.into() };
-            let evidence = evidence_in_old_text(&found);
+            let mut found = FoundViolation::new(Violation::new(property, detail), Time::ZERO, 0);
+            found.restore_evidence(None);
+            assert_eq!(found.text(), detail);
             assert_eq!(
-                [found.cause(&evidence), evidence.circumstances().unwrap_or_default()],
+                [found.cause(), found.evidence.circumstances().unwrap_or_default()],
                 [cause, circumstances]
             );
+        }
+    }
+
+    #[test]
+    fn an_old_text_names_its_rule_whatever_else_it_contains() {
+        for rule in crate::base::property::rule::RULES {
+            let found =
+                FoundViolation::new(rule.violation(None, "a text with [order.indices]"), Time::ZERO, 0);
+            let mut read = FoundViolation { detail: found.text(), evidence: Box::default(), ..found };
+            read.restore_evidence(None);
+            assert_eq!((read.evidence.rule, read.detail), (Some(*rule), found.detail));
         }
     }
 }

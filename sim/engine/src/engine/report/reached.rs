@@ -6,8 +6,6 @@ use super::{
     Activity, Cutoff, ExchangeChoice, FoundViolation, Gap, NotJudged, RunReport, SdkUse, Suspects,
     TwoLeaders, Verdict, WaitCounts,
 };
-use crate::base::fault::FaultKind;
-use crate::base::property::Evidence;
 use crate::base::service::FinalAnswers;
 use crate::base::shared_sort::tree_of;
 use crate::base::suite_control::SuiteCourse;
@@ -34,75 +32,81 @@ pub struct Reached {
     /// For a system without clients, whether there were no facts, custom properties or expectations to check.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nothing_checked: Option<bool>,
-    #[serde(flatten)]
-    pub(crate) internal: InternalReached,
-}
-
-/// The fields of a [`Reached`] that users do not see.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InternalReached {
     /// For a run that has exceeded a limit, its most frequent events in words. For a sweep, those of one such run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub cutoff_detail: Option<String>,
     /// What a system needed that cannot be simulated or exceeds a limit of ours, which has ended its run undecided. For a sweep,
     /// that of one such run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub unsupported: Option<String>,
     /// The limit of time, memory or output at which a process was ended, in words. A repetition may end at another step.
     #[serde(skip)]
+    #[doc(hidden)]
     pub overrun: Option<String>,
     /// What the nodes' repeated work means if the run's violation turns out to be such an overrun.
     #[serde(skip)]
     pub(crate) after_overrun: Option<Box<AfterOverrun>>,
     #[serde(flatten)]
+    #[doc(hidden)]
     pub not_judged: NotJudged,
     #[serde(default, skip_serializing_if = "ExcusedEnds::is_empty")]
+    #[doc(hidden)]
     pub excused_ends: ExcusedEnds,
     #[serde(default, skip_serializing_if = "DroppedLines::is_empty")]
+    #[doc(hidden)]
     pub dropped_lines: DroppedLines,
     #[serde(flatten)]
+    #[doc(hidden)]
     pub suspects: Suspects,
     /// `None` unless a term has had two leaders, and that was not checked.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub two_leaders: Option<TwoLeaders>,
     /// `None` unless a program has used an SDK of Antithesis.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub sdk: Option<Box<SdkUse>>,
     /// `None` unless the system is a server.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
     pub activity: Option<Box<Activity>>,
     #[serde(default, skip_serializing_if = "WaitCounts::is_empty")]
+    #[doc(hidden)]
     pub waits: WaitCounts,
     /// How each wait of a run ended, in order. Empty for a sweep.
     #[serde(skip)]
+    #[doc(hidden)]
     pub ended_waits: Vec<EndedWait>,
     /// Empty for a sweep.
     #[serde(skip)]
+    #[doc(hidden)]
     pub final_answers: FinalAnswers,
     /// The nodes of a run whose programs have ended with 0.
     #[serde(skip)]
+    #[doc(hidden)]
     pub ended_nodes: Vec<NodeId>,
     /// The nodes in `ended_nodes` that may have been meant to keep running.
     #[serde(skip)]
+    #[doc(hidden)]
     pub doubted_ends: Vec<NodeId>,
     /// `None` unless the run has started a suite.
     #[serde(skip)]
+    #[doc(hidden)]
     pub suite_course: Option<Box<SuiteCourse>>,
     /// For a run that is undecided because its suite also fails without faults, the report in which that failure was a violation.
     #[serde(skip)]
+    #[doc(hidden)]
     pub withdrawn_failure: Option<Box<RunReport>>,
     /// Whether a supervisor has skipped a start that might have succeeded.
     #[serde(skip)]
+    #[doc(hidden)]
     pub doubts_skipped_starts: bool,
-    /// What the failure of a run rests on. `None` for a sweep.
-    #[serde(skip)]
-    pub evidence: Option<Box<Evidence>>,
     /// The parts of the scenario that had no effect in a run. Empty for a sweep.
     #[serde(skip)]
+    #[doc(hidden)]
     pub unused: Unused,
-    /// The faults that the scenario of a run enables, and that the released `enabled_faults` cannot hold. Empty for a sweep.
-    #[serde(skip)]
-    pub(crate) added_faults: Vec<FaultKind>,
 }
 
 /// The judge cannot tell an overrun from another broken process, so it leaves its verdict for that case in the report.
@@ -111,70 +115,59 @@ pub(crate) enum AfterOverrun {
     Livelock {
         verdict: Verdict,
         violation: FoundViolation,
-        evidence: Box<Evidence>,
     },
     /// The run's `cutoff_detail`.
     Undecided(String),
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(ReachedExt)]
-pub impl Reached {
-    fn internal(&self) -> &InternalReached {
-        &self.internal
-    }
-
-    fn internal_mut(&mut self) -> &mut InternalReached {
-        &mut self.internal
-    }
-
+impl Reached {
     /// Why runs without a failure show nothing about the system; `None` if they do.
-    fn why_unchecked(&self) -> Option<&'static str> {
-        let of_tests = self.internal.activity.as_ref().and_then(|it| it.tests.as_ref()?.why_unchecked());
+    pub fn why_unchecked(&self) -> Option<&'static str> {
+        let of_tests = self.activity.as_ref().and_then(|it| it.tests.as_ref()?.why_unchecked());
         of_tests.or((self.nothing_checked == Some(true))
             .then_some("the system has no clients, and no fact or property of its own was checked"))
     }
 
     /// What makes the "ok" of so many runs worth little, the most important first.
-    fn gaps(&self, runs: u64) -> Vec<Gap> {
+    pub fn gaps(&self, runs: u64) -> Vec<Gap> {
         self.gaps_with(runs, ExchangeChoice::Random)
     }
 
     /// Like `gaps`, for runs that may come from `sweep --exchanges`.
-    fn gaps_with(&self, runs: u64, choice: ExchangeChoice) -> Vec<Gap> {
-        let mut gaps = Vec::from_iter(self.internal.two_leaders.map(|leaders| leaders.gap(runs)));
-        gaps.extend(self.internal.not_judged.gaps(runs));
-        gaps.extend(self.internal.suspects.gap());
-        gaps.extend(self.internal.sdk.iter().flat_map(|sdk| sdk.gaps()));
-        gaps.extend(self.internal.activity.iter().flat_map(|activity| activity.gaps(runs, choice)));
-        gaps.extend(self.internal.waits.gap());
-        gaps.extend(self.internal.dropped_lines.gap());
+    pub fn gaps_with(&self, runs: u64, choice: ExchangeChoice) -> Vec<Gap> {
+        let mut gaps = Vec::from_iter(self.two_leaders.map(|leaders| leaders.gap(runs)));
+        gaps.extend(self.not_judged.gaps(runs));
+        gaps.extend(self.suspects.gap());
+        gaps.extend(self.sdk.iter().flat_map(|sdk| sdk.gaps()));
+        gaps.extend(self.activity.iter().flat_map(|activity| activity.gaps(runs, choice)));
+        gaps.extend(self.waits.gap());
+        gaps.extend(self.dropped_lines.gap());
         gaps
     }
 
-    /// Why a run is undecided that has reached this limit. The released `Cutoff` has no variant for what is unsupported.
-    fn why_undecided(&self, cutoff: Cutoff) -> &str {
-        self.internal.unsupported.as_deref().filter(|_| cutoff == Cutoff::Steps).unwrap_or(cutoff.words())
+    /// Says in words why a run that ended with `cutoff` is undecided.
+    pub fn why_undecided(&self, cutoff: Cutoff) -> &str {
+        self.unsupported.as_deref().filter(|_| cutoff == Cutoff::Unsupported).unwrap_or(cutoff.words())
     }
 
     /// Adds the counts of `other`.
-    fn add(&mut self, other: &Self) {
+    pub fn add(&mut self, other: &Self) {
         self.nothing_checked = self.nothing_checked.into_iter().chain(other.nothing_checked).min();
-        self.internal.cutoff_detail =
-            self.internal.cutoff_detail.take().max(other.internal.cutoff_detail.clone());
-        self.internal.unsupported = self.internal.unsupported.take().max(other.internal.unsupported.clone());
-        self.internal.not_judged.add(&other.internal.not_judged);
-        self.internal.dropped_lines.add(&other.internal.dropped_lines);
-        self.internal.excused_ends.add(&other.internal.excused_ends);
-        self.internal.waits.add(&other.internal.waits);
-        self.internal.suspects.add(&other.internal.suspects);
-        let two_leaders = self.internal.two_leaders.into_iter().chain(other.internal.two_leaders);
-        self.internal.two_leaders = two_leaders.reduce(TwoLeaders::add);
-        if let Some(sdk) = &other.internal.sdk {
-            self.internal.sdk.get_or_insert_default().add(sdk);
+        self.cutoff_detail = self.cutoff_detail.take().max(other.cutoff_detail.clone());
+        self.unsupported = self.unsupported.take().max(other.unsupported.clone());
+        self.not_judged.add(&other.not_judged);
+        self.dropped_lines.add(&other.dropped_lines);
+        self.excused_ends.add(&other.excused_ends);
+        self.waits.add(&other.waits);
+        self.suspects.add(&other.suspects);
+        let two_leaders = self.two_leaders.into_iter().chain(other.two_leaders);
+        self.two_leaders = two_leaders.reduce(TwoLeaders::add);
+        if let Some(sdk) = &other.sdk {
+            self.sdk.get_or_insert_default().add(sdk);
             sdk.marks.keys().for_each(|name| _ = self.marks.entry(name.clone()).or_default());
         }
-        match (&mut self.internal.activity, &other.internal.activity) {
+        match (&mut self.activity, &other.activity) {
             (Some(sum), Some(activity)) => sum.add(activity),
             (sum @ None, activity) => sum.clone_from(activity),
             (Some(_), None) => {}
@@ -194,22 +187,21 @@ pub impl Reached {
     }
 
     /// The marks and the assertions of SDKs that a run has reached after its `beginning`.
-    fn beyond(mut self, beginning: &Self) -> Self {
+    pub fn beyond(mut self, beginning: &Self) -> Self {
         let subtract = |counts: &mut BTreeMap<String, u64>, earlier: &BTreeMap<String, u64>| {
             for (name, count) in counts {
                 *count = count.saturating_sub(earlier.get(name).copied().unwrap_or(0));
             }
         };
         subtract(&mut self.marks, &beginning.marks);
-        if let Some((sdk, earlier)) = self.internal.sdk.as_mut().zip(beginning.internal.sdk.as_ref()) {
+        if let Some((sdk, earlier)) = self.sdk.as_mut().zip(beginning.sdk.as_ref()) {
             subtract(&mut sdk.assertions, &earlier.assertions);
         }
-        let internal = InternalReached { sdk: self.internal.sdk, ..InternalReached::default() };
-        Self { marks: self.marks, internal, ..Self::default() }
+        Self { marks: self.marks, sdk: self.sdk, ..Self::default() }
     }
 
     /// No counts yet, for these declared names.
-    fn declared(marks: &[&str], fault_points: &[&str]) -> Self {
+    pub fn declared(marks: &[&str], fault_points: &[&str]) -> Self {
         let zeros = |names: &[&str]| tree_of(names.iter().map(|name| ((*name).to_owned(), 0)));
         Self {
             marks: zeros(marks),

@@ -1,4 +1,5 @@
 use super::*;
+use crate::base::time::Time;
 use crate::testing::{line, sample};
 use std::time::Duration;
 
@@ -52,7 +53,9 @@ fn a_record_without_wall_time_reads_back_as_it_was() {
     for verdict in [Verdict::Ok, Verdict::Violation, Verdict::Expectation, Verdict::Cutoff] {
         let record = RunRecord::new(&sample(u64::MAX, verdict), None);
         let text = serde_json::to_string(&record).unwrap();
-        assert_eq!(serde_json::from_str::<RunRecord>(&text).unwrap(), record);
+        let mut read: RunRecord = serde_json::from_str(&text).unwrap();
+        read.restore_evidence(Some(record.evidence().clone()));
+        assert_eq!(read, record);
     }
 }
 
@@ -69,7 +72,7 @@ fn a_fingerprint_is_sixteen_hexadecimal_digits_and_nothing_else() {
 fn two_runs_that_a_limit_ends_at_different_lines_of_one_step_do_not_differ() {
     let ended = |seed, place: &str| {
         let mut report = sample(seed, Verdict::Cutoff);
-        report.reached.internal.unsupported = Some(format!("a longer step, at {place}"));
+        report.reached.unsupported = Some(format!("a longer step, at {place}"));
         report
     };
     assert_eq!(ended(7, "a.rs:1").settled_with(&ended(7, "a.rs:2")), Some(ended(7, "a.rs:1")));
@@ -97,7 +100,7 @@ fn the_headline_says_how_the_run_ended() {
         expected violation: election_safety at 3.39s (step 12): two lead
           since long
     "#);
-    insta::assert_snapshot!(run_identity(&sample(7, Verdict::Ok)), @"seed 7 · scenario sample · fingerprint 00c0ffee00000007 · seaworthy 0.1.7");
+    insta::assert_snapshot!(run_identity(&sample(7, Verdict::Ok)), @"seed 7 · scenario sample · fingerprint 00c0ffee00000007 · seaworthy 0.2.0");
 }
 
 #[test]

@@ -5,10 +5,11 @@ use super::bracketed_text::RequestId;
 use super::data_flow::DataFlow;
 use super::written_log::{Write, WrittenLog};
 use crate::base::history::ClientId;
-use crate::base::observation::{Fact, LogFacts, RequestKind, View};
+use crate::base::observation::{LogFacts, RequestKind, View};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::checking::Disagreement;
+use crate::checking::Observation;
 use crate::interface::replica::{MessageFacts, MessageName};
 use seaworthy_core::types::{EntryId, NodeId, SessionId, Token};
 
@@ -24,7 +25,7 @@ pub struct PlacedDetail {
 
 #[derive(Clone, Debug)]
 pub enum Detail {
-    /// The next of the [recorded actions](super::Recording::actions) is applied.
+    /// The next of the [recorded actions](super::Recording::applied) is applied.
     Action,
     /// The text of the message that has just arrived, unless its line has all of it.
     Content(String),
@@ -161,7 +162,7 @@ impl Detail {
     }
 
     /// What a fact adds to the trace, if anything.
-    pub(crate) fn of(fact: &Fact<'_>) -> Option<Self> {
+    pub(crate) fn of(fact: &Observation<'_>) -> Option<Self> {
         let ids = |log: &LogFacts| log.entries.iter().map(|entry| entry.id).collect();
         let entries = |log: &LogFacts| Write::Entries {
             first: log.first_index(),
@@ -169,24 +170,30 @@ impl Detail {
             memberships: log.memberships.clone(),
         };
         Some(match *fact {
-            Fact::Booted { node, snapshot, log, .. } => Self::Booted {
+            Observation::Booted { node, snapshot, log, .. } => Self::Booted {
                 node,
                 snapshot: snapshot.map_or(log.base, |snapshot| snapshot.last),
                 entries: ids(log),
             },
-            Fact::HardStateWritten { node, hard_state } => Self::Wrote(node, Write::HardState(hard_state)),
-            Fact::Appended { node, log } => Self::Wrote(node, entries(log)),
-            Fact::SnapshotWritten { node, snapshot, .. } => Self::Wrote(node, Write::Snapshot(snapshot.last)),
-            Fact::DurableHardState { node, hard_state } => Self::Durable(node, Write::HardState(hard_state)),
-            Fact::DurableAppend { node, log } => Self::Durable(node, entries(log)),
-            Fact::DurableSnapshot { node, snapshot, .. } => {
+            Observation::HardStateWritten { node, hard_state } => {
+                Self::Wrote(node, Write::HardState(hard_state))
+            }
+            Observation::Appended { node, log } => Self::Wrote(node, entries(log)),
+            Observation::SnapshotWritten { node, snapshot, .. } => {
+                Self::Wrote(node, Write::Snapshot(snapshot.last))
+            }
+            Observation::DurableHardState { node, hard_state } => {
+                Self::Durable(node, Write::HardState(hard_state))
+            }
+            Observation::DurableAppend { node, log } => Self::Durable(node, entries(log)),
+            Observation::DurableSnapshot { node, snapshot, .. } => {
                 Self::Durable(node, Write::Snapshot(snapshot.last))
             }
-            Fact::Applied { request: Some((session, sequence)), .. } => {
+            Observation::Applied { request: Some((session, sequence)), .. } => {
                 Self::AppliedRequest(session, sequence)
             }
-            Fact::Stepped { view, .. } => Self::State(Box::new(view.clone())),
-            Fact::Requested { token, asks, .. } => Self::RequestArrived(token, asks),
+            Observation::Stepped { view, .. } => Self::State(Box::new(view.clone())),
+            Observation::Requested { token, asks, .. } => Self::RequestArrived(token, asks),
             _ => return None,
         })
     }

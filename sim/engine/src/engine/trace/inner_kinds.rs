@@ -4,7 +4,7 @@ use super::system_text::guarded;
 use super::value_names::wrapped_kind;
 use crate::base::catch_panic::catch_panic;
 use crate::base::short_text::debug_up_to;
-use crate::interface::replica::{MessageKind, MessageKindExt, MessageName};
+use crate::interface::replica::{MessageKind, MessageName};
 use std::fmt::{self, Debug, Write};
 
 /// The bytes of a message in which its label is looked for.

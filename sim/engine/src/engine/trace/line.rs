@@ -1,11 +1,9 @@
 //! One line of a trace, in words and as data.
 
-use super::events::LOGS;
 use super::{Record, TraceEvent};
 use crate::base::time::Time;
 use seaworthy_core::types::NodeId;
 use std::fmt;
-use std::ops::Deref;
 use std::time::Duration;
 
 /// One line of a trace.
@@ -19,42 +17,27 @@ pub struct TraceLine {
     pub node: Option<NodeId>,
     /// The event in the notation of the trace, as in `n1@3 ⇨ leader`.
     pub text: String,
-    /// The event as data. `None` for client events, which are in the history, for the system's own notes, writes and
-    /// states, and for lines that were read from a file.
+    /// The event as data. `None` for client events, which are in the history, and for the system's own notes, writes
+    /// and states.
     pub record: Option<Record>,
-}
-
-/// A line with its event, for which the released type has no field.
-#[derive(Clone, Copy, Debug)]
-pub struct EventLine<'a> {
-    pub line: &'a TraceLine,
-    /// `None` if its record says all, and for a line that was read from a file.
-    pub event: Option<&'a TraceEvent>,
-}
-
-impl Deref for EventLine<'_> {
-    type Target = TraceLine;
-
-    fn deref(&self) -> &TraceLine {
-        self.line
-    }
+    /// What happened beyond the record. `None` if the record says everything.
+    pub event: Option<Box<TraceEvent>>,
 }
 
 impl TraceLine {
+    /// The [`event`](Self::event) field, in a form that a pattern can match.
+    pub fn event(&self) -> Option<&TraceEvent> {
+        self.event.as_deref()
+    }
+
     /// Whether a node changed its role.
     pub fn is_role_change(&self) -> bool {
-        self.record
-            .map_or_else(|| self.second_word() == Some("⇨"), |record| matches!(record, Record::Became { .. }))
+        matches!(self.record, Some(Record::Became { .. }))
     }
 
-    /// Whether a node has logged it.
+    /// Whether a node logged the line.
     pub fn is_logged(&self) -> bool {
-        self.record.is_none() && self.second_word() == Some(LOGS)
-    }
-
-    /// For the released methods, which must also work for a line from a file.
-    fn second_word(&self) -> Option<&str> {
-        self.node.and(self.text.split(' ').nth(1))
+        matches!(self.event(), Some(TraceEvent::Note(_)))
     }
 }
 

@@ -38,17 +38,17 @@ impl RecordingLimit {
 impl Recording {
     /// Replaces the details before the line `start`. An action stays with the lines of its time that are `carried` over.
     fn omit_details(&mut self, start: usize, carried: &[usize]) -> usize {
-        let count = self.internal.details.partition_point(|placed| placed.lines_before <= start);
+        let count = self.details.partition_point(|placed| placed.lines_before <= start);
         let (mut nodes, mut kept, mut actions) = (SortedMap::new(), Vec::new(), Vec::new());
-        for placed in self.internal.details.drain(..count) {
+        for placed in self.details.drain(..count) {
             if !matches!(placed.detail, Detail::Action) {
                 NodeSoFar::add(&mut nodes, placed.detail);
                 continue;
             }
             let lines_before = carried.partition_point(|line| *line < placed.lines_before);
-            let is_fault = !matches!(self.internal.applied[actions.len()].action, Action::Invoke { .. });
+            let is_fault = !matches!(self.applied[actions.len()].action, Action::Invoke { .. });
             let stays = carried.get(lines_before).is_some_and(|line| self.trace[*line].at == placed.at);
-            self.internal.omitted.faults += usize::from(is_fault && !stays);
+            self.omitted.faults += usize::from(is_fault && !stays);
             actions.push(stays);
             kept.extend(stays.then_some(PlacedDetail { lines_before, ..placed }));
         }
@@ -66,18 +66,16 @@ impl Recording {
             step,
             detail: Detail::SoFar(node, Box::new(state)),
         }));
-        retain(&mut self.internal.applied, &actions);
-        self.internal.details.iter_mut().for_each(|placed| placed.lines_before -= start - carried.len());
-        self.internal.details.splice(..0, kept);
+        retain(&mut self.applied, &actions);
+        self.details.iter_mut().for_each(|placed| placed.lines_before -= start - carried.len());
+        self.details.splice(..0, kept);
         count
     }
 }
 
-#[doc(hidden)]
-#[easy_ext::ext(OmissionExt)]
-pub impl Recording {
+impl Recording {
     /// The first line from `line` on that begins a step, or else `line`.
-    fn start_of_step(&self, line: usize) -> usize {
+    pub fn start_of_step(&self, line: usize) -> usize {
         let begins = |line: &TraceLine| {
             matches!(
                 line.record,
@@ -88,28 +86,23 @@ pub impl Recording {
     }
 
     /// Leaves out what comes before the line `start`. Returns the former position of the first detail that stays.
-    fn omit_before(&mut self, start: usize, pack_history: Option<Pack<RecordedEvent>>) -> usize {
+    pub fn omit_before(&mut self, start: usize, pack_history: Option<Pack<RecordedEvent>>) -> usize {
         let (old, until) = (&self.trace[..start], self.trace[start].at);
         // The lines of clients correspond to the events of the history, in the same order.
         let is_of_client = |line: &usize| old[*line].record.is_none() && old[*line].node.is_none();
         let client_lines = Vec::from_iter((0..start).filter(is_of_client).take(self.history.len()));
         let old_events = &self.history[..client_lines.len()];
-        self.internal
-            .omitted
-            .history
-            .extend(pack_history.map(|pack| pack(old_events, self.internal.omitted.carried_events)));
+        self.omitted.history.extend(pack_history.map(|pack| pack(old_events, self.omitted.carried_events)));
         let (mut lines, events) = (lasting_lines(old), lasting_events(old_events));
         client_lines.iter().zip(&events).for_each(|(line, is_carried)| lines[*line] = *is_carried);
         let carried = Vec::from_iter((0..start).filter(|line| lines[*line]));
         let first_detail = self.omit_details(start, &carried);
         retain(&mut self.trace, &lines);
-        retain(&mut self.internal.events, &lines);
         let omitted_events = retain(&mut self.history, &events);
-        self.internal.omitted.faults +=
-            self.internal.firings.extract_if(.., |firing| firing.at < until).count();
-        self.internal.omitted.operations += omitted_events / 2;
-        self.internal.omitted.carried_events = events.len() - omitted_events;
-        (self.internal.omitted.carried_lines, self.internal.omitted.until) = (carried.len(), Some(until));
+        self.omitted.faults += self.firings.extract_if(.., |firing| firing.at < until).count();
+        self.omitted.operations += omitted_events / 2;
+        self.omitted.carried_events = events.len() - omitted_events;
+        (self.omitted.carried_lines, self.omitted.until) = (carried.len(), Some(until));
         first_detail
     }
 }

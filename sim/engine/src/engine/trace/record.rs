@@ -6,7 +6,7 @@ use crate::base::observation::{HardStateFact, Promise};
 use crate::base::time::{Span, Time};
 use crate::engine::host::storage::DiskFailure;
 use crate::engine::network::{LossCause, Owner};
-use crate::interface::replica::{MessageFacts, MessageKind, MessageKindExt};
+use crate::interface::replica::{MessageFacts, MessageKind};
 use crate::scenarios::model::CrashPoint;
 use seaworthy_core::journal::RecoveryError;
 use seaworthy_core::raft::Instruction;
@@ -248,11 +248,9 @@ impl Record {
     }
 }
 
-#[doc(hidden)]
-#[easy_ext::ext(RecordExt)]
-pub impl Record {
+impl Record {
     /// Whether the record is a step's input, which is recorded before the step is counted.
-    fn is_input(&self) -> bool {
+    pub fn is_input(&self) -> bool {
         matches!(
             self,
             Self::Delivered { .. }

@@ -6,10 +6,9 @@
 
 use super::start_of_run::StartOfRun;
 use super::{Options, World};
-use crate::base::property::{Property, PropertyExt};
-use crate::engine::report::{RunReport, RunReportExt, Verdict};
+use crate::base::property::Property;
+use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::Recording;
-use crate::engine::world::WorldExt;
 use crate::interface::replica::{Replica, ReplicaType};
 use crate::scenarios::model::Scenario;
 use seaworthy_core::Application;
@@ -45,7 +44,7 @@ impl<A: Application> StartOfRun<A> {
             let (mut report, recording) = world.run_to_first_stop();
             // These were judged, and violated.
             for passed in &self.declaration.unchecked.passed {
-                report.reached.internal.not_judged.remove(passed.name());
+                report.reached.not_judged.remove(passed.name());
             }
             if report.verdict == Verdict::Ok && report.violation.is_some() || report.is_interrupted() {
                 return Some((report, recording));

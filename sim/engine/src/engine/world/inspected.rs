@@ -2,9 +2,8 @@
 
 use super::{Stop, World};
 use crate::base::time::Time;
-use crate::engine::agenda::{AnyEvent, ServerEvent};
-use crate::engine::event::Event;
-use crate::engine::host::connections::packet::Packet;
+use crate::engine::connections::packet::Packet;
+use crate::engine::event::{Event, ServerEvent};
 use crate::engine::host::position;
 use crate::engine::inspection::{self, Cluster, Inspector};
 use crate::engine::trace::Ending;
@@ -107,21 +106,16 @@ impl<R: Replica> Cluster for World<'_, R> {
         if let Some(reason) = self.servers().unsupported.take() {
             return Err(reason);
         }
-        let is_of_hosts = |(_, event): &(Time, AnyEvent<R>)| match event {
-            AnyEvent::Common(event) => {
-                matches!(event, Event::Timeout { .. } | Event::Synced { .. } | Event::Backlog { .. })
-            }
-            AnyEvent::Server(event) => {
+        let Some((at, event)) = self.queue.pop() else { return Ok(false) };
+        self.set_time(at.max(self.now));
+        let is_of_hosts = match &event {
+            Event::Server(event) => {
                 matches!(**event, Arrival(_) | Alarm(_) | Wake(_) | ClientTimeout { .. } | SyncDue(_))
             }
+            _ => matches!(event, Event::Timeout { .. } | Event::Synced { .. } | Event::Backlog { .. }),
         };
-        let Some(next) = self.queue.pop() else { return Ok(false) };
-        self.set_time(next.0.max(self.now));
-        if is_of_hosts(&next) {
-            self.attempt(|world| match next.1 {
-                AnyEvent::Common(event) => world.handle(event),
-                AnyEvent::Server(event) => world.handle_server_event(*event),
-            });
+        if is_of_hosts {
+            self.attempt(|world| world.handle(event));
         }
         if let Some(limit) = self.observers.limit {
             self.keep_recording_within(limit);

@@ -4,7 +4,6 @@ use super::{Stop, World};
 use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::grouped;
-use crate::engine::agenda::AnyEvent;
 use crate::engine::event::Event;
 use crate::engine::judging::AtLimit;
 use crate::engine::report::{AfterOverrun, Cutoff};
@@ -63,7 +62,7 @@ impl<R: Replica> World<'_, R> {
             return (stop, None);
         };
         let limit = match &stop {
-            Stop::Cutoff(cutoff @ (Cutoff::Steps | Cutoff::Pending)) => {
+            Stop::Cutoff(cutoff @ (Cutoff::Steps | Cutoff::Pending | Cutoff::Unsupported)) => {
                 servers.unsupported.clone().unwrap_or_else(|| cutoff.words().to_owned())
             }
             // At full speed, this run might have hit a limit.
@@ -94,8 +93,7 @@ impl<R: Replica> World<'_, R> {
         Some(Box::new(match judge.judge_limit(&run, "a host exceeded its memory, time or output limit")? {
             AtLimit::Livelock(violation) => {
                 let verdict = Stop::from(violation.clone()).verdict(&self.scenario);
-                let (violation, evidence) = self.found_now(violation);
-                AfterOverrun::Livelock { verdict, violation, evidence }
+                AfterOverrun::Livelock { verdict, violation: self.found_now(violation) }
             }
             AtLimit::Undecided(repeated) => AfterOverrun::Undecided(repeated),
         }))
@@ -116,7 +114,7 @@ impl<R: Replica> World<'_, R> {
         }
         let messages = || {
             self.queue.events().filter_map(|event| match event {
-                AnyEvent::Common(Event::Deliver { from, to, message }) => Some((*from, *to, message)),
+                Event::Deliver { from, to, message } => Some((*from, *to, message)),
                 _ => None,
             })
         };

@@ -6,8 +6,7 @@ use crate::base::declaration::FINAL_READS_TIME_LIMIT;
 use crate::base::node_sets::{Nodes, only};
 use crate::base::property::{Property, Violation, rule};
 use crate::base::time::Span;
-use crate::engine::agenda::ServerEvent;
-use crate::engine::event::Event;
+use crate::engine::event::{Event, ServerEvent};
 use crate::engine::judging::{Judge, LastRequests};
 use crate::interface::replica::Replica;
 use crate::scenarios::model::Liveness;
@@ -29,7 +28,7 @@ impl<R: Replica> World<'_, R> {
         let limit = run.time_of_restarts() + if check { within } else { FINAL_READS_TIME_LIMIT };
         if let Some(end) = run.end_of_restarts() {
             // The final reads wait for that moment, at which nothing else may happen.
-            self.queue.schedule_for_server(end.max(self.now), ServerEvent::Tests);
+            self.queue.schedule(end.max(self.now), ServerEvent::Tests.into());
         }
         self.queue.schedule_last(self.now + self.clients.overtime_ahead() + limit, Event::LivenessDeadline);
         Ok(())

@@ -7,7 +7,6 @@ use crate::base::history::ClientId;
 use crate::base::property::{Property, Violation};
 use crate::base::time::{Span, Time};
 use crate::base::workloads::{Answer, Carrier, Command, Kind, KindExt};
-use crate::engine::agenda::AnyEvent;
 use crate::engine::event::Event;
 use crate::engine::judging::{DoubtedLoss, until_panic};
 use crate::engine::report::Cutoff;
@@ -112,14 +111,9 @@ impl<R: Replica> World<'_, R> {
             let (now, event) = self.queue.pop().expect("it has a next event");
             self.set_time(now);
             match event {
-                AnyEvent::Common(Event::Reply { token, result, .. }) if Some(token) == awaited => {
-                    return Ok(Some(result));
-                }
-                AnyEvent::Common(event @ (Event::Timeout { .. } | Event::Backlog { .. })) => {
-                    self.handle(event)?
-                }
-                AnyEvent::Common(_) => {}
-                AnyEvent::Server(event) => self.handle_server_event(*event)?,
+                Event::Reply { token, result, .. } if Some(token) == awaited => return Ok(Some(result)),
+                Event::Timeout { .. } | Event::Backlog { .. } | Event::Server(_) => self.handle(event)?,
+                _ => {}
             }
             if STEPS_MAX <= self.observers.steps || MAX_PENDING < self.queue.len() {
                 return Err(Stop::Cutoff(Cutoff::Steps));

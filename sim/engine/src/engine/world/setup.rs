@@ -13,7 +13,7 @@ use crate::engine::host::storage::files::ServerFiles;
 use crate::engine::host::storage::{Disk, Settings};
 use crate::engine::host::{Host, Standing, Timer, base_sync};
 use crate::interface::replica::{InitialState, Replica, ReplicaType};
-use crate::scenarios::model::{ClusterExt, Scenario};
+use crate::scenarios::model::Scenario;
 use crate::scenarios::scalar::Ppm;
 use seaworthy_core::config::Config;
 use seaworthy_core::injected_bug::InjectedBugs;

@@ -3,8 +3,8 @@
 use super::{Phase, Stop, World};
 use crate::base::serialized_name::serialized_name;
 use crate::base::time::{Span, Time};
+use crate::engine::connections::packet::Packet;
 use crate::engine::event::Event;
-use crate::engine::host::connections::packet::Packet;
 use crate::engine::host::{Standing, position};
 use crate::engine::network::Owner;
 use crate::engine::node_situations::{NodeSituations, NodeState};
@@ -125,7 +125,7 @@ impl<'a, R: Replica> World<'a, R> {
     fn schedule_again(&mut self, scheduled: Scheduled) {
         let due = self.due_time(scheduled);
         match scheduled {
-            Scheduled::Action(position) => self.queue.schedule(due, Event::TimelineEvent { position }),
+            Scheduled::Action(position) => self.queue.schedule(due, Event::Timeline { position }),
             Scheduled::Expectation(position) => self.queue.schedule_last(due, Event::Expect { position }),
             Scheduled::EndOfFaults => self.queue.schedule_last(due, Event::DurationElapsed),
         }
@@ -140,7 +140,7 @@ impl<'a, R: Replica> World<'a, R> {
         self.waits().situations.begin_wait();
         self.waits().current =
             Some(CurrentWait { wait: wait.clone(), place, candidates, began, held: Vec::new() });
-        self.queue.schedule(began + wait.within, Event::TimelineEvent { position: TIMEOUT });
+        self.queue.schedule(began + wait.within, Event::Timeline { position: TIMEOUT });
     }
 
     /// Updates the situations after an event, and ends the current wait if it is over.

@@ -11,8 +11,7 @@ pub struct InjectedBug {
     /// An earlier name, which scenario files may still use.
     pub former_name: Option<&'static str>,
     /// The switches to enable in `seaworthy-core`: the bug itself, and any others that disable code that would mask it.
-    /// Bugs that the core [knows by name](InjectedBugs::with_named) aren't listed. Other systems leave this empty, and
-    /// call [`Boot::has_bug`](super::Boot::has_bug) instead.
+    /// Other systems leave this empty, and call [`Boot::has_bug`](super::Boot::has_bug) instead.
     pub bugs: &'static [Bug],
     /// What the node does wrong, as a lowercase sentence without a full stop.
     pub wrong: &'static str,
@@ -51,15 +50,14 @@ impl InjectedBug {
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(InjectedBugExt)]
-pub impl InjectedBug {
+impl InjectedBug {
     /// Whether a scenario that injects `name` means this bug.
-    fn has_name(&self, name: &str) -> bool {
+    pub fn has_name(&self, name: &str) -> bool {
         self.name == name || self.former_name == Some(name)
     }
 
     /// Whether `property` may be the first that the bug violates.
-    fn may_violate(&self, property: Property) -> bool {
+    pub fn may_violate(&self, property: Property) -> bool {
         self.caught_by == Self::ANY_PROPERTY || self.caught_by.contains(&property)
     }
 }
@@ -69,10 +67,8 @@ pub(crate) fn deviations<'a>(
     declared: &[InjectedBug],
     names: impl IntoIterator<Item = &'a str>,
 ) -> InjectedBugs {
-    let named =
-        Vec::from_iter(names.into_iter().filter_map(|name| declared.iter().find(|bug| bug.has_name(name))));
-    let variants = InjectedBugs::new(named.iter().flat_map(|bug| bug.bugs.iter().copied()));
-    named.iter().fold(variants, |bugs, bug| bugs.with_named(bug.name).unwrap_or(bugs))
+    let named = names.into_iter().filter_map(|name| declared.iter().find(|bug| bug.has_name(name)));
+    InjectedBugs::new(named.flat_map(|bug| bug.bugs.iter().copied()))
 }
 
 /// A scenario written to trigger a bug that the swarm rarely or never finds.

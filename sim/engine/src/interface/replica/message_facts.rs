@@ -95,11 +95,10 @@ impl MessageFacts {
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(MessageKindExt)]
-pub impl MessageKind {
+impl MessageKind {
     /// The kind as a part of fingerprints.
     #[inline]
-    fn number(&self) -> u8 {
+    pub fn number(&self) -> u8 {
         match self {
             Self::PreVote => 0,
             Self::PreVoteReply => 1,
@@ -120,7 +119,7 @@ pub impl MessageKind {
 
     /// Like `number`, but hashes the whole name, so that wrapped kinds can be told apart.
     #[inline]
-    fn whole_number(&self) -> u8 {
+    pub fn whole_number(&self) -> u8 {
         match self {
             Self::Other(name) => xxh3_64(name.as_bytes()) as u8,
             raft => raft.number(),
@@ -128,7 +127,7 @@ pub impl MessageKind {
     }
 
     /// The kind of a message of this kind that wraps an `inner` one, such as `Message(Append)`.
-    fn wrapping(&self, inner: MessageName) -> MessageKind {
+    pub fn wrapping(&self, inner: MessageName) -> MessageKind {
         match self {
             Self::Other(name) => Self::Other(name.wrapping(inner)),
             raft => *raft,
@@ -137,7 +136,7 @@ pub impl MessageKind {
 
     /// Whether a scenario that names this kind means a message of the kind `sent`.
     #[inline]
-    fn covers(&self, sent: MessageKind) -> bool {
+    pub fn covers(&self, sent: MessageKind) -> bool {
         match (self, &sent) {
             (Self::Other(name), Self::Other(sent)) => name.includes(sent) || name.as_bytes() == sent.stem(),
             _ => *self == sent,
@@ -145,7 +144,7 @@ pub impl MessageKind {
     }
 
     /// Whether this kind covers `sent` only because it is a prefix of its name, as `vote` is of `vote-reply`.
-    fn abbreviates(&self, sent: MessageKind) -> bool {
+    pub fn abbreviates(&self, sent: MessageKind) -> bool {
         matches!((self, &sent), (Self::Other(name), Self::Other(whole)) if self.covers(sent) && !name.includes(whole))
     }
 }

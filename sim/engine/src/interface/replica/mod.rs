@@ -22,17 +22,15 @@ pub(crate) use effects::{MarkOrFiring, StepFeatures};
 pub use fault_points::Firing;
 pub(crate) use fault_points::Trigger;
 pub(crate) use injected_bug::deviations;
-pub use injected_bug::{DirectedScenario, InjectedBug, InjectedBugExt};
-pub use message_facts::{MessageFacts, MessageKind, MessageKindExt};
+pub use injected_bug::{DirectedScenario, InjectedBug};
+pub use message_facts::{MessageFacts, MessageKind};
 pub use message_name::MessageName;
 pub use no_clients::NoClients;
 pub use raft_message::RaftMessage;
 pub use replica_type::ReplicaType;
 pub use seaworthy_core::raft::{Input, Instruction};
 pub use service::Service;
-#[doc(hidden)]
-pub use storage_format::SparseFile;
-pub use storage_format::StorageFormat;
+pub use storage_format::{SparseFile, StorageFormat};
 
 use crate::base::capabilities::Capabilities;
 use crate::base::design::{DeclaredDesign, Design};

@@ -26,56 +26,34 @@ pub trait StorageFormat<R: Replica>: fmt::Debug {
     ///
     /// # Errors
     /// Returns an error if the files are damaged in a way that crashes alone can't explain.
-    fn recover(&mut self, files: &[(String, &[u8])]) -> Result<R::DurableState, RecoveryError>;
+    fn recover(&mut self, files: &[SparseFile<'_>]) -> Result<R::DurableState, RecoveryError>;
 
     /// Returns the files that no recovery could need. The checkers require that none remain after a recovery.
-    fn unneeded_files(&self, files: &[(String, &[u8])]) -> Vec<File>;
-
-    /// What the simulator calls in place of [`recover`](Self::recover). Our journal need not read the zeros that these
-    /// files leave out, which would take a twentieth of the time of a sweep.
-    #[doc(hidden)]
-    fn recover_sparse(&mut self, files: &[SparseFile<'_>]) -> Result<R::DurableState, RecoveryError> {
-        SparseFile::with_all_bytes(files, |files| self.recover(files))
-    }
-
-    /// The sparse counterpart of [`unneeded_files`](Self::unneeded_files).
-    #[doc(hidden)]
-    fn unneeded_sparse_files(&self, files: &[SparseFile<'_>]) -> Vec<File> {
-        SparseFile::with_all_bytes(files, |files| self.unneeded_files(files))
-    }
+    fn unneeded_files(&self, files: &[SparseFile<'_>]) -> Vec<File>;
 }
 
-/// A file without most of the zeros that were written ahead of its data.
-#[doc(hidden)]
+/// A file without most of the zeros that were written ahead of its data. Copying and reading those zeros would take a
+/// twentieth of the time of a sweep.
 #[derive(Debug)]
-#[non_exhaustive]
 pub struct SparseFile<'a> {
-    pub(crate) name: String,
-    /// The bytes up to the end of each write of data that was ever begun, and [`Self::ZEROS_KEPT`] more if the file has them.
-    pub(crate) start: &'a [u8],
+    /// The file's name.
+    pub name: String,
+    /// The bytes up to the end of each write of data that was ever begun, and a few more if the file has them. The rest
+    /// of the file is zeros.
+    pub start: &'a [u8],
     /// The length of the whole file.
-    pub(crate) size: usize,
+    pub size: usize,
 }
 
-impl<'a> SparseFile<'a> {
+impl SparseFile<'_> {
     /// More than any header of the journal, so that its recovery takes the rest for the end of a longer file.
     pub(crate) const ZEROS_KEPT: usize = 64;
 
-    /// Wraps complete files, without omitting any zeros.
-    pub(crate) fn whole(files: &[(String, &'a [u8])]) -> Vec<Self> {
-        files.iter().map(|(name, start)| Self { name: name.clone(), start, size: start.len() }).collect()
-    }
-
-    pub(crate) fn all_bytes(&self) -> Vec<u8> {
+    /// Returns the whole content, with all its zeros.
+    pub fn all_bytes(&self) -> Vec<u8> {
         let mut bytes = self.start.to_vec();
         bytes.resize(self.size, 0);
         bytes
-    }
-
-    fn with_all_bytes<T>(files: &[Self], read: impl FnOnce(&[(String, &[u8])]) -> T) -> T {
-        let contents: Vec<Vec<u8>> = files.iter().map(Self::all_bytes).collect();
-        let named = files.iter().zip(&contents).map(|(file, bytes)| (file.name.clone(), &bytes[..]));
-        read(&named.collect::<Vec<_>>())
     }
 }
 

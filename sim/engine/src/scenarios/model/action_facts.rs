@@ -69,6 +69,7 @@ impl<'a> ActionFacts<'a> {
     }
 }
 
+#[doc(hidden)]
 impl Action {
     pub fn facts(&self) -> ActionFacts<'_> {
         let [load, request, fault, repair, setting] =
@@ -179,9 +180,7 @@ impl Lasting<'_> {
 
     pub fn is_ended_by(self, action: &Action, scenario: &Scenario) -> bool {
         // A role may stand for any node.
-        let meet = |one: &Target, other: &Target| {
-            one == other || !matches!((one, other), (Target::Node(_), Target::Node(_)))
-        };
+        let meet = |one: &Target, other: &Target| one == other || !(one.is_fixed() && other.is_fixed());
         action.is_repair(scenario)
             && match (self, action) {
                 (Self::Down(nodes), Action::Restart(started)) => {

@@ -3,7 +3,7 @@
 use super::{Action, Scenario, TimelineEvent, Wait};
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
-use crate::scenarios::scalar::{Target, is_named};
+use crate::scenarios::scalar::Target;
 use seaworthy_core::types::NodeId;
 
 /// How one wait ended.
@@ -14,6 +14,7 @@ pub struct EndedWait {
     pub(crate) node: Option<NodeId>,
 }
 
+#[doc(hidden)]
 impl Scenario {
     pub fn waits(&self) -> impl Iterator<Item = &Wait> {
         self.timeline.iter().filter_map(|event| match &event.action {
@@ -70,7 +71,7 @@ impl NodeNames {
 
     /// Replaces a name with its node, and leaves other targets alone. Returns `None` for a name without a node.
     pub(crate) fn resolve(&self, target: Target) -> Option<Target> {
-        if !is_named(target) {
+        if !matches!(target, Target::Named(_)) {
             return Some(target);
         }
         self.0.iter().rfind(|(name, _)| *name == target).map(|(_, node)| Target::from(*node))

@@ -18,6 +18,7 @@ pub enum ExchangeFault {
     LoseRequest,
 }
 
+#[doc(hidden)]
 impl ExchangeFault {
     /// The kind of the same fault at any other moment.
     pub const fn kind(self) -> FaultKind {

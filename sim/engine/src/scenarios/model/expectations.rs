@@ -50,10 +50,9 @@ impl Expectation {
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(ExpectationExt)]
-pub impl Expectation {
+impl Expectation {
     /// Whether this expects a mark, a message or the installation of a snapshot.
-    fn is_occurrence(&self) -> bool {
+    pub fn is_occurrence(&self) -> bool {
         matches!(self.that, Predicate::Marked(_) | Predicate::Delivered(_) | Predicate::InstalledSnapshot(_))
     }
 }

@@ -14,7 +14,6 @@ const RANDOM_PROBABILITIES: [u32; 4] = [10_000, 50_000, 250_000, 500_000];
 /// A rule for when one of the system's fault points fires. If you give only a name, the point fires on every call.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct FaultPointRule {
     /// The fault point's name, as the system declares it.
     pub name: String,
@@ -57,11 +56,10 @@ impl FaultPointRule {
 }
 
 #[doc(hidden)]
-#[easy_ext::ext(FaultPointRuleExt)]
-pub impl FaultPointRule {
+impl FaultPointRule {
     /// The rule of a point in the random scenario of `seed`; `None` in half of them, where the point is off. It does not
     /// depend on the other points.
-    fn random(name: &str, seed: u64) -> Option<FaultPointRule> {
+    pub fn random(name: &str, seed: u64) -> Option<FaultPointRule> {
         let choice = xxh3_64_with_seed(name.as_bytes(), seed) % (2 * RANDOM_PROBABILITIES.len() as u64);
         let ppm = RANDOM_PROBABILITIES.get(choice as usize)?;
         Some(Self { probability: Some(Ppm::new(*ppm)), ..Self::named(name) })

@@ -21,6 +21,7 @@ pub enum FileFault {
     FillDisk,
 }
 
+#[doc(hidden)]
 impl FileFault {
     /// The kind under which reports count it, and by which a server rules it out.
     pub const fn kind(self) -> FaultKind {

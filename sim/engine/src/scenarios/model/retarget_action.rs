@@ -9,6 +9,7 @@ struct TargetFields<'a> {
     single: Option<&'a mut Target>,
 }
 
+#[doc(hidden)]
 impl Action {
     /// Replaces each of the action's targets with the ones that `aim` returns for it, visiting the fields in order.
     ///

@@ -12,6 +12,7 @@ impl Span {
     }
 }
 
+#[doc(hidden)]
 impl Scenario {
     /// Scales all times, so that the shortest election timeout becomes this one.
     pub(crate) fn scale_to(&mut self, timeout: Span) {

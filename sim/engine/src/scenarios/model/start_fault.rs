@@ -18,6 +18,7 @@ pub enum StartFault {
     Pause,
 }
 
+#[doc(hidden)]
 impl StartFault {
     /// The kind of the same fault at any other moment.
     pub const fn kind(self) -> FaultKind {

@@ -4,6 +4,7 @@ use super::{Action, Scenario};
 use crate::base::version::Version;
 use crate::scenarios::scalar::Target;
 
+#[doc(hidden)]
 impl Action {
     /// The nodes of an upgrade or a downgrade, and the version that they get.
     pub fn change_of_version(&self) -> Option<(&[Target], Version)> {
@@ -15,6 +16,7 @@ impl Action {
     }
 }
 
+#[doc(hidden)]
 impl Scenario {
     /// Whether any node runs the old version at some time.
     pub fn has_old_version(&self) -> bool {

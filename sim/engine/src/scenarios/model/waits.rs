@@ -1,7 +1,7 @@
 //! The situations that a timeline can wait for.
 
 use crate::base::time::Span;
-use crate::scenarios::scalar::{Target, named_target};
+use crate::scenarios::scalar::Target;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -40,6 +40,7 @@ pub enum NodeSituation {
     Answering,
 }
 
+#[doc(hidden)]
 impl NodeSituation {
     /// Whether it can only be seen in the packets of a server.
     pub const fn needs_server(self) -> bool {
@@ -113,6 +114,6 @@ impl Wait {
 
     /// The target that its `name` stands for.
     pub fn named(&self) -> Option<Target> {
-        named_target(self.name.as_deref()?)
+        self.name.as_ref()?.parse().ok().map(Target::Named)
     }
 }

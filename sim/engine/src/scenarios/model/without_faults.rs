@@ -3,6 +3,7 @@
 use super::{Action, Purpose, Scenario, TimelineEvent};
 use crate::scenarios::scalar::Ppm;
 
+#[doc(hidden)]
 impl Scenario {
     /// Removes all faults and expectations. The timeline keeps the actions that have one of the `kept` purposes.
     #[must_use]

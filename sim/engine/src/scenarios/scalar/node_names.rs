@@ -1,46 +1,50 @@
 //! The names that `wait_until` gives to nodes, such as `$old_leader`.
-//!
-//! [`Target`] is released, so it cannot get a variant for them. A name is therefore stored in the number of a [`Target::Node`]: the
-//! highest bit marks it, and the other bits hold its characters.
 
-use super::Target;
+use std::fmt;
+use std::str::FromStr;
 
-const MARK: u64 = 1 << 63;
-const CHARACTERS: &[u8] = b"abcdefghijklmnopqrstuvwxyz0123456789_";
-
-/// Each character is a digit in this base. The digit 0 is unused, so that names of different lengths differ.
-const BASE: u64 = CHARACTERS.len() as u64 + 1;
-
-/// The most digits that fit below the mark.
+/// The most characters after the `$`.
 const LENGTH_MAX: usize = 12;
 
 pub(super) const NODE_NAME_PATTERN: &str = "^\\$[a-z0-9_]{1,12}$";
-pub const NODE_NAME_RULE: &str =
-    "write `$` and up to 12 lowercase letters, digits or underscores, as in \"$old_leader\"";
 
-/// `None` if the text isn't a valid name.
-pub fn named_target(text: &str) -> Option<Target> {
-    let word = text.strip_prefix('$').filter(|word| (1..=LENGTH_MAX).contains(&word.len()))?;
-    let digits = word.bytes().rev().try_fold(0, |number, character| {
-        Some(number * BASE + 1 + CHARACTERS.iter().position(|it| *it == character)? as u64)
-    })?;
-    Some(Target::Node(MARK | digits))
+/// The name of a node that a [`Wait`](crate::scenarios::model::Wait) has found. Create one with `"$old_leader".parse()`.
+// The characters are padded with zeros and stored in place, so that a target stays `Copy`.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub struct NodeName([u8; LENGTH_MAX]);
+
+impl NodeName {
+    /// Tells the user how to write a valid name.
+    #[doc(hidden)]
+    pub const RULE: &str =
+        "write `$` and up to 12 lowercase letters, digits or underscores, as in \"$old_leader\"";
 }
 
-/// `None` unless [`named_target`] could have made the target.
-pub fn name_of_target(target: Target) -> Option<String> {
-    let Target::Node(number) = target else { return None };
-    let mut digits = number.checked_sub(MARK)?;
-    let mut name = String::from("$");
-    while 0 < digits {
-        name.push(CHARACTERS[(digits % BASE).checked_sub(1)? as usize].into());
-        digits /= BASE;
+impl FromStr for NodeName {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let word = text.strip_prefix('$').ok_or(Self::RULE)?;
+        let is_allowed = |byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'_');
+        if !(1..=LENGTH_MAX).contains(&word.len()) || !word.bytes().all(is_allowed) {
+            return Err(Self::RULE);
+        }
+        let mut characters = [0; LENGTH_MAX];
+        characters[..word.len()].copy_from_slice(word.as_bytes());
+        Ok(Self(characters))
     }
-    (named_target(&name) == Some(target)).then_some(name)
 }
 
-pub fn is_named(target: Target) -> bool {
-    name_of_target(target).is_some()
+impl fmt::Display for NodeName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "${}", String::from_utf8_lossy(&self.0).trim_end_matches('\0'))
+    }
+}
+
+impl fmt::Debug for NodeName {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Display::fmt(self, f)
+    }
 }
 
 #[cfg(test)]
@@ -48,13 +52,12 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_survives_the_trip_through_a_number() {
+    fn a_name_is_printed_as_it_was_written() {
         for name in ["$a", "$aa", "$old_leader", "$n2", "$____________"] {
-            assert_eq!(named_target(name).and_then(name_of_target).as_deref(), Some(name));
+            assert_eq!(name.parse::<NodeName>().unwrap().to_string(), name);
         }
         for text in ["a", "$", "$Old", "$a b", "$ä", "$thirteen_long"] {
-            assert_eq!(named_target(text), None, "{text}");
+            assert_eq!(text.parse::<NodeName>(), Err(NodeName::RULE), "{text}");
         }
-        assert!(![1, 15, MARK, u64::MAX].into_iter().any(|number| is_named(Target::Node(number))));
     }
 }

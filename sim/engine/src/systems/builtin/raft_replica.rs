@@ -368,22 +368,14 @@ impl<A: Application, F: FromInjected> StorageFormat<RaftReplica<A, F>> for Journ
         self.journal.durable()
     }
 
-    fn recover(&mut self, files: &[(String, &[u8])]) -> Result<DurableState, RecoveryError> {
-        StorageFormat::<RaftReplica<A, F>>::recover_sparse(self, &SparseFile::whole(files))
-    }
-
-    fn unneeded_files(&self, files: &[(String, &[u8])]) -> Vec<File> {
-        StorageFormat::<RaftReplica<A, F>>::unneeded_sparse_files(self, &SparseFile::whole(files))
-    }
-
-    fn recover_sparse(&mut self, files: &[SparseFile<'_>]) -> Result<DurableState, RecoveryError> {
+    fn recover(&mut self, files: &[SparseFile<'_>]) -> Result<DurableState, RecoveryError> {
         let files = files.iter().map(|file| (file.name.as_str(), file));
         let recovery = Journal::recover(self.identity, self.journal_config, self.bugs, files)?;
         self.journal = recovery.journal;
         Ok(recovery.durable)
     }
 
-    fn unneeded_sparse_files(&self, files: &[SparseFile<'_>]) -> Vec<File> {
+    fn unneeded_files(&self, files: &[SparseFile<'_>]) -> Vec<File> {
         // Files that recovery refuses are judged at the next start.
         leftovers(self.identity, files.iter().map(|file| (file.name.as_str(), file.start)))
             .unwrap_or_default()

@@ -2,7 +2,7 @@
 
 use super::json_commands::{Answer, Command, Commands};
 use crate::base::shared_sort::SharedSort;
-use crate::base::workloads::{self, Carrier, CommandExt, Kind, Options, Workload};
+use crate::base::workloads::{self, Carrier, Kind, Options, Workload};
 use crate::engine::specification::{Specification, TextForm};
 use crate::scenarios::json_text;
 use serde::de::Error;

@@ -2,6 +2,7 @@
 
 use crate::output::artifact::{RESULT, shell_quoted};
 use crate::scenarios::SystemDescription;
+use seaworthy_history::formats::decode_text;
 use std::fs::File;
 use std::io::Read;
 use std::path::Path;
@@ -34,18 +35,16 @@ impl FileKind {
         let path = Some(Path::new(argument)).filter(|path| path.is_file())?;
         let mut bytes = Vec::new();
         File::open(path).ok()?.take(BYTES_MAX).read_to_end(&mut bytes).ok()?;
-        let text = String::from_utf8_lossy(&bytes);
-        let has_line = |start| {
-            text.lines().any(|line| line.trim_start_matches(['\u{feff}', ' ', '\t']).starts_with(start))
-        };
+        let text = decode_text(&bytes).unwrap_or_default();
+        let has_line = |start| text.lines().any(|line| line.trim_start().starts_with(start));
         let run_by = |interpreter| Some(Self::Program(format!("{interpreter} {}", shell_quoted(argument))));
         let starts_itself =
-            text.starts_with("#!") || bytes.starts_with(b"\x7fELF") || argument.ends_with(".sh");
+            bytes.starts_with(b"#!") || bytes.starts_with(b"\x7fELF") || argument.ends_with(".sh");
         let is_executable = starts_itself && is_executable(path);
         match path.extension().unwrap_or_default().to_ascii_lowercase().to_str()? {
             "toml" => SYSTEM_KEYS.into_iter().any(has_line).then_some(Self::SystemFile),
             "yaml" | "yml" => has_line("services:").then_some(Self::ComposeFile),
-            "json" => system.load_scenario(path).is_ok().then_some(Self::Scenario),
+            "json" => system.load(path).is_ok().then_some(Self::Scenario),
             "csv" | "tsv" | "edn" | "jsonl" | "ndjson" => Some(Self::History),
             "pack" => Some(Self::Pack),
             _ if is_executable && argument.contains('/') => Some(Self::Program(shell_quoted(argument))),

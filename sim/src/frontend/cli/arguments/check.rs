@@ -54,6 +54,10 @@ pub(crate) struct CheckArguments {
     #[arg(long, value_name = "LEVEL", group = "by_rules", value_parser = named(Isolation::ALL, Isolation::name))]
     #[arg(help_heading = CHECKS)]
     isolation: Option<Isolation>,
+    // This has the name of the global option, so it replaces that option here.
+    /// Disable this rule of a --workload, such as log.lost
+    #[arg(long = "without", value_name = "RULE", help_heading = CHECKS)]
+    properties: Vec<String>,
     /// Initial value of every register or counter [default: nil for registers, 0 for counters]
     #[arg(long, value_name = "VALUE", allow_hyphen_values = true, help_heading = CHECKS)]
     pub(crate) initial: Option<String>,
@@ -69,7 +73,7 @@ pub(crate) struct CheckArguments {
     /// Check each file separately, even if it looks like part of a larger history
     #[arg(long, conflicts_with = "join", help_heading = READING)]
     pub(crate) separate: bool,
-    /// Read the files in this format instead of detecting it [default: recognised]
+    /// Format of the files [default: detected from the contents]
     #[arg(long, value_name = "FORMAT", help_heading = READING)]
     pub(crate) input: Option<InputFormat>,
     /// Say what a column or field contains. ROLE is process, type, operation, value, time, key, revision, start, end, input,
@@ -93,12 +97,12 @@ pub(crate) struct CheckArguments {
     /// How to order a client's operations when one ends at the same time as the next starts [default: concurrent]
     #[arg(long, value_name = "HOW", help_heading = READING)]
     same_time: Option<SameTime>,
-    /// Order events by their times, or by their position in the file [default: time, but lines for Jepsen's files and for EDN files
-    /// whose times never decrease]
+    /// Order events by their times, or by their position in the file [default: lines for Jepsen's files and for EDN files whose
+    /// times never decrease, and time otherwise]
     #[arg(long, value_name = "BY", help_heading = READING)]
     order: Option<Order>,
-    /// Whether a read of nil means that the value is absent, or that the answer is unknown [default: absent, but unknown for
-    /// registers and counters in EDN files and Jepsen logs]
+    /// Whether a read of nil means that the value is absent, or that the answer is unknown [default: unknown for registers and
+    /// counters in EDN files and Jepsen logs, and absent otherwise]
     #[arg(long, value_name = "AS", help_heading = READING)]
     nil_read: Option<NilRead>,
     /// How to read a string of digits, such as "4" [default: number]
@@ -127,20 +131,6 @@ pub(crate) struct CheckArguments {
     /// Output format
     #[arg(long, default_value = "human", help_heading = OUTPUT)]
     pub(crate) format: CheckFormat,
-    #[command(flatten)]
-    unused: UnusedArguments,
-}
-
-/// The global options that apply only to simulated runs. Scripts may pass them, so they are accepted. Each field has the name
-/// of the global one, which it hides from the help. With `--workload`, `--without` can name one of its rules.
-#[derive(Debug, Args)]
-struct UnusedArguments {
-    #[arg(long = "without", value_name = "PROPERTY", hide = true)]
-    properties: Vec<String>,
-    #[arg(long, hide = true)]
-    harms_only: bool,
-    #[arg(long, value_name = "OLD", hide = true)]
-    upgrade_from: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
@@ -179,34 +169,25 @@ impl CheckArguments {
         self.order == Some(Order::Lines)
     }
 
-    /// The flags that were given, and have no effect.
-    pub(crate) fn unused_flags(&self, options: &FileOptions) -> impl Iterator<Item = &'static str> {
-        let UnusedArguments { properties, harms_only, upgrade_from } = &self.unused;
-        let is_off =
-            |name: &String| options.rules.iter().flat_map(|rules| &rules.off).any(|rule| rule.name() == name);
-        let flags = [
-            ("--without", !properties.iter().all(is_off)),
-            ("--harms-only", *harms_only),
-            ("--upgrade-from", upgrade_from.is_some()),
-        ];
-        flags.into_iter().filter_map(|(flag, is_given)| is_given.then_some(flag))
-    }
-
     fn rules(&self) -> Result<Option<Rules>, String> {
         let implied = self.isolation.map(|_| workloads::Workload::Transactions);
         let mut rules = Rules::new(self.workload.iter().copied().chain(implied));
         if rules.workloads.is_empty() {
-            return Ok(None);
+            return match self.properties.first() {
+                Some(name) => Err(format!("--without {name} needs --workload")),
+                None => Ok(None),
+            };
         }
         rules.promises.isolation = self.isolation.unwrap_or_default();
         self.allow.iter().try_for_each(|option| rules.allow(option))?;
-        rules.off.extend(
-            Rule::ALL.iter().filter(|rule| self.unused.properties.iter().any(|name| name == rule.name())),
-        );
+        for name in &self.properties {
+            let rule = Rule::ALL.iter().find(|rule| rule.name() == name);
+            rules.off.extend([*rule.ok_or_else(|| format!("--without {name}: no workload has this rule"))?]);
+        }
         Ok(Some(rules))
     }
 
-    /// How each file is read and checked. The error is about an option of `--allow`.
+    /// How each file is read and checked. The error is about a value of `--allow` or `--without`.
     pub(crate) fn options(&self) -> Result<FileOptions, String> {
         let mut options = FileOptions::default();
         options.rules = self.rules()?;

@@ -4,6 +4,7 @@ use super::Arguments;
 use super::examples::examples;
 use super::headings::OUTPUT;
 use crate::scenarios::SystemDescription;
+use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory, FromArgMatches};
 use std::ffi::OsString;
 
@@ -38,11 +39,12 @@ fn with_shared_options(mut command: Command, shared: &[Arg]) -> Command {
     command.mut_subcommands(|command| with_shared_options(command, shared))
 }
 
-/// Whether the help of a command shows a shared option. Scripts pass them to any command, so the others are accepted too.
+/// Whether the help of a command shows a shared option. Clap accepts its global options with every command, even where they are hidden.
 fn is_shown(option: &Arg, command: &str) -> bool {
     match (option.get_id().as_str(), command) {
         ("quiet" | "help", _) => true,
-        ("system", _) => command != "check",
+        (_, "check") => false,
+        ("system", _) => true,
         ("system_timeout", _) | (_, "explain" | "schema" | "completions") => false,
         // The generator `upgrades` needs two versions.
         (id, "new") => id == "upgrade_from",
@@ -77,6 +79,7 @@ pub(crate) fn parse(
     words: impl IntoIterator<Item = OsString>,
 ) -> Result<(Arguments, ArgMatches), clap::Error> {
     let matches = command.try_get_matches_from(words)?;
+    reject_options_of_runs(&matches)?;
     let arguments = Arguments::from_arg_matches(&matches)?;
     #[cfg(feature = "process")]
     let arguments = {
@@ -91,6 +94,19 @@ pub(crate) fn parse(
         arguments
     };
     Ok((arguments, matches))
+}
+
+/// `check` simulates nothing, so it must not seem to obey the global options that change a run.
+fn reject_options_of_runs(matches: &ArgMatches) -> Result<(), clap::Error> {
+    let is_given = |id: &&clap::Id| matches.value_source(id.as_str()) == Some(ValueSource::CommandLine);
+    let option = matches.ids().filter(|id| *id == "harms_only" || *id == "upgrade_from").find(is_given);
+    match (matches.subcommand_name(), option) {
+        (Some("check"), Some(id)) => {
+            let message = format!("--{} does not apply to `check`\n", id.as_str().replace('_', "-"));
+            Err(clap::Error::raw(clap::error::ErrorKind::ArgumentConflict, message))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// The values of `--system`, before and after the command. It is no global option of clap, because `new` and `schema` have

@@ -28,7 +28,7 @@ pub(crate) struct HarmArguments {
     #[command(flatten)]
     pub(crate) failure: FailureArguments,
     /// Time limit for the search, and separately for shrinking the result
-    #[arg(long, alias = "for", value_name = "T", default_value = "60s", help_heading = AMOUNT)]
+    #[arg(long, value_name = "T", default_value = "60s", help_heading = AMOUNT)]
     pub(crate) budget: Span,
     /// Maximum number of runs to try
     #[arg(long, value_name = "N", default_value = "20000", value_parser = positive::<NonZeroU64>)]

@@ -206,7 +206,7 @@ pub(crate) struct RunArguments {
     /// Scenarios to run: files, folders, names or topics from `list`, or "-" for standard input
     #[arg(value_name = "SCENARIO", required = true)]
     pub(crate) scenarios: Vec<String>,
-    /// Seed for the run [default: the first that the scenario lists, or 0]
+    /// Seed for the run [default: the scenario's first seed, or 0]
     #[arg(long, value_name = "N", value_parser = seed, allow_negative_numbers = true, env = "SEAWORTHY_SEED", hide_env_values = true)]
     #[arg(help_heading = SELECTION)]
     pub(crate) seed: Option<u64>,
@@ -266,14 +266,14 @@ pub(crate) struct BugsArguments {
     /// Bugs to inject, by name [default: all]
     #[arg(value_name = "NAME")]
     pub(crate) names: Vec<String>,
-    /// Seeds for the first search, as A..B or N; later searches use the seeds that follow [default: 1000, or no end with --for]
+    /// Seeds for the first search, as A..B or N; later searches use the seeds that follow [default: 1000, or unlimited with --for]
     #[arg(long, value_name = "SEEDS", value_parser = seeds, help_heading = AMOUNT)]
     pub(crate) seeds: Option<Range<u64>>,
     /// Stop each search after this much real time, such as 15s
     #[arg(long = "for", value_name = "T", conflicts_with = "study", help_heading = AMOUNT)]
     pub(crate) time_limit: Option<Span>,
     /// Number of searches for each bug
-    #[arg(long, alias = "hunts", value_name = "N", default_value = "3", value_parser = positive::<NonZeroUsize>)]
+    #[arg(long, value_name = "N", default_value = "3", value_parser = positive::<NonZeroUsize>)]
     #[arg(help_heading = AMOUNT)]
     pub(crate) searches: NonZeroUsize,
     /// Time limit for shrinking each run; requires --shrink
@@ -288,7 +288,7 @@ pub(crate) struct BugsArguments {
     #[arg(help_heading = SELECTION)]
     pub(crate) kinds: Vec<String>,
     /// Use only random scenarios, even for bugs that have a dedicated scenario
-    #[arg(long, alias = "by-chance", help_heading = SELECTION)]
+    #[arg(long, help_heading = SELECTION)]
     pub(crate) swarm_only: bool,
     /// Compare three sets of checkers, and also run the same seeds without a bug
     #[arg(long, help_heading = SELECTION)]

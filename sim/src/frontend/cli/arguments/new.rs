@@ -2,7 +2,6 @@
 
 use super::DEFAULT_FILE;
 use super::values::seed;
-use crate::search::generators::{MESSAGE_ORDERS, SWARM, TRANSITIONS};
 use clap::builder::ArgPredicate;
 use clap::{Args, ValueEnum};
 use std::path::PathBuf;
@@ -26,46 +25,38 @@ pub(crate) struct NewArguments {
     #[arg(default_value_if("compose", ArgPredicate::IsPresent, DEFAULT_FILE))]
     pub(crate) file: PathBuf,
     /// Create an ordinary Linux program with a system file
-    #[arg(long, conflicts_with_all = ["random", "kind", "language", "server"], help_heading = PROJECT)]
+    #[arg(long, conflicts_with_all = ["generator", "kind", "language", "server"], help_heading = PROJECT)]
     pub(crate) program: bool,
     /// Create a protocol implementation with tests
-    #[arg(long, conflicts_with = "random", help_heading = PROJECT)]
+    #[arg(long, conflicts_with = "generator", help_heading = PROJECT)]
     system: bool,
     /// Create a Rust, Python or Go server that uses its own sockets and files
-    #[arg(long, conflicts_with_all = ["random", "kind"], help_heading = PROJECT)]
+    #[arg(long, conflicts_with_all = ["generator", "kind"], help_heading = PROJECT)]
     pub(crate) server: bool,
     /// Language to write the protocol or server in [default: rust]
-    #[arg(long, ignore_case = true, conflicts_with = "random", help_heading = PROJECT)]
+    #[arg(long, ignore_case = true, conflicts_with = "generator", help_heading = PROJECT)]
     pub(crate) language: Option<Language>,
     /// Protocol to create: linearizable is primary-backup replication, convergent is a gossip counter, and raft requires Rust
     /// [default: linearizable]
-    #[arg(long, ignore_case = true, conflicts_with = "random", help_heading = PROJECT)]
+    #[arg(long, ignore_case = true, conflicts_with = "generator", help_heading = PROJECT)]
     pub(crate) kind: Option<Kind>,
     /// Convert this compose file, or its JSON form, to a system file; PATH defaults to seaworthy.toml
     #[arg(long, value_name = "COMPOSE_FILE", help_heading = APPLICATION)]
-    #[arg(conflicts_with_all = ["random", "system", "language", "kind", "server", "program", "seed", "inject"])]
+    #[arg(conflicts_with_all = ["generator", "system", "language", "kind", "server", "program", "seed", "inject"])]
     pub(crate) compose: Vec<PathBuf>,
     /// Use this service as the test suite. With COMMAND, run that command as the suite instead, in an extra container configured
     /// like the service
     #[arg(long, value_name = "SERVICE[=COMMAND]", requires = "compose", help_heading = APPLICATION)]
     pub(crate) suite: Option<String>,
     /// Write a random scenario from this generator, such as staged; see `list generators` for the names
-    #[arg(long, value_name = "NAME", group = "random", help_heading = RANDOM)]
+    #[arg(long, value_name = "NAME", help_heading = RANDOM)]
     generator: Option<String>,
     /// Seed for --generator [default: 0]
     #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, help_heading = RANDOM)]
-    #[arg(requires = "generator", conflicts_with_all = ["swarm", "message_orders", "transitions"])]
-    #[arg(conflicts_with_all = ["system", "language", "kind", "server", "program"])]
+    #[arg(requires = "generator", conflicts_with_all = ["system", "language", "kind", "server", "program"])]
     seed: Option<u64>,
-    /// Short for `--generator swarm --seed SEED`, as are the next two for their generators
-    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random", hide = true)]
-    swarm: Option<u64>,
-    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random", hide = true)]
-    message_orders: Option<u64>,
-    #[arg(long, value_name = "SEED", value_parser = seed, allow_negative_numbers = true, group = "random", hide = true)]
-    transitions: Option<u64>,
     /// Inject a bug into the scenario from --generator; see `list bugs` for the names
-    #[arg(long, alias = "plant", value_name = "BUG", requires = "random", help_heading = RANDOM)]
+    #[arg(long, value_name = "BUG", requires = "generator", help_heading = RANDOM)]
     pub(crate) inject: Vec<String>,
 }
 
@@ -99,11 +90,6 @@ impl NewArguments {
 
     /// The name of the generator and the seed; `None` if no random scenario is wanted.
     pub(crate) fn generator_and_seed(&self) -> Option<(&str, u64)> {
-        let with_flag =
-            [(SWARM, self.swarm), (MESSAGE_ORDERS, self.message_orders), (TRANSITIONS, self.transitions)];
-        match &self.generator {
-            Some(name) => Some((name, self.seed.unwrap_or(0))),
-            None => with_flag.into_iter().find_map(|(generator, seed)| Some((generator.name, seed?))),
-        }
+        Some((self.generator.as_deref()?, self.seed.unwrap_or(0)))
     }
 }

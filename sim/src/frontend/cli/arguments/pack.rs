@@ -6,16 +6,19 @@ use clap::Args;
 use std::path::PathBuf;
 
 const DETAILS: &str = "\
-A pack contains every program and file that the run read, so it may include
-private data. This command lists the contents for you to review. To replay the
-pack, another machine needs only Seaworthy.";
+A pack contains every program and file that the run read, and this command lists
+them. If other users cannot read one of these files, you must name it with
+--include. To replay the pack, another machine needs only Seaworthy.";
 
 #[derive(Debug, Args)]
 #[command(after_help = DETAILS)]
 pub(crate) struct PackArguments {
     #[command(flatten)]
     pub(crate) failure: FailureArguments,
-    /// File to create, which must not exist yet [default: FINGERPRINT.pack in the folder of --out]
+    /// File to create, which must not exist yet [default: FINGERPRINT.pack in the --out folder]
     #[arg(short, long, value_name = "FILE", help_heading = OUTPUT)]
     pub(crate) output: Option<PathBuf>,
+    /// Allow this private file, or the private files in this folder, to be packed; can be repeated
+    #[arg(long, value_name = "PATH", help_heading = OUTPUT)]
+    pub(crate) include: Vec<PathBuf>,
 }

@@ -27,7 +27,7 @@ pub(crate) struct SystemArguments {
     /// Older version to test upgrades from: a system file or a shell command
     #[arg(long, value_name = "OLD", global = true, help_heading = SYSTEM)]
     pub(crate) upgrade_from: Option<String>,
-    /// Maximum CPU time or idle time for one step of your system [default: 5s] [default with a system file: 20s]
+    /// Maximum CPU time or idle time for one step of your system [default: 5s, or 20s with a system file]
     #[arg(long, value_name = "T", env = "SEAWORTHY_SYSTEM_TIMEOUT", hide_env_values = true)]
     #[arg(global = true, help_heading = SYSTEM)]
     system_timeout: Option<Span>,
@@ -50,7 +50,7 @@ pub(crate) struct ProcessArguments {
 pub(crate) enum ProcessCommand {
     /// Check that a system file works or that a program follows the protocol, and report what is missing
     Check {
-        /// A system file, or a shell command that starts the program [default: that of --system]
+        /// A system file, or a shell command that starts the program [default: the value of --system]
         #[arg(value_name = "FILE|COMMAND", trailing_var_arg = true)]
         words: Vec<String>,
     },
@@ -58,7 +58,7 @@ pub(crate) enum ProcessCommand {
     Transcript {
         /// A scenario file, the name of a bundled scenario, or "swarm"
         scenario: String,
-        /// Seed for the run [default: the first that the scenario lists, or 0]
+        /// Seed for the run [default: the scenario's first seed, or 0]
         #[arg(long, value_name = "N", value_parser = seed)]
         seed: Option<u64>,
         /// Print the outputs too, prefixing inputs with ">" and outputs with "<"

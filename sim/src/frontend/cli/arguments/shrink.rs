@@ -67,7 +67,7 @@ pub(crate) struct KeepArguments {
 #[derive(Debug, Args)]
 pub(crate) struct ShrinkLimits {
     /// Stop trying new candidates after this time; runs in progress and the final run still finish
-    #[arg(long, alias = "for", value_name = "T", default_value = "60s", help_heading = AMOUNT)]
+    #[arg(long, value_name = "T", default_value = "60s", help_heading = AMOUNT)]
     pub(crate) budget: Span,
     /// Maximum number of smaller scenarios to try. The search gives up earlier if it stops making progress; pass a multiple of the
     /// default to make it try longer

@@ -59,7 +59,7 @@ pub(crate) struct SweepArguments {
     #[arg(long, value_name = "N", value_parser = positive::<NonZeroU64>, help_heading = AMOUNT)]
     pub(crate) runs: Option<NonZeroU64>,
     /// Keep running new seeds for this much real time, such as 10min
-    #[arg(long = "for", alias = "budget", value_name = "T", help_heading = AMOUNT)]
+    #[arg(long = "for", value_name = "T", help_heading = AMOUNT)]
     pub(crate) time_limit: Option<Span>,
     /// Seeds for each bundled or named scenario: N for the first N seeds, or A..B for A to B-1 [default: 20, or 100 if scenarios
     /// are named]

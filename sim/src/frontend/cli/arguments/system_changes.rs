@@ -2,7 +2,7 @@
 
 use super::headings::{CHECKS, SELECTION};
 use crate::base::nearest_name::nearest;
-use crate::base::property::{Property, PropertyExt, PropertyRule};
+use crate::base::property::{Property, PropertyRule};
 #[cfg(feature = "process")]
 use crate::frontend::cli::pack::Checks;
 use crate::frontend::cli::{Error, find_bug};

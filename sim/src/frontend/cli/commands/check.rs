@@ -21,6 +21,7 @@ use seaworthy_history::report::{
 };
 use seaworthy_history::workloads::Rule;
 use std::collections::BTreeSet;
+use std::io::Read;
 
 /// The most arguments by which a joined history is named.
 const NAMES_MAX: usize = 3;
@@ -30,9 +31,6 @@ pub(crate) fn check(arguments: &CheckArguments, output: &mut Output) -> Result<E
     let mut options = arguments.options().map_err(Error::Input)?;
     options.quotes_operations = arguments.html.is_some();
     let options = &options;
-    for flag in arguments.unused_flags(options) {
-        stderr_line!("{}warning:{:#} {flag} has no effect on `check`", output::UNSURE, output::UNSURE);
-    }
     let files = find_histories(&arguments.files)?;
     let tally = match arguments.join {
         true => check_together(arguments, options, &files, output)?,
@@ -92,8 +90,10 @@ fn check_together(
     let (mut parts, mut paths) = (Vec::new(), BTreeSet::new());
     // A file that is named twice would repeat its operations.
     for file in files.iter().filter(|file| paths.insert(file.canonical_path())) {
-        let is_other =
-            |reader| matches!(Events::with_options(reader, &options.reading), Err(ReadError::UnknownFormat));
+        let is_other = |reader| {
+            Events::with_options(reader, &options.reading)
+                .is_err_and(|error| is_other_file(options, file, &error))
+        };
         if file.is_beside_history
             || (file.is_in_folder && file.can_be_read_again() && file.open().is_ok_and(is_other))
         {
@@ -154,6 +154,24 @@ fn may_be_history(options: &FileOptions, file: &InputFile) -> bool {
     !file.is_beside_history && (!file.is_in_folder || file.open().is_ok_and(is_known))
 }
 
+/// Whether `error` means that a file is no history at all. A folder may contain pictures and archives, but skipping a history in the
+/// wrong encoding could hide a violation. The file's ASCII characters tell the two apart.
+fn is_other_file(options: &FileOptions, file: &InputFile, error: &ReadError) -> bool {
+    const SAMPLE_BYTES: u64 = 1 << 16;
+    match error {
+        ReadError::UnknownFormat => true,
+        ReadError::Encoding(_) if file.can_be_read_again() => {
+            let mut start = Vec::new();
+            let is_read =
+                file.open().and_then(|file| file.take(SAMPLE_BYTES).read_to_end(&mut start)).is_ok();
+            start.retain(|byte| byte.is_ascii_graphic() || byte.is_ascii_whitespace());
+            let events = Events::with_options(&start[..], &options.reading);
+            is_read && (start.trim_ascii().is_empty() || matches!(events, Err(ReadError::UnknownFormat)))
+        }
+        _ => false,
+    }
+}
+
 /// Checks a file; `None` if it is in a folder and no history.
 fn checked(options: &FileOptions, file: &InputFile) -> Result<Option<CheckedHistory>, FileError> {
     if file.is_beside_history {
@@ -163,7 +181,7 @@ fn checked(options: &FileOptions, file: &InputFile) -> Result<Option<CheckedHist
     options.commands =
         Some(|events, budget, in_memory_max| check_while_reading(&Store, events, budget, in_memory_max));
     match check_file(&mut file.opener(), file.can_be_read_again(), &options) {
-        Err(FileError::Read(ReadError::UnknownFormat)) if file.is_in_folder => Ok(None),
+        Err(FileError::Read(error)) if file.is_in_folder && is_other_file(&options, file, &error) => Ok(None),
         result => Ok(Some(CheckedHistory {
             file: file.name(),
             parts: Vec::new(),

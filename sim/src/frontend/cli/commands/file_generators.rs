@@ -3,14 +3,14 @@
 use super::sdk_files::SYSTEM_SCHEMA;
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
+use crate::files;
 use crate::frontend::cli::arguments::new::NewArguments;
+use crate::frontend::cli::output_file::cannot_create;
 use crate::frontend::cli::terminal::output::note;
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::scenarios::{self, Scenario};
 use crate::search::sweep::Source;
 use crate::simulator::Simulator;
-use std::fs::OpenOptions;
-use std::io::{ErrorKind, Write};
 use std::path::Path;
 
 /// Prints the JSON Schema of scenario files, or of system files.
@@ -59,15 +59,8 @@ pub(crate) fn new(
 
 /// Writes a file that must not exist yet.
 pub(super) fn create_file(path: &Path, text: &str) -> Result<(), Error> {
-    let shown = path.display();
-    let mut file = OpenOptions::new().write(true).create_new(true).open(path).map_err(|error| {
-        Error::Input(match error.kind() {
-            ErrorKind::AlreadyExists => format!("{shown} already exists, and was not changed"),
-            _ => format!("cannot create {shown}: {error}"),
-        })
-    })?;
-    writeln!(file, "{}", text.trim_end())?;
-    Ok(())
+    files::create(path, format!("{}\n", text.trim_end()).as_bytes())
+        .map_err(|error| cannot_create(path, &error))
 }
 
 /// The text of a scenario with these bugs injected.

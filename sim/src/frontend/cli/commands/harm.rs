@@ -8,7 +8,7 @@ use crate::base::interruption::sparing_runs;
 use crate::base::program::program;
 use crate::base::property::PropertyRule;
 use crate::base::safe_text::path_argument;
-use crate::engine::report::{FoundViolation, RunReportExt, Verdict, WithEvidence};
+use crate::engine::report::{FoundViolation, Verdict};
 use crate::frontend::cli::arguments::{HarmArguments, HumanOrJson, ShrinkLimits};
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::json_output::{self, HarmObject};
@@ -113,7 +113,7 @@ fn refusal(why: NoBrokenRule, seed: u64) -> Error {
 }
 
 /// The name of the violated rule, or else of the property. A custom property's name is quoted.
-fn name(found: &WithEvidence<FoundViolation>) -> String {
+fn name(found: &FoundViolation) -> String {
     found.evidence.rule.map_or_else(|| found.property.to_string(), |rule| rule.name.to_owned())
 }
 
@@ -156,7 +156,7 @@ fn write_harm(
         let harm = Some(run.object(&failed, file.as_deref()));
         return Ok(json_output::harm(output, &HarmObject { harm, ..object })?);
     }
-    let harm = run.report.violation_with_evidence().as_ref().map_or_else(|| "a harm".to_owned(), name);
+    let harm = run.report.violation.clone().as_ref().map_or_else(|| "a harm".to_owned(), name);
     let (rule, runs) = (object.rule, counted(object.runs, "run"));
     output.line(format_args!("{BAD}HARM{BAD:#} found in {runs}: {rule} → {harm}"))?;
     run.print_size(output)?;

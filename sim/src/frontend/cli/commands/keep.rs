@@ -5,10 +5,12 @@ use crate::base::program::program;
 use crate::base::safe_text::{path_argument, portable_path};
 use crate::base::time::Span;
 use crate::engine::report::Verdict;
+use crate::files;
 use crate::frontend::cli::arguments::{KeepArguments, ShrinkLimits};
 use crate::frontend::cli::formats::progress::Spinner;
 use crate::frontend::cli::inputs::saved_shrink_result;
 use crate::frontend::cli::inputs::{NamedRun, find_failure};
+use crate::frontend::cli::output_file::{cannot_create, check_new};
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
@@ -17,8 +19,8 @@ use crate::search::shrink::{ShrinkError, ShrunkScenario};
 use crate::search::sweep::catch_panic;
 use crate::simulator::Simulator;
 use std::cell::RefCell;
-use std::fs::{self, File};
-use std::io::{ErrorKind, Write};
+use std::fs;
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::Ordering;
 use std::time::Instant;
@@ -32,14 +34,7 @@ pub(crate) fn keep(
     arguments: &KeepArguments,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    if let Some(path) =
-        arguments.output.as_ref().filter(|path| *path != "-" && path.symlink_metadata().is_ok())
-    {
-        return Err(Error::Input(format!(
-            "cannot create {}: it already exists, and was not changed",
-            path.display()
-        )));
-    }
+    arguments.output.as_deref().filter(|path| *path != "-").map_or(Ok(()), check_new)?;
     let failure = find_failure(simulator, "keep", &arguments.failure)?;
     let scenario = match regression(simulator, &failure, arguments)? {
         Some(scenario) => scenario,
@@ -75,7 +70,7 @@ fn regression(
     // The rest is for the search for further seeds.
     let limits = ShrinkLimits { budget: Span(budget.0 / 4 * 3), ..arguments.limits };
     let whole = || Scenario { seeds: vec![*seed], ..scenario.clone() };
-    let report = catch_panic(|| simulator.simulate(scenario, *seed)).ok();
+    let report = catch_panic(|| simulator.run(scenario, *seed)).ok();
     if report.as_ref().is_some_and(|report| report.verdict == Verdict::Expectation) {
         return Ok(Some(whole()));
     }
@@ -126,21 +121,15 @@ fn create(path: Option<&Path>, scenario: Scenario) -> Result<PathBuf, Error> {
     let folder = path.map_or(Some(Path::new(FOLDER)), Path::parent).unwrap_or(Path::new(""));
     fs::create_dir_all(folder)
         .map_err(|error| Error::Input(format!("cannot create {}: {error}", folder.display())))?;
-    for number in 1.. {
-        let name = if number == 1 { scenario.name.clone() } else { format!("{}-{number}", scenario.name) };
-        let target = path.map_or_else(|| folder.join(&name).with_extension("json"), Path::to_owned);
-        match File::create_new(&target) {
-            Ok(mut file) => {
-                let schema = Some(schema_for(&target)).filter(|schema| folder.join(schema).is_file());
-                let name = name_for(&target.to_string_lossy());
-                let text = Scenario { schema, name, ..scenario }.to_short_json();
-                return match file.write_all(text.as_bytes()) {
-                    Ok(()) => Ok(target),
-                    Err(error) => Err(Error::Input(format!("cannot write {}: {error}", target.display()))),
-                };
-            }
+    let first = path.map_or_else(|| folder.join(&scenario.name).with_extension("json"), Path::to_owned);
+    for target in files::numbered(&first) {
+        let schema = Some(schema_for(&target)).filter(|schema| folder.join(schema).is_file());
+        let name = name_for(&target.to_string_lossy());
+        let text = Scenario { schema, name, ..scenario.clone() }.to_short_json();
+        match files::create(&target, text.as_bytes()) {
+            Ok(()) => return Ok(target),
             Err(error) if error.kind() == ErrorKind::AlreadyExists && path.is_none() => {}
-            Err(error) => return Err(Error::Input(format!("cannot create {}: {error}", target.display()))),
+            Err(error) => return Err(cannot_create(&target, &error)),
         }
     }
     unreachable!("a folder does not hold endlessly many files")

@@ -3,7 +3,7 @@
 use crate::base::short_text::printable;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::formats::code_output;
-use crate::frontend::cli::output_file::{LCOV_START, OutputKind};
+use crate::frontend::cli::output_file::OutputKind;
 use crate::search::sweep::Summary;
 use std::path::Path;
 
@@ -20,7 +20,7 @@ pub(super) fn write(path: &Path, summary: &Summary) -> Result<String, Error> {
         return Err(cannot_write(&printable(&format!("{program} was not observed: {error}"), 1_000)));
     }
     let files = code.lines_by_file();
-    let mut text = LCOV_START.to_owned();
+    let mut text = "TN:seaworthy\n".to_owned();
     for (file, lines) in &files {
         text += &format!("SF:{}\n", file.replace(['\n', '\r'], "?"));
         text.extend(lines.iter().map(|(line, is_reached)| format!("DA:{line},{}\n", u8::from(*is_reached))));

@@ -7,7 +7,7 @@ use crate::base::property::rule::{
     ELECTED_ONCE, OF_APPLICATIONS, OF_FINAL_NODE_CHECK, OF_LIVELOCKS, OF_PROCESSES, OF_SUSPECTS,
     TWO_LEADERS_OF_TERM,
 };
-use crate::base::property::{Property, PropertyExt, PropertyRule, TABLE};
+use crate::base::property::{Property, PropertyRule, TABLE};
 use crate::base::serialized_name::serialized_name;
 use crate::base::short_text::printable;
 use crate::engine::report::SCHEMA_VERSION;

@@ -4,7 +4,6 @@ use super::sweep::PROGRESS_FOLDER;
 use super::{lcov, sweep_pages};
 use crate::base::program::program;
 use crate::base::short_text::printable;
-use crate::engine::report::{ReachedExt, RunReportExt};
 use crate::frontend::cli::arguments::MergeArguments;
 use crate::frontend::cli::formats::failure::warn_of_known;
 use crate::frontend::cli::formats::human_output::LINE_MAX;
@@ -58,7 +57,7 @@ pub(crate) fn merge(
     for failure in &mut summary.failures {
         failure.artifact.take_if(|folder| !folder.exists());
     }
-    for suspect in &mut summary.reached.internal_mut().suspects.ranked {
+    for suspect in &mut summary.reached.suspects.ranked {
         suspect.artifact.take_if(|folder| !Path::new(folder).exists());
     }
     summary.known_causes.values_mut().for_each(|cause| cause.forget_missing_folders());

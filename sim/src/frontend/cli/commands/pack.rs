@@ -3,19 +3,21 @@
 use crate::base::safe_text::path_argument;
 use crate::base::short_text::grouped;
 use crate::engine::report::{Fingerprint, RunReport};
-use crate::engine::trace::{Recording, RecordingExt};
+use crate::engine::trace::Recording;
+use crate::files::{Readers, rename_to_new, temporary_folder, write_draft};
 use crate::frontend::cli::arguments::WithoutArguments;
 use crate::frontend::cli::arguments::pack::PackArguments;
 use crate::frontend::cli::arguments::process::SystemArguments;
 use crate::frontend::cli::inputs::{NamedRun, find_failure_and_artifact};
-use crate::frontend::cli::output_file::cannot_write;
+use crate::frontend::cli::output_file::{cannot_write, check_new};
 use crate::frontend::cli::pack::{Collection, EXTENSION, Unpacked};
 use crate::frontend::cli::terminal::output::{GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::artifact::{self, Artifact, long_runs::WHOLE_HISTORY};
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
-use std::fs::{self, File};
+use std::fs;
+use std::path::PathBuf;
 
 /// Repeats the run to learn its inputs, and once more from the pack, which it keeps only if that is the same run.
 pub(super) fn pack(
@@ -27,16 +29,16 @@ pub(super) fn pack(
     let files = system.files().ok_or_else(|| {
         Error::Input("`pack` needs a system file, for example: seaworthy --system redis.toml pack".into())
     })?;
-    if let Some(path) = arguments.output.as_ref().filter(|path| path.symlink_metadata().is_ok()) {
-        return Err(Error::Input(format!(
-            "cannot create {}: it already exists, and was not changed",
-            path.display()
-        )));
-    } else if arguments.output.as_ref().is_some_and(|path| path == "-") {
+    arguments.output.as_deref().map_or(Ok(()), check_new)?;
+    if arguments.output.as_ref().is_some_and(|path| path == "-") {
         return Err(Error::Input(
             "standard output is used for the list of packed files: specify a file".into(),
         ));
     }
+    let real = |path: &PathBuf| {
+        path.canonicalize().map_err(|error| Error::Input(format!("--include {}: {error}", path.display())))
+    };
+    let included = arguments.include.iter().map(real).collect::<Result<Vec<_>, _>>()?;
     let (NamedRun { scenario, seed }, saved) =
         find_failure_and_artifact(simulator, "pack", &arguments.failure)?;
     let (report, recording) =
@@ -47,38 +49,60 @@ pub(super) fn pack(
             "there is nothing to pack: the run with seed {seed} does not fail; `replay` tries similar runs"
         )));
     }
-    let collection = Collection::of(files, &recording.internal().lookups, without.to_pack())
+    let collection = Collection::of(files, &recording.lookups, without.to_pack())
         .map_err(|error| Error::Input(format!("cannot pack the inputs: {error}")))?;
+    refuse_private_inputs(&collection, &included)?;
 
     let usual = || arguments.failure.out.join(format!("{}.{EXTENSION}", Fingerprint(report.fingerprint)));
     let path = arguments.output.clone().unwrap_or_else(usual);
+    // A pack has a checksum, so one that opens is unedited.
+    let replaces_pack = arguments.output.is_none() && Unpacked::open(&path).is_ok();
+    if !replaces_pack {
+        check_new(&path)?;
+    }
     let failed = |error| cannot_write(&path, &error);
     fs::create_dir_all(path.with_file_name("")).map_err(failed)?;
-    let staging = tempfile::Builder::new()
-        .prefix(".unfinished-")
-        .tempdir_in(path.with_file_name("."))
-        .map_err(failed)?;
-    let (folder, unfinished) =
-        (artifact::write(staging.path(), &scenario, &report, &recording)?, staging.path().join(EXTENSION));
-    File::create(&unfinished).and_then(|file| collection.write(&folder, &file)).map_err(failed)?;
+    let staging = temporary_folder(&path.with_file_name(".")).map_err(failed)?;
+    let (folder, unfinished) = (
+        artifact::write(staging.as_ref(), &scenario, &report, &recording)?,
+        staging.as_ref().join(EXTENSION),
+    );
+    write_draft(&unfinished, |file| collection.write(&folder, file)).map_err(failed)?;
+    // A pack contains whole programs, and the names of files that the run only looked at.
+    Readers::Owner.restrict(&unfinished).map_err(failed)?;
 
     let unpacked = Unpacked::open(&unfinished)?;
     let packed = without.apply(system.start_packed(&unpacked)?.simulator())?;
-    if packed.simulate(&scenario, seed).fingerprint != report.fingerprint {
+    if packed.run(&scenario, seed).fingerprint != report.fingerprint {
         let causes = "an input changed in the meantime, or has a name that is not UTF-8";
         return Err(Error::Input(format!(
             "the pack does not reproduce the run, so it was not written: perhaps {causes}"
         )));
     }
-    let size = fs::rename(&unfinished, &path).and_then(|()| path.metadata()).map_err(failed)?.len();
+    let renamed =
+        if replaces_pack { fs::rename(&unfinished, &path) } else { rename_to_new(&unfinished, &path) };
+    let size = renamed.and_then(|()| path.metadata()).map_err(failed)?.len();
     collection.listing().into_iter().try_for_each(|line| output.line(line))?;
     let (file, size) = (path_argument(&path), grouped(size));
-    output.line(format_args!(
-        "\n{GOOD}packed{GOOD:#} as {file}, {size} bytes: check the list above for private files"
-    ))?;
+    output.line(format_args!("\n{GOOD}packed{GOOD:#} as {file}, {size} bytes"))?;
     output.line(format_args!("Replay:  seaworthy replay {file}"))?;
     output.flush()?;
     Ok(Exit::Ok)
+}
+
+fn refuse_private_inputs(collection: &Collection, included: &[PathBuf]) -> Result<(), Error> {
+    let private = collection.private_inputs(included);
+    if private.is_empty() {
+        return Ok(());
+    }
+    let current = fs::canonicalize(".").unwrap_or_default();
+    let option = |path: &PathBuf| {
+        format!("\n  --include {}", path_argument(path.strip_prefix(&current).unwrap_or(path)))
+    };
+    Err(Error::Input(format!(
+        "the run needs private files, so no pack was written. If everyone who gets the pack may read them, add:{}",
+        String::from_iter(private.iter().map(option))
+    )))
 }
 
 fn warn_of_other_run(saved: &Artifact, report: &RunReport, recording: &Recording) -> Result<(), Error> {

@@ -43,7 +43,7 @@ pub(crate) fn process(
             if !outputs {
                 output.line(HELLO)?;
             }
-            for exchange in system.transcript_of(&source.scenario(seed), seed) {
+            for exchange in system.transcript(&source.scenario(seed), seed) {
                 output.line(format_args!("{}{}", if *outputs { "> " } else { "" }, exchange.input))?;
                 if let Some(line) = exchange.output.filter(|_| *outputs) {
                     output.line(format_args!("< {line}"))?;

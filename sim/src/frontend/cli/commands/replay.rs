@@ -7,7 +7,7 @@ use crate::base::program::program;
 use crate::base::safe_text::path_argument;
 use crate::base::short_text::printable;
 use crate::engine::report::{RunReport, Verdict};
-use crate::engine::trace::{Recording, RecordingExt};
+use crate::engine::trace::Recording;
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::failure::announce_controls;
 use crate::frontend::cli::formats::human_output;
@@ -31,7 +31,6 @@ use std::ops::ControlFlow::{Break, Continue};
 use std::path::{Path, PathBuf};
 
 /// The pack that is the system.
-#[cfg_attr(not(feature = "process"), allow(dead_code))]
 pub(crate) struct Pack {
     pub(crate) argument: String,
     /// The folder of the pack's saved failure.
@@ -131,7 +130,7 @@ fn open(simulator: &Simulator, dir: &Path) -> Result<Artifact, Error> {
         return Err(Error::Input(format!("this run violates {property}, which is switched off")));
     }
     if let Some(rule) =
-        artifact.evidence.rule.filter(|rule| simulator.system().declaration.unchecked.names(rule))
+        artifact.evidence().rule.filter(|rule| simulator.system().declaration.unchecked.names(rule))
     {
         return Err(Error::Input(format!("this run violates {}, which is switched off", rule.name)));
     }
@@ -179,7 +178,7 @@ fn by_artifact(
     // The first difference of a long run may be in the part that is left out. The saved values are shortened.
     let is_first = |found: &&Difference| {
         let begins_late = found.event == 1 && found.before.as_ref().is_some_and(|line| 0 < line.at.0);
-        recording.internal().omitted.until.is_none() && !begins_late && !limit.has_whole_values
+        recording.omitted.until.is_none() && !begins_late && !limit.has_whole_values
     };
     if arguments.format == HumanOrJson::Json {
         let dir = pack.filter(|pack| pack.folder == dir).map_or(dir, |pack| Path::new(&pack.argument));
@@ -288,7 +287,7 @@ fn replay_summary(artifact: &Artifact, outcome: ReplayOutcome, report: &RunRepor
     let saved = &artifact.result.run;
     let what = kind_of_failure(saved.verdict);
     let before = match (&saved.missed, &saved.violation) {
-        (Some(missed), _) => missed.clone(),
+        (Some(missed), _) => missed.text.clone(),
         (None, Some(violation)) => violation.property.to_string(),
         (None, None) => "nothing".to_owned(),
     };
@@ -303,7 +302,7 @@ fn replay_summary(artifact: &Artifact, outcome: ReplayOutcome, report: &RunRepor
                 saved.fingerprint
             )
         }
-        ReplayOutcome::OtherFailure if let Some(message) = &artifact.evidence.message => {
+        ReplayOutcome::OtherFailure if let Some(message) = &artifact.evidence().message => {
             format!("{BAD}different failure{BAD:#}: the saved one is {before}: {}", printable(message, 300))
         }
         ReplayOutcome::OtherFailure => format!("{BAD}different failure{BAD:#}: the saved one is {before}"),

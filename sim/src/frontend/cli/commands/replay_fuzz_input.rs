@@ -60,7 +60,7 @@ pub(crate) fn replay(
             output.line(run.scenario.to_json())?;
         }
         if let Some(seed) = run.failing_seed(simulator, &report) {
-            let outcome = Outcome::Finished(simulator.simulate(&run.scenario, seed));
+            let outcome = Outcome::Finished(simulator.run(&run.scenario, seed));
             let mut examined = ExaminedRun::new(simulator, (&source, seed), outcome, None);
             failure::save(&mut examined, &arguments.failure.out);
             failure::advise(output, &examined)?;

@@ -4,7 +4,7 @@ use crate::base::program::program;
 use crate::base::property::Property;
 use crate::base::safe_text::path_argument;
 use crate::base::short_text::printable;
-use crate::engine::report::{RunReport, RunReportExt, Verdict};
+use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::RecordingLimit;
 use crate::frontend::cli::arguments::ReplayArguments;
 use crate::frontend::cli::formats::human_output::counted;
@@ -70,7 +70,7 @@ pub(super) enum Likeness {
 
 impl Likeness {
     pub(super) fn of(artifact: &Artifact, report: &RunReport) -> Self {
-        let (saved, rule) = (&artifact.result.run, artifact.evidence.rule);
+        let (saved, rule) = (&artifact.result.run, artifact.evidence().rule);
         let property = saved.violation.as_ref().map(|found| found.property);
         if (saved.verdict, property) != (report.verdict, report.violated())
             || !artifact.misses_the_same_as(report)
@@ -102,7 +102,7 @@ impl SimilarRuns {
             if simulator.system().declaration.has_machine() && 2 <= number % 4 {
                 scenario = with_varied_times(&scenario, seed);
             }
-            (catch_panic(|| simulator.simulate(&scenario, seed)), (scenario, seed))
+            (catch_panic(|| simulator.run(&scenario, seed)), (scenario, seed))
         };
         let (mut result, interrupted) = (Self::default(), interrupt::watch_and_end_long_runs());
         run_parallel_ordered(most, threads(arguments.jobs), interrupted, &run, &mut |_, (report, run)| {
@@ -128,12 +128,11 @@ impl SimilarRuns {
     fn add_other(&mut self, run: (Scenario, u64), outcome: &Outcome) {
         self.other_failures += 1;
         let failure = Failure::of(&run.0.name, "", run.1, outcome).expect("the run has failed");
-        let (id, property) =
-            (failure.cause_id(&outcome.evidence()), failure.cause.violation().map(|it| it.property));
+        let (id, property) = (failure.cause_id(), failure.cause.violation().map(|it| it.property));
         if let Some(cause) = self.other_causes.iter_mut().find(|cause| cause.id == id) {
             cause.runs += 1;
         } else {
-            let headline = failure.headline_from(&outcome.evidence());
+            let headline = failure.headline();
             self.other_causes.push(OtherCause { id, headline, runs: 1, artifact: None, property, run });
         }
     }

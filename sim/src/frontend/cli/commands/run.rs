@@ -2,7 +2,7 @@
 
 use crate::base::interruption::{has_ended_a_run, sparing_runs};
 use crate::base::time::Time;
-use crate::engine::report::{ReachedExt, RunReport};
+use crate::engine::report::RunReport;
 use crate::engine::trace::{Recording, RecordingLimit, TraceLine};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
 use crate::frontend::cli::formats::failure::{announce_controls, complete, print, save, save_first};
@@ -97,7 +97,7 @@ fn run_one(
         source,
         seed,
         arguments.outcome.verify_determinism.then_some(&run_again),
-        &|scenario, seed| simulator.simulate(scenario, seed),
+        &|scenario, seed| simulator.run(scenario, seed),
     );
     if outcome.is_interrupted() {
         print_interruption(source, seed, &outcome);
@@ -155,7 +155,7 @@ fn run_one(
         output.flush()?;
         note_single_run(source, report);
     }
-    summary.failures.extend(run.failure().map(|found| found.value.clone()));
+    summary.failures.extend(run.failure().cloned());
     Ok(())
 }
 
@@ -182,7 +182,7 @@ fn report_with_controls(
 fn print_interruption(source: &Source, seed: u64, outcome: &Outcome) {
     stderr_line!("{UNSURE}INTERRUPTED{UNSURE:#} {} seed {seed}: the run has no verdict", source.argument());
     if let Outcome::Finished(report) = outcome {
-        report.reached.internal().cutoff_detail.iter().for_each(|detail| note(format_args!("  {detail}")));
+        report.reached.cutoff_detail.iter().for_each(|detail| note(format_args!("  {detail}")));
     }
 }
 

@@ -5,8 +5,9 @@ use crate::base::catch_panic::catch_panic;
 use crate::base::interruption::sparing_runs;
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
-use crate::engine::report::{Fingerprint, RunReport, RunReportExt, Verdict};
-use crate::engine::trace::{Recording, RecordingExt, RecordingLimit};
+use crate::engine::report::{Fingerprint, RunReport, Verdict};
+use crate::engine::trace::{Recording, RecordingLimit};
+use crate::files;
 use crate::frontend::cli::arguments::{HumanOrJson, ShrinkArguments, ShrinkLimits};
 use crate::frontend::cli::formats::failure::{announce_controls, print_explanation};
 use crate::frontend::cli::formats::human_output::{grouped, verdict_and_identity};
@@ -26,7 +27,6 @@ use crate::search::shrink::{Options, Premise, Progress, ShrinkError, ShrunkScena
 use crate::search::sweep::{compare_with_controls, has_slow_runs};
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
-use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Mutex;
@@ -124,7 +124,7 @@ pub(super) fn without_needless_bugs(
     simulator: &Simulator,
     NamedRun { scenario, seed }: &NamedRun,
 ) -> Option<Scenario> {
-    let cause = |scenario| catch_panic(|| simulator.simulate(scenario, *seed)).ok()?.cause();
+    let cause = |scenario| catch_panic(|| simulator.run(scenario, *seed)).ok()?.cause();
     let without = (!scenario.injected.is_empty()).then(|| scenario.without_bugs())?;
     (cause(&without)? == cause(scenario)?).then_some(without)
 }
@@ -144,11 +144,12 @@ fn other_failure(out: &Path, NamedRun { scenario, seed }: &NamedRun) -> Error {
 pub(super) fn save_in(out: &Path, scenario: &Scenario) -> Option<PathBuf> {
     let text = scenario.to_short_json();
     let path = out.join(format!("scenario-{}.json", Fingerprint(xxh3_64(text.as_bytes()))));
-    if let Err(error) = fs::create_dir_all(out).and_then(|()| fs::write(&path, text)) {
-        stderr_line!("{UNSURE}warning:{UNSURE:#} cannot write {}: {error}", path.display());
-        return None;
-    }
-    Some(path)
+    let saved = files::save_once(&path, text.as_bytes());
+    saved
+        .inspect_err(|error| {
+            stderr_line!("{UNSURE}warning:{UNSURE:#} cannot write {}: {error}", path.display())
+        })
+        .ok()
 }
 
 /// Writes the scenario to the file or to stdout, and then the report of its run. `saved` is a file that has it already.
@@ -220,7 +221,7 @@ impl<'a> ShrunkRun<'a> {
             let (report, mut recording) = simulator.execute(
                 RunRequest::new(&shrunk.scenario, shrunk.seed).recorded_within(RecordingLimit::END_ONLY),
             );
-            recording.internal_mut().is_shrunk = true;
+            recording.is_shrunk = true;
             // They would take several further runs beyond the budget.
             if !(shrunk.stopped && has_slow_runs(simulator)) {
                 announce_controls(simulator, &shrunk.scenario, &report);

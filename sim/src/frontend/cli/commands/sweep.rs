@@ -15,6 +15,7 @@ use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::cpu_time_output;
 use crate::frontend::cli::formats::failure::{complete, print};
 use crate::frontend::cli::formats::human_output::grouped;
+use crate::frontend::cli::formats::kept_tests::note_sweep;
 use crate::frontend::cli::formats::not_tested_output;
 use crate::frontend::cli::formats::sweep_page::SweepPage;
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
@@ -22,8 +23,8 @@ use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::viewer;
 use crate::search::generators::{EACH_EXCHANGE, each_exchange};
 use crate::search::sweep::{
-    Batch, Branching, ExaminedRun, Mix, Outcome, Plan, PlannedRuns, ScenarioFigures, Source, bundled_sources,
-    find_sources, runs,
+    Batch, Branching, ExaminedRun, Mix, Outcome, Plan, PlannedRuns, ScenarioFigures, Source, Summary,
+    bundled_sources, find_sources, runs,
 };
 use crate::simulator::Simulator;
 use counted_runs::CountedRuns;
@@ -89,7 +90,9 @@ pub(crate) fn sweep(
     length_notice::about_seeds(arguments).into_iter().for_each(note);
     let setup = Setup::of(simulator, tested, budget, planned_runs.to_plan(), &known);
     let mut keeper = ProgressKeeper::new(file, setup, (simulator, tested), &batches, arguments.resume);
-    let stored = saved.map(|saved| keeper.accept(saved)).transpose()?;
+    let stored = saved.map(|saved| keeper.accept(saved, arguments.shard)).transpose()?;
+    let unused = stored.as_ref().map(|stored| stored.summary.without_used_seeds(&batches));
+    let unused = unused.as_ref().unwrap_or(&batches);
     let of_all_shards = planned_runs.batches(None);
     let observation = match &stored {
         Some(stored) => Observation::resume(simulator, arguments, &of_all_shards, &stored.observation)?,
@@ -100,18 +103,21 @@ pub(crate) fn sweep(
     if let Some(stored) = stored {
         keeper.confirm(&stored)?;
         counted.restore(stored, simulator, &batches, &mut branching).ok_or_else(|| keeper.misfit())?;
+        counted.plan(unused, arguments);
     }
     for (position, failure) in counted.failures.iter() {
-        reporter.earlier_failure(output, batches[position].source.file(), failure)?;
+        let file = batches.get(position).and_then(|batch| batch.source.file());
+        reporter.earlier_failure(output, file, failure)?;
     }
-    let running = RunningSweep::new(simulator, arguments, (&batches, &known), &counted, branching);
+    let running = RunningSweep::new(simulator, arguments, (unused, &known), &counted, branching);
     running.make_runs(&mut counted, &mut keeper, &mut further, output)?;
     running.finish(&mut counted);
+    note_sweep(&counted.summary, &batches);
     // Shards only merge if their plans are equal, so a resumed one states its first time limit.
     let time_limit = budget.time_limit.or(arguments.time_limit.filter(|_| !counted.is_complete(arguments)));
     counted.summary.scenarios_beyond_runs = scenarios_beyond_runs;
     if arguments.time_limit.is_some() && is_endless {
-        counted.summary.planned = planned_of_endless_sweep(&counted.summary.scenarios, &batches);
+        counted.summary.planned = planned_of_endless_sweep(&counted.summary, &batches);
     }
     let plan = Plan { time_limit, ..plan(simulator, arguments, &planned_runs) };
     let exit = report(simulator, arguments, (plan, &batches), counted, further, output)?;
@@ -282,10 +288,11 @@ fn with_crash_points(
 }
 
 /// No number of runs was requested, but the verdict must show scenarios that had no turn.
-fn planned_of_endless_sweep(scenarios: &[ScenarioFigures], batches: &[Batch]) -> u64 {
-    let planned =
-        |(figures, batch): (&ScenarioFigures, &Batch)| figures.tally.runs.max(1).min(batch.seeds.len());
-    scenarios.iter().zip(batches).map(planned).sum()
+fn planned_of_endless_sweep(summary: &Summary, batches: &[Batch]) -> u64 {
+    let is_waiting =
+        |(figures, batch): &(&ScenarioFigures, &Batch)| figures.tally.runs == 0 && !batch.seeds.is_empty();
+    let waiting = summary.scenarios.iter().zip(batches).filter(is_waiting);
+    summary.tally.runs + waiting.count() as u64
 }
 
 /// Also returns the number of sources for which `--runs` leaves no run.

@@ -3,7 +3,7 @@
 
 use crate::frontend::cli::Error;
 use crate::frontend::cli::formats::sweep_page::{CAUSES_MAX, Link, SweepPage};
-use crate::frontend::cli::output_file::{OutputKind, cannot_write};
+use crate::frontend::cli::output_file::{OutputKind, cannot_write, is_stream};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf, absolute};
@@ -72,9 +72,7 @@ fn write_causes(
 
 /// The folder for the pages of the causes; `None` if the page goes to a terminal, a pipe or standard output.
 fn folder_of(path: &Path) -> Option<PathBuf> {
-    let is_stream = path.metadata().is_ok_and(|file| !file.is_file())
-        || path.parent().is_some_and(|parent| parent == "/dev" || parent == "/dev/fd");
-    let mut name = path.file_stem().filter(|_| !is_stream)?.to_owned();
+    let mut name = path.file_stem().filter(|_| !is_stream(path))?.to_owned();
     name.push("-causes");
     Some(path.with_file_name(name))
 }

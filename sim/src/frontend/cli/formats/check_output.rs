@@ -4,6 +4,7 @@ use super::human_output::{counted, grouped};
 use crate::base::short_text::printable;
 use crate::engine::report::SCHEMA_VERSION;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
+use crate::output::wrapping::wrapped;
 use seaworthy_history::formats::Place;
 use seaworthy_history::report::{
     Counterexample, Dependence, FileReport, ReportedVerdict, ShownOperation, Workload, timeline,
@@ -91,8 +92,6 @@ impl CheckedHistory {
 
     /// What was assumed about the file and may matter.
     fn assumptions(&self) -> Vec<String> {
-        let encoding =
-            self.result.has_latin_1.then(|| "the file is not UTF-8 and was read as Latin-1".to_owned());
         let extent = match self.verdict() {
             HistoryVerdict::Ok if !self.result.is_constraining => {
                 Some("no read was answered, so any system would pass")
@@ -113,9 +112,9 @@ impl CheckedHistory {
             true => format!("{dependence}, and `{}` confirms the guess", dependence.confirmation),
             false => dependence.to_string(),
         };
-        encoding
+        extent
+            .map(str::to_owned)
             .into_iter()
-            .chain(extent.map(str::to_owned))
             .chain(self.result.dependences.iter().map(dependence))
             .chain(self.result.warnings.iter().cloned())
             .collect()
@@ -222,7 +221,9 @@ fn violation(
     history: &CheckedHistory,
     counterexample: &Counterexample,
 ) -> io::Result<()> {
-    for line in counterexample.reason.lines().flat_map(|line| wrapped(line, WIDTH - 2)) {
+    for line in
+        counterexample.reason.lines().flat_map(|line| wrapped("", line.split_inclusive(' '), 0, WIDTH - 2))
+    {
         output.line(format_args!("  {line}"))?;
     }
     output.line("")?;
@@ -247,23 +248,6 @@ fn violation(
         }
     }
     output.line("")
-}
-
-/// Breaks a text into lines of at most `width` characters, if its words are not longer. No further line starts
-/// with `::`, which GitHub Actions would run as a command.
-fn wrapped(text: &str, width: usize) -> Vec<String> {
-    let mut lines = vec![String::new()];
-    for word in text.split(' ') {
-        let line = lines.last_mut().expect("there is always a line");
-        let may_start_line = !word.trim_start().is_empty() && !word.trim_start().starts_with("::");
-        if may_start_line && !line.is_empty() && width <= line.chars().count() + word.chars().count() {
-            lines.push(word.to_owned());
-        } else {
-            line.push_str(if line.is_empty() { "" } else { " " });
-            line.push_str(word);
-        }
-    }
-    lines
 }
 
 /// Prints the verdict about several files.

@@ -4,7 +4,7 @@ use super::human_output::grouped;
 use super::rows::paragraph;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
-use crate::engine::report::{Reached, ReachedExt};
+use crate::engine::report::Reached;
 use crate::frontend::cli::terminal::output::{FAINT, Output, is_quiet};
 use std::io;
 
@@ -21,7 +21,7 @@ pub(crate) fn print(
     indent: &str,
     hint: Option<&str>,
 ) -> io::Result<()> {
-    let mut ends = Vec::from_iter(reached.internal().excused_ends.iter());
+    let mut ends = Vec::from_iter(reached.excused_ends.iter());
     if ends.is_empty() || is_quiet() {
         return Ok(());
     }

@@ -1,14 +1,15 @@
 //! Prints the lines about a failure in colour.
 
-use crate::engine::report::{RunReport, property_name};
+use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE, is_quiet, note, stderr_line};
 use crate::output::explanation::Explanation;
 use crate::scenarios::{Scenario, journal};
+use crate::search::sweep::Failure;
 use crate::search::sweep::{
-    ExaminedRun, FailureRecord, KnownFile, Panic, Source, Summary, SuspectSources, explanation,
-    has_slow_controls, has_slow_runs, panic_report,
+    ExaminedRun, KnownFile, Panic, Source, Summary, SuspectSources, explanation, has_slow_controls,
+    has_slow_runs, panic_report,
 };
 use crate::simulator::Simulator;
 use std::io;
@@ -17,7 +18,7 @@ use std::path::Path;
 /// Saves a run if it has failed. If it cannot be saved, the reason is printed to stderr.
 pub(crate) fn save(run: &mut ExaminedRun<'_>, out: &Path) {
     run.save(out);
-    journal::add_failure(|| run.failure().map(FailureRecord::journal_entry));
+    journal::add_failure(|| run.failure().map(Failure::journal_entry));
     warn_if_unsaved(run);
 }
 
@@ -48,8 +49,7 @@ pub(crate) fn save_suspects(
 
 /// Warns of each listed id that matches nothing.
 pub(crate) fn warn_of_known(known: &KnownFile, summary: &Summary) {
-    let failures = Vec::from_iter(summary.failures.iter().map(|failure| summary.with_evidence(failure)));
-    for warning in known.warnings(&failures) {
+    for warning in known.warnings(&summary.failures) {
         stderr_line!("{UNSURE}warning:{UNSURE:#} {warning}");
     }
 }
@@ -66,7 +66,7 @@ pub(crate) fn save_first(run: &mut ExaminedRun<'_>, out: &Path) {
 pub(crate) fn announce_controls(simulator: &Simulator, scenario: &Scenario, report: &RunReport) {
     if let Some(found) = report.violation.as_ref().filter(|_| has_slow_controls(simulator, scenario, report))
     {
-        let property = property_name(found.property);
+        let property = found.property.to_string();
         note(format_args!(
             "the run violates {property} at {}; repeating it to see which faults it depends on",
             found.at.since_start()

@@ -2,21 +2,15 @@
 
 use super::{human_output, suspects_output};
 use crate::base::short_text::printable_character;
-use crate::engine::report::WithEvidence;
 use crate::frontend::cli::Output;
 use crate::search::sweep::{Failure, Summary};
 use std::io;
 
 /// Prints a failure as an error at the scenario's file, if there is one.
-pub(crate) fn error(
-    output: &mut Output,
-    file: Option<&str>,
-    failure: &WithEvidence<Failure>,
-) -> io::Result<()> {
+pub(crate) fn error(output: &mut Output, file: Option<&str>, failure: &Failure) -> io::Result<()> {
     let file = file.map_or_else(String::new, |file| format!("file={},", property(file)));
     let title = property(&format!("{} seed {}: {}", failure.scenario, failure.seed, failure.short_name()));
-    let message =
-        data(&format!("{}\n{}", failure.headline_from(&failure.evidence), failure.replay_command()));
+    let message = data(&format!("{}\n{}", failure.headline(), failure.replay_command()));
     output.workflow_command(&format!("error {file}title={title}::{message}"))?;
     output.flush()
 }
@@ -66,7 +60,6 @@ mod tests {
         let mut summary = Summary::of(&batches);
         let panic = Panic { message: "100% wrong\nreally".to_owned(), location: "a.rs:1:2".to_owned() };
         let failure = summary.count(0, 7, &Outcome::Panicked(panic)).unwrap();
-        let failure = summary.with_evidence(&failure);
         let text = printed(|output| {
             error(output, batches[0].source.file(), &failure)?;
             error(output, Source::bundled("first-election", &Default::default()).unwrap().file(), &failure)?;

@@ -5,10 +5,7 @@ use super::check_output::{CheckedHistory, HistoryRecord};
 use super::shrink_output::ShownSize;
 use crate::base::missing_checks::MissingChecks;
 use crate::base::safe_text::portable_path;
-use crate::engine::report::{
-    FoundViolation, Gap, Reached, ReachedExt, RunRecord, RunReport, RunReportExt, SCHEMA_VERSION,
-    WithEvidence,
-};
+use crate::engine::report::{FoundViolation, Gap, Reached, RunRecord, RunReport, SCHEMA_VERSION};
 use crate::engine::trace::TraceLine;
 use crate::frontend::cli::Output;
 use crate::output::artifact::TraceRecord;
@@ -16,9 +13,7 @@ use crate::search::injected_bug_search::detection_study::Study;
 use crate::search::injected_bug_search::results::BugsReport;
 use crate::search::shrink::ShrunkScenario;
 use crate::search::sweep::ExaminedRun;
-use crate::search::sweep::{
-    CauseGroup, Failure, FailureRecord, Lists, Outcome, ShardResult, Summary, injected_faults,
-};
+use crate::search::sweep::{CauseGroup, Failure, Lists, Outcome, ShardResult, Summary, injected_faults};
 use serde::Serialize;
 use serde_json::Value;
 use std::io;
@@ -34,9 +29,6 @@ enum Line<'a> {
     Trace(Versioned<TraceRecord>),
     /// A run that ended with a verdict.
     Run(&'a RunObject<'a>),
-    /// A `Run` after [`name_unsupported`] has rewritten it.
-    #[serde(rename = "run")]
-    UnsupportedRun(Value),
     /// The result of `seaworthy shrink`.
     Shrink(Versioned<&'a ShrinkObject<'a>>),
     /// The result of `seaworthy harm`.
@@ -44,7 +36,7 @@ enum Line<'a> {
     /// The results of `seaworthy bugs --harm`.
     Harms { schema_version: u32, interrupted: bool, bugs: &'a [BugHarm], not_found: &'a [&'a str] },
     /// A run that panicked or was not deterministic.
-    Failure(Versioned<FailureRecord>),
+    Failure(Versioned<&'a Failure>),
     /// A whole sweep.
     Sweep {
         #[serde(flatten)]
@@ -61,9 +53,6 @@ enum Line<'a> {
         result: &'a ShardResult,
         not_tested: Vec<Gap>,
     },
-    /// Either after [`name_unsupported`].
-    #[serde(rename = "sweep")]
-    UnsupportedSweep(Value),
     /// A recorded history.
     #[cfg(feature = "cli")]
     History(&'a HistoryRecord<'a>),
@@ -77,7 +66,7 @@ enum Line<'a> {
 #[derive(Serialize)]
 pub(crate) struct RunObject<'a> {
     #[serde(flatten)]
-    record: WithEvidence<RunRecord>,
+    record: RunRecord,
     injected_faults: u64,
     #[serde(flatten)]
     reached: &'a Reached,
@@ -103,7 +92,7 @@ impl<'a> RunObject<'a> {
     pub(crate) fn new(report: &'a RunReport, explanation: Option<String>, folder: Option<&Path>) -> Self {
         let artifact = folder.map(portable_path);
         Self {
-            record: report.record_with_evidence(),
+            record: RunRecord::new(report, None),
             injected_faults: injected_faults(&report.faults),
             reached: &report.reached,
             not_tested: if report.fails() { Vec::new() } else { report.reached.gaps(1) },
@@ -117,30 +106,8 @@ impl<'a> RunObject<'a> {
     }
 
     pub(crate) fn print(&self, output: &mut Output) -> io::Result<()> {
-        let Some(text) = &self.reached.internal().unsupported else { return output.json(&Line::Run(self)) };
-        let mut run = serde_json::to_value(self)?;
-        name_unsupported(&mut run, text);
-        output.json(&Line::UnsupportedRun(run))
+        output.json(&Line::Run(self))
     }
-}
-
-/// Corrects the object of an undecided run. The released `Cutoff` has no variant for it.
-fn name_unsupported(run: &mut Value, text: &str) {
-    run["cutoff"] = "unsupported".into();
-    run["unsupported"] = text.into();
-}
-
-/// Prints a `line` that contains `summary`.
-fn print_sweep(output: &mut Output, line: &Line<'_>, summary: &Summary) -> io::Result<()> {
-    if summary.reached.internal().unsupported.is_none() {
-        return output.json(line);
-    }
-    let mut sweep = serde_json::to_value(line)?;
-    sweep.as_object_mut().expect("a line is an object").remove("type");
-    for (position, run) in summary.undecided.iter().enumerate() {
-        summary.unsupported_in(run).inspect(|text| name_unsupported(&mut sweep["undecided"][position], text));
-    }
-    output.json(&Line::UnsupportedSweep(sweep))
 }
 
 /// The small scenario, with its run.
@@ -169,7 +136,7 @@ impl<'a> ShrinkObject<'a> {
 pub(crate) struct HarmObject<'a> {
     pub(crate) rule: &'static str,
     /// The rule's violation in the run that showed the harm, or else in the given run.
-    pub(crate) broken: &'a WithEvidence<FoundViolation>,
+    pub(crate) broken: &'a FoundViolation,
     /// All rules that the run with the harm breaks, in their order.
     pub(crate) rules: Vec<&'static str>,
     pub(crate) runs: u64,
@@ -248,8 +215,8 @@ pub(crate) fn timed_run(
     match (&run.outcome, run.failure()) {
         (Outcome::Finished(report), found) => {
             let mut object = RunObject::new(report, run.explanation(), run.folder());
-            object.record.value.wall_seconds = wall.map(|wall| wall.as_secs_f64());
-            object.cause_id = found.and_then(|found| found.cause_id(&found.evidence));
+            object.record.wall_seconds = wall.map(|wall| wall.as_secs_f64());
+            object.cause_id = found.and_then(|found| found.cause_id());
             object.window = run.window();
             object.print(output)?;
         }
@@ -260,8 +227,8 @@ pub(crate) fn timed_run(
 }
 
 /// Prints a failure whose run has no report.
-pub(crate) fn failure(output: &mut Output, failure: &WithEvidence<Failure>) -> io::Result<()> {
-    output.json(&Line::Failure(Versioned::new(FailureRecord::of(failure))))
+pub(crate) fn failure(output: &mut Output, failure: &Failure) -> io::Result<()> {
+    output.json(&Line::Failure(Versioned::new(failure)))
 }
 
 /// Prints the summary of a sweep.
@@ -272,13 +239,13 @@ pub(crate) fn sweep(output: &mut Output, summary: &Summary) -> io::Result<()> {
         missing_checks: summary.missing_checks(),
         not_tested: summary.not_tested(Lists::Whole),
     };
-    print_sweep(output, &line, summary)
+    output.json(&line)
 }
 
 /// Prints the summary of a shard, with the fields that `merge` needs.
 pub(crate) fn shard(output: &mut Output, result: &ShardResult) -> io::Result<()> {
     let line = Line::Shard { result, not_tested: result.summary.not_tested(Lists::Whole) };
-    print_sweep(output, &line, &result.summary)
+    output.json(&line)
 }
 
 /// Prints the verdict about a recorded history.

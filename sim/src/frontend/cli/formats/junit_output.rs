@@ -7,7 +7,7 @@
 
 use super::{human_output, suspects_output};
 use crate::base::serialized_name::serialized_name;
-use crate::engine::report::{Gap, NotJudged, ReachedExt, WithEvidence};
+use crate::engine::report::{Gap, NotJudged};
 use crate::frontend::cli::Output;
 use crate::search::sweep::{Failure, FailureCause, Lists, ScenarioFigures, Summary, UndecidedRun};
 use seaworthy_history::safe_text::with_escapes;
@@ -47,7 +47,7 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
     for figures in summary.scenarios.iter().filter(|figures| figures.tally.runs > 0) {
         let own = failures.by_ref().take(usize::try_from(figures.tally.failed()).unwrap_or(usize::MAX));
         let undecided = undecided.by_ref().take(usize::try_from(figures.tally.cutoffs).unwrap_or(usize::MAX));
-        suites += &all.enclose(&figures.argument, of_scenario(figures, summary, own, undecided));
+        suites += &all.enclose(&figures.argument, of_scenario(figures, own, undecided));
     }
     if summary.new_suspects().next().is_some() {
         suites += &all.enclose("suspects", of_suspects(summary));
@@ -70,8 +70,8 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
     if !gaps.is_empty() {
         suites += &all.enclose("not tested", of_gaps(&gaps));
     }
-    if !summary.reached.internal().not_judged.excuses.is_empty() {
-        suites += &all.enclose("not judged", of_excuses(&summary.reached.internal().not_judged));
+    if !summary.reached.not_judged.excuses.is_empty() {
+        suites += &all.enclose("not judged", of_excuses(&summary.reached.not_judged));
     }
     let shard = summary.shard.map_or_else(String::new, |shard| format!(" shard {shard}"));
     output.line(DECLARATION)?;
@@ -87,7 +87,7 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
 
 /// Writes the document of a command that has ended without a summary.
 #[cfg(unix)]
-pub(crate) fn write_failures(output: &mut Output, failures: &[WithEvidence<Failure>]) -> io::Result<()> {
+pub(crate) fn write_failures(output: &mut Output, failures: &[Failure]) -> io::Result<()> {
     let (mut all, mut suite) = (Suite::default(), Suite::default());
     failures.iter().for_each(|failure| suite.failure(&failure.argument, failure));
     let suite = all.enclose("sweep", suite);
@@ -101,7 +101,6 @@ pub(crate) fn write_failures(output: &mut Output, failures: &[WithEvidence<Failu
 
 fn of_scenario<'a>(
     figures: &ScenarioFigures,
-    summary: &Summary,
     failures: impl Iterator<Item = &'a Failure>,
     undecided: impl Iterator<Item = &'a UndecidedRun>,
 ) -> Suite {
@@ -109,12 +108,11 @@ fn of_scenario<'a>(
     let class = &figures.argument;
     let tally = &figures.tally;
     for failure in failures {
-        suite.failure(class, &summary.with_evidence(failure));
+        suite.failure(class, failure);
     }
     if tally.cutoffs > 0 {
         let mut text = format!("{} of {} runs exceeded a limit", tally.cutoffs, tally.runs);
-        undecided
-            .for_each(|run| text += &format!("\n{}: {}", summary.why_undecided(run), run.replay_command()));
+        undecided.for_each(|run| text += &format!("\n{}: {}", run.reason(), run.replay_command()));
         suite.case(class, "undecided seeds", &Case::Error, "undecided", &text);
     }
     if 0 < tally.known() {
@@ -169,12 +167,12 @@ fn of_excuses(not_judged: &NotJudged) -> Suite {
 }
 
 impl Suite {
-    fn failure(&mut self, class: &str, failure: &WithEvidence<Failure>) {
+    fn failure(&mut self, class: &str, failure: &Failure) {
         let case = match failure.cause {
             FailureCause::Violation(_) | FailureCause::Expectation(_) => Case::Failure,
-            FailureCause::NotDeterministic(_) | FailureCause::Panic(_) => Case::Error,
+            FailureCause::NotDeterministic(_) | FailureCause::Panic { .. } => Case::Error,
         };
-        let text = format!("{}\n{}", failure.headline_from(&failure.evidence), failure.replay_command());
+        let text = format!("{}\n{}", failure.headline(), failure.replay_command());
         self.case(class, &format!("seed {}", failure.seed), &case, &failure.short_name(), &text);
     }
 

@@ -29,7 +29,8 @@ pub(crate) fn note_sweep(summary: &Summary, batches: &[Batch]) {
         let runs = figures.tally.runs;
         if 0 < runs && figures.tally.ok == runs && is_kept(source) {
             let listed =
-                (0..runs).filter(|number| source.listed_seeds().contains(&seeds.at(*number))).count() as u64;
+                seeds.iter().take(runs as usize).filter(|seed| source.listed_seeds().contains(seed)).count()
+                    as u64;
             let (similar, listed) = (counted(runs - listed, "similar run"), counted(listed, "seed"));
             note(format_args!(
                 "{} passes with {listed} that it used to fail with, and in {similar}",

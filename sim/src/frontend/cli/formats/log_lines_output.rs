@@ -5,7 +5,6 @@ use crate::base::program::program;
 use crate::base::short_text::printable;
 use crate::base::time::Span;
 use crate::engine::features::Severity;
-use crate::engine::report::ReachedExt;
 use crate::frontend::cli::terminal::output::{FAINT, Output, is_quiet};
 use crate::search::sweep::{LineUnderFaults, Summary};
 use std::io;
@@ -65,7 +64,6 @@ pub(super) fn place_of(line: &LineUnderFaults<'_>, summary: &Summary) -> String 
         .as_ref()
         .map_or_else(String::new, |path| format!(", in {}", printable(path, TEMPLATE_MAX)));
     let node = format!("n{}", first.node);
-    let name =
-        summary.reached.internal().activity.as_ref().map_or(&*node, |activity| activity.name_of(&node));
+    let name = summary.reached.activity.as_ref().map_or(&*node, |activity| activity.name_of(&node));
     format!("{name} at {}{file}", Span::millis(first.at.0 / Span::millis(1).0))
 }

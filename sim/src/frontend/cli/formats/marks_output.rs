@@ -3,7 +3,7 @@
 use super::human_output::grouped;
 use super::rows::list;
 use crate::base::short_text::printable;
-use crate::engine::report::{Reached, ReachedExt};
+use crate::engine::report::Reached;
 use crate::frontend::cli::terminal::output::{FAINT, Output, is_quiet, print_diagnostics};
 use crate::search::sweep::{Batch, MARK_OF_HOST, Summary};
 use std::collections::BTreeMap;
@@ -20,7 +20,7 @@ const LISTED_MAX: usize = 100;
 pub(crate) fn print_sweep(output: &mut Output, reached: &Reached) -> io::Result<()> {
     print_list(output, "marks:", counts(&reached.marks))?;
     print_list(output, "fault points fired:", counts(&reached.fault_points_fired))?;
-    let assertions = reached.internal().sdk.as_ref().map(|sdk| counts(&sdk.assertions));
+    let assertions = reached.sdk.as_ref().map(|sdk| counts(&sdk.assertions));
     print_list(output, "assertions checked:", assertions.unwrap_or_default())
 }
 

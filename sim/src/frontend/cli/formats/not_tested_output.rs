@@ -3,7 +3,7 @@
 use super::rows::{COLUMNS, indented, paragraph};
 use super::suspects_output;
 use crate::base::missing_checks::MissingChecks;
-use crate::engine::report::{Gap, ReachedExt, RunReport, Verdict};
+use crate::engine::report::{Gap, RunReport, Verdict};
 use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE, is_quiet, note};
 use crate::search::sweep::{Lists, Summary};
 use std::io;
@@ -16,7 +16,7 @@ pub(crate) fn print_run(output: &mut Output, report: &RunReport) -> io::Result<(
     if report.verdict != Verdict::Ok || report.violation.is_some() || is_quiet() {
         return Ok(());
     }
-    let not_judged = &report.reached.internal().not_judged;
+    let not_judged = &report.reached.not_judged;
     if let Some(names) = not_judged.rest(COLUMNS - NOT_JUDGED.len() - 1, "--format json") {
         output.line(format_args!("{FAINT}{NOT_JUDGED}{FAINT:#} {names}"))?;
     }

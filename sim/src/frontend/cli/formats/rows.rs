@@ -1,6 +1,7 @@
 //! Rows of text for people: a title, and what follows it in lines of at most 80 columns.
 
 use crate::frontend::cli::terminal::output::{Output, Style};
+use crate::output::wrapping::wrapped;
 use std::fmt::Display;
 use std::io;
 
@@ -24,24 +25,18 @@ pub(super) fn wrapped_row(
     title: &str,
     parts: impl Iterator<Item = impl Display>,
 ) -> io::Result<()> {
-    wrapped(output, style, title, title.len(), parts)
+    titled(output, style, title, title.len() + 1, parts)
 }
 
 /// Prints a long title and a text. Further lines are indented only a little.
 pub(crate) fn paragraph(output: &mut Output, style: Style, title: &str, text: &str) -> io::Result<()> {
-    wrapped(output, style, title, title.len() - title.trim_start().len() + 1, text.split(' '))
+    titled(output, style, title, title.len() - title.trim_start().len() + 2, text.split(' '))
 }
 
 /// Prints a text. Its first line begins with `start`, and the others are indented to match.
 pub(super) fn indented(output: &mut Output, style: Option<Style>, start: &str, text: &str) -> io::Result<()> {
     let room = COLUMNS.saturating_sub(start.len());
-    let mut lines = Vec::<String>::new();
-    for word in text.split(' ') {
-        match lines.last_mut() {
-            Some(line) if line.chars().count() + 1 + word.chars().count() <= room => line.extend([" ", word]),
-            _ => lines.push(word.to_owned()),
-        }
-    }
+    let lines = wrapped("", text.split_inclusive(' '), 0, room);
     let margin = " ".repeat(start.len());
     let mut starts = [start].into_iter();
     lines.iter().try_for_each(|line| {
@@ -53,24 +48,17 @@ pub(super) fn indented(output: &mut Output, style: Option<Style>, start: &str, t
     })
 }
 
-fn wrapped(
+fn titled(
     output: &mut Output,
     style: Style,
     title: &str,
     indent: usize,
     parts: impl Iterator<Item = impl Display>,
 ) -> io::Result<()> {
-    let mut line = format!("{style}{title}{style:#}");
-    let mut width = title.len();
-    for part in parts {
-        let item = format!(" {part}");
-        if width + item.len() > COLUMNS {
-            output.line(&line)?;
-            line = " ".repeat(indent);
-            width = indent;
-        }
-        width += item.len();
-        line.push_str(&item);
-    }
-    output.line(line)
+    let mut pieces = vec![format!("{title} ")];
+    pieces.extend(parts.map(|part| format!("{part} ")));
+    let mut lines = wrapped("", pieces.iter().map(String::as_str), indent, COLUMNS);
+    // The style is added last, because its markers would count as columns.
+    lines[0] = lines[0].replacen(title, &format!("{style}{title}{style:#}"), 1);
+    lines.iter().try_for_each(|line| output.line(line))
 }

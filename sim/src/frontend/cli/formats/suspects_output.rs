@@ -2,7 +2,7 @@
 
 use super::human_output::{counted, grouped, verdict_of};
 use crate::base::program::program;
-use crate::engine::report::{ReachedExt, RunReport};
+use crate::engine::report::RunReport;
 use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE};
 use crate::search::sweep::{Summary, SuspectText};
 use std::io;
@@ -24,7 +24,7 @@ pub(super) fn texts(summary: &Summary) -> impl Iterator<Item = SuspectText<'_>> 
 
 /// Prints the suspects of a single run, below its figures.
 pub(crate) fn print_run(output: &mut Output, report: &RunReport) -> io::Result<()> {
-    let suspects = &report.reached.internal().suspects.ranked;
+    let suspects = &report.reached.suspects.ranked;
     if !suspects.is_empty() {
         print_title(output)?;
     }

@@ -1,8 +1,6 @@
 //! Finds the files that `check` and `merge` read, and decompresses them.
-#![cfg_attr(not(feature = "cli"), allow(dead_code, reason = "only `check` needs all of it"))]
 
 use crate::base::safe_text::portable_path;
-use crate::base::shared_sort::SharedSort;
 use crate::base::shared_sort::tree_of;
 use crate::base::short_text::printable_character;
 use crate::frontend::cli::Error;
@@ -11,6 +9,7 @@ use std::collections::BTreeSet;
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Read, Seek};
 use std::path::{Path, PathBuf};
+use walkdir::{DirEntry, WalkDir};
 
 /// A file that may contain a history, or the result of a shard.
 pub(crate) struct InputFile {
@@ -31,8 +30,7 @@ pub(crate) fn find_files(arguments: &[String]) -> Result<Vec<InputFile>, Error> 
             found.push(InputFile { path: None, is_in_folder: false, is_beside_history: false });
         } else if path.is_dir() {
             let before = found.len();
-            add_folder(path, &mut BTreeSet::new(), &mut found)
-                .map_err(|error| Error::Input(format!("{argument:?}: {error}")))?;
+            add_folder(path, &mut found).map_err(|error| Error::Input(format!("{argument:?}: {error}")))?;
             if found.len() == before {
                 return Err(Error::Input(format!("the folder {argument:?} is empty")));
             }
@@ -82,19 +80,21 @@ pub(crate) fn find_histories(arguments: &[String]) -> Result<Vec<InputFile>, Err
     Ok(files)
 }
 
-/// Adds the files of a folder unless it is in `visited`: symbolic links can lead to it again.
-fn add_folder(folder: &Path, visited: &mut BTreeSet<PathBuf>, found: &mut Vec<InputFile>) -> io::Result<()> {
-    if !visited.insert(fs::canonicalize(folder)?) {
-        return Ok(());
-    }
-    let mut paths = fs::read_dir(folder)?.map(|entry| Ok(entry?.path())).collect::<io::Result<Vec<_>>>()?;
-    paths.sort_shared();
-    for path in paths {
-        if path.is_dir() {
-            add_folder(&path, visited, found)?;
-        } else {
-            found.push(InputFile { path: Some(path), is_in_folder: true, is_beside_history: false });
-        }
+/// Adds the files below a folder. Symbolic links can lead to a folder again, as `latest` does in Jepsen's store, but it counts once.
+fn add_folder(folder: &Path, found: &mut Vec<InputFile>) -> io::Result<()> {
+    let mut visited = BTreeSet::new();
+    let is_new =
+        |entry: &DirEntry| !entry.file_type().is_dir() || visited.insert(fs::canonicalize(entry.path()).ok());
+    for entry in WalkDir::new(folder).follow_links(true).sort_by_file_name().into_iter().filter_entry(is_new)
+    {
+        let path = match entry {
+            Ok(entry) if entry.file_type().is_dir() => continue,
+            Ok(entry) => entry.into_path(),
+            Err(error) if error.loop_ancestor().is_some() => continue,
+            // A broken link is reported when it is opened, so that the other files are still read.
+            Err(error) => error.path().filter(|path| !path.is_dir()).map(Path::to_owned).ok_or(error)?,
+        };
+        found.push(InputFile { path: Some(path), is_in_folder: true, is_beside_history: false });
     }
     Ok(())
 }
@@ -125,6 +125,7 @@ impl InputFile {
     pub(crate) fn opener(&self) -> impl FnMut() -> io::Result<Box<dyn Read>> {
         let mut opened: Option<File> = None;
         move || {
+            crate::files::note_input(self.path.as_deref().unwrap_or(Path::new("/dev/stdin")));
             let Some(path) = &self.path else { return Self::decompressed(Box::new(io::stdin())) };
             let file = match &mut opened {
                 Some(file) => file.rewind().map(|()| file)?,

@@ -13,9 +13,9 @@ pub(crate) fn open(simulator: &Simulator, argument: &str) -> Result<Option<(Sour
         return Ok(None);
     }
     let link = Link::parse(argument).map_err(|error| Error::Input(error.to_string()))?;
-    let parsed = simulator.system().parse_scenario("link", &link.scenario).map_err(SourceError::from)?;
+    let parsed = simulator.system().parse("link", &link.scenario).map_err(SourceError::from)?;
     if let Some(shared) = link.fingerprint
-        && shared.0 != simulator.simulate(&parsed.0, link.seed).fingerprint
+        && shared.0 != simulator.run(&parsed.0, link.seed).fingerprint
     {
         stderr_line!(
             "{UNSURE}warning:{UNSURE:#} the shared run had the fingerprint {shared}: it came from a different version or system"

@@ -1,7 +1,7 @@
 //! The result of `shrink` in the folder of a saved failure, so that `keep` need not shrink again.
 
 use crate::base::catch_panic::catch_panic;
-use crate::engine::report::{Fingerprint, RunReport, RunReportExt};
+use crate::engine::report::{Fingerprint, RunReport};
 use crate::frontend::cli::arguments::{FailureArguments, ShrinkLimits};
 use crate::frontend::cli::formats::shrink_output::ShownSize;
 use crate::frontend::cli::inputs::NamedRun;
@@ -10,7 +10,6 @@ use crate::frontend::cli::terminal::output::note;
 use crate::output::artifact::{RESULT, find_artifact};
 use crate::search::shrink::{CANDIDATES, ShrunkScenario};
 use crate::simulator::Simulator;
-use std::fs;
 use std::path::{Path, PathBuf};
 
 const SHRUNK: &str = "shrink-result.json";
@@ -26,14 +25,14 @@ pub(crate) fn save(
     let had_too_few = limits.candidates < CANDIDATES && limits.candidates.get() <= shrunk.candidates;
     // Needless bugs are removed before the search, which then has another run.
     let known = shrunk.given_fingerprint.filter(|_| shrunk.scenario.injected == failure.scenario.injected);
-    let repeated = || catch_panic(|| simulator.simulate(&failure.scenario, failure.seed).fingerprint).ok();
+    let repeated = || catch_panic(|| simulator.run(&failure.scenario, failure.seed).fingerprint).ok();
     if !shrunk.stopped
         && !had_too_few
         && let Some(path) = known.or_else(repeated).and_then(|fingerprint| path(arguments, fingerprint))
         && OutputKind::ShrunkScenario.check(&path, arguments.target.as_slice()).is_ok()
     {
         // The folder may be read-only. Then `keep` shrinks again.
-        return fs::write(&path, shrunk.scenario.to_short_json()).ok().map(|()| path);
+        return OutputKind::ShrunkScenario.write(&path, &shrunk.scenario.to_short_json()).ok().map(|()| path);
     }
     None
 }
@@ -47,10 +46,10 @@ pub(crate) fn find(
     report: &RunReport,
 ) -> Option<ShrunkScenario> {
     let saved = || {
-        let (scenario, _) = simulator.system().load_scenario(&path(arguments, report.fingerprint)?).ok()?;
+        let (scenario, _) = simulator.system().load(&path(arguments, report.fingerprint)?).ok()?;
         let seed = scenario.seeds.first().copied().unwrap_or(failure.seed);
         let shrunk = ShrunkScenario::recognize(simulator, &scenario, seed)?;
-        (simulator.simulate(&scenario, seed).cause() == report.cause()
+        (simulator.run(&scenario, seed).cause() == report.cause()
             && scenario.injected == failure.scenario.injected)
             .then_some(shrunk)
     };

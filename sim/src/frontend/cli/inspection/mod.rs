@@ -16,7 +16,7 @@ use super::arguments::{Arguments, Command};
 use super::terminal::interrupt::is_interrupted;
 use super::terminal::output::{UNSURE, stderr_line};
 use super::{Error, Exit};
-use crate::base::node_role::{NodeRoleExt, NodeRoles};
+use crate::base::node_role::NodeRoles;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::systems::process::debugger::set_least_timeout;

@@ -4,7 +4,7 @@ use super::outline::{Outline, Process};
 use crate::base::property::{Property, rule};
 use crate::base::short_text::printable;
 use crate::base::time::{Span, Time};
-use crate::engine::report::{RunReport, RunReportExt};
+use crate::engine::report::RunReport;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::inspection::InspectionArguments;
 use seaworthy_core::types::NodeId;

@@ -3,11 +3,12 @@
 use super::{Checks, FORMAT, INDEX, Index, LIMITS, PackedSystem, SAVED};
 use crate::base::short_text::{grouped, printable};
 use crate::base::version::Version;
-use crate::systems::process::system_file::{packed_images, text_and_real_path};
+use crate::files::private_part;
+use crate::systems::process::system_file::{images_and_secrets, text_and_real_path};
 use seaworthy_protocol::inputs::{Entry, Lookup, names_in, real_path};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
-use std::io::{self, ErrorKind, Read};
+use std::io::{self, ErrorKind, Read, Write};
 use std::path::{Path, PathBuf};
 
 const COMPRESSION_LEVEL: i32 = 3;
@@ -16,6 +17,8 @@ pub(crate) struct Collection {
     index: Index,
     /// The real path of each input, by its number.
     files: Vec<PathBuf>,
+    /// The files with secrets, whose texts are in the index.
+    secrets: Vec<PathBuf>,
 }
 
 impl Collection {
@@ -25,10 +28,10 @@ impl Collection {
         lookups: &BTreeSet<(Version, Lookup)>,
         checks: Checks,
     ) -> io::Result<Self> {
-        let mut numbers = BTreeMap::new();
+        let (mut numbers, mut secrets) = (BTreeMap::new(), Vec::new());
         let mut collect = |file, version| {
             let own = lookups.iter().filter(|(other, _)| *other == version).map(|(_, lookup)| lookup);
-            PackedSystem::of(file, own, &mut numbers)
+            PackedSystem::of(file, own, &mut numbers, &mut secrets)
         };
         let (system, old_system) =
             (collect(new, Version::New)?, old.map(|old| collect(old, Version::Old)).transpose()?);
@@ -36,11 +39,32 @@ impl Collection {
         numbers.into_iter().for_each(|(path, number)| files[number] = path);
         let sizes = files.iter().map(|path| Ok(path.metadata()?.len())).collect::<io::Result<_>>()?;
         let index = Index { format: FORMAT, system, old_system, checks, sizes };
-        if index.is_within_limits() { Ok(Self { index, files }) } else { Err(io::Error::other(LIMITS)) }
+        if index.is_within_limits() {
+            Ok(Self { index, files, secrets })
+        } else {
+            Err(io::Error::other(LIMITS))
+        }
+    }
+
+    /// The private files that would be packed although `included` does not cover them. A private folder stands for the files in it.
+    pub(crate) fn private_inputs(&self, included: &[PathBuf]) -> BTreeSet<PathBuf> {
+        let images = Vec::from_iter(self.index.systems().flat_map(|system| system.inputs.images.values()));
+        // Seaworthy itself keeps unpacked images private. The system file names them as the programs to run.
+        let is_in_image = |file: &Path| images.iter().any(|image| file.starts_with(&image.folder));
+        let is_included = |file: &Path| {
+            file.canonicalize().is_ok_and(|file| included.iter().any(|path| file.starts_with(path)))
+        };
+        let files =
+            self.files.iter().chain(&self.secrets).chain(self.index.systems().map(|system| &system.path));
+        let project = self.index.system.path.with_file_name("");
+        files
+            .filter(|file| !is_in_image(file) && !is_included(file))
+            .filter_map(|file| private_part(file, &project))
+            .collect()
     }
 
     /// `saved` is the folder of the saved failure.
-    pub(crate) fn write(&self, saved: &Path, file: &File) -> io::Result<()> {
+    pub(crate) fn write(&self, saved: &Path, file: &mut dyn Write) -> io::Result<()> {
         let mut encoder = zstd::Encoder::new(file, COMPRESSION_LEVEL)?;
         encoder.include_checksum(true)?;
         let mut archive = tar::Builder::new(encoder);
@@ -57,7 +81,7 @@ impl Collection {
             let mut file = File::open(path)?;
             append(&name, file.metadata()?.len(), &mut file)?;
         }
-        archive.into_inner()?.finish()?.sync_all()
+        archive.into_inner()?.finish().map(drop)
     }
 
     /// Lines that name each real path in the pack.
@@ -65,6 +89,7 @@ impl Collection {
         let shown = |path: &Path| printable(&path.to_string_lossy(), usize::MAX);
         let mut whole = BTreeMap::from_iter(self.files.iter().zip(self.index.sizes.iter().copied()));
         whole.extend(self.index.systems().map(|system| (&system.path, system.text.len() as u64)));
+        whole.extend(self.secrets.iter().map(|path| (path, path.metadata().map_or(0, |file| file.len()))));
         let mut names = BTreeMap::new();
         for PackedSystem { path, inputs, .. } in self.index.systems() {
             let real = |name: &String| real_path(path.parent().unwrap_or(path), name.as_ref());
@@ -86,15 +111,18 @@ impl Collection {
 }
 
 impl PackedSystem {
-    /// Adds its files to `numbers`.
+    /// Adds the files that its programs read to `numbers`, and its secrets file to `secrets_files`.
     fn of<'a>(
         file: &str,
         lookups: impl Iterator<Item = &'a Lookup>,
         numbers: &mut BTreeMap<PathBuf, usize>,
+        secrets_files: &mut Vec<PathBuf>,
     ) -> io::Result<Self> {
         let (text, path) = text_and_real_path(file).map_err(io::Error::other)?;
         let real = |name: &String| real_path(path.parent().unwrap_or(&path), name.as_ref());
-        let mut inputs = packed_images(file).map_err(io::Error::other)?;
+        let (mut inputs, secrets) = images_and_secrets(file).map_err(io::Error::other)?;
+        let (secrets_file, secrets) = secrets.map(|file| (file.path, file.text)).unzip();
+        secrets_files.extend(secrets_file);
         for lookup in lookups {
             match lookup {
                 Lookup::SystemFile(_) | Lookup::Hidden(_) => {}
@@ -119,7 +147,7 @@ impl PackedSystem {
                 }
             }
         }
-        Ok(Self { path, text, inputs })
+        Ok(Self { path, text, inputs, secrets })
     }
 }
 

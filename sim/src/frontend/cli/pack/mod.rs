@@ -42,6 +42,9 @@ struct PackedSystem {
     path: PathBuf,
     text: String,
     inputs: PackedInputs,
+    /// The text of the file that its `secrets` key names.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    secrets: Option<String>,
 }
 
 /// The options that decide at which violation a run ends.

@@ -35,6 +35,7 @@ pub(crate) fn is_pack(path: &Path) -> bool {
 
 impl Unpacked {
     pub(crate) fn open(path: &Path) -> Result<Self, Error> {
+        crate::files::note_input(path);
         Self::read(path).map_err(|error| {
             let reason = printable(&error.to_string(), 300);
             Error::Input(match error.kind() {
@@ -82,7 +83,12 @@ impl Unpacked {
         let for_hosts = |system: PackedSystem, name: &str| {
             let inputs = std::path::absolute(folder.path().join(name))?;
             fs::write(&inputs, serde_json::to_vec(&system.inputs)?)?;
-            io::Result::Ok(PackedFile { text: system.text, path: system.path, inputs })
+            io::Result::Ok(PackedFile {
+                text: system.text,
+                path: system.path,
+                inputs,
+                secrets: system.secrets,
+            })
         };
         let system = for_hosts(index.system, "new.json")?;
         let old_system = index.old_system.map(|old| for_hosts(old, "old.json")).transpose()?;
@@ -96,7 +102,7 @@ impl Index {
         struct Format {
             format: u64,
         }
-        if serde_json::from_str::<Format>(json)?.format != FORMAT {
+        if FORMAT < serde_json::from_str::<Format>(json)?.format {
             return Err(io::Error::new(
                 io::ErrorKind::Unsupported,
                 "its format needs a newer version of Seaworthy",

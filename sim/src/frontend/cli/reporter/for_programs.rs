@@ -1,7 +1,7 @@
 //! The reporters whose output a program reads. What a person needs to examine a failure of `run` goes to stderr.
 
 use super::{Reporter, SingleRun, TracePrinter};
-use crate::engine::report::{RunReport, Verdict, WithEvidence};
+use crate::engine::report::{RunReport, Verdict};
 use crate::frontend::cli::Output;
 use crate::frontend::cli::formats::failure::advise;
 use crate::frontend::cli::formats::{github_output, human_output, json_output, junit_output};
@@ -86,23 +86,14 @@ impl Reporter for Github {
         run.failure().iter().try_for_each(|failure| github_output::error(output, run.source.file(), failure))
     }
 
-    fn earlier_failure(
-        &self,
-        output: &mut Output,
-        file: Option<&str>,
-        failure: &WithEvidence<Failure>,
-    ) -> io::Result<()> {
+    fn earlier_failure(&self, output: &mut Output, file: Option<&str>, failure: &Failure) -> io::Result<()> {
         github_output::error(output, file, failure)
     }
 
     fn merged_failures(&self, output: &mut Output, plan: &Plan, summary: &Summary) -> io::Result<()> {
         summary.failures.iter().try_for_each(|failure| {
             let batch = plan.batches.iter().find(|batch| batch.argument == failure.argument);
-            github_output::error(
-                output,
-                batch.and_then(|batch| batch.file.as_deref()),
-                &summary.with_evidence(failure),
-            )
+            github_output::error(output, batch.and_then(|batch| batch.file.as_deref()), failure)
         })
     }
 

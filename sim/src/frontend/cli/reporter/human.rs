@@ -88,12 +88,7 @@ impl Reporter for Human {
         summary: &Summary,
     ) -> io::Result<()> {
         let failure = &summary.failures[cause.failures[0]];
-        let what = format!(
-            "{} seed {}: {}",
-            failure.argument,
-            failure.seed,
-            failure.headline_from(&summary.evidence_of(failure))
-        );
+        let what = format!("{} seed {}: {}", failure.argument, failure.seed, failure.headline());
         let first_line = printable(what.lines().next().unwrap_or_default(), LINE_MAX);
         output.line(format_args!("{BAD}FAILED{BAD:#} {first_line}"))?;
         output.line(format_args!("Replay:  {}", failure.replay_command()))?;
@@ -165,6 +160,11 @@ fn other_runs(output: &mut Output, cause: &CauseGroup, summary: &Summary) -> io:
     }
     if let Some(relation) = cause.relation() {
         output.line(format_args!("         {relation}"))?;
+    }
+    if let Some(version) = &cause.earlier_version {
+        let version = printable(version, LINE_MAX);
+        output
+            .line(format_args!("         Seaworthy {version} found this, before the sweep was resumed."))?;
     }
     let others = &cause.failures[1..];
     if !others.is_empty() {

@@ -5,7 +5,7 @@ mod for_programs;
 
 use super::Output;
 use super::arguments::Format;
-use crate::engine::report::{RunReport, WithEvidence};
+use crate::engine::report::RunReport;
 use crate::engine::trace::TraceLine;
 use crate::search::sweep::ExaminedRun;
 use crate::search::sweep::{CauseGroup, Failure, Plan, Shard, Summary};
@@ -86,12 +86,7 @@ pub(super) trait Reporter {
     }
 
     /// `sweep` found this failure before it was resumed. `file` is the scenario's.
-    fn earlier_failure(
-        &self,
-        _: &mut Output,
-        _file: Option<&str>,
-        _: &WithEvidence<Failure>,
-    ) -> io::Result<()> {
+    fn earlier_failure(&self, _: &mut Output, _file: Option<&str>, _: &Failure) -> io::Result<()> {
         Ok(())
     }
 

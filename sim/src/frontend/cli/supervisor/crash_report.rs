@@ -1,9 +1,8 @@
 //! Prints the runs that a worker has not finished, and the failures that it had found.
 
 use super::SINGLE_PROCESS;
-use crate::base::property::Evidence;
 use crate::base::short_text::printable;
-use crate::engine::report::{Fingerprint, WithEvidence};
+use crate::engine::report::Fingerprint;
 use crate::frontend::cli::arguments::Format;
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::{github_output, json_output, junit_output};
@@ -11,10 +10,10 @@ use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE, stderr_line};
 use crate::scenarios::Scenario;
 use crate::scenarios::journal::NotedRun;
 use crate::search::sweep::{Failure, FailureCause};
+use std::io;
 use std::os::unix::process::ExitStatusExt;
 use std::path::PathBuf;
 use std::process::ExitStatus;
-use std::{fs, io};
 use xxhash_rust::xxh3::xxh3_64;
 
 pub(super) struct CrashReport {
@@ -23,7 +22,7 @@ pub(super) struct CrashReport {
     format: Option<Format>,
     /// The output for people.
     text: Output,
-    printed: Vec<WithEvidence<Failure>>,
+    printed: Vec<Failure>,
 }
 
 impl CrashReport {
@@ -33,15 +32,13 @@ impl CrashReport {
     }
 
     /// Prints each failure once. The journal has it a second time after it was saved.
-    pub(super) fn failures(&mut self, noted: Vec<WithEvidence<Failure>>) -> io::Result<()> {
+    pub(super) fn failures(&mut self, noted: Vec<Failure>) -> io::Result<()> {
         for failure in &noted {
-            let is_same = |other: &&WithEvidence<Failure>| {
-                other.seed == failure.seed && other.argument == failure.argument
-            };
+            let is_same = |other: &&Failure| other.seed == failure.seed && other.argument == failure.argument;
             if !self.printed.iter().any(|other| is_same(&other)) {
                 let latest = noted.iter().rfind(is_same).unwrap_or(failure);
                 let word = if latest.cause.violation().is_some() { "VIOLATION" } else { "FAILED" };
-                self.print(&format!("{BAD}{word}{BAD:#}"), latest, &latest.headline_from(&latest.evidence))?;
+                self.print(&format!("{BAD}{word}{BAD:#}"), latest, &latest.headline())?;
                 self.printed.push(latest.clone());
             }
         }
@@ -51,7 +48,7 @@ impl CrashReport {
     /// Prints the run that has ended the process.
     pub(super) fn crash(&mut self, status: ExitStatus, run: &NotedRun<'_>) -> io::Result<()> {
         let failure = self.failure_of(run, format!("the system under test ended the process ({status})"));
-        self.print(&format!("{BAD}CRASH{BAD:#}"), &failure, failure.cause.detail())?;
+        self.print(&format!("{BAD}CRASH{BAD:#}"), &failure, &failure.cause.detail())?;
         self.text.line(format_args!("Debug:   the same in a debugger, with {SINGLE_PROCESS}=1"))?;
         self.printed.push(failure);
         Ok(())
@@ -69,7 +66,7 @@ impl CrashReport {
                 "the process ended during this run and others ({status}); none did it alone, so try --jobs 1"
             );
             let failure = self.failure_of(run, what);
-            self.print(&format!("{BAD}CRASH{BAD:#}"), &failure, failure.cause.detail())?;
+            self.print(&format!("{BAD}CRASH{BAD:#}"), &failure, &failure.cause.detail())?;
             self.printed.push(failure);
         }
         Ok(())
@@ -80,7 +77,7 @@ impl CrashReport {
         for run in runs {
             let run =
                 self.failure_of(run, format!("the run has no verdict ({})", ExitStatus::from_raw(signal)));
-            self.print(&format!("{UNSURE}INTERRUPTED{UNSURE:#}"), &run, run.cause.detail())?;
+            self.print(&format!("{UNSURE}INTERRUPTED{UNSURE:#}"), &run, &run.cause.detail())?;
         }
         self.finish()
     }
@@ -104,7 +101,7 @@ impl CrashReport {
         output.flush()
     }
 
-    fn print(&mut self, word: &str, failure: &WithEvidence<Failure>, what: &str) -> io::Result<()> {
+    fn print(&mut self, word: &str, failure: &Failure, what: &str) -> io::Result<()> {
         let what = printable(what.lines().next().unwrap_or_default(), LINE_MAX);
         self.text.line(format_args!(
             "{} seed {}: {word} {what}",
@@ -115,32 +112,31 @@ impl CrashReport {
         self.text.flush()
     }
 
-    fn failure_of(&self, run: &NotedRun<'_>, what: String) -> WithEvidence<Failure> {
+    fn failure_of(&self, run: &NotedRun<'_>, what: String) -> Failure {
         let (scenario, argument, seed) = match run {
             NotedRun::Named(argument, seed) => (argument.to_string(), argument.to_string(), *seed),
             NotedRun::Whole(scenario, seed) => (scenario.name.clone(), self.save(scenario), *seed),
         };
-        let failure = Failure {
+        Failure {
             scenario,
             argument,
             seed,
-            cause: FailureCause::Panic(what),
+            cause: FailureCause::Panic { text: what, evidence: Box::default() },
             fingerprint: None,
             artifact: None,
-        };
-        failure.with_evidence(Evidence::NONE)
+        }
     }
 
     /// Saves a scenario that no argument selects, and returns its path. If that fails, it is printed for the standard input.
     fn save(&self, scenario: &Scenario) -> String {
         let text = scenario.to_json();
         let path = self.out.join(format!("scenario-{}.json", Fingerprint(xxh3_64(text.as_bytes()))));
-        if !path.exists()
-            && let Err(error) = fs::create_dir_all(&self.out).and_then(|()| fs::write(&path, &text))
-        {
-            stderr_line!("{UNSURE}warning:{UNSURE:#} cannot write {}: {error}\n{text}", path.display());
-            return "-".to_owned();
+        match crate::files::save_once(&path, text.as_bytes()) {
+            Ok(path) => path.to_string_lossy().into_owned(),
+            Err(error) => {
+                stderr_line!("{UNSURE}warning:{UNSURE:#} cannot write {}: {error}\n{text}", path.display());
+                "-".to_owned()
+            }
         }
-        path.to_string_lossy().into_owned()
     }
 }

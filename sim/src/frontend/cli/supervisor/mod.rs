@@ -6,7 +6,8 @@ mod crash_report;
 
 use super::arguments::{Arguments, Command, Format};
 use super::{Error, Exit, report_error};
-use crate::output::artifact::{out_of_environment, unfinished_prefix};
+use crate::files::unfinished_prefix;
+use crate::output::artifact::out_of_environment;
 use crate::scenarios::journal::NotedRun;
 use crate::search::sweep::{ExaminedRun, Source, run_seed};
 use crate::simulator::Simulator;
@@ -68,13 +69,13 @@ fn repeat(simulator: &Simulator, run: NotedRun<'_>, out: &Path) -> Result<(), Er
     match run {
         NotedRun::Named(argument, seed) => {
             let source = Source::find(&argument, simulator.system())?;
-            let outcome = run_seed(&source, seed, None, &|scenario, seed| simulator.simulate(scenario, seed));
+            let outcome = run_seed(&source, seed, None, &|scenario, seed| simulator.run(scenario, seed));
             super::formats::failure::save(
                 &mut ExaminedRun::new(simulator, (&source, seed), outcome, None),
                 out,
             );
         }
-        NotedRun::Whole(scenario, seed) => drop(simulator.simulate(&scenario, seed)),
+        NotedRun::Whole(scenario, seed) => drop(simulator.run(&scenario, seed)),
     }
     Ok(())
 }

@@ -1,7 +1,6 @@
 //! The worker process: how it is started, how it knows its role, and how signals reach it.
 
 use crate::base::property::Evidence;
-use crate::engine::report::WithEvidence;
 use crate::frontend::cli::terminal::interrupt::{HAS_SUPERVISOR, SAME_INTERRUPT, TICK};
 use crate::scenarios::journal::{self, NotedRun};
 use crate::search::sweep::Failure;
@@ -30,7 +29,7 @@ pub(super) struct EndedWorker {
     pub(super) id: u32,
     pub(super) status: ExitStatus,
     pub(super) unfinished: Vec<NotedRun<'static>>,
-    pub(super) failures: Vec<WithEvidence<Failure>>,
+    pub(super) failures: Vec<Failure>,
 }
 
 /// Starts workers, one at a time, and passes Ctrl-C and SIGTERM on to them.
@@ -60,8 +59,11 @@ impl Workers {
         let status = self.wait(&mut child);
         let unfinished = journal::unfinished_runs(folder.path());
         let noted: Vec<(Failure, Evidence)> = journal::failures(folder.path());
-        let failures = noted.iter().map(|(failure, evidence)| failure.with_evidence(evidence)).collect();
-        Ok(EndedWorker { id: child.id(), status, unfinished, failures })
+        let failures = noted.into_iter().map(|(mut failure, evidence)| {
+            failure.restore_evidence(Some(evidence));
+            failure
+        });
+        Ok(EndedWorker { id: child.id(), status, unfinished, failures: failures.collect() })
     }
 
     fn wait(&mut self, child: &mut Child) -> ExitStatus {

@@ -6,7 +6,7 @@ use crate::base::randomness::Randomness;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
 use crate::engine::report::{RunReport, Verdict, headline};
-use crate::engine::world::{Options, World, WorldExt};
+use crate::engine::world::{Options, World};
 use crate::frontend::fuzz::fuzz_target::program_of;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::replica::MessageKind;

@@ -1,22 +1,20 @@
 //! The corpus of a fuzz target as the runs of a test.
 
-use crate::base::shared_sort::SharedSort;
 use crate::output::artifact::FuzzInput;
 use crate::scenarios::SystemDescription;
 use crate::search::sweep::{Batch, Seeds, Source};
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
+use walkdir::{DirEntry, WalkDir};
 
 /// One run for each file in a folder and in those below it, or for a single file. Hidden files are left out.
 pub(crate) fn batches(path: &Path, system: &SystemDescription) -> Result<Vec<Batch>, String> {
     let unreadable = |path: &Path, error: io::Error| format!("cannot read {}: {error}", path.display());
-    let mut files = Vec::new();
-    find_files(path, &mut files).map_err(|error| unreadable(path, error))?;
+    let files = find_files(path).map_err(|error| unreadable(path, error))?;
     if files.is_empty() {
         return Err(format!("{} contains no inputs: run `cargo fuzz run` to fill it", path.display()));
     }
-    files.sort_shared();
     let batch = |file: &PathBuf| {
         let (name, mut bytes) = (file.to_string_lossy(), Vec::new());
         File::open(file)
@@ -28,16 +26,10 @@ pub(crate) fn batches(path: &Path, system: &SystemDescription) -> Result<Vec<Bat
     files.iter().map(batch).collect()
 }
 
-fn find_files(path: &Path, files: &mut Vec<PathBuf>) -> io::Result<()> {
-    if path.is_file() {
-        files.push(path.to_owned());
-        return Ok(());
-    }
-    for entry in path.read_dir()? {
-        let entry = entry?;
-        if !entry.file_name().as_encoded_bytes().starts_with(b".") {
-            find_files(&entry.path(), files)?;
-        }
-    }
-    Ok(())
+fn find_files(path: &Path) -> io::Result<Vec<PathBuf>> {
+    let is_visible =
+        |entry: &DirEntry| entry.depth() == 0 || !entry.file_name().as_encoded_bytes().starts_with(b".");
+    let walk = WalkDir::new(path).follow_links(true).sort_by_file_name().into_iter().filter_entry(is_visible);
+    let entries = walk.collect::<Result<Vec<_>, _>>()?;
+    Ok(entries.into_iter().filter(|entry| entry.file_type().is_file()).map(DirEntry::into_path).collect())
 }

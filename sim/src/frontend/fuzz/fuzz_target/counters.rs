@@ -11,7 +11,8 @@ macro_rules! libfuzzer_counters {
     ($name:ident) => {
         // SAFETY: the section holds nothing but bytes, as libFuzzer expects.
         #[cfg_attr(target_os = "linux", unsafe(link_section = "__libfuzzer_extra_counters"))]
-        static $name: $crate::fuzz_target::Counters = $crate::fuzz_target::Counters::zeros();
+        static $name: $crate::internal::fuzz_target::Counters =
+            $crate::internal::fuzz_target::Counters::zeros();
     };
 }
 

@@ -42,19 +42,19 @@ macro_rules! fuzz_message_orders {
     ($system:expr) => {
         $crate::libfuzzer_counters!(SEAWORTHY_COUNTERS);
 
-        static SEAWORTHY_FUZZER: ::std::sync::LazyLock<::std::sync::Mutex<$crate::fuzz_target::MessageOrders>> =
+        static SEAWORTHY_FUZZER: ::std::sync::LazyLock<::std::sync::Mutex<$crate::internal::fuzz_target::MessageOrders>> =
             ::std::sync::LazyLock::new(|| {
                 let counters = $crate::libfuzzer_branch_counters!();
-                $crate::fuzz_target::MessageOrders::with_counters($system.into(), counters).into()
+                $crate::internal::fuzz_target::MessageOrders::with_counters($system.into(), counters).into()
             });
 
         ::libfuzzer_sys::fuzz_target!(
             init: {
-                $crate::fuzz_target::restart_with_flags();
+                $crate::internal::fuzz_target::restart_with_flags();
                 // Later, libFuzzer would take the exit after a wrong option for a crash.
                 ::std::sync::LazyLock::force(&SEAWORTHY_FUZZER);
             },
-            |input: $crate::fuzz_target::InputBytes| -> ::libfuzzer_sys::Corpus {
+            |input: $crate::internal::fuzz_target::InputBytes| -> ::libfuzzer_sys::Corpus {
                 // On macOS, libFuzzer finds these two by their names, and the linker removes what no code refers to.
                 ::std::hint::black_box([rust_fuzzer_custom_mutator as *const (), LLVMFuzzerInitialize as *const ()]);
                 let mut fuzzer = SEAWORTHY_FUZZER.lock().expect("a panic ends the fuzzer");
@@ -249,7 +249,7 @@ fn save(simulator: &Simulator, input: FuzzInput, report: RunReport, out: &Path) 
     let source = Source::fixed("INPUT", input.scenario);
     let mut run = ExaminedRun::new(simulator, (&source, input.seed), Outcome::Finished(report), None);
     run.save(out);
-    let cause = run.failure().and_then(|failure| failure.cause_id(&failure.evidence));
+    let cause = run.failure().and_then(|failure| failure.cause_id());
     lines.extend(cause.map(|id| format!("Cause:   {id}")));
     match &run.artifact {
         Some(Err(error)) => lines.push(format!("the run could not be saved: {error}")),
@@ -324,7 +324,7 @@ mod tests {
             let input = target.search.decode(&bytes_of(name).0).unwrap();
             let mut input = FuzzInput::clone(&input);
             input.scenario.expect.clear();
-            (simulator.simulate(&input.scenario, input.seed), input)
+            (simulator.run(&input.scenario, input.seed), input)
         };
         let [(report, mut input), (other, _)] = ["votes-twice", "stale-read"].map(report_of);
         let bytes = InputBytes(input.encode());

@@ -4,7 +4,7 @@ use super::lines::time;
 use super::operations::Operation;
 use super::trail::Trail;
 use crate::base::shared_sort::SharedSort;
-use crate::engine::trace::{DataFlow, EventLine, Recording, RecordingExt};
+use crate::engine::trace::{DataFlow, Recording, TraceLine};
 use crate::interface::host::HostId;
 use seaworthy_core::types::NodeId;
 
@@ -14,7 +14,7 @@ const TRIED_MAX: usize = 4;
 /// A wrong answer: its line, and the node that gave it.
 pub(super) struct Case<'a> {
     pub(super) recording: &'a Recording,
-    pub(super) trace: Vec<EventLine<'a>>,
+    pub(super) trace: &'a [TraceLine],
     pub(super) line: usize,
     /// The first line after it has left its node.
     pub(super) left: usize,
@@ -33,7 +33,7 @@ impl<'a> Case<'a> {
     /// `None` if no node has answered.
     pub(super) fn new(recording: &'a Recording, wrong: &Operation) -> Option<Self> {
         let (line, node) = wrong.answered()?;
-        Some(Self { recording, trace: recording.lines().collect(), line, left: wrong.answer_left?, node })
+        Some(Self { recording, trace: &recording.trace, line, left: wrong.answer_left?, node })
     }
 
     /// The trails of those `values` that one of the `others` has shown earlier, and then those of the others without a value.
@@ -47,7 +47,7 @@ impl<'a> Case<'a> {
             if let Some((proof, (line, node))) =
                 earlier().filter(|(it, _)| knows(it)).min_by_key(|(_, at)| at.0)
                 && (!trail.copies.is_empty() || self.shows_values_in_files())
-                && (self.recording.internal().omitted.until.is_none()
+                && (self.recording.omitted.until.is_none()
                     || trail.packets.iter().any(|hop| hop.from.node().is_none()))
             {
                 missed.push(Missed { trail, proof, line, node });

@@ -4,8 +4,8 @@ use crate::base::history::{ClientId, Completion, HistoryEvent, command_name};
 use crate::base::property::rule;
 use crate::base::short_text::printable;
 use crate::base::sorted_map::SortedMap;
-use crate::engine::report::{RunReport, RunReportExt};
-use crate::engine::trace::{Recording, RecordingExt, TraceEvent};
+use crate::engine::report::RunReport;
+use crate::engine::trace::{Recording, TraceEvent};
 use std::collections::BTreeSet;
 
 /// The most lines that are quoted, and the most characters of each.
@@ -30,7 +30,7 @@ pub(super) fn note(report: &RunReport, recording: &Recording) -> Option<String> 
     let with_error =
         waiting.iter().filter_map(|(client, name)| Some((client, name, last_error(recording, *client)?)));
     let (client, name, error) = with_error.min_by_key(|(_, name, _)| answered.contains(*name))?;
-    let doubt = match answered.contains(name) || recording.internal().omitted.until.is_some() {
+    let doubt = match answered.contains(name) || recording.omitted.until.is_some() {
         true => String::new(),
         false => format!(
             " No `{}` was ever answered, so the client itself may be broken.",
@@ -49,8 +49,12 @@ fn last_error(recording: &Recording, client: ClientId) -> Option<String> {
         _ => None,
     });
     let mut lines = Vec::new();
-    let events =
-        recording.lines().rev().take_while(|line| answered_at < Some(line.at)).filter_map(|line| line.event);
+    let events = recording
+        .trace
+        .iter()
+        .rev()
+        .take_while(|line| answered_at < Some(line.at))
+        .filter_map(|line| line.event());
     for event in events.filter(|event| event.client() == Some(client.0)) {
         match event {
             TraceEvent::ClientPrint { text, .. } if !text.is_empty() => lines.push(text),

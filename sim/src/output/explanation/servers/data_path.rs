@@ -3,7 +3,7 @@
 use super::operations::Operation;
 use super::trail::{CopyLife, Trail};
 use crate::base::shared_sort::SharedSort;
-use crate::engine::trace::{EventLine, TraceEvent};
+use crate::engine::trace::{TraceEvent, TraceLine};
 use crate::interface::host::HostId;
 use serde::Serialize;
 
@@ -49,7 +49,7 @@ enum Part {
 
 /// The items in the order of the run, and the lines of the trace that show the packets, writes, syncs and losses.
 pub(super) fn data_path(
-    trace: &[EventLine],
+    trace: &[TraceLine],
     trails: &[Trail],
     operations: &[Operation],
 ) -> (Vec<PathItem>, Vec<usize>) {
@@ -79,7 +79,7 @@ pub(super) fn data_path(
             let sending = earlier.find(|it| (it.from, it.to, it.has_arrived) == (hop.from, hop.to, false));
             let (from, to, sent) =
                 (hop.from.to_string(), hop.to.to_string(), trace[sending.unwrap_or(hop).line].at.0);
-            let text = match trace[hop.line].event {
+            let text = match trace[hop.line].event() {
                 Some(TraceEvent::Packet { content, .. } | TraceEvent::ClientPacket { content, .. }) => {
                     content.clone()
                 }

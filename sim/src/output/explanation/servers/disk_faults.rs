@@ -2,27 +2,27 @@
 
 use super::lines::{file_call, losses, lossy_crashes};
 use super::trail::Trail;
-use crate::engine::trace::{EventLine, FileCall, HostFaultEvent, Record, TraceEvent};
+use crate::engine::trace::{FileCall, HostFaultEvent, Record, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
 
 /// The most lines about what one power loss has destroyed.
 const LOSSES_MAX: usize = 2;
 
 /// The last full disk, failed sync and damage of a node before the line `end`.
-pub(super) fn last_before(trace: &[EventLine], node: NodeId, end: usize) -> Vec<usize> {
-    let kinds: [fn(&EventLine) -> bool; 3] = [
+pub(super) fn last_before(trace: &[TraceLine], node: NodeId, end: usize) -> Vec<usize> {
+    let kinds: [fn(&TraceLine) -> bool; 3] = [
         |line| matches!(line.record, Some(Record::DiskSpaceChanged { full: true, .. })),
-        |line| matches!(line.event, Some(TraceEvent::Fault(HostFaultEvent::SyncFails(_)))),
-        |line| matches!(line.event, Some(TraceEvent::Damage(_))),
+        |line| matches!(line.event(), Some(TraceEvent::Fault(HostFaultEvent::SyncFails(_)))),
+        |line| matches!(line.event(), Some(TraceEvent::Damage(_))),
     ];
-    let last = |is_wanted: &fn(&EventLine) -> bool| {
+    let last = |is_wanted: &fn(&TraceLine) -> bool| {
         trace[..end].iter().rposition(|line| line.node == Some(node) && is_wanted(line))
     };
     kinds.iter().filter_map(last).collect()
 }
 
 /// If a node has itself destroyed the update, the last power loss that had damaged its file before, with those losses.
-pub(super) fn earlier_power_loss(trace: &[EventLine], trail: &Trail, node: NodeId) -> Option<Vec<usize>> {
+pub(super) fn earlier_power_loss(trace: &[TraceLine], trail: &Trail, node: NodeId) -> Option<Vec<usize>> {
     let copy = trail.loss_at(node)?;
     file_call(&trace[copy.gone?])?;
     lossy_crashes(trace, node, 0..copy.written).find_map(|crash| {
@@ -33,7 +33,7 @@ pub(super) fn earlier_power_loss(trace: &[EventLine], trail: &Trail, node: NodeI
 }
 
 /// If a disk becomes full at this line, the first write that it cuts short, and the line at which it has room again.
-pub(super) fn course_of_full_disk(trace: &[EventLine], start: usize) -> Vec<usize> {
+pub(super) fn course_of_full_disk(trace: &[TraceLine], start: usize) -> Vec<usize> {
     let Some(Record::DiskSpaceChanged { node, full: true }) = trace[start].record else { return Vec::new() };
     let later = || (start..trace.len()).filter(|line| trace[*line].node == Some(node));
     let end = later()

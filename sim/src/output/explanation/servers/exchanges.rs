@@ -4,9 +4,7 @@ use super::lines::seconds;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::{Span, Time};
 use crate::engine::host::position;
-use crate::engine::trace::{
-    Ending, EventLine, HostFaultEvent, Record, Recording, RecordingExt, TraceEvent, readable,
-};
+use crate::engine::trace::{Ending, HostFaultEvent, Record, Recording, TraceEvent, TraceLine, readable};
 use crate::scenarios::exchange::{Effect, Exchange, words};
 use crate::scenarios::model::ExchangeFault;
 use seaworthy_core::types::NodeId;
@@ -49,14 +47,14 @@ pub(super) fn notes(recording: &Recording) -> Vec<String> {
 
 /// The aimed ones, or else those by chance, in the order of the run. Only an application has any.
 pub(crate) fn interruptions(recording: &Recording) -> Vec<Interruption> {
-    let (all, names) = (&recording.internal().exchanges[..], &recording.internal().services[..]);
+    let (all, names) = (&recording.exchanges[..], &recording.services[..]);
     if names.is_empty() {
         return Vec::new();
     }
     let teller = Teller { all, names };
     let mut found = Vec::from_iter(all.iter().filter_map(|exchange| teller.aimed(exchange)));
     if found.is_empty() {
-        found.extend(recording.lines().filter_map(|line| teller.by_chance(&line)));
+        found.extend(recording.trace.iter().filter_map(|line| teller.by_chance(line)));
     }
     found.sort_shared_by_key(|it| it.at);
     // One fault can end several services, or cut several links.
@@ -88,9 +86,9 @@ impl Teller<'_> {
     }
 
     /// A fault that has met a service at work, or a link on which a reply was due.
-    fn by_chance(&self, line: &EventLine) -> Option<Interruption> {
+    fn by_chance(&self, line: &TraceLine) -> Option<Interruption> {
         let (at, is_open) = (line.at, |it: &&Exchange| is_open(it, line.at));
-        let what = match (line.event, &line.record) {
+        let what = match (line.event(), &line.record) {
             (Some(TraceEvent::Ended(Ending::PowerLoss)), _) => "lost power",
             (Some(TraceEvent::Ended(Ending::Killed)), _) => "was killed",
             (Some(TraceEvent::Fault(HostFaultEvent::Reset(_))), _) => "lost its connections",

@@ -3,7 +3,7 @@
 
 use super::lines::{ending, ends_process, nodes_in, time};
 use crate::base::log_template::template;
-use crate::engine::trace::{Detail, Ending, EventLine, Record, Recording, RecordingExt, TraceEvent};
+use crate::engine::trace::{Detail, Ending, Record, Recording, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
 
 /// Fewer exits are shown one by one.
@@ -19,8 +19,8 @@ pub(super) struct ExitLoop {
     pub(super) lasts: bool,
 }
 
-pub(super) fn exit_loops(recording: &Recording, trace: &[EventLine]) -> Vec<ExitLoop> {
-    let supervised = Vec::from_iter(recording.internal().details.iter().filter_map(|placed| {
+pub(super) fn exit_loops(recording: &Recording, trace: &[TraceLine]) -> Vec<ExitLoop> {
+    let supervised = Vec::from_iter(recording.details.iter().filter_map(|placed| {
         let Detail::SupervisedExit(node) = placed.detail else { return None };
         (placed.lines_before..trace.len()).find(|line| ends_process(&trace[*line], node))
     }));
@@ -46,15 +46,15 @@ pub(super) fn exit_loops(recording: &Recording, trace: &[EventLine]) -> Vec<Exit
 
 impl ExitLoop {
     /// Whether a line is a start, an exit or a log line between the first exit and the last one.
-    pub(super) fn repeats(&self, trace: &[EventLine], position: usize) -> bool {
+    pub(super) fn repeats(&self, trace: &[TraceLine], position: usize) -> bool {
         let line = &trace[position];
         (self.first + 1..self.last).contains(&position)
             && line.node == Some(self.node)
             && (matches!(line.record, Some(Record::Booted { .. } | Record::Crashed { .. }))
-                || matches!(line.event, Some(TraceEvent::Print(_) | TraceEvent::Note(_))))
+                || matches!(line.event(), Some(TraceEvent::Print(_) | TraceEvent::Note(_))))
     }
 
-    pub(super) fn note(&self, trace: &[EventLine]) -> String {
+    pub(super) fn note(&self, trace: &[TraceLine]) -> String {
         let (first, last) = (time(&trace[self.first]), time(&trace[self.last]));
         format!(
             "{} exited the same way {} times, from {first} to {last}. The exits in between are not shown.",

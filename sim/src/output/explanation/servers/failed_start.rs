@@ -8,7 +8,7 @@ use crate::base::history::{Completion, HistoryEvent};
 use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::engine::report::FoundViolation;
-use crate::engine::trace::{EventLine, HostFaultEvent, Record, Recording, RecordingExt, TraceEvent};
+use crate::engine::trace::{HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -19,7 +19,7 @@ const NAMED_MAX: usize = 2;
 pub(super) fn lead(
     found: &FoundViolation,
     recording: &Recording,
-    trace: &[EventLine],
+    trace: &[TraceLine],
     loops: &[ExitLoop],
 ) -> Option<Lead<'static>> {
     let is_cause = |node: NodeId| match found.property {
@@ -60,7 +60,7 @@ pub(super) fn lead(
             .push("Data from a failed sync can stay readable until the power fails, and then vanish.".into());
         lead.lines.push(line);
     }
-    if has_lost_writes && !recording.internal().services.is_empty() {
+    if has_lost_writes && !recording.services.is_empty() {
         let advice =
             "If its files are only a cache, add `lost_writes` to the `unsupported_faults` of its role.";
         lead.sentences.push(advice.into());
@@ -69,8 +69,8 @@ pub(super) fn lead(
 }
 
 /// What has harmed the files of a node at these lines, which are in reverse order. Each clause comes with its line.
-fn faults_of_files(trace: &[EventLine], lines: &[usize]) -> Vec<(usize, String)> {
-    let events = || lines.iter().filter_map(|line| Some((*line, trace[*line].event?)));
+fn faults_of_files(trace: &[TraceLine], lines: &[usize]) -> Vec<(usize, String)> {
+    let events = || lines.iter().filter_map(|line| Some((*line, trace[*line].event()?)));
     let damage = events().find_map(|(line, event)| match event {
         TraceEvent::Damage(damage) => Some((line, format!("its disk was damaged ({damage})"))),
         _ => None,
@@ -87,14 +87,14 @@ fn faults_of_files(trace: &[EventLine], lines: &[usize]) -> Vec<(usize, String)>
     [failed_sync, power_loss, damage].into_iter().flatten().collect()
 }
 
-fn failed_sync(trace: &[EventLine], line: usize) -> Option<(usize, String)> {
-    let TraceEvent::Fault(HostFaultEvent::SyncFails(target)) = trace[line].event? else { return None };
+fn failed_sync(trace: &[TraceLine], line: usize) -> Option<(usize, String)> {
+    let TraceEvent::Fault(HostFaultEvent::SyncFails(target)) = trace[line].event()? else { return None };
     Some((line, format!("its sync of {target} failed")))
 }
 
 /// A failed sync whose data outlived restarts in the page cache, if the process at the lines `life` was the first to lose power since.
 fn failed_sync_of_earlier_process(
-    trace: &[EventLine],
+    trace: &[TraceLine],
     node: NodeId,
     life: Range<usize>,
 ) -> Option<(usize, String)> {
@@ -107,14 +107,14 @@ fn failed_sync_of_earlier_process(
 
 /// The end of the process at these lines, which are in reverse order, with its last call on a file. That call is added to `shown`.
 fn last_call(
-    trace: &[EventLine],
+    trace: &[TraceLine],
     lines: &[usize],
     node: NodeId,
     shown: &mut Vec<usize>,
 ) -> Option<(usize, String)> {
     let (end, ending) = lines.iter().find_map(|line| Some((*line, ending(&trace[*line], node)?)))?;
     let (call, last) =
-        lines.iter().filter(|line| **line < end).find_map(|line| match trace[*line].event? {
+        lines.iter().filter(|line| **line < end).find_map(|line| match trace[*line].event()? {
             TraceEvent::Synced(target) => Some((*line, format!("the sync of {target} ends"))),
             _ => Some((*line, file_call(&trace[*line])?.to_string())),
         })?;
@@ -129,9 +129,9 @@ fn last_call(
 }
 
 /// Whether an operation has succeeded that was last tried at `node`, after the line `start`.
-fn has_served(recording: &Recording, trace: &[EventLine], node: NodeId, start: usize) -> bool {
+fn has_served(recording: &Recording, trace: &[TraceLine], node: NodeId, start: usize) -> bool {
     let (mut asks_node, mut history) = (BTreeMap::new(), recording.history.iter());
-    trace.iter().enumerate().any(|(position, line)| match line.event {
+    trace.iter().enumerate().any(|(position, line)| match line.event() {
         Some(TraceEvent::Asked(client)) => {
             asks_node.insert(client.client(), start < position && line.node == Some(node));
             false

@@ -6,7 +6,7 @@ use super::operations::Operation;
 use crate::base::short_text::printable;
 use crate::base::workloads::{Kind, KindExt};
 use crate::engine::report::FoundViolation;
-use crate::engine::trace::{EventLine, Note, Record, Recording, RecordingExt, TraceEvent};
+use crate::engine::trace::{Note, Record, Recording, TraceEvent, TraceLine};
 use std::ops::Range;
 
 /// The most lines of a client that are quoted, and the most characters of each.
@@ -19,7 +19,7 @@ pub(super) fn lead(
     recording: &Recording,
     operations: &mut [Operation],
 ) -> Option<Lead<'static>> {
-    let trace = Vec::from_iter(recording.lines());
+    let trace = &recording.trace;
     // Otherwise the clients get their answers in a way that the trace does not show.
     trace.iter().find(|line| brings_data(line))?;
     // A subscriber or a consumer may have got its entries before the operation.
@@ -29,41 +29,41 @@ pub(super) fn lead(
         let during = operation.began..operation.ended.unwrap_or(0);
         let is_ahead =
             may_be_ahead && (!operation.is_update || operation.is_take && !operation.returned.is_empty());
-        if operation.answer.is_some() && !is_ahead && is_silent(&trace, operation, during.clone()) {
-            first = first.or_else(|| tell(&trace, operation, during));
+        if operation.answer.is_some() && !is_ahead && is_silent(trace, operation, during.clone()) {
+            first = first.or_else(|| tell(trace, operation, during));
             operation.node = None;
         }
     }
     first
 }
 
-fn brings_data(line: &EventLine) -> bool {
+fn brings_data(line: &TraceLine) -> bool {
     matches!(
-        line.event,
+        line.event(),
         Some(TraceEvent::ClientPacket { is_to_client: true, kind: "Data" | "Datagram", loss: None, .. })
     )
 }
 
-fn is_of(operation: &Operation, line: &EventLine) -> bool {
-    line.event.is_some_and(|event| event.client() == Some(operation.client.0))
+fn is_of(operation: &Operation, line: &TraceLine) -> bool {
+    line.event().is_some_and(|event| event.client() == Some(operation.client.0))
 }
 
-fn is_silent(trace: &[EventLine], operation: &Operation, during: Range<usize>) -> bool {
+fn is_silent(trace: &[TraceLine], operation: &Operation, during: Range<usize>) -> bool {
     // A trace that has reached its limit of lines says so in a note.
-    let may_be_data = |line: &EventLine| {
+    let may_be_data = |line: &TraceLine| {
         is_of(operation, line) && brings_data(line)
-            || matches!(line.event, Some(TraceEvent::Note(Note::Other(_))))
+            || matches!(line.event(), Some(TraceEvent::Note(Note::Other(_))))
     };
     operation.asked.is_some() && !trace[during].iter().any(may_be_data)
 }
 
-fn tell(trace: &[EventLine], operation: &Operation, during: Range<usize>) -> Option<Lead<'static>> {
+fn tell(trace: &[TraceLine], operation: &Operation, during: Range<usize>) -> Option<Lead<'static>> {
     let ((asked, node), client) = (operation.asked?, operation.client.0);
     let starts =
-        |line: &EventLine| matches!(line.record, Some(Record::Booted { node: at, .. }) if at == node);
+        |line: &TraceLine| matches!(line.record, Some(Record::Booted { node: at, .. }) if at == node);
     let end = trace[..asked].iter().rposition(|line| ends_process(line, node));
     let was_down = end.is_some_and(|end| !trace[end..during.end].iter().any(starts));
-    let prints = during.rev().filter_map(|line| match trace[line].event? {
+    let prints = during.rev().filter_map(|line| match trace[line].event()? {
         TraceEvent::ClientPrint { text, .. } if is_of(operation, &trace[line]) && !text.is_empty() => {
             Some((line, text))
         }

@@ -10,7 +10,7 @@ use super::operations::Operation;
 use super::trail::{CopyLife, Trail};
 use crate::base::property::Property;
 use crate::checking::list_nodes;
-use crate::engine::report::{RunReport, RunReportExt};
+use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::engine::trace::long_values::long_value;
 use seaworthy_history::workloads::Rule;

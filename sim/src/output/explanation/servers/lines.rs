@@ -4,41 +4,39 @@ use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{
-    Ending, EventLine, FileCall, HostFaultEvent, Loss, Record, Recording, RecordingExt, TraceEvent, TraceLine,
+    Ending, FileCall, HostFaultEvent, Loss, Record, Recording, TraceEvent, TraceLine,
 };
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// A run goes on after a crash that its server survives, but the rest of the run does not explain that crash.
-pub(super) fn lines_until_failure<'a>(report: &RunReport, recording: &'a Recording) -> Vec<EventLine<'a>> {
+pub(super) fn lines_until_failure<'a>(report: &RunReport, recording: &'a Recording) -> &'a [TraceLine] {
     let earlier_step = report.violation.as_ref().map(|found| found.step).filter(|step| *step < report.steps);
-    recording.lines().take_while(|line| earlier_step.is_none_or(|step| line.step <= step)).collect()
+    let end = recording.trace.iter().position(|line| earlier_step.is_some_and(|step| step < line.step));
+    &recording.trace[..end.unwrap_or(recording.trace.len())]
 }
 
-pub(super) fn nodes_in(trace: &[EventLine]) -> BTreeSet<NodeId> {
+pub(super) fn nodes_in(trace: &[TraceLine]) -> BTreeSet<NodeId> {
     tree_of(trace.iter().filter_map(|line| line.node))
 }
 
 /// What the power loss at this line has destroyed, each with its line.
-pub(super) fn losses<'a>(
-    trace: &[EventLine<'a>],
-    crash: usize,
-) -> impl Iterator<Item = (usize, &'a Loss)> + Clone {
-    (crash + 1..trace.len()).map_while(|line| match trace[line].event {
+pub(super) fn losses(trace: &[TraceLine], crash: usize) -> impl Iterator<Item = (usize, &Loss)> + Clone {
+    (crash + 1..trace.len()).map_while(|line| match trace[line].event() {
         Some(TraceEvent::Loss(loss)) => Some((line, loss)),
         _ => None,
     })
 }
 
 /// Whether a line is a power loss that has destroyed something.
-pub(super) fn is_lossy_crash(trace: &[EventLine], line: usize) -> bool {
+pub(super) fn is_lossy_crash(trace: &[TraceLine], line: usize) -> bool {
     is_power_loss(&trace[line]) && losses(trace, line).next().is_some()
 }
 
 /// The power losses among `lines` that destroyed something on `node`. The latest comes first.
 pub(super) fn lossy_crashes(
-    trace: &[EventLine],
+    trace: &[TraceLine],
     node: NodeId,
     lines: Range<usize>,
 ) -> impl Iterator<Item = usize> {
@@ -46,34 +44,34 @@ pub(super) fn lossy_crashes(
 }
 
 /// Whether a node's disk is replaced or erased at this line.
-pub(super) fn is_loss_of_disk(line: &EventLine) -> bool {
+pub(super) fn is_loss_of_disk(line: &TraceLine) -> bool {
     matches!(line.record, Some(Record::Wiped { .. }))
-        || matches!(line.event, Some(TraceEvent::Fault(HostFaultEvent::DiskLost | HostFaultEvent::Removed)))
+        || matches!(line.event(), Some(TraceEvent::Fault(HostFaultEvent::DiskLost | HostFaultEvent::Removed)))
 }
 
-pub(super) fn is_power_loss(line: &EventLine) -> bool {
-    matches!(line.event, Some(TraceEvent::Ended(Ending::PowerLoss)))
+pub(super) fn is_power_loss(line: &TraceLine) -> bool {
+    matches!(line.event(), Some(TraceEvent::Ended(Ending::PowerLoss)))
 }
 
 /// How the process of `node` has ended, if it has at this line.
-pub(super) fn ending<'a>(line: &EventLine<'a>, node: NodeId) -> Option<&'a Ending> {
-    match line.event {
+pub(super) fn ending(line: &TraceLine, node: NodeId) -> Option<&Ending> {
+    match line.event() {
         Some(TraceEvent::Ended(ending)) if line.node == Some(node) && line.record.is_some() => Some(ending),
         _ => None,
     }
 }
 
-pub(super) fn ends_process(line: &EventLine, node: NodeId) -> bool {
+pub(super) fn ends_process(line: &TraceLine, node: NodeId) -> bool {
     ending(line, node).is_some()
 }
 
-pub(super) fn file_call<'a>(line: &EventLine<'a>) -> Option<&'a FileCall> {
-    if let Some(TraceEvent::File(call)) = line.event { Some(call) } else { None }
+pub(super) fn file_call(line: &TraceLine) -> Option<&FileCall> {
+    if let Some(TraceEvent::File(call)) = line.event() { Some(call) } else { None }
 }
 
 /// Whether a line is a call on a file, or the end of a sync that has succeeded.
-pub(super) fn is_of_files(line: &EventLine) -> bool {
-    matches!(line.event, Some(TraceEvent::File(_) | TraceEvent::Synced(_)))
+pub(super) fn is_of_files(line: &TraceLine) -> bool {
+    matches!(line.event(), Some(TraceEvent::File(_) | TraceEvent::Synced(_)))
 }
 
 /// `3.900s`

@@ -4,7 +4,7 @@ use crate::base::log_template::template;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
 use crate::engine::printed::is_alarm;
-use crate::engine::trace::{EventLine, TraceEvent, TraceLine};
+use crate::engine::trace::{TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -87,8 +87,8 @@ pub(super) fn last_different(
 }
 
 /// The text of a line as a report shows it.
-pub(super) fn shown_text(line: &EventLine) -> String {
-    match (line.event, line.node) {
+pub(super) fn shown_text(line: &TraceLine) -> String {
+    match (line.event(), line.node) {
         (Some(TraceEvent::Print(text)), Some(node)) => {
             TraceEvent::Print(printable(&without_time(text), LENGTH_MAX)).line_text(node)
         }
@@ -151,6 +151,7 @@ mod tests {
             node: Some(NodeId::new(1)),
             text: text.clone(),
             record: None,
+            event: None,
         };
         let trace = Vec::from_iter(texts.iter().map(line));
         let texts = Vec::from_iter(texts.iter().map(String::as_str).enumerate());

@@ -135,7 +135,7 @@ impl Case<'_> {
         let mut since_sync = lines.skip_while(
             |line| !matches!(file_call(&self.trace[*line]), Some(FileCall::Sync(target)) if is_own(target)),
         );
-        let fails = |line: &usize| matches!(self.trace[*line].event, Some(TraceEvent::Fault(HostFaultEvent::SyncFails(target))) if is_own(target));
+        let fails = |line: &usize| matches!(self.trace[*line].event(), Some(TraceEvent::Fault(HostFaultEvent::SyncFails(target))) if is_own(target));
         since_sync.find(fails).filter(|_| copy.on_disk().is_none())
     }
 
@@ -147,8 +147,8 @@ impl Case<'_> {
         gone: usize,
         lines: &mut Vec<usize>,
     ) -> Option<String> {
-        let (trace, at, node) = (&self.trace[..], self.time(gone), copy.node);
-        Some(match trace[gone].event {
+        let (trace, at, node) = (self.trace, self.time(gone), copy.node);
+        Some(match trace[gone].event() {
             Some(TraceEvent::Damage(damage)) => {
                 format!("Damage to the disk at {at} destroyed it ({damage}).")
             }
@@ -183,7 +183,7 @@ impl Case<'_> {
         if let Some(cause) = self.undone_rename(copy, gone, lines) {
             return format!("But {cause} At {at}");
         }
-        let Some(crash) = lossy_crashes(&self.trace, copy.node, copy.written..gone).next() else {
+        let Some(crash) = lossy_crashes(self.trace, copy.node, copy.written..gone).next() else {
             return format!("At {at}");
         };
         lines.push(crash);
@@ -197,12 +197,12 @@ impl Case<'_> {
         end: usize,
         lines: &mut Vec<usize>,
     ) -> Option<String> {
-        let mut crashes = lossy_crashes(&self.trace, copy.node, copy.written..end);
+        let mut crashes = lossy_crashes(self.trace, copy.node, copy.written..end);
         let (crash, line, loss) = crashes.find_map(|crash| {
             let since_write =
                 self.trace[copy.written..crash].iter().filter(|line| line.node == Some(copy.node));
             let calls = Vec::from_iter(since_write.filter_map(file_call));
-            let (line, loss) = losses(&self.trace, crash).find(|(_, loss)| {
+            let (line, loss) = losses(self.trace, crash).find(|(_, loss)| {
                 let Loss::Rename { path, to } = loss else { return false };
                 let rename = FileCall::Rename { path: path.clone(), to: to.clone() };
                 is_within(copy.last_path, path) && calls.contains(&&rename)

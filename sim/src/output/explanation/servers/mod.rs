@@ -37,10 +37,8 @@ use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::printed::without_stacks;
-use crate::engine::report::{RunReport, RunReportExt};
-use crate::engine::trace::{
-    Detail, EventLine, FileCall, Note, Record, Recording, RecordingExt, TestEvent, TraceEvent, TraceLine,
-};
+use crate::engine::report::RunReport;
+use crate::engine::trace::{Detail, FileCall, Note, Record, Recording, TestEvent, TraceEvent, TraceLine};
 use crate::interface::host::machine::ADVICE_ON_MARKS;
 use crate::scenarios::model::Action;
 use exit_loops::{ExitLoop, exit_loops};
@@ -75,7 +73,7 @@ const CALLS_PER_LOSS: usize = 4;
 
 /// The lines that were chosen, each with whether it is one of the facts.
 struct Story<'a> {
-    trace: &'a [EventLine<'a>],
+    trace: &'a [TraceLine],
     chosen: SortedMap<usize, bool>,
     /// The nodes that the failure is about.
     nodes: BTreeSet<NodeId>,
@@ -96,11 +94,10 @@ fn follow<'a>(
     (operations, lead)
 }
 
-/// The way of the values that the failure of a server is about. It is followed a second time, because the
-/// released [`Explanation`] has no field for it.
+/// The path of the values that a server's failure is about. Only the viewer draws it, so it is no part of the [`Explanation`].
 pub(crate) fn path_of_data(report: &RunReport, recording: &Recording) -> Vec<PathItem> {
     let (operations, lead) = follow(report, recording, &subjects_of(report, recording));
-    data_path::data_path(&Vec::from_iter(recording.lines()), &lead.unwrap_or_default().trails, &operations).0
+    data_path::data_path(&recording.trace, &lead.unwrap_or_default().trails, &operations).0
 }
 
 /// The node that has given the wrong answer, and a step shortly before that left it.
@@ -114,7 +111,7 @@ pub(super) fn place_of_wrong_answer(report: &RunReport, recording: &Recording) -
 fn end_of_causes(report: &RunReport, recording: &Recording) -> usize {
     let signs = operations(recording, &report.evidence().first_signs);
     let last_answer = signs.iter().filter_map(|operation| operation.ended).max();
-    last_answer.filter(|_| !recording.internal().is_shrunk).unwrap_or(recording.trace.len())
+    last_answer.filter(|_| !recording.is_shrunk).unwrap_or(recording.trace.len())
 }
 
 /// The explanation of a server's run. It has the `statement` and the `notes` that any system gets.
@@ -127,15 +124,15 @@ pub(super) fn explain(
 ) -> Explanation {
     let advised = ADVICE_ON_MARKS.iter().filter(|(mark, ..)| report.reached.marks.contains_key(*mark));
     notes.extend(advised.map(|(.., advice)| (*advice).to_owned()));
-    let settings = recording.internal().settings.join(", ");
+    let settings = recording.settings.join(", ");
     notes.extend((!settings.is_empty()).then(|| format!("Settings for this run: {settings}.")));
     notes.extend(lasting_errors::notes(report.evidence()));
     notes.extend(client_errors::note(report, recording));
-    notes.extend(recording.internal().needed_faults.iter().cloned().chain(omission(recording)));
-    let trace = &lines_until_failure(report, recording)[..];
+    notes.extend(recording.needed_faults.iter().cloned().chain(omission(recording)));
+    let trace = lines_until_failure(report, recording);
     let nodes = subjects.nodes.iter().copied().collect();
     let mut story = Story { trace, chosen: SortedMap::new(), nodes, loops: exit_loops(recording, trace) };
-    let names = &recording.internal().services;
+    let names = &recording.services;
     let loops = story.loops.iter().rev().take(LOOPS_MAX).rev();
     notes.extend(loops.map(|each| with_names(&each.note(trace), names)));
     notes.extend(repeated_lines::notes(report.evidence(), trace, names));
@@ -156,18 +153,18 @@ pub(super) fn explain(
         notes.insert(0, format!("{LEAD}{}", with_names(&lead.sentences.join(" "), names)));
     }
     // What came before an update is no cause of its loss, unless shrinking has kept it, or it has harmed the disk.
-    let since = if lead.tells_loss && !recording.internal().is_shrunk { trace[first].at } else { Time::ZERO };
+    let since = if lead.tells_loss && !recording.is_shrunk { trace[first].at } else { Time::ZERO };
     let end = end_of_causes(report, recording).min(trace.len());
     story.last(end, FAULTS_MAX, &|line| since <= line.at && is_fault(line));
     story.add_disk_faults(&lead, first);
-    if recording.internal().is_shrunk || !lead.tells_loss {
-        story.add_stalls(if recording.internal().is_shrunk || operations.is_empty() {
+    if recording.is_shrunk || !lead.tells_loss {
+        story.add_stalls(if recording.is_shrunk || operations.is_empty() {
             STALLS_MAX
         } else {
             STALLS_MAX / 2
         });
     }
-    if recording.internal().is_shrunk {
+    if recording.is_shrunk {
         story.add_yields();
     }
     story.last(trace.len(), LEADERS_MAX, &|line| {
@@ -186,7 +183,7 @@ pub(super) fn explain(
     steps.extend(actions(recording).into_iter().filter(|step| step.line <= trace.len()));
     steps.sort_shared_by_key(|step| (step.line, !step.lines.is_empty()));
     notes.extend(exchanges::notes(recording).into_iter().chain(services::note(names)));
-    let state = |line: &EventLine| match line.event? {
+    let state = |line: &TraceLine| match line.event()? {
         TraceEvent::End(text) => Some(format!("{}: {text}", with_names(&line.node?.to_string(), names))),
         _ => None,
     };
@@ -201,7 +198,7 @@ pub(super) fn explain(
 }
 
 /// A newcomer may have given an ordinary test the name of a driver.
-fn advice_on_driver(command: &str, before_end: &[EventLine<'_>]) -> Option<String> {
+fn advice_on_driver(command: &str, before_end: &[TraceLine]) -> Option<String> {
     let advice =
         "If this driver expects an answer even during a fault, make it a `suite` (see `explain suites`).";
     let kind = TestKind::of(command).filter(|kind| *kind != TestKind::Suite)?;
@@ -210,7 +207,7 @@ fn advice_on_driver(command: &str, before_end: &[EventLine<'_>]) -> Option<Strin
 
 impl<'a> Story<'a> {
     /// Chooses the last `count` lines before `end` that are `wanted`, and returns them, the latest first.
-    fn last(&mut self, end: usize, count: usize, wanted: &dyn Fn(&EventLine) -> bool) -> Vec<usize> {
+    fn last(&mut self, end: usize, count: usize, wanted: &dyn Fn(&TraceLine) -> bool) -> Vec<usize> {
         let is_wanted = |line: &usize| wanted(&self.trace[*line]) && !self.is_repetition(*line);
         let found = Vec::from_iter((0..end).rev().filter(is_wanted).take(count));
         self.add(found.iter().copied());
@@ -243,23 +240,23 @@ impl<'a> Story<'a> {
         let trace = self.trace;
         let retries = suite_retries::crowding_lines(trace);
         let is_wanted = |line: &usize| {
-            matches!(trace[*line].event, Some(TraceEvent::Test(_)))
+            matches!(trace[*line].event(), Some(TraceEvent::Test(_)))
                 && !retries.contains(line)
                 && !self.is_repetition(*line)
         };
         let lines = Vec::from_iter((0..trace.len()).rev().filter(is_wanted).take(TEST_LINES_MAX));
         self.add(lines.iter().copied());
         let end = *lines.first()?;
-        let TraceEvent::Test(TestEvent::Ended { id, command, code: Some(1..) }) = trace[end].event? else {
+        let TraceEvent::Test(TestEvent::Ended { id, command, code: Some(1..) }) = trace[end].event()? else {
             return None;
         };
         let began = TraceEvent::Test(TestEvent::Began { id: *id, command: command.clone() });
-        self.add_facts(trace.iter().rposition(|line| line.event == Some(&began)).into_iter().chain([end]));
+        self.add_facts(trace.iter().rposition(|line| line.event() == Some(&began)).into_iter().chain([end]));
         Some((command, end))
     }
 
     fn add_late_answer(&mut self, at: Option<Time>) {
-        let is_its_arrival = |line: &EventLine| {
+        let is_its_arrival = |line: &TraceLine| {
             Some(line.at) == at && matches!(line.record, Some(Record::ReplyDelivered { .. }))
         };
         let line = self.trace.iter().position(is_its_arrival);
@@ -268,9 +265,7 @@ impl<'a> Story<'a> {
     }
 
     fn add_disagreement(&mut self, recording: &Recording) {
-        let Some(Detail::Disagreement(found)) =
-            recording.internal().details.last().map(|placed| &placed.detail)
-        else {
+        let Some(Detail::Disagreement(found)) = recording.details.last().map(|placed| &placed.detail) else {
             return;
         };
         for statement in &found.statements {
@@ -279,7 +274,7 @@ impl<'a> Story<'a> {
             let line = self
                 .trace
                 .iter()
-                .position(|line| (line.step, line.node) == place && line.event == Some(&event));
+                .position(|line| (line.step, line.node) == place && line.event() == Some(&event));
             self.add_facts(line);
             self.nodes.insert(statement.node);
         }
@@ -368,7 +363,7 @@ impl<'a> Story<'a> {
     fn add_logs(&mut self, recording: &Recording, lead: &Lead, conflict: Option<Range<usize>>) {
         let (trace, lines) = (self.trace, conflict.clone().unwrap_or(0..self.trace.len()));
         let texts = Vec::from_iter(trace[..lines.end].iter().enumerate().filter_map(|(position, line)| {
-            let (TraceEvent::Print(text) | TraceEvent::Note(Note::Other(text))) = line.event? else {
+            let (TraceEvent::Print(text) | TraceEvent::Note(Note::Other(text))) = line.event()? else {
                 return None;
             };
             (!self.is_repetition(position)).then_some((position, text.as_str()))
@@ -380,7 +375,7 @@ impl<'a> Story<'a> {
             _ => None,
         });
         let serving = first_answer
-            .or(recording.internal().end_of_setup)
+            .or(recording.end_of_setup)
             .map_or(0, |at| trace.partition_point(|line| line.at < at));
         let values = Vec::from_iter(
             lead.trails.iter().filter(|trail| trail.value.is_some()).map(|trail| &trail.name[..]),
@@ -402,13 +397,13 @@ impl<'a> Story<'a> {
             ));
         }
         self.last(trace.len(), PRINTS_OF_CLIENTS, &|line| {
-            matches!(line.event, Some(TraceEvent::ClientPrint { .. }))
+            matches!(line.event(), Some(TraceEvent::ClientPrint { .. }))
         });
     }
 
     /// The first start of an application is the same in the runs that pass.
     fn leave_out_setup(&mut self, recording: &Recording) {
-        let Some(end) = recording.internal().end_of_setup else { return };
+        let Some(end) = recording.end_of_setup else { return };
         let is_early = |line: &usize| self.trace[*line].at <= end;
         // Without a fault, the cause may well lie in the setup.
         if self
@@ -423,7 +418,7 @@ impl<'a> Story<'a> {
     }
 
     fn step(&self, line: usize, is_fact: bool, names: &[String]) -> ShownStep {
-        let TraceLine { at, step: number, node, .. } = *self.trace[line];
+        let TraceLine { at, step: number, node, .. } = self.trace[line];
         let text = line_with_names(&self.trace[line], &logs::shown_text(&self.trace[line]), names);
         ShownStep {
             at,
@@ -440,7 +435,7 @@ impl<'a> Story<'a> {
 }
 
 /// Whether a line tells of a fault of a host, or of its repair.
-fn is_fault(line: &EventLine) -> bool {
+fn is_fault(line: &TraceLine) -> bool {
     match line.record {
         Some(Record::Booted { .. }) => 0 < line.at.0,
         Some(record) => matches!(
@@ -457,14 +452,14 @@ fn is_fault(line: &EventLine) -> bool {
                 | Record::ShutDown { .. }
                 | Record::Healed
         ),
-        None => matches!(line.event, Some(TraceEvent::Fault(_) | TraceEvent::Ended(_))),
+        None => matches!(line.event(), Some(TraceEvent::Fault(_) | TraceEvent::Ended(_))),
     }
 }
 
 /// The last actions on links and on the speed of disks, whose lines say too little or too much.
 fn actions(recording: &Recording) -> Vec<ShownStep> {
-    let places = recording.internal().details.iter().filter(|placed| matches!(placed.detail, Detail::Action));
-    let steps = places.zip(&recording.internal().applied).filter_map(|(placed, applied)| {
+    let places = recording.details.iter().filter(|placed| matches!(placed.detail, Detail::Action));
+    let steps = places.zip(&recording.applied).filter_map(|(placed, applied)| {
         use Action::*;
         let is_wanted = matches!(
             applied.action,
@@ -483,10 +478,7 @@ fn actions(recording: &Recording) -> Vec<ShownStep> {
             number: placed.step,
             node: None,
             is_fact: false,
-            text: with_names(
-                &action_text(&applied.action).filter(|_| is_wanted)?,
-                &recording.internal().services,
-            ),
+            text: with_names(&action_text(&applied.action).filter(|_| is_wanted)?, &recording.services),
             message: None,
             logged: Vec::new(),
             line: placed.lines_before.min(recording.trace.len().saturating_sub(1)),

@@ -1,9 +1,9 @@
 //! The operations that contradict each other, with their lines in the trace of a server.
 
 use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
-use crate::base::workloads::{Command, CommandExt, answer_words, command_words};
+use crate::base::workloads::{Command, answer_words, command_words};
 use crate::engine::trace::long_values::{CommandValues, values_of_answer};
-use crate::engine::trace::{DataFlow, Recording, RecordingExt, TraceEvent};
+use crate::engine::trace::{DataFlow, Recording, TraceEvent};
 use crate::interface::host::HostId;
 use seaworthy_core::kv;
 use seaworthy_core::types::NodeId;
@@ -102,7 +102,7 @@ pub(super) fn operations(recording: &Recording, wanted: &[OperationId]) -> Vec<O
 /// The line and the node of the last attempt before the line `end`.
 fn last_attempt(recording: &Recording, operation: &Operation, end: usize) -> Option<(usize, NodeId)> {
     let attempt = TraceEvent::Asked(HostId::of_client(operation.client.0));
-    let line = (operation.began..end).rfind(|line| recording.line(*line).event == Some(&attempt))?;
+    let line = (operation.began..end).rfind(|line| recording.trace[*line].event() == Some(&attempt))?;
     Some((line, recording.trace[line].node?))
 }
 

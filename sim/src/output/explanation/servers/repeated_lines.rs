@@ -4,7 +4,7 @@ use super::services::with_names;
 use crate::base::log_template::template;
 use crate::base::property::Evidence;
 use crate::base::short_text::{grouped, printable};
-use crate::engine::trace::{EventLine, TraceEvent};
+use crate::engine::trace::{TraceEvent, TraceLine};
 use std::collections::BTreeMap;
 
 const LINES_PER_NODE: usize = 3;
@@ -13,7 +13,7 @@ const CHARACTERS_MAX: usize = 300;
 /// A line that appears less than once in this many repetitions has another cause. A long recording may have left out some of the lines.
 const SHARE_MIN: u64 = 4;
 
-pub(super) fn notes(evidence: &Evidence, trace: &[EventLine], names: &[String]) -> Vec<String> {
+pub(super) fn notes(evidence: &Evidence, trace: &[TraceLine], names: &[String]) -> Vec<String> {
     let Some(repeats) = &evidence.repeats else { return Vec::new() };
     let mut notes = Vec::new();
     for node in &repeats.nodes {
@@ -23,7 +23,7 @@ pub(super) fn notes(evidence: &Evidence, trace: &[EventLine], names: &[String]) 
         for (position, line) in
             trace.iter().enumerate().filter(|(_, it)| repeats.since <= it.at && it.node == Some(*node))
         {
-            if let Some(TraceEvent::Print(text)) = line.event {
+            if let Some(TraceEvent::Print(text)) = line.event() {
                 let known = found.entry(template(text)).or_default();
                 *known = (known.0 + 1, position, text);
             }

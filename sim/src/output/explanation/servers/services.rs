@@ -1,6 +1,6 @@
 //! Puts the names of services in place of `n1`, `n2` and so on.
 
-use crate::engine::trace::{EventLine, Record, TraceEvent};
+use crate::engine::trace::{Record, TraceEvent, TraceLine};
 
 /// A sentence with the node of each service; `None` if they have no names.
 pub(super) fn note(names: &[String]) -> Option<String> {
@@ -9,9 +9,9 @@ pub(super) fn note(names: &[String]) -> Option<String> {
 }
 
 /// `text` is that of the line, or a short form of it. What a program has printed, written or sent stays as it is.
-pub(crate) fn line_with_names(line: &EventLine, text: &str, names: &[String]) -> String {
+pub(crate) fn line_with_names(line: &TraceLine, text: &str, names: &[String]) -> String {
     // A line begins with its own nodes.
-    let nodes = match (line.record, line.event) {
+    let nodes = match (line.record, line.event()) {
         (
             Some(
                 Record::Sent { .. }

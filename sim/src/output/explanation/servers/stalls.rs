@@ -1,12 +1,12 @@
 //! The notes of a runtime about the threads that it holds up.
 
 use super::lines::{ending, ends_process, time};
-use crate::engine::trace::{EventLine, Note, Stall, TraceEvent};
+use crate::engine::trace::{Note, Stall, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeSet;
 
 /// The last stall of one of these nodes that its process has not outlived, in words. What that thread had begun was never finished.
-pub(super) fn cut_short(trace: &[EventLine], nodes: &BTreeSet<NodeId>) -> Option<String> {
+pub(super) fn cut_short(trace: &[TraceLine], nodes: &BTreeSet<NodeId>) -> Option<String> {
     (0..trace.len()).rev().find_map(|end| {
         let node = trace[end].node.filter(|node| nodes.contains(node))?;
         let how = ending(&trace[end], node)?.short_text();
@@ -26,18 +26,22 @@ pub(super) fn cut_short(trace: &[EventLine], nodes: &BTreeSet<NodeId>) -> Option
     })
 }
 
-fn begun<'a>(line: &EventLine<'a>) -> Option<&'a Stall> {
-    if let Some(TraceEvent::Note(Note::StallBegins { stall, .. })) = line.event { Some(stall) } else { None }
+fn begun(line: &TraceLine) -> Option<&Stall> {
+    if let Some(TraceEvent::Note(Note::StallBegins { stall, .. })) = line.event() {
+        Some(stall)
+    } else {
+        None
+    }
 }
 
-pub(super) fn is_yield(line: &EventLine) -> bool {
-    matches!(line.event, Some(TraceEvent::Note(Note::Reordering(_))))
+pub(super) fn is_yield(line: &TraceLine) -> bool {
+    matches!(line.event(), Some(TraceEvent::Note(Note::Reordering(_))))
 }
 
 /// Removes the notes of the beginning and the end of each stall that has both.
-pub(super) fn remove_ended_stalls(trace: &[EventLine], notes: &mut Vec<usize>) {
+pub(super) fn remove_ended_stalls(trace: &[TraceLine], notes: &mut Vec<usize>) {
     for line in std::mem::take(notes) {
-        let Some(TraceEvent::Note(Note::StallEnds(stall))) = trace[line].event else {
+        let Some(TraceEvent::Note(Note::StallEnds(stall))) = trace[line].event() else {
             notes.push(line);
             continue;
         };
@@ -45,8 +49,8 @@ pub(super) fn remove_ended_stalls(trace: &[EventLine], notes: &mut Vec<usize>) {
     }
 }
 
-pub(super) fn is_stall(line: &EventLine) -> bool {
-    matches!(line.event, Some(TraceEvent::Note(note)) if note.is_of_stall())
+pub(super) fn is_stall(line: &TraceLine) -> bool {
+    matches!(line.event(), Some(TraceEvent::Note(note)) if note.is_of_stall())
 }
 
 #[cfg(test)]
@@ -65,19 +69,16 @@ mod tests {
             "a thread stalls for 1s at add (c.c:3)",
             "the stalled thread goes on at add (c.c:3)",
         ];
-        let (line, events) = (
-            seaworthy_engine::testing::line(0, Some(1), ""),
-            notes.map(|note| TraceEvent::Note(Note::read(note.into()))),
-        );
-        let trace = events.each_ref().map(|event| EventLine { line: &line, event: Some(event) });
+        let line = seaworthy_engine::testing::line(0, Some(1), "");
+        let with_event = |event| TraceLine { event: Some(Box::new(event)), ..line.clone() };
+        let trace = notes.map(|note| with_event(TraceEvent::Note(Note::read(note.into()))));
         let mut lines = Vec::from_iter(0..trace.len());
         remove_ended_stalls(&trace, &mut lines);
         assert_eq!(lines, [0, 2, 4]);
         let nodes = BTreeSet::from_iter(line.node);
         assert_eq!(cut_short(&trace, &nodes), None);
-        let end =
-            TraceLine { record: Some(Record::Crashed { node: NodeId::new(1), pending: 0 }), ..line.clone() };
-        let kill = EventLine { line: &end, event: Some(&TraceEvent::Ended(Ending::Killed)) };
+        let record = Some(Record::Crashed { node: NodeId::new(1), pending: 0 });
+        let kill = TraceLine { record, ..with_event(TraceEvent::Ended(Ending::Killed)) };
         let text = cut_short(&[&trace[..], &[kill]].concat(), &nodes).unwrap();
         assert!(
             text.contains("(killed), one of its threads had been stalled since 0.000s at b.go:2,"),

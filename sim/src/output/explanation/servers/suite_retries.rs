@@ -1,13 +1,13 @@
 //! A suite is retried many times after the faults. The report shows only two of these attempts, so that the faults stay visible.
 
-use crate::engine::trace::{EventLine, Record, TestEvent, TraceEvent};
+use crate::engine::trace::{Record, TestEvent, TraceEvent, TraceLine};
 use seaworthy_protocol::test_commands::SUITE;
 use std::ops::Range;
 
 /// The lines between the end of the first attempt and the start of the last one.
-pub(super) fn crowding_lines(trace: &[EventLine<'_>]) -> Range<usize> {
+pub(super) fn crowding_lines(trace: &[TraceLine]) -> Range<usize> {
     let healed = trace.iter().rposition(|line| matches!(line.record, Some(Record::Healed)));
-    let test_event = |line: usize| match trace[line].event? {
+    let test_event = |line: usize| match trace[line].event()? {
         TraceEvent::Test(event) => Some(event),
         _ => None,
     };

@@ -3,7 +3,7 @@
 use super::lines::is_power_loss;
 use super::operations::Operation;
 use crate::base::sorted_map::{SortedMap, SortedSet};
-use crate::engine::trace::{DataFlow, FileCopy, Recording, RecordingExt};
+use crate::engine::trace::{DataFlow, FileCopy, Recording};
 use crate::interface::host::HostId;
 use seaworthy_core::types::NodeId;
 use std::ops::RangeInclusive;
@@ -144,7 +144,7 @@ fn lives<'a>(
             }
         }
         let DataFlow::File { node, path, copies } = flow else { continue };
-        let loses_power = is_power_loss(&recording.line(line));
+        let loses_power = is_power_loss(&recording.trace[line]);
         for copy in copies {
             if copy.is_readable && is_wanted(line, *node, copy) {
                 let (synced, spared, gone, back) = (None, None, None, None);

@@ -1,6 +1,6 @@
 //! The claim of a random scenario, which lists its features.
 
-use crate::base::capabilities::{CapabilitiesExt, Feature};
+use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::serialized_name::serialized_name;
 use crate::scenarios::message_wording::count;

@@ -9,9 +9,9 @@ use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
+use crate::scenarios::SystemDescription;
 use crate::scenarios::model::{Action, ReadModeName};
 use crate::scenarios::scalar::Target;
-use crate::scenarios::{ClusterFeaturesExt, SystemDescription};
 
 /// The clients of an episode use the keys `a0` to `a2`. With more than one key, some values are old enough to be in a snapshot.
 pub(super) const KEYS: u64 = 3;

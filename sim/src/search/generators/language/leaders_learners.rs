@@ -5,7 +5,7 @@ use super::schedule::rule_for_all;
 use super::script::{FIRST_LEADER, Script};
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
-use crate::scenarios::model::{Action, Rule, RuleExt, Verdict};
+use crate::scenarios::model::{Action, Rule, Verdict};
 use crate::scenarios::scalar::Target;
 use crate::scenarios::{MAX_NODES, Scenario};
 

@@ -6,7 +6,6 @@ use super::script::{LATENCY, ROUNDS, Script};
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenarios::ClusterFeaturesExt;
 use crate::scenarios::model::{Action, ReadModeName};
 use crate::scenarios::scalar::Target;
 

@@ -8,9 +8,7 @@ use crate::base::fault::FaultKind;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{
-    Action, Lasting, Purpose, ReadModeName, Rule, RuleExt, TimelineEvent, Verdict,
-};
+use crate::scenarios::model::{Action, Lasting, Purpose, ReadModeName, Rule, TimelineEvent, Verdict};
 use crate::scenarios::random_operations::COLD_KEY;
 use crate::scenarios::scalar::Target;
 use period::Period;

@@ -1,6 +1,6 @@
 use super::*;
 use crate::base::capabilities::Capabilities;
-use crate::engine::trace::{Record, RecordingExt};
+use crate::engine::trace::Record;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Verdict;
 use crate::search::generators::LATE_MESSAGES;
@@ -11,7 +11,7 @@ use seaworthy_core::role::Role;
 fn records(simulator: &Simulator, mut scenario: Scenario, seed: u64) -> Vec<Record> {
     scenario.liveness.check = false;
     let recording = simulator.execute(RunRequest::new(&scenario, seed).with_records(u64::MAX, None)).1;
-    recording.internal().records.iter().map(|(_, record)| *record).collect()
+    recording.records.iter().map(|(_, record)| *record).collect()
 }
 
 /// Each move aims at the node that the script takes for the leader, so a wrong guess wastes the rest of the run.
@@ -86,7 +86,7 @@ fn whole_links_stall_if_messages_cannot_overtake_each_other() {
     system.declaration.capabilities = Capabilities { assumes_ordered_links: true, ..Capabilities::FULL_RAFT };
     for seed in 0..40 {
         let scenario = LATE_MESSAGES.scenario(seed, &system);
-        assert_eq!(system.validate_scenario(&scenario), Ok(()));
+        assert_eq!(system.validate(&scenario), Ok(()));
         assert!(scenario.rules.iter().any(|rule| matches!(rule.verdict, Verdict::Delay(_))), "{scenario}");
     }
 }

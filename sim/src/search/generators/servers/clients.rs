@@ -3,7 +3,7 @@
 use super::parts::ServerRun;
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
-use crate::base::workloads::{Kind, WorkloadExt, promises};
+use crate::base::workloads::{Kind, promises};
 use crate::scenarios::model::{Distribution, Operations, Workload};
 use crate::scenarios::scalar::Ppm;
 use crate::search::generators::language::draw::whole_micros;

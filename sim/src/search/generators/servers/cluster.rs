@@ -5,7 +5,7 @@ use super::settings::draw_settings;
 use crate::base::capabilities::Feature;
 use crate::base::design::Timeouts;
 use crate::base::time::Span;
-use crate::base::workloads::{Kind, WorkloadExt};
+use crate::base::workloads::Kind;
 use crate::scenarios::model::Distribution;
 use crate::scenarios::scalar::Ppm;
 use crate::scenarios::suite::as_on_one_machine;

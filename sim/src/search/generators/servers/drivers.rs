@@ -126,14 +126,14 @@ fn times_of_suite<'r>(run: &mut ServerRun<'_>, suite: &'r Driver) -> Vec<(Span, 
 /// The times of faults and repairs, each with a node that it names.
 fn moments_of_faults(run: &mut ServerRun<'_>) -> Vec<(Span, Option<u64>)> {
     let mut moments = Vec::from_iter(run.schedule.faults_and_repairs().map(|event| {
-        let mut node = None;
+        let mut first = None;
         event.action.map_targets(&mut |target| {
-            if let Target::Node(number) = target {
-                node.get_or_insert(number);
+            if target.is_fixed() {
+                first.get_or_insert(target);
             }
             vec![target]
         });
-        (event.at, node)
+        (event.at, if let Some(Target::Node(number)) = first { Some(number) } else { None })
     }));
     moments.sort_shared_by_key(|(at, _)| *at);
     moments.dedup_by_key(|(at, _)| *at);

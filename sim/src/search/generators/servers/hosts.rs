@@ -4,7 +4,7 @@ use super::parts::ServerRun;
 use crate::base::fault::FaultKind;
 use crate::base::host_fault::HostFault;
 use crate::base::time::Span;
-use crate::scenarios::model::{Clock, FaultPointRule, FaultPointRuleExt};
+use crate::scenarios::model::{Clock, FaultPointRule};
 use crate::scenarios::scalar::Ppm;
 use crate::search::generators::language::draw::Draw;
 use seaworthy_protocol::commands::{SHORT_STALL, STALL};

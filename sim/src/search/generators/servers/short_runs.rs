@@ -59,7 +59,6 @@ pub(crate) fn write_situations(script: &mut Script<'_>) {
 }
 
 /// The situations and moves of a system's usual cluster, according to the survey of one round.
-#[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
 pub(crate) fn situation_table(system: &SystemDescription, round: u64) -> SituationTable {
     situations::table(&calibrated_start(system, round))
 }

@@ -12,7 +12,7 @@ use crate::base::serialized_name::serialized_name;
 use crate::base::server_design::{DeclaredServer, ServerDesign};
 use crate::base::time::Span;
 use crate::engine::report::Verdict;
-use crate::in_tests::run;
+use crate::internal::built_in::run;
 use crate::scenarios::model::{Action, Scenario};
 use crate::scenarios::scalar::Target;
 use crate::scenarios::{SystemDescription, bundled};
@@ -69,7 +69,7 @@ fn each_scenario_is_valid_for_its_server_and_leaves_it_time_to_recover() {
                 .unwrap_or(SERVERS);
             let generator = if seed % 10 == 9 && SITUATIONS.suits(&system) { SITUATIONS } else { generator };
             let scenario = generator.scenario(seed, &system);
-            assert_eq!(system.validate_scenario(&scenario), Ok(()), "{scenario}");
+            assert_eq!(system.validate(&scenario), Ok(()), "{scenario}");
             assert_eq!(*system.declaration.design.in_force(&scenario), scenario);
             assert!(
                 scenario.enabled_faults().iter().all(|kind| !ruled_out.contains(&kind.name())),
@@ -90,7 +90,7 @@ fn runs_with_the_same_start_differ_in_nothing_that_a_host_notices_before_a_fault
     let some_of =
         |generator: Generator| Vec::from_iter((0..40).map(|seed| generator.scenario(seed, &system)));
     for mut scenario in [scenarios(&system), some_of(FILE_FAULTS), some_of(RETURNS)].concat() {
-        assert_eq!(system.validate_scenario(&scenario), Ok(()), "{scenario}");
+        assert_eq!(system.validate(&scenario), Ok(()), "{scenario}");
         let Some(start) = scenario.shared_start else {
             let is_early = scenario.timeline[0].at <= scenario.cluster.election_timeout_max;
             early_faults += u32::from(is_early && !scenario.faults_after_first_answer);
@@ -177,7 +177,7 @@ fn a_single_node_gets_no_fault_between_nodes_and_only_one_node_loses_its_disk() 
             scenario.cluster.nodes == 1 && scenario.enabled_faults().is_disjoint(&between_nodes),
             "{scenario}"
         );
-        assert_eq!(system.validate_scenario(&scenario), Ok(()));
+        assert_eq!(system.validate(&scenario), Ok(()));
     }
 }
 

@@ -124,24 +124,20 @@ impl Script<'_> {
 #[cfg(test)]
 mod tests {
     use crate::scenarios::SystemDescription;
-    use crate::scenarios::model::frozen::ScenarioExt;
-    use crate::swarm::fault_classes::FAULT_CLASSES;
+    use crate::search::generators::{FULL_RAFT, GENERATORS};
     use std::collections::BTreeSet;
 
     #[test]
     fn each_class_is_valid_and_has_its_own_faults_only() {
-        let faults = FAULT_CLASSES.map(|class| {
+        let classes = GENERATORS.iter().filter(|generator| generator.name.starts_with("crash-test/"));
+        let faults = classes.map(|class| {
             let mut names = BTreeSet::new();
-            for scenario in (0..100).map(|seed| (class.generate)(seed).current()) {
-                assert!(
-                    SystemDescription::default().validate_scenario(&scenario).is_ok(),
-                    "{}",
-                    scenario.name
-                );
+            for scenario in (0..100).map(|seed| class.scenario(seed, &FULL_RAFT)) {
+                assert!(SystemDescription::default().validate(&scenario).is_ok(), "{}", scenario.name);
                 names.extend(scenario.enabled_faults().iter().map(|kind| kind.name()));
             }
-            format!("{}: {}", class.argument, Vec::from_iter(names).join(", "))
+            format!("{}: {}", class.name, Vec::from_iter(names).join(", "))
         });
-        insta::assert_snapshot!(faults.join("\n"));
+        insta::assert_snapshot!(Vec::from_iter(faults).join("\n"));
     }
 }

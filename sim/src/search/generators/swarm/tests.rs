@@ -1,8 +1,8 @@
 use super::*;
 use crate::amount::short_or_full;
 use crate::base::fault::SWARM_FAULTS;
-use crate::in_tests::generate;
 use crate::interface::replica::MessageKind;
+use crate::internal::built_in::generate;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Distribution, Fault, InitialDisk, ReadModeName, Rule, Verdict};
 use crate::scenarios::scalar::Ppm;
@@ -36,7 +36,7 @@ fn usual(distribution: &Distribution) -> (Span, Span) {
 #[test]
 fn a_healed_cluster_can_elect_and_commit_within_an_election_timeout() {
     for seed in 0..DRAWS {
-        let Scenario { cluster, network, disk, workload, liveness, clocks, .. } = generate(seed);
+        let Scenario { cluster, network, disk, workload, liveness, clocks, .. } = generate("swarm", seed);
         let timeout = cluster.election_timeout_min;
         assert!(2 * timeout.0 <= cluster.election_timeout_max.0);
         assert!(3 * cluster.heartbeat_interval.0 <= timeout.0 + 3_000);
@@ -64,7 +64,7 @@ fn a_healed_cluster_can_elect_and_commit_within_an_election_timeout() {
 #[test]
 fn a_run_stays_within_its_steps() {
     for seed in 0..DRAWS {
-        let Scenario { cluster, duration, workload, .. } = generate(seed);
+        let Scenario { cluster, duration, workload, .. } = generate("swarm", seed);
         assert!((Span::seconds(3)..=Span::seconds(10)).contains(&duration), "seed {seed}: {duration}");
         let heartbeats = 2 * cluster.nodes * duration.0 / cluster.heartbeat_interval.0;
         assert!(heartbeats <= STEPS / 2, "seed {seed}: {heartbeats}");
@@ -89,7 +89,7 @@ fn every_feature_occurs_and_none_always() {
     let mut counts = BTreeSet::new();
     let mut shapes = BTreeSet::new();
     for seed in 0..DRAWS {
-        let scenario = generate(seed);
+        let scenario = generate("swarm", seed);
         counts.insert(scenario.nemesis.len());
         for feature in describe(&scenario).split(", ") {
             let name = feature.trim_end_matches(|c: char| c.is_ascii_digit() || c == '.' || c == ' ');
@@ -117,7 +117,7 @@ fn every_feature_occurs_and_none_always() {
 fn leases_are_drawn_only_where_clocks_keep_to_their_bound() {
     let mut with_clocks_that_err = 0;
     for seed in 0..DRAWS {
-        let Scenario { cluster, clocks, workload, nemesis, .. } = generate(seed);
+        let Scenario { cluster, clocks, workload, nemesis, .. } = generate("swarm", seed);
         let reads = workload.expect("the swarm always has clients").reads;
         assert_eq!(reads.contains_key(&ReadModeName::Lease), cluster.lease_drift.is_some(), "seed {seed}");
         let Some(bound) = cluster.lease_drift else { continue };
@@ -138,7 +138,7 @@ fn leases_are_drawn_only_where_clocks_keep_to_their_bound() {
 fn late_messages_come_as_late_as_an_election_takes_and_end_with_the_faults() {
     let mut kinds = BTreeSet::new();
     for seed in 0..DRAWS {
-        let Scenario { cluster, duration, rules, nemesis, .. } = generate(seed);
+        let Scenario { cluster, duration, rules, nemesis, .. } = generate("swarm", seed);
         for Rule { kind, before, nth, verdict, .. } in rules {
             assert_eq!(before, Some(duration), "seed {seed}");
             let kind = kind.expect("of one kind");
@@ -162,7 +162,7 @@ fn late_messages_come_as_late_as_an_election_takes_and_end_with_the_faults() {
 fn diverged_logs_lose_nothing_that_was_committed() {
     let mut diverged = 0;
     for seed in 0..DRAWS {
-        let disks = generate(seed).cluster.initial;
+        let disks = generate("swarm", seed).cluster.initial;
         let majority = |count: usize| disks.len() / 2 < count;
         let last_term = disks.iter().filter_map(|disk| disk.log.last()).max().copied();
         for disk in &disks {
@@ -190,7 +190,7 @@ fn diverged_logs_lose_nothing_that_was_committed() {
 #[test]
 fn limits_allow_progress() {
     for seed in 0..DRAWS {
-        let Scenario { cluster, workload, .. } = generate(seed);
+        let Scenario { cluster, workload, .. } = generate("swarm", seed);
         let clients = workload.expect("the swarm always has clients").clients;
         assert!(clients <= cluster.max_sessions, "seed {seed}: clients take their sessions from each other");
         assert!(u64::from(clients) < cluster.session_lifetime, "seed {seed}: no session lasts for a round");
@@ -202,7 +202,7 @@ fn limits_allow_progress() {
 #[test]
 fn a_seed_always_gives_the_same_scenario() {
     for seed in [0, 1] {
-        insta::assert_snapshot!(serde_json::to_string_pretty(&generate(seed)).unwrap());
+        insta::assert_snapshot!(serde_json::to_string_pretty(&generate("swarm", seed)).unwrap());
     }
 }
 
@@ -210,7 +210,7 @@ fn a_seed_always_gives_the_same_scenario() {
 fn assert_short_and_effective(generate: fn(u64) -> Scenario, runs: u64, expected: &[&str]) {
     let (mut steps, mut faults) = (0, BTreeSet::new());
     for seed in 0..runs {
-        let report = crate::in_tests::run(&generate(seed), seed);
+        let report = crate::internal::built_in::run(&generate(seed), seed);
         steps += report.steps;
         faults.extend(report.faults.into_keys());
     }

@@ -41,12 +41,7 @@ fn each_scenario_is_valid_and_has_an_old_node() {
         let count = if system.declaration.server.is_some() { 300 } else { 30 };
         for seed in number * count..(number + 1) * count {
             let scenario = UPGRADES.scenario(seed, &system);
-            assert_eq!(
-                system.validate_scenario(&scenario),
-                Ok(()),
-                "{scenario} for {:?}",
-                system.declaration
-            );
+            assert_eq!(system.validate(&scenario), Ok(()), "{scenario} for {:?}", system.declaration);
             assert!(!scenario.old_nodes.is_empty(), "{scenario}");
         }
     }
@@ -86,7 +81,7 @@ fn two_equal_versions_of_our_raft_pass() {
     let (mut upgrades, runs) = (0, short_or_full(100, 500));
     for seed in 0..runs {
         let scenario = UPGRADES.scenario(seed, simulator.system());
-        let report = simulator.simulate(&scenario, seed);
+        let report = simulator.run(&scenario, seed);
         assert_eq!(report.verdict, Verdict::Ok, "{}\n{scenario}", headline(&report).1);
         upgrades += report.faults.get("upgrade").unwrap_or(&0);
     }

@@ -11,8 +11,7 @@ mod leads;
 use crate::base::catch_panic::catch_panic;
 use crate::base::property::{Property, PropertyRule};
 use crate::base::time::Span;
-use crate::engine::report::{FoundViolation, RunReportExt, Verdict, WithEvidence};
-use crate::engine::trace::RecordingExt;
+use crate::engine::report::{FoundViolation, Verdict};
 use crate::scenarios::Scenario;
 use crate::scenarios::scalar::MAX_SPAN;
 use crate::search::generators::language::draw::Draw;
@@ -54,7 +53,7 @@ const PANICS_AND_STANDSTILLS: [Property; 8] = [
 pub(crate) enum NoBrokenRule {
     /// The run does not violate anything.
     Passes(Verdict),
-    IsHarm(WithEvidence<FoundViolation>),
+    IsHarm(FoundViolation),
     /// No run can go on after this rule is broken.
     EndsRun(&'static PropertyRule),
     Panics(Panic),
@@ -65,7 +64,7 @@ pub(crate) struct HarmSearch<'a> {
     simulator: &'a Simulator,
     scenario: Scenario,
     seed: u64,
-    pub(crate) broken: WithEvidence<FoundViolation>,
+    pub(crate) broken: FoundViolation,
     pub(crate) rule: &'static PropertyRule,
     /// The rules that another bug breaks. A run counts only until it breaks one of them.
     pub(crate) avoided: Vec<&'static str>,
@@ -75,14 +74,14 @@ pub(crate) struct HarmSearch<'a> {
 pub(crate) struct Followed {
     pub(crate) runs: u64,
     /// The scenario, and its violation if it is judged by harms alone.
-    pub(crate) harm: Option<(Scenario, WithEvidence<FoundViolation>)>,
+    pub(crate) harm: Option<(Scenario, FoundViolation)>,
     /// The number of runs at which the search ends by itself.
     last_run: u64,
 }
 
 /// What one run has shown.
 enum Outcome {
-    Harm(Box<Scenario>, WithEvidence<FoundViolation>),
+    Harm(Box<Scenario>, FoundViolation),
     Leads(Vec<Lead>),
 }
 
@@ -94,9 +93,9 @@ impl<'a> HarmSearch<'a> {
         seed: u64,
     ) -> Result<Self, NoBrokenRule> {
         let mut scenario = Scenario { expect: Vec::new(), seeds: Vec::new(), ..scenario.clone() };
-        let report = catch_panic(|| simulator.simulate(&scenario, seed)).map_err(NoBrokenRule::Panics)?;
+        let report = catch_panic(|| simulator.run(&scenario, seed)).map_err(NoBrokenRule::Panics)?;
         let rule = report.evidence().rule;
-        let broken = report.violation_with_evidence().ok_or(NoBrokenRule::Passes(report.verdict))?;
+        let broken = report.violation.clone().ok_or(NoBrokenRule::Passes(report.verdict))?;
         let own = simulator.system().declaration.design.timeouts.map_or(Span::ZERO, |own| own.election_max);
         let least =
             Span(TIMEOUTS_TO_RECOVER * own.max(scenario.cluster.election_timeout_max).0).min(MAX_SPAN);
@@ -160,7 +159,7 @@ impl<'a> HarmSearch<'a> {
     /// The names of the rules that a run breaks before its harm, in their order.
     pub(crate) fn rules_in(&self, scenario: &Scenario, seed: u64) -> Vec<&'static str> {
         let (simulator, broken_rules) = self.simulator.noting_broken_rules();
-        simulator.simulate(&Scenario { expect: Vec::new(), ..scenario.clone() }, seed);
+        simulator.run(&Scenario { expect: Vec::new(), ..scenario.clone() }, seed);
         let mut names = Vec::new();
         for note in broken_rules.notes().iter() {
             if !names.contains(&note.rule.name) {
@@ -177,19 +176,15 @@ impl<'a> HarmSearch<'a> {
     }
 
     /// The first violation in a run of `scenario` with all checks, if it breaks the rule that is followed.
-    pub(crate) fn same_rule_in(
-        &self,
-        scenario: &Scenario,
-        seed: u64,
-    ) -> Option<WithEvidence<FoundViolation>> {
-        let report = self.simulator.simulate(&Scenario { expect: Vec::new(), ..scenario.clone() }, seed);
-        report.violation_with_evidence().filter(|found| found.evidence.rule == Some(self.rule))
+    pub(crate) fn same_rule_in(&self, scenario: &Scenario, seed: u64) -> Option<FoundViolation> {
+        let report = self.simulator.run(&Scenario { expect: Vec::new(), ..scenario.clone() }, seed);
+        report.violation.clone().filter(|found| found.evidence.rule == Some(self.rule))
     }
 
     fn first_lead(&self) -> Lead {
         let (_, recording) =
             self.simulator.execute(RunRequest::new(&self.scenario, self.seed).with_records(u64::MAX, None));
-        Lead::first(&self.scenario, self.rule.name, &self.broken, &recording.internal().records)
+        Lead::first(&self.scenario, self.rule.name, &self.broken, &recording.records)
     }
 
     fn continuation(&self, lead: &Lead, seed: u64, has_harm: bool) -> Option<Scenario> {
@@ -208,7 +203,7 @@ impl<'a> HarmSearch<'a> {
         let mut notes = std::mem::take(&mut *broken_rules.notes());
         let avoided = notes.iter().position(|note| self.avoided.contains(&note.rule.name));
         if let Some(end) = avoided.and_then(|position| notes.drain(position..).next()?.at) {
-            recording.internal_mut().records.retain(|(at, _)| *at < end);
+            recording.records.retain(|(at, _)| *at < end);
             notes.retain(|note| note.at < Some(end));
         }
         if notes.first().is_none_or(|first| first.rule.name != self.rule.name) {
@@ -220,18 +215,16 @@ impl<'a> HarmSearch<'a> {
             None => {
                 // Its continuations may have the liveness phase that this one lacks.
                 scenario.liveness.check = self.scenario.liveness.check;
-                Outcome::Leads(leads.in_run(scenario, &notes, &recording.internal().records))
+                Outcome::Leads(leads.in_run(scenario, &notes, &recording.records))
             }
         }
     }
 
     /// The harm in the run of `scenario`, if the rule is broken first, and the faults alone do not explain it.
-    fn harm_in(&self, scenario: &Scenario) -> Option<WithEvidence<FoundViolation>> {
+    fn harm_in(&self, scenario: &Scenario) -> Option<FoundViolation> {
         let by_harms = self.simulator.clone().harms_only();
-        let run = |scenario: &Scenario| by_harms.simulate(scenario, self.seed);
-        let harm = run(scenario)
-            .violation_with_evidence()
-            .filter(|found| PropertyRule::is_harm(found.property, found.evidence.rule))?;
+        let run = |scenario: &Scenario| by_harms.run(scenario, self.seed);
+        let harm = run(scenario).violation.clone().filter(FoundViolation::is_harm)?;
         self.same_rule_in(scenario, self.seed)?;
         let passes_without_bugs =
             || scenario.injected.is_empty() || run(&scenario.without_bugs()).verdict == Verdict::Ok;

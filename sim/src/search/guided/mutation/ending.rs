@@ -5,7 +5,7 @@ use super::super::danger::Danger;
 use super::super::splits::splits;
 use super::{Aim, Moves, Mutation, times};
 use crate::base::time::Span;
-use crate::scenarios::model::{RuleExt, Verdict};
+use crate::scenarios::model::Verdict;
 use crate::search::generators::language::late_arrivals::LateMessages;
 use crate::search::generators::language::schedule::Messages;
 

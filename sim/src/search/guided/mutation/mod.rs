@@ -46,7 +46,6 @@ pub(crate) enum Change {
 pub(crate) struct Mutant {
     pub(crate) scenario: Scenario,
     /// The time before which both have the same run with the same seed.
-    #[cfg_attr(not(feature = "system-cli"), allow(dead_code))]
     pub(crate) differs_from: Span,
 }
 
@@ -77,7 +76,7 @@ pub(crate) fn mutate(start: &Start, change: Change, system: &SystemDescription, 
         Change::FaultPoint => mutation.fire_fault_point(),
     }?;
     let scenario = mutation.scenario;
-    (scenario.timeline.len() <= EVENTS_MAX && system.validate_scenario(&scenario).is_ok())
+    (scenario.timeline.len() <= EVENTS_MAX && system.validate(&scenario).is_ok())
         .then_some(Mutant { scenario, differs_from })
 }
 

@@ -3,7 +3,7 @@
 use super::super::danger::Danger;
 use crate::base::time::{Span, Time};
 use crate::engine::network::LossCause;
-use crate::engine::trace::{Record, RecordExt};
+use crate::engine::trace::Record;
 use crate::interface::replica::{MessageFacts, MessageKind};
 use crate::scenarios::Scenario;
 

@@ -3,7 +3,7 @@
 use super::Moves;
 use crate::base::time::Span;
 use crate::scenarios::Scenario;
-use crate::scenarios::model::{Action, RuleExt, TimelineEvent, Verdict, Workload};
+use crate::scenarios::model::{Action, TimelineEvent, Verdict, Workload};
 
 /// Adds actions and rules. The faults last until they have ended.
 pub(super) fn add(scenario: &mut Scenario, Moves { timeline, rules, end }: Moves) {

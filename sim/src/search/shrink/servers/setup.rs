@@ -3,9 +3,9 @@
 use super::removal::{chance_among, remove_parts};
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::{SortedMap, SortedSet};
-use crate::base::workloads::{Command, CommandExt, without_size};
+use crate::base::workloads::{Command, without_size};
 use crate::scenarios::model::{Action, Operations, Scenario};
-use crate::scenarios::scalar::{Ppm, Target, is_named};
+use crate::scenarios::scalar::{Ppm, Target};
 use crate::search::shrink::recording_to_scenario::renumber;
 use crate::search::shrink::search::Search;
 use crate::search::shrink::simplify_scenario::{all_simplifications, without_node};
@@ -78,9 +78,7 @@ pub(super) fn drop_idle_nodes(search: &mut Search<'_>) {
     let mut mentions = vec![0_u64; search.best.cluster.servers() as usize];
     for event in &search.best.timeline {
         event.action.map_targets(&mut |target| {
-            if let Target::Node(node) = target
-                && !is_named(target)
-            {
+            if let Target::Node(node) = target {
                 mentions[node as usize - 1] += 1;
             }
             vec![target]

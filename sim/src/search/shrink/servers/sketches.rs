@@ -10,7 +10,7 @@ use super::timeline::{Entry, Operation};
 use super::written_run::WrittenRun;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
-use crate::base::workloads::{Command, CommandExt};
+use crate::base::workloads::Command;
 use crate::scenarios::model::{Action, Scenario, TimelineEvent};
 use crate::scenarios::scalar::Target;
 use crate::search::shrink::candidate_runs::has_last_phase;

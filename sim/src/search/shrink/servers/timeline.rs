@@ -5,7 +5,7 @@ use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::report::RunReport;
-use crate::engine::trace::{Recording, RecordingExt, TraceEvent};
+use crate::engine::trace::{Recording, TraceEvent};
 use crate::output::explanation::Explanation;
 use crate::scenarios::model::{Action, Lasting, Scenario, TimelineEvent};
 use seaworthy_core::types::NodeId;
@@ -66,8 +66,8 @@ impl Operations {
                 }
             }
         }
-        for line in recording.lines() {
-            if let Some(TraceEvent::Asked(asker)) = line.event
+        for line in &recording.trace {
+            if let Some(TraceEvent::Asked(asker)) = line.event()
                 && let Some(client) = asker.client()
                 && let Some(own) = all.0.get_mut(&(client + offset))
                 && let Some(open) = own.partition_point(|operation| operation.began <= line.at).checked_sub(1)

@@ -5,7 +5,7 @@ use crate::base::declaration::Declaration;
 use crate::base::history::{Completion, HistoryEvent, command_name};
 use crate::base::property::Property;
 use crate::base::time::Span;
-use crate::base::workloads::{Command, CommandExt, WorkloadExt};
+use crate::base::workloads::Command;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Record, Recording};
 use crate::scenarios::model::{Action, Scenario};

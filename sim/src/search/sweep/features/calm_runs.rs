@@ -6,7 +6,6 @@
 use super::SweepFeatures;
 use crate::base::catch_panic::catch_panic;
 use crate::engine::features::CollectedFeatures;
-use crate::engine::trace::RecordingExt;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Purpose;
 use crate::search::sweep::{Batch, runs};
@@ -36,7 +35,7 @@ impl CalmRuns<'_> {
                     .execute(RunRequest::new(&scenario, seed).for_sweep(CollectedFeatures::First, false))
             };
             if let Ok((_, recording)) = catch_panic(run) {
-                features.add_calm_run(&recording.internal().features);
+                features.add_calm_run(&recording.features);
             }
         }
     }

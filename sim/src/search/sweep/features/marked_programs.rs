@@ -5,8 +5,6 @@ use super::reached_code::{ReachedCode, unmatched_in_all};
 use crate::base::catch_panic::catch_panic;
 use crate::base::time::Span;
 use crate::engine::features::{CollectedFeatures, RunFeature, RunFeatures};
-use crate::engine::report::RunReportExt;
-use crate::engine::trace::RecordingExt;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent};
 use crate::scenarios::scalar::Target;
@@ -62,7 +60,7 @@ impl<'a> MarkedPrograms<'a> {
             if plain.is_some_and(|(plain, _)| plain.fingerprint != report.fingerprint) {
                 return Err(CHANGED_RUN.into());
             }
-            for (_, kind) in &recording.internal().features.programs {
+            for (_, kind) in &recording.features.programs {
                 if let ProgramKind::Native(id, path) = kind {
                     marked.real_paths.insert(*id, path.clone());
                 }

@@ -2,7 +2,6 @@
 //!
 //! The sum does not depend on the order of the runs, so those of shards add up to that of the whole sweep. Its size does not grow with
 //! their number.
-#![cfg_attr(not(feature = "system-cli"), allow(dead_code))]
 
 mod log_lines;
 mod reached_code;

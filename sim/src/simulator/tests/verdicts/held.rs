@@ -4,8 +4,8 @@ use super::{excuse, scenario_for};
 use crate::amount::short_or_full;
 use crate::base::excuse::Excuse;
 use crate::base::property::rule::RULES;
-use crate::base::property::{Property, PropertyExt, TABLE};
-use crate::engine::report::{ReachedExt, RunReport, Verdict};
+use crate::base::property::{Property, TABLE};
+use crate::engine::report::{RunReport, Verdict};
 use crate::prelude::*;
 use crate::search::sweep::Mix;
 use crate::simulator::Simulator;
@@ -24,7 +24,7 @@ fn held(simulator: &Simulator, report: &RunReport) -> Vec<&'static str> {
 }
 
 fn held_in(simulator: &Simulator, fields: &str) -> Vec<&'static str> {
-    held(simulator, &simulator.simulate(&scenario_for(simulator, fields), 0))
+    held(simulator, &simulator.run(&scenario_for(simulator, fields), 0))
 }
 
 const WITH_CLIENTS: &str = r#""duration": "2s", "workload": {"clients": 2}, "liveness": {"check": false}"#;
@@ -80,7 +80,9 @@ fn process(hello: &str, output: &str, reply: &str) -> Simulator {
             *) echo '{{"deadline":null{output}}}';;
         esac; done"#
     );
-    crate::process::ProcessSystem::start(&command, std::time::Duration::from_secs(60)).unwrap().simulator()
+    crate::systems::process::ProcessSystem::start(&command, std::time::Duration::from_secs(60))
+        .unwrap()
+        .simulator()
 }
 
 #[cfg(all(unix, feature = "process"))]
@@ -130,7 +132,7 @@ fn random_runs_of_our_raft_judge_all_that_it_can_be_judged_by() {
     let mut never = BTreeSet::from_iter(checked(&simulator));
     for number in 0..short_or_full(300, 2_000) {
         let (source, seed) = mix.locate(0, number);
-        let held = held(&simulator, &simulator.simulate(&source.scenario(seed), seed));
+        let held = held(&simulator, &simulator.run(&source.scenario(seed), seed));
         never.retain(|name| !held.contains(name));
     }
     never.retain(|name| short_or_full(*name != "answer_rate", true));
@@ -171,9 +173,9 @@ fn a_property_of_our_raft_holds_only_in_a_run_that_has_what_it_is_about() {
 fn each_property_and_rule_that_is_switched_off_is_listed_and_no_other() {
     let switched_off = |system: System<Raft>| {
         let simulator = system.simulator();
-        let report = simulator
-            .simulate(&scenario_for(&simulator, r#""duration": "1ms", "liveness": {"check": false}"#), 0);
-        let names = report.reached.internal().not_judged.excuses.keys();
+        let report =
+            simulator.run(&scenario_for(&simulator, r#""duration": "1ms", "liveness": {"check": false}"#), 0);
+        let names = report.reached.not_judged.excuses.keys();
         Vec::from_iter(
             names.filter(|name| excuse(&report, name) == Some(Excuse::SwitchedOff)).map(ToString::to_string),
         )

@@ -7,17 +7,17 @@ mod reasons;
 mod recovery;
 
 use crate::base::excuse::Excuse;
-use crate::engine::report::{ReachedExt, RunReport};
+use crate::engine::report::RunReport;
 use crate::scenarios::Scenario;
 use crate::simulator::Simulator;
 
 /// A scenario with these further fields.
 fn scenario_for(simulator: &Simulator, fields: &str) -> Scenario {
     let text = format!(r#"{{"name": "a", "claim": "It holds.", {fields}}}"#);
-    simulator.system().parse_scenario("a.json", &text).unwrap_or_else(|errors| panic!("{errors:?}")).0
+    simulator.system().parse("a.json", &text).unwrap_or_else(|errors| panic!("{errors:?}")).0
 }
 
 /// Why a run has not judged a property or a rule; `None` if it has.
 fn excuse(report: &RunReport, name: &str) -> Option<Excuse> {
-    report.reached.internal().not_judged.excuses.get(name)?.keys().next().copied()
+    report.reached.not_judged.excuses.get(name)?.keys().next().copied()
 }

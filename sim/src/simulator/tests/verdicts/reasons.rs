@@ -6,8 +6,8 @@ use crate::base::excuse::Excuse::{self, *};
 use crate::base::time::Time;
 use crate::engine::duration_sampler::Sampler;
 use crate::engine::network::LossCause;
-use crate::engine::report::{ReachedExt, RunReport};
-use crate::engine::trace::{InstructionName, Record, RecordingExt};
+use crate::engine::report::RunReport;
+use crate::engine::trace::{InstructionName, Record};
 use crate::scenarios::Scenario;
 use crate::search::sweep::Mix;
 use crate::simulator::RunRequest;
@@ -124,9 +124,8 @@ fn the_records_of_random_runs_show_what_their_excuses_name() {
         let scenario = &*source.scenario(seed);
         let (report, recording) =
             &simulator.execute(RunRequest::new(scenario, seed).with_records(u64::MAX, None));
-        let records =
-            recording.internal().records.split(|(_, record)| *record == Record::Healed).next().unwrap();
-        for (name, excuses) in &report.reached.internal().not_judged.excuses {
+        let records = recording.records.split(|(_, record)| *record == Record::Healed).next().unwrap();
+        for (name, excuses) in &report.reached.not_judged.excuses {
             seen.extend(excuses.keys().copied());
             let wrong = excuses.keys().filter(|excuse| !Run { scenario, report, records }.shows(**excuse));
             untrue.extend(wrong.map(|excuse| format!("{}: {name}, {excuse:?}", scenario.name)));
@@ -139,15 +138,8 @@ fn the_records_of_random_runs_show_what_their_excuses_name() {
 /// The excuses of a run of our Raft with these fields.
 fn excuses(fields: &str) -> (RunReport, BTreeSet<Excuse>) {
     let simulator = Simulator::default();
-    let report = simulator.simulate(&scenario_for(&simulator, fields), 0);
-    let all = report
-        .reached
-        .internal()
-        .not_judged
-        .excuses
-        .values()
-        .flat_map(|counts| counts.keys().copied())
-        .collect();
+    let report = simulator.run(&scenario_for(&simulator, fields), 0);
+    let all = report.reached.not_judged.excuses.values().flat_map(|counts| counts.keys().copied()).collect();
     (report, all)
 }
 
@@ -190,8 +182,8 @@ fn a_check_that_a_run_passes_to_reach_its_expected_violation_is_not_called_switc
     let simulator = Simulator::default();
     let sources = crate::search::sweep::Source::find_all("injected", simulator.system()).unwrap();
     for source in sources.iter().step_by(part_or_whole(5, 1)) {
-        let report = simulator.simulate(&source.scenario(0), 0);
-        let mut excuses = report.reached.internal().not_judged.excuses.values();
+        let report = simulator.run(&source.scenario(0), 0);
+        let mut excuses = report.reached.not_judged.excuses.values();
         assert!(!excuses.any(|counts| counts.contains_key(&SwitchedOff)), "{}", report.scenario);
     }
 }

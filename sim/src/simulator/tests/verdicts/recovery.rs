@@ -9,7 +9,7 @@ use crate::{Raft, System};
 
 fn run(fields: &str, seed: u64) -> RunReport {
     let simulator = Simulator::default();
-    simulator.simulate(&scenario_for(&simulator, fields), seed)
+    simulator.run(&scenario_for(&simulator, fields), seed)
 }
 
 /// Up to two nodes stay down, and a client waits at each for most of the time that the cluster has to recover.
@@ -73,7 +73,7 @@ const LATE_FOLLOWER: &str = r#""duration": "2s", "workload": {"clients": 3},
 fn switching_off_a_rule_of_liveness_does_not_end_a_run_before_its_expectations_can_hold() {
     let simulator = Simulator::default().without_rule(rule::MEMBERS_CATCH_UP);
     let expecting = |expect: &str| {
-        simulator.simulate(&scenario_for(&simulator, &format!(r#"{LATE_FOLLOWER}, "expect": [{expect}]"#)), 0)
+        simulator.run(&scenario_for(&simulator, &format!(r#"{LATE_FOLLOWER}, "expect": [{expect}]"#)), 0)
     };
     let (plain, converged) = (expecting(""), expecting(r#"{"that": {"converged": true}}"#));
     assert_eq!((plain.verdict, converged.verdict), (Verdict::Ok, Verdict::Ok));
@@ -91,5 +91,5 @@ fn switching_off_a_rule_of_liveness_does_not_end_a_run_before_its_final_properti
             .all(|node| cluster.members().all(|other| other.view().applied == node.view().applied))
     });
     let simulator = system.simulator();
-    assert_eq!(simulator.simulate(&scenario_for(&simulator, LATE_FOLLOWER), 0).violation, None);
+    assert_eq!(simulator.run(&scenario_for(&simulator, LATE_FOLLOWER), 0).violation, None);
 }

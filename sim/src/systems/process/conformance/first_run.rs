@@ -8,7 +8,6 @@ use crate::base::fault::FaultKind;
 use crate::base::property::Property;
 use crate::base::short_text::listed;
 use crate::base::time::Span;
-use crate::engine::report::{ReachedExt, RunReportExt};
 use crate::engine::run::Settings;
 use crate::interface::host::HostId;
 use crate::interface::host::machine::ADVICE_ON_MARKS;
@@ -89,8 +88,8 @@ pub(super) fn check(
     if failed.is_none() && (is_application || calls.any(|call| call["report"].get("found").is_some())) {
         super::test_commands::check(&system.simulator(), &mut reached, report);
     }
-    for language in reached.internal().sdk.iter().flat_map(|sdk| &sdk.languages) {
-        // The released result has no text for a check that passes.
+    for language in reached.sdk.iter().flat_map(|sdk| &sdk.languages) {
+        // A check that passes has no text of its own, so its name says what was found.
         report(format!("heard from Antithesis's {language}").leak(), CheckResult::Passed);
     }
 }
@@ -111,7 +110,8 @@ fn first_run(
         Some(found) => {
             let text = format!(
                 "{}\n  This happened {} after the start, with no faults injected.",
-                found.detail, run.report.virtual_time
+                found.text(),
+                run.report.virtual_time
             );
             // A worker may exit with 0 again and again.
             if declaration.has_clients || run.report.evidence().exit_code != Some(0) {
@@ -136,7 +136,7 @@ impl FirstRun<'_> {
         if let Some(found) = violation.filter(|found| found.property == Property::Liveness)
             && let Some(awaited) = found.node.filter(|_| !(1..=self.scenario.cluster.nodes).all(has_started))
         {
-            return CheckResult::Failed(format!("{}{}", found.detail, self.run.last_lines(awaited.into())));
+            return CheckResult::Failed(format!("{}{}", found.text(), self.run.last_lines(awaited.into())));
         }
         let is_of_node = violation
             .is_some_and(|found| found.property == Property::NoPanic && found.node.is_some())
@@ -146,7 +146,7 @@ impl FirstRun<'_> {
 
     /// The first run may end before the command `ready` succeeds. Only then another run waits for it.
     fn readiness(&self) -> CheckResult {
-        let gap = |run: &Run| run.report.reached.internal().activity.as_ref()?.gap_of_readiness();
+        let gap = |run: &Run| run.report.reached.activity.as_ref()?.gap_of_readiness();
         let failure = gap(self.run).and_then(|_| {
             let run = Run::new(self.system, &self.system.description.scenario_until_setup(false));
             Some((gap(&run)?, run.report.virtual_time))
@@ -179,7 +179,7 @@ impl FirstRun<'_> {
             (Some(found), _) => CheckResult::Failed(format!(
                 "a run without faults violates {}: {}{}{}",
                 found.property,
-                found.detail,
+                found.text(),
                 run.last_answers(),
                 self.hint_on_reads()
             )),
@@ -209,7 +209,7 @@ impl FirstRun<'_> {
 
     /// The first run has asked each node once. Only if one was silent, another run waits for it.
     fn each_node(&self) -> CheckResult {
-        let absent = |run: &Run| run.report.reached.internal().final_answers.absent.clone();
+        let absent = |run: &Run| run.report.reached.final_answers.absent.clone();
         if !self.system.description.declaration.has_clients || self.scenario.cluster.nodes == 1 {
             return CheckResult::Skipped("clients have no other node to contact".into());
         } else if absent(self.run).is_empty() {
@@ -299,8 +299,7 @@ impl FirstRun<'_> {
         let pause = cluster.election_timeout_max.max(Span::seconds(1));
         let ready = Span(self.run.first_answer().unwrap_or(pause).0 + pause.0);
         let run = self.unchecked_run(ready, pause, names.iter().flat_map(at_each_node));
-        let results =
-            run.report.reached.internal().activity.iter().flat_map(|activity| &activity.operator_commands);
+        let results = run.report.reached.activity.iter().flat_map(|activity| &activity.operator_commands);
         let failed = Vec::from_iter(
             results.filter(|(_, tries)| tries.succeeded == 0).map(|(name, _)| format!("`{name}`")),
         );
@@ -335,7 +334,7 @@ impl FirstRun<'_> {
             (Some(found), _) => CheckResult::Warning(format!(
                 "adding and removing a node without any other fault violates {}: {}{}",
                 found.property,
-                found.detail,
+                found.text(),
                 run.last_lines(HostId::OPERATOR)
             )),
             (None, Some(cutoff)) => CheckResult::Warning(format!("the run is undecided: {}", cutoff.words())),

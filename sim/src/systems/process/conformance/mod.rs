@@ -23,7 +23,7 @@ use step::Step;
 
 /// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum CheckResult {
+pub(crate) enum CheckResult {
     /// The process does what the specification says.
     Passed,
     /// The process can be tested, but bugs may stay hidden or a valid design may be reported as a bug. Contains the
@@ -56,16 +56,8 @@ impl CheckResult {
     }
 }
 
-/// Runs all the conformance checks, and returns their names and results. `hello` and `reset` have already been checked
-/// when the system started.
-pub fn check(system: &ProcessSystem) -> Vec<(&'static str, CheckResult)> {
-    let mut results = Vec::new();
-    check_each(system, &mut |name, result| results.push((name, result)));
-    results
-}
-
-/// Like [`check`], but passes each result to `report`. A system file's results are reported one at a time, because each
-/// may take a while.
+/// Runs all the conformance checks, and passes each name and result to `report`. A system file's results are reported one at
+/// a time, because each may take a while. `hello` and `reset` have already been checked when the system started.
 pub(crate) fn check_each(system: &ProcessSystem, report: &mut dyn FnMut(&'static str, CheckResult)) {
     match &system.file {
         Some(file) => first_run::check(system, file, report),

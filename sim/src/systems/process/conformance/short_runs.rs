@@ -4,7 +4,7 @@ use super::{CheckResult, Results};
 use crate::base::fault::FaultKind;
 use crate::base::property::Property;
 use crate::base::version::Version;
-use crate::engine::report::{RunReport, RunReportExt};
+use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
 use crate::scenarios::Scenario;
 use crate::systems::process::ProcessSystem;
@@ -93,7 +93,7 @@ fn unknown_fields(system: &ProcessSystem) -> CheckResult {
     let result =
         scenario(system, json!({"duration": "1us", "liveness": {"check": false}})).and_then(|scenario| {
             let first =
-                system.transcript_of(&scenario, 0).into_iter().next().ok_or("the process does not start")?;
+                system.transcript(&scenario, 0).into_iter().next().ok_or("the process does not start")?;
             let input = format!(r#"{{"added_in_a_later_version":{{"list":[1]}},{}"#, &first.input[1..]);
             let mut connection =
                 Connection::new(&system.pool, &system.hello, scenario.cluster.nodes, Placement::OneProcess);
@@ -116,7 +116,7 @@ fn run(
     match (&run.mistake, &run.report.violation) {
         (Some(mistake), _) => CheckResult::Failed(mistake.clone()),
         (None, Some(found)) => {
-            CheckResult::Warning(format!("a short run violates {}: {}", found.property, found.detail))
+            CheckResult::Warning(format!("a short run violates {}: {}", found.property, found.text()))
         }
         (None, None) => judge(&run).unwrap_or(CheckResult::Passed),
     }
@@ -139,7 +139,7 @@ impl ShortRun {
         let found =
             found.filter(|found| matches!(found.property, Property::ProcessProtocol | Property::NoPanic));
         let mistake = found.map(|found| {
-            let mut text = found.detail.clone();
+            let mut text = found.text();
             if !report.evidence().quotes_input {
                 text.extend(transcript.last().map(quoted));
             }
@@ -161,7 +161,7 @@ fn scenario(system: &ProcessSystem, mut fields: Value) -> Result<Scenario, Strin
     if let Some(fields) = fields.as_object_mut().filter(|_| !system.description.declaration.has_clients) {
         fields.remove("workload");
     }
-    let parsed = system.description.parse_scenario("conformance.json", &fields.to_string());
+    let parsed = system.description.parse("conformance.json", &fields.to_string());
     let (mut scenario, _) = parsed.map_err(|diagnostics| diagnostics.to_string())?;
     system.description.declaration.design.scale(&mut scenario);
     Ok(scenario)

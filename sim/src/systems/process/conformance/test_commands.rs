@@ -3,7 +3,7 @@
 use super::CheckResult;
 use crate::base::short_text::printable;
 use crate::base::time::Span;
-use crate::engine::report::{Reached, ReachedExt};
+use crate::engine::report::Reached;
 use crate::scenarios::model::SharedStart;
 use crate::scenarios::suite::{Suite, TestCommand, as_on_one_machine};
 use crate::scenarios::{Scenario, SystemDescription};
@@ -33,7 +33,7 @@ pub(super) fn check(
         ));
     }
     for command in &suite.commands {
-        // The released form of a result has a static name, and a program checks one system.
+        // The name of a check is static. Leaking it is harmless, because a program checks only one system.
         let name = printable(&command.name, 100).leak();
         let Some(scenario) = trial(simulator.system(), &suite, command) else {
             report(
@@ -46,15 +46,15 @@ pub(super) fn check(
         };
         let (run, _) = simulator.execute(RunRequest::new(&scenario, 0));
         reached.add(&run.reached);
-        let counts =
-            run.reached.internal().activity.as_ref().and_then(|it| it.tests.clone()).unwrap_or_default();
+        let counts = run.reached.activity.as_ref().and_then(|it| it.tests.clone()).unwrap_or_default();
         let gaps = counts.gaps_of_folders().chain(counts.gaps_of_empty_passes());
         warnings.extend(gaps.map(|gap| gap.to_string()));
         let tries = counts.commands.get(&command.name).copied().unwrap_or_default();
         let result = match (&run.violation, run.cutoff) {
             (Some(found), _) => CheckResult::Failed(format!(
                 "a run without faults violates {}: {}",
-                found.property, found.detail
+                found.property,
+                found.text()
             )),
             (_, Some(cutoff)) => CheckResult::Failed(run.reached.why_undecided(cutoff).to_owned()),
             _ if 0 < tries.succeeded => CheckResult::Passed,

@@ -5,8 +5,7 @@ use crate::base::property::Property;
 use crate::base::short_text::{printable, without_colors};
 use crate::base::time::Span;
 use crate::base::version::Version;
-use crate::base::workloads::WorkloadExt;
-use crate::engine::report::{ReachedExt, RunReport};
+use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
 use crate::interface::host::HostId;
 use crate::scenarios::Scenario;
@@ -73,11 +72,11 @@ impl Run {
 
     /// Why a host has ended the run, if one has.
     pub(super) fn ending(&self) -> Option<String> {
-        if let Some(text) = &self.report.reached.internal().unsupported {
+        if let Some(text) = &self.report.reached.unsupported {
             return Some(format!("{text}{}", self.last_lines(self.steps.last()?.host)));
         }
         let found = self.report.violation.as_ref()?;
-        matches!(found.property, Property::NoPanic | Property::ProcessProtocol).then(|| found.detail.clone())
+        matches!(found.property, Property::NoPanic | Property::ProcessProtocol).then(|| found.text())
     }
 
     pub(super) fn difference(&self, other: &Self) -> Option<String> {

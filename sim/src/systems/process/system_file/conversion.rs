@@ -3,14 +3,12 @@
 use super::Mistake;
 use super::schema::{SCHEMA, example, is_of_top, takes_text};
 use crate::base::nearest_name::right_spelling;
+use seaworthy_history::formats::{nanoseconds_since_1970, parse_duration};
 use seaworthy_protocol::commands::RestartPolicy;
 use serde_json::{Map, Value};
 use std::ops::Range;
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
-
-/// The microseconds of each unit of time.
-const UNITS: [(&str, u64); 4] = [("us", 1), ("ms", 1_000), ("s", 1_000_000), ("min", 60_000_000)];
 
 /// An hour, in microseconds.
 const TIME_MAX: u64 = 3_600_000_000;
@@ -91,7 +89,7 @@ impl Converter {
                 None => self.wrong(
                     span,
                     path,
-                    "needs a duration of at most an hour: a whole number above 0, followed by us, ms, s or min",
+                    "needs a duration in whole microseconds, from 1us to 1h, such as \"500ms\" or \"2.5s\"",
                 ),
             },
             Some("date") => match start_of_run_on(text) {
@@ -174,24 +172,12 @@ fn in_words(kind: &str) -> &'static str {
 }
 
 fn microseconds(text: &str) -> Option<u64> {
-    let (number, unit) = text.split_at(text.find(|character: char| !character.is_ascii_digit())?);
-    let (_, factor) = UNITS.iter().find(|(name, _)| *name == unit)?;
-    number.parse::<u64>().ok()?.checked_mul(*factor).filter(|time| (1..=TIME_MAX).contains(time))
+    let time = parse_duration(text).filter(|time| time.subsec_nanos().is_multiple_of(1_000))?;
+    u64::try_from(time.as_micros()).ok().filter(|time| (1..=TIME_MAX).contains(time))
 }
 
 /// The microseconds from 1970 to 23:00 of a day. At that hour, a certificate that was made on the same day is valid already.
 fn start_of_run_on(day: &str) -> Option<u64> {
-    const DAYS_BEFORE_MONTH: [u64; 12] = [0, 31, 59, 90, 120, 151, 181, 212, 243, 273, 304, 334];
-    const HOUR: u64 = 3_600_000_000;
-    let DeValue::Datetime(parsed) = DeValue::parse(day).ok()?.into_inner() else { return None };
-    let date = parsed.date.filter(|date| parsed.time.is_none() && (1971..=2099).contains(&date.year))?;
-    let year = u64::from(date.year);
-    // In these years, each fourth is a leap year.
-    let leap_days = (year - 1969 + u64::from(2 < date.month)) / 4;
-    let days = 365 * (year - 1970)
-        + leap_days
-        + DAYS_BEFORE_MONTH[usize::from(date.month) - 1]
-        + u64::from(date.day)
-        - 1;
-    Some((24 * days + 23) * HOUR)
+    let nanoseconds = nanoseconds_since_1970(&format!("{day}T23:00:00Z"))?;
+    ("1971-01-01"..="2099-12-31").contains(&day).then_some(nanoseconds / 1_000)
 }

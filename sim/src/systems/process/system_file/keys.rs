@@ -48,6 +48,11 @@ pub(super) struct Keys {
     #[serde(default)]
     #[schemars(extend("examples" = [["github.com/hashicorp/raft", "openraft", "third_party/raft"]]))]
     pub(super) covered_dependencies: Vec<String>,
+    /// A TOML file with values that must stay out of the system file, relative to the system file. Each of its lines has the form
+    /// `NAME = "value"`. Write `{{secret:NAME}}` in a command, a variable, a request or a mounted `file` to use a value. Without it,
+    /// that text has no special meaning.
+    #[schemars(length(min = 1), extend("examples" = ["seaworthy.secrets/values.toml"]))]
+    pub(super) secrets: Option<String>,
 }
 
 /// The keys that `hello` has under the same names.

@@ -8,6 +8,7 @@ mod keys;
 mod schema;
 mod conversion;
 mod document;
+mod secrets;
 mod services;
 mod declaration;
 mod containers;
@@ -25,12 +26,14 @@ use super::code_observer::HostObserver;
 use super::hello::Hello;
 use crate::base::invalid_field::InvalidField;
 use crate::base::safe_text::Shell;
-use crate::engine::report::with_evidence;
+use crate::base::time::Time;
+use crate::engine::report::FoundViolation;
 use crate::scenarios::{Diagnostics, Problem};
 use document::Document;
 use seaworthy_protocol::commands::{COMMANDS_VARIABLE, Commands, HELLO_VARIABLE, TRACE_VARIABLE};
 use seaworthy_protocol::images::Image;
 use seaworthy_protocol::platform::{EXPLAINED_FAILURE, rejection_of_platform};
+use secrets::SecretsFile;
 use serde_json::Value;
 use std::io;
 use std::ops::Range;
@@ -77,6 +80,8 @@ pub(crate) struct PackedFile {
     pub(crate) path: PathBuf,
     /// See [`Commands::packed_inputs`].
     pub(crate) inputs: PathBuf,
+    /// The text of the file that the `secrets` key names.
+    pub(crate) secrets: Option<String>,
 }
 
 /// Why a system file cannot be used.
@@ -95,6 +100,7 @@ struct Content {
     commands: Commands,
     allows_breakpoints: bool,
     covered_dependencies: Vec<String>,
+    secrets: Option<SecretsFile>,
     warnings: Vec<Mistake>,
 }
 
@@ -124,7 +130,7 @@ impl SystemFile {
         let named = || std::env::var_os("SEAWORTHY").filter(|name| !name.is_empty()).map(PathBuf::from);
         let program = OWN_PROGRAM.get().cloned().or_else(named).unwrap_or_else(|| "seaworthy".into());
         let [hello, (name, commands)] = content.variables();
-        let commands = passable(commands).map_err(|error| FileError::NoHost {
+        let commands = passable(commands, content.secrets.is_some()).map_err(|error| FileError::NoHost {
             path: self.path.clone(),
             detail: format!("cannot write a temporary file: {error}"),
         })?;
@@ -137,9 +143,9 @@ impl SystemFile {
         let [program, path] = [&*program.to_string_lossy(), &self.path].map(|word| Shell::Posix.word(word));
         let command = format!("{variables}exec {program} {HOST_ARGUMENT} {path}");
         let mut system = ProcessSystem::start_named(&self.path, &command, self.timeout).map_err(|error| {
-            let (error, evidence) = with_evidence(error);
-            let mut detail = error.detail;
-            if OWN_PROGRAM.get().is_none() && evidence.exit_code != Some(EXPLAINED_FAILURE.into()) {
+            let error = FoundViolation::new(error, Time::ZERO, 0);
+            let mut detail = error.text();
+            if OWN_PROGRAM.get().is_none() && error.evidence.exit_code != Some(EXPLAINED_FAILURE.into()) {
                 detail +=
                     "\nThe `seaworthy` program acts as the host. Install it, or set the SEAWORTHY variable to its path";
             }
@@ -156,10 +162,11 @@ impl SystemFile {
 }
 
 /// The JSON of the commands, or the path of a file that has it for as long as this process lives.
-fn passable(commands: String) -> io::Result<String> {
-    // Linux limits an argument of a program to 128 KiB, and `hello` is in the same one.
+#[cfg_attr(not(unix), expect(unused_variables, reason = "no host runs there"))]
+fn passable(commands: String, has_secrets: bool) -> io::Result<String> {
+    // Every user can see the arguments of a program. Linux also limits each to 128 KiB, and `hello` is in the same one.
     #[cfg(unix)]
-    if 64 << 10 < Shell::Posix.word(&commands).len() {
+    if has_secrets || 64 << 10 < Shell::Posix.word(&commands).len() {
         use std::io::Write;
         use std::os::fd::IntoRawFd;
         let mut file = tempfile::tempfile()?;
@@ -170,15 +177,20 @@ fn passable(commands: String) -> io::Result<String> {
 }
 
 /// Loads a text as the file at this real path would be loaded, before its images are saved. Each image is taken to have a command and
-/// a health check.
+/// a health check. `secrets` is the text of the file that its `secrets` key names.
 #[cfg(feature = "system-cli")]
-pub(crate) fn check_without_images(name: &str, text: &str, path: &Path) -> Result<(), Diagnostics> {
+pub(crate) fn check_without_images(
+    name: &str,
+    text: &str,
+    path: &Path,
+    secrets: Option<&str>,
+) -> Result<(), Diagnostics> {
     let mut image = Image::default();
     image.config.cmd = Some(vec!["program".into()]);
     image.config.healthcheck.get_or_insert_default().test = Some(vec!["CMD".into(), "check".into()]);
     let document =
         text::check_size(text.as_bytes()).map_err(|it| vec![it]).and_then(|()| Document::parse(text, path));
-    let content = document.and_then(|document| Content::of(text, document, Some(&image)));
+    let content = document.and_then(|document| Content::of(text, document, Some(&image), secrets));
     content.map(drop).map_err(|mistakes| refusal(name, text, mistakes))
 }
 
@@ -187,54 +199,31 @@ fn refusal(name: &str, text: &str, mut mistakes: Vec<Mistake>) -> Diagnostics {
     Diagnostics::of_other_file(name, text, mistakes.into_iter().map(|mistake| mistake.with_code(CODE)))
 }
 
-/// For `seaworthy linux-host FILE` as a command of a user, or of the library 0.1.4: reads the file, and starts this program again
-/// with the variables of a host. Returns at once if it has these already.
-///
-/// # Errors
-/// If the file is not valid.
-#[doc(hidden)]
-pub fn give_host_its_commands() -> Result<(), String> {
-    #[cfg(unix)]
-    if std::env::var_os(COMMANDS_VARIABLE).is_none() {
-        use std::os::unix::process::CommandExt;
-        let path = std::env::args_os().skip(2).last().ok_or("error: the host needs a system file")?;
-        let mut content =
-            Content::read(&path.to_string_lossy(), None).map_err(|mistakes| mistakes.to_string())?;
-        content.hello["system_file"]["text"] = content.text.as_str().into();
-        let error = std::env::current_exe().map_or_else(
-            |error| error,
-            |program| {
-                let mut host = std::process::Command::new(program);
-                host.args(std::env::args_os().skip(1)).envs(content.variables()).exec()
-            },
-        );
-        return Err(format!("error: cannot start the host: {error}"));
-    }
-    Ok(())
-}
-
 /// What a pack holds of a system file.
 #[cfg(feature = "system-cli")]
 pub(crate) fn text_and_real_path(name: &str) -> Result<(String, PathBuf), String> {
     text::read(Path::new(name)).map_err(|mistake| format!("{name}: {}", mistake.message))
 }
 
-/// The inputs of a pack that no host looks up: the images of a system file.
+/// The inputs of a pack that no host looks up: the images and the secrets of a system file.
 #[cfg(feature = "system-cli")]
-pub(crate) fn packed_images(name: &str) -> Result<seaworthy_protocol::inputs::PackedInputs, String> {
-    let Commands { roles, container, .. } =
-        Content::read(name, None).map_err(|mistakes| mistakes.to_string())?.commands;
+pub(crate) fn images_and_secrets(
+    name: &str,
+) -> Result<(seaworthy_protocol::inputs::PackedInputs, Option<SecretsFile>), String> {
+    let Content { commands: Commands { roles, container, .. }, secrets, .. } =
+        Content::read(name, None).map_err(|mistakes| mistakes.to_string())?;
     let all = roles.into_iter().map(|role| (role.name, role.container)).chain([(String::new(), container)]);
     let images = all.filter_map(|(role, container)| Some((role, container.unpacked?))).collect();
-    Ok(seaworthy_protocol::inputs::PackedInputs { images, ..Default::default() })
+    Ok((seaworthy_protocol::inputs::PackedInputs { images, ..Default::default() }, secrets))
 }
 
 impl Content {
     fn read(name: &str, packed: Option<&PackedFile>) -> Result<Self, Diagnostics> {
-        if let Some(PackedFile { text, path, inputs }) = packed {
+        if let Some(PackedFile { text, path, inputs, secrets }) = packed {
             let content = Document::parse(text, path).and_then(|mut document| {
                 document.keys.host.packed_inputs = Some(inputs.clone());
-                Self::of(text, document, None)
+                // A pack never reads a real file.
+                Self::of(text, document, None, Some(secrets.as_deref().unwrap_or_default()))
             });
             return content.map_err(|mistakes| refusal(name, text, mistakes));
         }
@@ -244,11 +233,17 @@ impl Content {
 
     /// `path` is the real path of the file.
     fn parse(text: &str, path: &Path) -> Result<Self, Vec<Mistake>> {
-        Self::of(text, Document::parse(text, path)?, None)
+        Self::of(text, Document::parse(text, path)?, None, None)
     }
 
-    /// With a `stand_in`, that counts as each image.
-    fn of(text: &str, mut document: Document<'_>, stand_in: Option<&Image>) -> Result<Self, Vec<Mistake>> {
+    /// With a `stand_in`, that counts as each image. With `secrets`, that counts as the text of the secrets file.
+    fn of(
+        text: &str,
+        mut document: Document<'_>,
+        stand_in: Option<&Image>,
+        secrets: Option<&str>,
+    ) -> Result<Self, Vec<Mistake>> {
+        let secrets = secrets::fill_in(&mut document, text, secrets).map_err(|mistake| vec![mistake])?;
         containers::complete(&mut document, stand_in)?;
         let mistakes = rules::check(&document);
         if !mistakes.is_empty() {
@@ -278,6 +273,7 @@ impl Content {
             commands: document.keys.host,
             allows_breakpoints,
             covered_dependencies: document.keys.covered_dependencies,
+            secrets,
             warnings,
         })
     }

@@ -364,13 +364,11 @@ fn the_examples_have_no_warning() {
 fn a_file_is_the_same_however_it_was_saved() {
     let windows = format!("\u{feff}{}", REDIS.replace('\n', "\r\n"));
     let utf16 = |text: &str, bytes: fn(u16) -> [u8; 2]| Vec::from_iter(text.encode_utf16().flat_map(bytes));
-    for bytes in [
-        windows.clone().into_bytes(),
-        utf16(&windows, u16::to_le_bytes),
-        utf16(&windows, u16::to_be_bytes),
-        utf16(REDIS, u16::to_le_bytes),
-    ] {
+    for bytes in
+        [windows.clone().into_bytes(), utf16(&windows, u16::to_le_bytes), utf16(&windows, u16::to_be_bytes)]
+    {
         assert_eq!(text::decode(&bytes).unwrap(), REDIS);
     }
-    assert_eq!(text::decode(b"# caf\xe9").unwrap(), "# café");
+    let error = text::decode(b"\n# caf\xe9").unwrap_err().to_string();
+    assert_eq!(error, "line 2 is not valid UTF-8; save the file as UTF-8");
 }

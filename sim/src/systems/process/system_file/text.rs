@@ -1,9 +1,10 @@
 //! Reads the text of a system file, however an editor has saved it.
 
 use super::Mistake;
-use seaworthy_history::formats::decode_text;
+use crate::files::note_input;
+use seaworthy_history::formats::{EncodingError, decode_text};
 use std::fs::File;
-use std::io::{self, Read};
+use std::io::Read;
 use std::path::{Path, PathBuf};
 
 /// Each start of a host reads all commands again.
@@ -18,8 +19,11 @@ pub(super) fn read(path: &Path) -> Result<(String, PathBuf), Mistake> {
     };
     let mut bytes = Vec::new();
     File::open(path).and_then(|file| file.take(BYTES_MAX + 1).read_to_end(&mut bytes)).map_err(unreadable)?;
+    note_input(path);
     check_size(&bytes)?;
-    let text = decode(&bytes).map_err(|error| mistake(error.to_string(), "save it as UTF-8"))?;
+    let text = decode(&bytes).map_err(|error| {
+        mistake(error.to_string(), "choose that encoding in your editor, or convert the file with iconv")
+    })?;
     let folder = path.parent().filter(|folder| *folder != Path::new("")).unwrap_or(Path::new("."));
     let folder = folder.canonicalize().map_err(unreadable)?;
     if folder.to_str().is_none() {
@@ -41,6 +45,6 @@ pub(super) fn check_size(bytes: &[u8]) -> Result<(), Mistake> {
 }
 
 /// A shell would take the carriage return of a line break for a part of the last word.
-pub(super) fn decode(bytes: &[u8]) -> io::Result<String> {
+pub(super) fn decode(bytes: &[u8]) -> Result<String, EncodingError> {
     Ok(decode_text(bytes)?.replace("\r\n", "\n"))
 }

@@ -31,7 +31,7 @@ var (
 	ServerMain func(program func())
 	// Server is set before the program begins.
 	Server ServerKernel
-	// ServerTime is set by the kernel before each step. A kernel with only one clock leaves it zero.
+	// ServerTime is set by the kernel before each step. Outside of a server, it stays zero.
 	ServerTime struct {
 		// Without it, the time of a bubble has no monotonic reading.
 		HasWallClock bool

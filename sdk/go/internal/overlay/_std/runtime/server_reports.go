@@ -9,7 +9,7 @@ import (
 	"unsafe"
 )
 
-// ServerAnswers is the descriptor of the pipe to the simulator. It is 0 with the SDK of 0.1.3.
+// ServerAnswers is the descriptor of the pipe to the simulator. It is 0 until the kernel has started.
 var ServerAnswers uintptr
 
 type serverFrame struct {

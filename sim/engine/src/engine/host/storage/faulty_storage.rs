@@ -165,7 +165,7 @@ impl<R: Replica> FaultyStorage<R> {
     }
 
     pub(super) fn recover(&mut self, faults: &mut DiskFaults) -> Result<R::DurableState, StartFailure> {
-        let recovered = self.format.recover_sparse(&self.files.list());
+        let recovered = self.format.recover(&self.files.list());
         let durable = recovered.map_err(|why| StartFailure::Refused { why, corrupted: faults.is_damaged })?;
         self.carry_out(faults).map_err(StartFailure::Failed)?;
         // Recovery has checked all that it still needs, and never reads the rest.
@@ -174,7 +174,7 @@ impl<R: Replica> FaultyStorage<R> {
     }
 
     pub(super) fn unneeded_files(&mut self) -> Vec<File> {
-        self.format.unneeded_sparse_files(&self.files.list())
+        self.format.unneeded_files(&self.files.list())
     }
 
     fn perform(&mut self, operation: DiskOperation, faults: &mut DiskFaults) -> Result<(), DiskFailure> {

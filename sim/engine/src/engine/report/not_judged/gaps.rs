@@ -2,7 +2,7 @@
 
 use super::{NotJudged, by_excuse};
 use crate::base::excuse::Excuse;
-use crate::base::property::{Property, PropertyExt, PropertyRule, TABLE};
+use crate::base::property::{Property, PropertyRule, TABLE};
 use crate::base::short_text::{first_items, grouped, printable};
 use crate::base::sorted_map::SortedMap;
 

@@ -19,10 +19,6 @@ use seaworthy_core::types::NodeId;
 
 pub use crate::engine::host::storage::files::loss::Loss;
 
-/// The word between the node and the text of a note. The released [`TraceLine::is_logged`](super::TraceLine::is_logged) has only
-/// the text of a line.
-pub(super) const LOGS: &str = "logs:";
-
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TraceEvent {
     /// An operation of this client begins or ends. The history has the rest.
@@ -92,7 +88,7 @@ impl TraceEvent {
     pub fn line_text(&self, node: NodeId) -> String {
         match self {
             Self::Operation(client) => format!("c{}", client.0),
-            Self::Note(note) => format!("{node} {LOGS} {note}"),
+            Self::Note(note) => format!("{node} logs: {note}"),
             Self::Mark(name) => format!("{node} marks: {name}"),
             Self::Statement { client: None, key, value } => format!("{node} states that {key} is {value}"),
             Self::Statement { client: Some(client), key, value } => {

@@ -12,7 +12,7 @@ use crate::base::property::{PropertyRule, Violation, rule};
 use crate::base::short_text::printable;
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
-use crate::base::workloads::{Access, Answer, Command, CommandExt, Kind, Start, Workload};
+use crate::base::workloads::{Access, Answer, Command, Kind, Start, Workload};
 use crate::engine::workload::retries::{Backoff, next_node};
 use seaworthy_core::types::NodeId;
 use seaworthy_history::workloads::{Checker, Rule};

@@ -20,7 +20,7 @@ use crate::base::service::{Service, Tries};
 use crate::base::shared_sort::tree_of;
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
-use crate::base::workloads::{Access, Answer, Carrier, Command, CommandExt, Kind, Workload, Workloads};
+use crate::base::workloads::{Access, Answer, Carrier, Command, Kind, Workload, Workloads};
 use crate::checking::checker_without;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Operations;

@@ -4,7 +4,7 @@ use crate::base::history::Completion;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::first_items;
 use crate::base::sorted_map::SortedMap;
-use crate::base::workloads::{Access, Answer, Command, CommandExt, Kind};
+use crate::base::workloads::{Access, Answer, Command, Kind};
 use crate::engine::workload::command_source::OldKey;
 use seaworthy_protocol::workloads::OperationType;
 use std::cmp::Reverse;

@@ -2,8 +2,8 @@
 
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
-use crate::base::observation::Fact;
 use crate::base::randomness::Stream;
+use crate::checking::Observation;
 use crate::engine::duration_sampler::Sampler;
 use crate::engine::host::storage::countdown::Countdown;
 use crate::engine::host::storage::files::FindValues;
@@ -69,11 +69,11 @@ impl<R: Replica> World<'_, R> {
             }
             Action::Wipe(_) if !host.shut_down && host.standing != Standing::Outside => {
                 self.counts.fault(FaultKind::Wipe);
-                self.lose_disk(node, Disk::wipe, Record::Wiped { node }, &Fact::Wiped { node })?;
+                self.lose_disk(node, Disk::wipe, Record::Wiped { node }, &Observation::Wiped { node })?;
             }
             Action::RestoreBackup(_) if !host.shut_down && host.disk.has_backup() => {
                 self.counts.fault(FaultKind::RestoreBackup);
-                let (record, fact) = (Record::BackupRestored { node }, Fact::BackupRestored { node });
+                let (record, fact) = (Record::BackupRestored { node }, Observation::BackupRestored { node });
                 self.lose_disk(node, Disk::restore_backup, record, &fact)?;
             }
             Action::CorruptDisk(_) => self.damage_disk(node)?,
@@ -117,7 +117,7 @@ impl<R: Replica> World<'_, R> {
         node: NodeId,
         lose: fn(&mut Disk<R>),
         record: Record,
-        fact: &Fact<'_>,
+        fact: &Observation<'_>,
     ) -> Result<(), Stop> {
         let place = position(node);
         self.stop_host(place)?;
@@ -161,7 +161,7 @@ impl<R: Replica> World<'_, R> {
         self.counts.fault(FaultKind::RefusedDisk);
         self.hosts[node].wiped = true;
         self.mark_shut_down(id);
-        self.observers.observe(&Fact::Wiped { node: id })
+        self.observers.observe(&Observation::Wiped { node: id })
     }
 
     /// Ends the faults of a disk. As an operator would, it ends the process of a server that has met one.

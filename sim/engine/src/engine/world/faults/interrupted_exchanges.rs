@@ -3,9 +3,9 @@
 use super::{Phase, Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
-use crate::engine::agenda::ServerEvent;
-use crate::engine::host::connections::exchanges::Part;
-use crate::engine::host::connections::packet::Packet;
+use crate::engine::connections::exchanges::Part;
+use crate::engine::connections::packet::Packet;
+use crate::engine::event::ServerEvent;
 use crate::engine::host::position;
 use crate::engine::network::Owner;
 use crate::engine::trace::HostFaultEvent;
@@ -142,7 +142,7 @@ impl<R: Replica> World<'_, R> {
                 let (node, incarnation) = (position(caller), self.hosts[position(caller)].incarnation);
                 self.apply_resolved_action(Owner::Timeline, &Action::Kill(vec![caller.into()]))?;
                 let end = ServerEvent::InterruptionOver { node, incarnation, pause: None };
-                self.queue.schedule_for_server(now + duration, end);
+                self.queue.schedule(now + duration, end.into());
             }
         }
         self.follow_streams()

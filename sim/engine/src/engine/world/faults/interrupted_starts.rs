@@ -2,7 +2,7 @@
 
 use super::{Phase, Stop, World};
 use crate::base::fault::FaultKind;
-use crate::engine::agenda::ServerEvent;
+use crate::engine::event::ServerEvent;
 use crate::engine::host::position;
 use crate::engine::host::process::Interruption;
 use crate::engine::network::Owner;
@@ -42,7 +42,7 @@ impl<R: Replica> World<'_, R> {
         self.apply_resolved_action(Owner::Timeline, &action)?;
         let pause = (fault == StartFault::Pause).then_some(self.hosts[node].pauses);
         let end = ServerEvent::InterruptionOver { node, incarnation, pause };
-        self.queue.schedule_for_server(self.now + duration, end);
+        self.queue.schedule(self.now + duration, end.into());
         Ok(())
     }
 

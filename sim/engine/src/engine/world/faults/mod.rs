@@ -120,7 +120,7 @@ impl<R: Replica> World<'_, R> {
         self.observers.steps += 1;
         let status = self.status();
         let mut actions = std::mem::take(&mut self.actions);
-        let next = self.nemeses.advance(position, now, &status, self.random, &mut actions);
+        let next = self.nemeses.wake(position, now, &status, self.random, &mut actions);
         // `rival_campaign` also crashes and pauses nodes, and makes requests of an operator.
         actions.retain(|action| self.declaration.supports_action(action));
         let done =
@@ -195,7 +195,7 @@ impl<R: Replica> World<'_, R> {
         if self.is_up(node) && !paused {
             let position = self.scenario.timeline.len() + self.ending_pauses.len();
             self.ending_pauses.push((node, pauses + 1));
-            self.queue.schedule(self.now + duration, Event::TimelineEvent { position });
+            self.queue.schedule(self.now + duration, Event::Timeline { position });
         }
         Action::Pause(target)
     }

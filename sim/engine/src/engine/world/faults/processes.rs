@@ -2,10 +2,10 @@
 
 use super::{Phase, Stop, World};
 use crate::base::fault::FaultKind;
-use crate::base::observation::Fact;
 use crate::base::randomness::Stream;
 use crate::base::time::Span;
-use crate::engine::agenda::ServerEvent;
+use crate::checking::Observation;
+use crate::engine::event::ServerEvent;
 use crate::engine::host::{Standing, position};
 use crate::engine::judging::Exit;
 use crate::engine::trace::{Detail, Ending, Loss, Record, TraceEvent, logged_text};
@@ -126,7 +126,7 @@ impl<R: Replica> World<'_, R> {
         if self.servers.is_some() {
             self.observers.trace.add_event(how, TraceEvent::Ended);
         }
-        self.observers.observe(&Fact::Crashed { node: id })
+        self.observers.observe(&Observation::Crashed { node: id })
     }
 
     /// Sends SIGTERM. Returns whether the node runs, and has not got it before.
@@ -138,7 +138,7 @@ impl<R: Replica> World<'_, R> {
         self.observers.touch(id);
         self.tell(id.into(), HostEvent::Terminate);
         let deadline = ServerEvent::StopDeadline { node, incarnation };
-        self.queue.schedule_for_server(self.now + STOP_TIME, deadline);
+        self.queue.schedule(self.now + STOP_TIME, deadline.into());
         true
     }
 
@@ -176,7 +176,7 @@ impl<R: Replica> World<'_, R> {
             Exit::Supervised => {
                 host.process.restarts = restarts + 1;
                 let start = ServerEvent::Supervision { node: position(id), incarnation: host.incarnation };
-                self.queue.schedule_for_server(host.supervisor.on_exit(self.now, way), start);
+                self.queue.schedule(host.supervisor.on_exit(self.now, way), start.into());
                 let living =
                     self.hosts.iter().filter(|host| !host.shut_down && host.standing != Standing::Outside);
                 if let Some(first_start) = living.map(|host| host.supervisor.skips_until()).min().flatten() {

@@ -1,7 +1,7 @@
 //! Ends all faults: for a while, or for the rest of the run.
 
 use crate::base::node_sets::Nodes;
-use crate::base::observation::Fact;
+use crate::checking::Observation;
 use crate::checking::list_nodes;
 use crate::engine::host::position;
 use crate::engine::network::Owner;
@@ -27,7 +27,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn heal_network(&mut self) -> Result<(), Stop> {
-        self.network.end_faults_of(&self.scenario);
+        self.network.end_faults(&self.scenario);
         self.observers.judge.note_change_of_links();
         self.release_clogged();
         self.heal_clients(Owner::Timeline);
@@ -85,7 +85,7 @@ impl<R: Replica> World<'_, R> {
         }
         self.wake_tests();
         if self.scenario.liveness.check {
-            self.observers.observe(&Fact::Healed)?;
+            self.observers.observe(&Observation::Healed)?;
         }
         self.clients.stop(self.now, &mut self.client_effects);
         self.apply_client_effects()

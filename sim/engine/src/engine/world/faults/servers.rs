@@ -3,7 +3,7 @@
 use super::{Stop, World};
 use crate::base::randomness::Stream;
 use crate::base::time::{Span, Time};
-use crate::engine::host::connections::bandwidth::Limit;
+use crate::engine::connections::bandwidth::Limit;
 use crate::engine::host::position;
 use crate::engine::host::process::Interruption;
 use crate::engine::network::Owner;

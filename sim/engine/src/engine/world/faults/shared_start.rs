@@ -4,7 +4,7 @@
 use super::World;
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Time;
-use crate::engine::agenda::ServerEvent;
+use crate::engine::event::ServerEvent;
 use crate::interface::host::{HostEvent, HostId};
 use crate::interface::replica::Replica;
 
@@ -24,7 +24,7 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn begin_shared_start(&mut self) {
         let Some((start, servers)) = self.scenario.shared_start.zip(self.servers.as_mut()) else { return };
         servers.own_random = Some(std::mem::replace(self.random, Randomness::seeded(start.seed)));
-        self.queue.schedule_for_server(Time::ZERO + start.until, ServerEvent::SharedStartDue);
+        self.queue.schedule(Time::ZERO + start.until, ServerEvent::SharedStartDue.into());
     }
 
     /// The first wake of each nemesis. Its times always come from the run's own seed.

@@ -5,12 +5,12 @@ use crate::base::fault::FaultKind;
 use crate::base::property::{About, Sentence};
 use crate::base::time::{Span, Time};
 use crate::base::version::Version;
-use crate::engine::agenda::ServerEvent;
+use crate::engine::event::ServerEvent;
 use crate::engine::host::{Host, Standing, position};
 use crate::engine::trace::{Ending, HostFaultEvent};
 use crate::engine::world::Phase;
 use crate::engine::world::recording::data_flow::Scope;
-use crate::interface::host::{HostEvent, HostId, MemberStep, MemberStepExt};
+use crate::interface::host::{HostEvent, HostId, MemberStep};
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 use std::collections::VecDeque;
@@ -148,7 +148,7 @@ impl<R: Replica> World<'_, R> {
             to,
             HostEvent::ChangeMembers { id, step, node: node.into(), to: to.into(), members },
         )?;
-        self.queue.schedule_for_server(self.now + self.attempt_time(), ServerEvent::MemberStep { after: id });
+        self.queue.schedule(self.now + self.attempt_time(), ServerEvent::MemberStep { after: id }.into());
         Ok(())
     }
 
@@ -178,7 +178,7 @@ impl<R: Replica> World<'_, R> {
             members.late_attempts.retain(|late| *late != opposite);
             (members.waits_until, members.changed_at) = (next, Some(next));
         }
-        self.queue.schedule_for_server(next, ServerEvent::MemberStep { after });
+        self.queue.schedule(next, ServerEvent::MemberStep { after }.into());
         true
     }
 
@@ -213,7 +213,7 @@ impl<R: Replica> World<'_, R> {
         let is_data_delayed = self.are_requests_held_up();
         let members = &mut self.servers().members;
         if !is_done {
-            self.queue.schedule_for_server(now + pause, ServerEvent::MemberStep { after: id });
+            self.queue.schedule(now + pause, ServerEvent::MemberStep { after: id }.into());
         } else if (members.earlier_attempt + 1..=members.attempt).contains(&id)
             && let Some((step, node)) = members.steps.pop_front()
         {
@@ -225,7 +225,7 @@ impl<R: Replica> World<'_, R> {
             // The second try lets all members hear of each step.
             let pause = if members.has_started_over { Span(4 * pause.0) } else { Span::ZERO };
             self.end_step(step, node)?;
-            self.queue.schedule_for_server(now + pause, ServerEvent::MemberStep { after });
+            self.queue.schedule(now + pause, ServerEvent::MemberStep { after }.into());
         }
         Ok(())
     }

@@ -6,7 +6,7 @@ pub(super) mod members;
 pub(super) mod unwritten_changes;
 
 use super::{Phase, Stop, World};
-use crate::base::capabilities::{CapabilitiesExt, Feature};
+use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::observation::knows_of_removal;
 use crate::base::quorums::Quorum;
@@ -16,7 +16,6 @@ use crate::engine::judging::patience;
 use crate::engine::network::Owner;
 use crate::engine::trace::Record;
 use crate::interface::replica::Replica;
-use crate::scenarios::ClusterFeaturesExt;
 use crate::scenarios::model::Action;
 use crate::scenarios::scalar::Target;
 use seaworthy_core::membership::{Change, Membership};

@@ -2,12 +2,11 @@ use super::*;
 use crate::base::randomness::Randomness;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::TraceLine;
+use crate::engine::world::Options;
 use crate::engine::world::tests::Raft;
-use crate::engine::world::{Options, WorldExt};
 use crate::scenarios::{Scenario, UnusedPart};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, Term};
-use std::borrow::Cow;
 
 const CHECKED: Options = Options { record: false, details: true, check: true, max_steps: 1_000_000 };
 
@@ -21,7 +20,7 @@ fn scenario(fields: &str) -> Scenario {
 /// Runs to the end. Returns what `look` finds in the world there, and the report.
 fn look<T>(scenario: &Scenario, seed: u64, look: impl FnOnce(&World<'_, Raft>) -> T) -> (T, RunReport) {
     let mut random = Randomness::seeded(seed);
-    let mut world = World::of(Cow::Borrowed(scenario), &mut random, CHECKED);
+    let mut world = World::new(scenario, &mut random, CHECKED);
     let stop = loop {
         if let Err(stop) = world.step() {
             break stop;
@@ -33,7 +32,7 @@ fn look<T>(scenario: &Scenario, seed: u64, look: impl FnOnce(&World<'_, Raft>) -
 
 fn trace(scenario: &Scenario, seed: u64) -> Vec<TraceLine> {
     let options = Options { record: true, ..CHECKED };
-    World::<Raft>::of(Cow::Borrowed(scenario), &mut Randomness::seeded(seed), options).run().1.trace
+    World::<Raft>::new(scenario, &mut Randomness::seeded(seed), options).run().1.trace
 }
 
 /// The leader itself is replaced, and crashes right after it received the change.
@@ -150,7 +149,7 @@ fn an_operator_does_not_add_a_server_that_is_shut_down() {
         ));
         let (is_shut_down, report) = look(&scenario, 1, |world| world.hosts[2].shut_down);
         assert_eq!((is_shut_down, report.verdict, &report.missed), (true, Verdict::Ok, &None), "{change}");
-        assert_eq!(report.reached.internal.unused.parts, [UnusedPart::AddsDeadNode(3)], "{change}");
+        assert_eq!(report.reached.unused.parts, [UnusedPart::AddsDeadNode(3)], "{change}");
         assert!(trace(&scenario, 1).iter().all(|line| !line.text.contains("add n3")), "{change}");
     }
 }

@@ -6,7 +6,7 @@ use super::{Observers, World};
 use crate::base::history::{Completion, HistoryEvent};
 use crate::base::safe_text::printable_path;
 use crate::base::workloads::{answer_words, command_words};
-use crate::engine::host::connections::packet::Packet;
+use crate::engine::connections::packet::Packet;
 use crate::engine::host::storage::files::ServerFiles;
 use crate::engine::trace::{DataFlow, Detail, FileCopy};
 use crate::interface::host::Call;

@@ -1,7 +1,6 @@
 //! Asks a system for its writes and states in its own words, while a run is recorded. Nothing here influences the run.
 
 use super::{Observers, World};
-use crate::base::capabilities::CapabilitiesExt;
 use crate::base::catch_panic::catch_panic;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::{debug_up_to, printable};

@@ -1,7 +1,7 @@
 //! Keeps the recording of a long run within its limit. Nothing here influences the run.
 
 use super::World;
-use crate::engine::trace::{InternalRecording, Recording, RecordingLimit};
+use crate::engine::trace::{Recording, RecordingLimit};
 use crate::interface::replica::Replica;
 use std::mem::take;
 
@@ -25,22 +25,19 @@ impl<R: Replica> World<'_, R> {
         }
         let mut rest = Recording {
             history: observers.history.take().unwrap_or_default(),
-            internal: InternalRecording {
-                applied: observers.actions.take().unwrap_or_default(),
-                details: observers.details.take().unwrap_or_default(),
-                firings: take(&mut observers.firings),
-                omitted: take(&mut observers.omitted),
-                ..InternalRecording::default()
-            },
+            applied: observers.actions.take().unwrap_or_default(),
+            details: observers.details.take().unwrap_or_default(),
+            firings: take(&mut observers.firings),
+            omitted: take(&mut observers.omitted),
             ..Recording::default()
         };
-        let details = rest.internal.details.len();
+        let details = rest.details.len();
         let first = observers.trace.omit_older_half(&mut rest, limit);
         if let Some(descriptions) = &mut self.descriptions {
-            descriptions.omit_before(first, rest.internal.details.len() - (details - first));
+            descriptions.omit_before(first, rest.details.len() - (details - first));
         }
-        (observers.history, observers.actions) = (Some(rest.history), Some(rest.internal.applied));
-        (observers.details, observers.firings) = (Some(rest.internal.details), rest.internal.firings);
-        observers.omitted = rest.internal.omitted;
+        (observers.history, observers.actions) = (Some(rest.history), Some(rest.applied));
+        (observers.details, observers.firings) = (Some(rest.details), rest.firings);
+        observers.omitted = rest.omitted;
     }
 }

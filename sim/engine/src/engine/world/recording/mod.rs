@@ -9,7 +9,6 @@ mod limit;
 use super::{Options, Stop, World};
 use crate::base::history::{CommandText, HistoryEvent, RecordedEvent};
 use crate::base::node_sets::only;
-use crate::base::observation::Fact;
 use crate::base::time::Time;
 use crate::base::version::Version;
 use crate::checking::Observation;
@@ -78,11 +77,11 @@ impl<R: Replica> Observers<R> {
     }
 
     #[inline(always)]
-    pub(super) fn observe(&mut self, fact: &Fact<'_>) -> Result<(), Stop> {
+    pub(super) fn observe(&mut self, fact: &Observation<'_>) -> Result<(), Stop> {
         if self.details.is_some() {
             self.add_detail_of(fact.clone());
         }
-        self.judge.observe(Observation::Fact(fact))
+        self.judge.observe(fact)
     }
 
     /// Counts the step in which a node handles its input.
@@ -118,7 +117,7 @@ impl<R: Replica> Observers<R> {
     /// Takes the fact by value, so that the caller's copy can stay in registers.
     #[cold]
     #[inline(never)]
-    fn add_detail_of(&mut self, fact: Fact<'_>) {
+    fn add_detail_of(&mut self, fact: Observation<'_>) {
         self.add_detail(|| Detail::of(&fact));
     }
 

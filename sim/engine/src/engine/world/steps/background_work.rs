@@ -1,8 +1,8 @@
 //! Work that nodes do beside their steps, such as encoding their state for a snapshot.
 
 use super::{Stop, World};
-use crate::base::observation::Fact;
 use crate::base::time::Span;
+use crate::checking::Observation;
 use crate::engine::event::Event;
 use crate::engine::trace::Detail;
 use crate::interface::replica::{Input, Replica};
@@ -60,6 +60,6 @@ impl<R: Replica> World<'_, R> {
 
     fn observe_background_work(&mut self, node: usize) -> Result<(), Stop> {
         let host = &self.hosts[node];
-        self.observers.observe(&Fact::BackgroundWork { node: host.id, count: host.background_work })
+        self.observers.observe(&Observation::BackgroundWork { node: host.id, count: host.background_work })
     }
 }

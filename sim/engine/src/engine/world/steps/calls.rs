@@ -11,13 +11,12 @@ use crate::base::randomness::{Randomness, Stream};
 use crate::base::short_text::{is_name, without_colors};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Span;
-use crate::engine::agenda::ServerEvent;
-use crate::engine::event::Event;
+use crate::engine::connections::Streams;
+use crate::engine::connections::backlog;
+use crate::engine::connections::exchanges::Exchanges;
+use crate::engine::connections::packet::Packet;
+use crate::engine::event::{Event, ServerEvent};
 use crate::engine::features::RunFeatures;
-use crate::engine::host::connections::Streams;
-use crate::engine::host::connections::backlog;
-use crate::engine::host::connections::exchanges::Exchanges;
-use crate::engine::host::connections::packet::Packet;
 use crate::engine::host::limits::ServerLimits;
 use crate::engine::host::position;
 use crate::engine::host::process::Interruption;
@@ -221,7 +220,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn wake_soon(&mut self, host: HostId) {
-        self.queue.schedule_for_server(self.now, ServerEvent::Wake(host));
+        self.queue.schedule(self.now, ServerEvent::Wake(host).into());
     }
 
     /// Lets the process of a server go on after its pause: with its timers, and then with its events, or the other way round.
@@ -282,7 +281,7 @@ impl<R: Replica> World<'_, R> {
         }
         process.has_backlog = !process.inbox.is_empty();
         if process.has_backlog {
-            self.queue.schedule_for_server(self.now + BACKLOG_STEP, ServerEvent::Wake(id.into()));
+            self.queue.schedule(self.now + BACKLOG_STEP, ServerEvent::Wake(id.into()).into());
         }
         events
     }
@@ -458,7 +457,7 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn unsupported(&mut self, host: HostId, what: &str) -> Stop {
         let host = self.judge().1.name_of(host);
         self.servers().unsupported = Some(format!("{host} needs what cannot be simulated: {what}"));
-        Stop::Cutoff(Cutoff::Steps)
+        Stop::Cutoff(Cutoff::Unsupported)
     }
 
     /// Adds a line of a program's log to a recorded trace. That of a client is `at` the node that it asks.

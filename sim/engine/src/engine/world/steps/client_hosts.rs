@@ -5,11 +5,10 @@ use crate::base::history::ClientId;
 use crate::base::randomness::Stream;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
-use crate::engine::agenda::ServerEvent;
-use crate::engine::event::Event;
+use crate::engine::event::{Event, ServerEvent};
 use crate::engine::host::{PendingRequest, Timer, position};
 use crate::engine::trace::TraceEvent;
-use crate::interface::host::{Call, HostEvent, HostId, HostIdExt};
+use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::{Effects, Input, Replica};
 use crate::scenarios::survey_event::SurveyEventKind;
 use seaworthy_core::Application;
@@ -158,7 +157,7 @@ impl<R: Replica> World<'_, R> {
             client.replica.as_ref().map(R::deadline).filter(|deadline| *deadline != Instant::NEVER);
         let Some(due) = deadline.map(|deadline| Time(deadline.0).max(now)) else { return };
         if let Some(timer_id) = client.timer.arm(due) {
-            self.queue.schedule_for_server(due, ServerEvent::ClientTimeout { host, timer_id });
+            self.queue.schedule(due, ServerEvent::ClientTimeout { host, timer_id }.into());
         }
     }
 }

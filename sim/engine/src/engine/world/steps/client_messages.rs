@@ -3,7 +3,7 @@
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::history::{ClientId, Completion, HistoryEvent};
-use crate::base::observation::Fact;
+use crate::checking::Observation;
 use crate::engine::event::Event;
 use crate::engine::host::{PendingRequest, position};
 use crate::engine::trace::{Detail, Record};
@@ -36,7 +36,7 @@ impl<R: Replica> World<'_, R> {
         self.observers.note(Record::ReplyDelivered { client, node: from });
         self.observers.note_detail(|| Detail::ReplyArrived(token));
         if let (Some((session, sequence)), Ok(Outcome::Answer(_))) = (writes, result) {
-            self.observers.observe(&Fact::Acknowledged { session, sequence })?;
+            self.observers.observe(&Observation::Acknowledged { session, sequence })?;
         }
         let answer = if let Ok(Outcome::Answer(answer)) = result { Some(answer) } else { None };
         if let (Some(waits), Some(_)) = (&mut self.waits, answer) {

@@ -2,9 +2,10 @@
 
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
-use crate::base::observation::{CarriedEntries, Fact};
+use crate::base::observation::CarriedEntries;
 use crate::base::randomness::Stream;
 use crate::base::time::Time;
+use crate::checking::Observation;
 use crate::engine::event::Event;
 use crate::engine::host::position;
 use crate::engine::network::{LossCause, Route};
@@ -121,7 +122,7 @@ impl<R: Replica> World<'_, R> {
         let mut facts = R::describe_message(from, to, &message);
         let now = self.now.max(self.hosts[position(from)].busy_until);
         assert!(position(to) < self.hosts.len(), "{from} sent a message to {to}, which does not exist");
-        let released = Fact::Released {
+        let released = Observation::Released {
             from,
             to,
             term: facts.term,

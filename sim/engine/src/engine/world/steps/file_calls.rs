@@ -6,7 +6,7 @@ use crate::base::fault::FaultKind;
 use crate::base::randomness::Stream;
 use crate::base::safe_text::printable_path;
 use crate::base::time::Time;
-use crate::engine::agenda::ServerEvent;
+use crate::engine::event::ServerEvent;
 use crate::engine::host::position;
 use crate::engine::host::process::PendingSync;
 use crate::engine::host::storage::DiskFailure;
@@ -85,7 +85,7 @@ impl<R: Replica> World<'_, R> {
                 });
             } else {
                 due = self.end_of_sync(node, file);
-                self.queue.schedule_for_server(due, ServerEvent::SyncDue(node));
+                self.queue.schedule(due, ServerEvent::SyncDue(node).into());
             }
             self.hosts[node].process.syncs.push(PendingSync { due, id: number, file, last_change, bytes });
             return Ok(Flow::GoesOn);

@@ -1,7 +1,7 @@
 //! Holds the first start of a node back until the roles in its `after` have come far enough.
 
 use super::{Stop, World};
-use crate::engine::agenda::ServerEvent;
+use crate::engine::event::ServerEvent;
 use crate::engine::host::position;
 use crate::engine::world::Phase;
 use crate::interface::replica::Replica;
@@ -33,7 +33,7 @@ impl<R: Replica> World<'_, R> {
             self.wake_tests();
         }
         if self.awaits_first_starts() {
-            self.queue.schedule_for_server(self.now, ServerEvent::FirstStarts);
+            self.queue.schedule(self.now, ServerEvent::FirstStarts.into());
         }
     }
 

@@ -4,7 +4,7 @@ use super::World;
 use crate::base::randomness::Stream;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
-use crate::engine::report::{InternalReached, Reached};
+use crate::engine::report::Reached;
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::process_end::FINISHED;
 use crate::interface::replica::{MarkOrFiring, Replica, Trigger};
@@ -124,7 +124,11 @@ impl<R: Replica> World<'_, R> {
             ),
             fault_points_fired: tree_of(points.map(|point| (point.name.clone(), point.fired))),
             marks,
-            internal: InternalReached { unused, excused_ends, suspects, sdk, ..InternalReached::default() },
+            unused,
+            excused_ends,
+            suspects,
+            sdk,
+            ..Reached::default()
         }
     }
 }

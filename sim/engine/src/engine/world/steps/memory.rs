@@ -1,8 +1,8 @@
 //! Ends a run before the files or the sockets of a server take too much of the simulator's memory.
 
 use super::{Stop, World};
-use crate::engine::agenda::{AnyEvent, ServerEvent};
-use crate::engine::host::limits::ITEM_BYTES;
+use crate::engine::connections::packet::ITEM_BYTES;
+use crate::engine::event::{Event, ServerEvent};
 use crate::engine::host::position;
 use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::Replica;
@@ -48,15 +48,9 @@ impl<R: Replica> World<'_, R> {
     /// What has been sent, and has not reached a program.
     fn bytes_in_sockets(&self) -> u64 {
         let servers = self.servers.as_ref().expect("the system is a server");
-        let in_flight = self.queue.events().filter_map(|event| match event {
-            AnyEvent::Server(event) => {
-                if let ServerEvent::Arrival(packet) = &**event {
-                    Some(packet)
-                } else {
-                    None
-                }
-            }
-            AnyEvent::Common(_) => None,
+        let in_flight = self.queue.events().filter_map(|event| {
+            let Event::Server(event) = event else { return None };
+            if let ServerEvent::Arrival(packet) = &**event { Some(packet) } else { None }
         });
         let packets = in_flight.chain(&servers.clogged).map(|packet| packet.held_bytes());
         let unread = self.hosts.iter().flat_map(|host| &host.process.inbox).map(|event| match event {

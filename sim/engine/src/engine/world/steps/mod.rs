@@ -25,7 +25,7 @@ mod memory;
 mod repeated_work;
 
 use super::{Stop, World};
-use crate::base::observation::{Fact, RequestKind};
+use crate::base::observation::RequestKind;
 use crate::checking::{ClientRequest, Observation};
 use crate::engine::breakpoint;
 use crate::engine::event::Event;
@@ -98,7 +98,7 @@ impl<R: Replica> World<'_, R> {
                 if matches!(facts.kind, MessageKind::PreVote | MessageKind::RequestVote) {
                     self.observers
                         .judge
-                        .observe(Observation::VoteRequest { voter: to, last: facts.about })?;
+                        .observe(&Observation::VoteRequest { voter: to, last: facts.about })?;
                 }
                 self.observers.note_frequent(Record::Delivered { message: facts });
                 if self.options.record {
@@ -114,9 +114,9 @@ impl<R: Replica> World<'_, R> {
                 let (now, id @ (session, sequence)) = (self.now, (*session, *sequence));
                 let asks =
                     if is_write { RequestKind::Write { session, sequence } } else { RequestKind::Read(mode) };
-                self.observers.observe(&Fact::Requested { node: at, token, asks })?;
+                self.observers.observe(&Observation::Requested { node: at, token, asks })?;
                 let arrival = ClientRequest { at: now, node: at, token, client, id, is_write };
-                self.observers.judge.observe(Observation::Request(arrival))?;
+                self.observers.judge.observe(&Observation::Request(arrival))?;
                 self.hosts[node].pending_requests.insert(token, PendingRequest { client, id, is_write });
                 self.step_replica(node, Input::Request { token, request, mode })
             }
@@ -138,7 +138,7 @@ impl<R: Replica> World<'_, R> {
                 }
                 if let Instruction::TransferLeadership(successor) = instruction {
                     self.observers.trace.add_to_line(&format_args!(" to {successor}"));
-                    self.observers.judge.observe(Observation::TransferRequest { node: at })?;
+                    self.observers.judge.observe(&Observation::TransferRequest { node: at })?;
                 }
                 self.step_replica(node, Input::Instruct { token, instruction })
             }

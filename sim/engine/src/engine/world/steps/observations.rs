@@ -1,7 +1,7 @@
 //! Reports a step of a node to the judge and the trace.
 
 use super::{Stop, World};
-use crate::base::observation::{Fact, View};
+use crate::base::observation::View;
 use crate::base::short_text::short_debug;
 use crate::checking::Observation;
 use crate::engine::trace::{Detail, Record};
@@ -49,27 +49,27 @@ impl<R: Replica> World<'_, R> {
         for (_, write) in &self.effects.writes[start[0]..end[0]] {
             self.log.clear();
             self.observers.observe(&match R::describe_write(write, &mut self.log) {
-                WriteFacts::HardState(hard_state) => Fact::HardStateWritten { node, hard_state },
+                WriteFacts::HardState(hard_state) => Observation::HardStateWritten { node, hard_state },
                 WriteFacts::Append => {
                     assert!(
                         !self.log.entries.is_empty(),
                         "an append has entries: see `WriteFacts::Truncate`"
                     );
-                    Fact::Appended { node, log: &self.log }
+                    Observation::Appended { node, log: &self.log }
                 }
                 WriteFacts::Truncate { after } => {
                     self.log.base.index = after;
-                    Fact::Appended { node, log: &self.log }
+                    Observation::Appended { node, log: &self.log }
                 }
                 WriteFacts::Snapshot { snapshot, compacted } => {
-                    Fact::SnapshotWritten { node, snapshot, compacted }
+                    Observation::SnapshotWritten { node, snapshot, compacted }
                 }
                 WriteFacts::Other => continue,
             })?;
         }
         for &AppliedEntry { id, request, executed, state_hash } in &self.effects.applied[start[1]..end[1]] {
             self.observers.note(Record::Applied { node, id, executed, state_hash });
-            self.observers.observe(&Fact::Applied { node, id, request, executed, state_hash })?;
+            self.observers.observe(&Observation::Applied { node, id, request, executed, state_hash })?;
             if let Some(request) = request.filter(|_| executed) {
                 self.observers.judge.operations.on_executed(id.index, request)?;
             }
@@ -79,14 +79,14 @@ impl<R: Replica> World<'_, R> {
                 token: *token,
                 refusal: result.as_ref().err().map(short_debug),
             });
-            self.observers.observe(&Fact::Replied { node, token: *token, granted: result.is_ok() })?;
+            self.observers.observe(&Observation::Replied { node, token: *token, granted: result.is_ok() })?;
             let (at, refusal) = (self.now, result.as_ref().err());
-            self.observers.judge.observe(Observation::Reply { at, node, token: *token, refusal })?;
+            self.observers.judge.observe(&Observation::Reply { at, node, token: *token, refusal })?;
             if let Ok(outcome @ (Outcome::UnknownSession | Outcome::Superseded)) = result
                 && let Some(request) = requests.get(token)
             {
                 let has_ended = matches!(outcome, Outcome::UnknownSession);
-                self.observers.judge.observe(Observation::SessionRefusal {
+                self.observers.judge.observe(&Observation::SessionRefusal {
                     node,
                     request: request.id,
                     has_ended,
@@ -125,7 +125,7 @@ impl<R: Replica> World<'_, R> {
         if commit != before.2 {
             self.observers.note(Record::Committed { node, term, commit });
         }
-        self.observers.observe(&Fact::Stepped { at: self.now, view })
+        self.observers.observe(&Observation::Stepped { at: self.now, view })
     }
 }
 

@@ -6,13 +6,13 @@ use crate::base::fault::FaultKind;
 use crate::base::host_fault::HostFault;
 use crate::base::randomness::Stream;
 use crate::base::time::Time;
-use crate::engine::agenda::ServerEvent;
-use crate::engine::host::connections::packet::{Packet, Payload, SEGMENT, TEXT_MAX, readable};
-use crate::engine::host::connections::{Alarm, Output};
+use crate::engine::connections::packet::{Packet, Payload, SEGMENT, TEXT_MAX, readable};
+use crate::engine::connections::{Alarm, Output};
+use crate::engine::event::ServerEvent;
 use crate::engine::host::position;
 use crate::engine::network::LossCause;
 use crate::engine::trace::{Record, TraceEvent};
-use crate::interface::host::{Call, HostEvent, HostId, HostIdExt, SEND_BUFFER};
+use crate::interface::host::{Call, HostEvent, HostId, SEND_BUFFER};
 use crate::interface::replica::Replica;
 use crate::scenarios::survey_event::SurveyEventKind;
 
@@ -110,7 +110,7 @@ impl<R: Replica> World<'_, R> {
                 Output::Tell(host, event) => self.tell(host, event),
                 Output::Count(fault) => self.counts.fault(fault.kind()),
                 Output::Wake(at, alarm) => {
-                    self.queue.schedule_for_server(at.max(self.now), ServerEvent::Alarm(alarm));
+                    self.queue.schedule(at.max(self.now), ServerEvent::Alarm(alarm).into());
                 }
             }
         }
@@ -146,7 +146,7 @@ impl<R: Replica> World<'_, R> {
         text.inspect(|text| self.observers.trace.add_message_text(text));
         if let Some((again, packet)) = copy {
             self.note_duplicate(facts, again);
-            self.queue.schedule_for_server(again, ServerEvent::Arrival(packet));
+            self.queue.schedule(again, ServerEvent::Arrival(packet).into());
         }
         Ok(())
     }
@@ -154,7 +154,7 @@ impl<R: Replica> World<'_, R> {
     fn schedule_arrival(&mut self, packet: Packet, earliest: Time) -> Time {
         self.show_departure_to_waits(&packet);
         let arrival = self.servers().streams.in_order(&packet, earliest);
-        self.queue.schedule_for_server(arrival, ServerEvent::Arrival(packet));
+        self.queue.schedule(arrival, ServerEvent::Arrival(packet).into());
         arrival
     }
 
@@ -266,7 +266,7 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn release_clogged_packets(&mut self) {
         let Some(servers) = self.servers.as_mut() else { return };
         for packet in std::mem::take(&mut servers.clogged) {
-            self.queue.schedule_for_server(self.now, ServerEvent::Arrival(packet));
+            self.queue.schedule(self.now, ServerEvent::Arrival(packet).into());
         }
     }
 

@@ -3,7 +3,7 @@
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::property::rule;
-use crate::engine::host::connections::Streams;
+use crate::engine::connections::Streams;
 use crate::engine::host::position;
 use crate::engine::judging::Judge;
 use crate::engine::report::ExchangeCounts;

@@ -3,9 +3,10 @@
 use super::calls::Servers;
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
-use crate::base::observation::{Fact, SnapshotFact, View};
+use crate::base::observation::{SnapshotFact, View};
 use crate::base::randomness::Stream;
 use crate::base::version::Version;
+use crate::checking::Observation;
 use crate::engine::host::position;
 use crate::engine::host::process::FaultTimes;
 use crate::engine::host::storage::files::ServerFiles;
@@ -13,9 +14,8 @@ use crate::engine::host::storage::{DiskFailure, StartFailure};
 use crate::engine::judging::Judge;
 use crate::engine::trace::Record;
 use crate::engine::world::setup::config;
-use crate::interface::host::{HostId, HostIdExt, HostStart, WINDOW, blank_start};
+use crate::interface::host::{HostId, HostStart, WINDOW, blank_start};
 use crate::interface::replica::{Boot, Replica};
-use crate::scenarios::model::ClusterExt;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, Instant, NodeId};
 use seaworthy_protocol::commands::services::Milestone;
@@ -30,7 +30,8 @@ impl<R: Replica> World<'_, R> {
             match self.hosts[node].disk.recover() {
                 Ok(()) => {
                     let unneeded_files = &self.hosts[node].disk.unneeded_files();
-                    self.observers.observe(&Fact::Recovered { node: self.hosts[node].id, unneeded_files })?;
+                    self.observers
+                        .observe(&Observation::Recovered { node: self.hosts[node].id, unneeded_files })?;
                 }
                 Err(StartFailure::Failed(failure)) => return self.on_disk_failure(node, failure),
                 Err(StartFailure::Refused { why, corrupted }) => {
@@ -74,7 +75,7 @@ impl<R: Replica> World<'_, R> {
         if let Some(descriptions) = &mut self.descriptions {
             descriptions.on_boot(host, &mut self.observers);
         }
-        self.observers.observe(&Fact::Booted { node: host.id, hard_state, snapshot, log, initial })?;
+        self.observers.observe(&Observation::Booted { node: host.id, hard_state, snapshot, log, initial })?;
         let (id, local, version) = (host.id, host.clock.read(self.now), host.next_version);
         self.add_names_of(id);
         self.hosts[node].replica = Some(self.start_program(id.into(), seed, version, local));

@@ -1,12 +1,10 @@
 //! The disk of a node: syncs begin, end and fail.
 
 use super::{Stop, World};
-use crate::base::observation::Fact;
 use crate::base::randomness::Stream;
 use crate::checking::Observation;
-use crate::engine::agenda::ServerEvent;
 use crate::engine::duration_sampler::Sampler;
-use crate::engine::event::Event;
+use crate::engine::event::{Event, ServerEvent};
 use crate::engine::host::position;
 use crate::engine::trace::Record;
 use crate::interface::replica::{Input, Replica, WriteFacts};
@@ -37,7 +35,7 @@ impl<R: Replica> World<'_, R> {
         host.process.syncs_hang_until = host.process.syncs_hang_until.min(latest);
         for sync in host.process.syncs.iter_mut().filter(|sync| latest < sync.due) {
             sync.due = latest;
-            self.queue.schedule_for_server(latest, ServerEvent::SyncDue(node));
+            self.queue.schedule(latest, ServerEvent::SyncDue(node).into());
         }
     }
 
@@ -75,23 +73,23 @@ impl<R: Replica> World<'_, R> {
         host.disk.persist_next(|write| {
             let facts = R::describe_write(write, log);
             observers.observe(&match facts {
-                WriteFacts::HardState(hard_state) => Fact::DurableHardState { node, hard_state },
+                WriteFacts::HardState(hard_state) => Observation::DurableHardState { node, hard_state },
                 WriteFacts::Other => return Ok(()),
                 WriteFacts::Truncate { after } => {
                     log.base.index = after;
-                    Fact::DurableAppend { node, log }
+                    Observation::DurableAppend { node, log }
                 }
-                WriteFacts::Append => Fact::DurableAppend { node, log },
+                WriteFacts::Append => Observation::DurableAppend { node, log },
                 WriteFacts::Snapshot { snapshot, compacted } => {
                     is_snapshot = true;
-                    Fact::DurableSnapshot { node, snapshot, compacted }
+                    Observation::DurableSnapshot { node, snapshot, compacted }
                 }
             })
         })?;
         if is_snapshot {
             observers
                 .judge
-                .observe(Observation::SnapshotStored { bytes: R::state_size(host.disk.durable()) })?;
+                .observe(&Observation::SnapshotStored { bytes: R::state_size(host.disk.durable()) })?;
         }
         if host.held_facts.is_empty() { Ok(()) } else { self.count_durable_facts(position(node)) }
     }

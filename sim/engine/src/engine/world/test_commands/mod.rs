@@ -12,7 +12,7 @@ use crate::base::node_sets::{Nodes, only};
 use crate::base::property::rule;
 use crate::base::short_text::{is_name, printable};
 use crate::base::time::{Span, Time};
-use crate::engine::agenda::ServerEvent;
+use crate::engine::event::ServerEvent;
 use crate::engine::host::{Standing, position};
 use crate::engine::judging::{Judge, TestChecks};
 use crate::engine::report::{Cutoff, TestCounts};
@@ -145,7 +145,7 @@ impl<R: Replica> World<'_, R> {
     /// Lets the commands go on after the current event, which may be in the middle of a step.
     pub(crate) fn wake_tests(&mut self) {
         if self.servers.as_ref().is_some_and(|servers| servers.tests.stage != Stage::Unused) {
-            self.queue.schedule_for_server(self.now, ServerEvent::Tests);
+            self.queue.schedule(self.now, ServerEvent::Tests.into());
         }
     }
 
@@ -201,7 +201,7 @@ impl<R: Replica> World<'_, R> {
                 self.tests().quiet_requests.push((node, Span(microseconds.saturating_mul(1_000))));
             }
         }
-        self.queue.schedule_for_server(self.now, ServerEvent::Tests);
+        self.queue.schedule(self.now, ServerEvent::Tests.into());
         Ok(())
     }
 
@@ -359,7 +359,7 @@ impl<R: Replica> World<'_, R> {
 
     fn undecided(&mut self, reason: String) -> Stop {
         self.servers().unsupported = Some(reason);
-        Stop::Cutoff(Cutoff::Steps)
+        Stop::Cutoff(Cutoff::Unsupported)
     }
 
     /// `None` if the verdict rests on no setup and no test command.

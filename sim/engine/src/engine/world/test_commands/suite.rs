@@ -12,7 +12,7 @@ use crate::base::property::rule;
 use crate::base::randomness::Stream;
 use crate::base::suite_control::{SuiteControl, SuiteCourse};
 use crate::base::time::{Span, Time};
-use crate::engine::host::connections::packet::Packet;
+use crate::engine::connections::packet::Packet;
 use crate::engine::judging::{FailedAttempts, Judge};
 use crate::engine::printed::TestTally;
 use crate::engine::report::EmptyPass;

@@ -243,7 +243,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "half_elects_and_commits",
-        &[Bug::HalfIsQuorum],
+        &[Bug::HalfElectsAndCommits, Bug::HalfIsQuorum],
         "half of an even number of voters elect a leader and commit an entry",
         "a solution of a course on Raft",
         &[P::LeaderQuorum, P::CommitJustified, P::ElectionSafety],

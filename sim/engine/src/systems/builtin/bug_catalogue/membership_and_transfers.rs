@@ -216,7 +216,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "learner_never_campaigns",
-        &[],
+        &[Bug::LearnerNeverCampaigns],
         "a learner does not campaign, although its log is too new for it to vote for any candidate",
         "Seaworthy 0.1.0",
         &[P::Availability, P::ELECTION_PROGRESS, P::Liveness],
@@ -228,7 +228,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "removed_voter_campaigns",
-        &[],
+        &[Bug::RemovedVoterCampaigns],
         "a former voter campaigns, although it knows that its removal is committed",
         "Seaworthy 0.1.1",
         &[P::MembershipSafety],
@@ -236,7 +236,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "learner_promotes_itself",
-        &[],
+        &[Bug::LearnerPromotesItself],
         "a learner that sees another one promoted in a snapshot takes itself for a voter",
         "lni/dragonboat#94",
         &[P::MembershipSafety],
@@ -244,7 +244,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "learners_keep_leader",
-        &[],
+        &[Bug::LearnersKeepLeader],
         "learners count when a leader checks that a quorum still answers",
         "hashicorp/raft#308",
         NO_PROGRESS,
@@ -252,7 +252,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "idle_learner_never_promoted",
-        &[],
+        &[Bug::IdleLearnerNeverPromoted],
         "a learner does not count as caught up while it has no entry behind the leader's snapshot, so that an idle cluster never promotes it",
         "a mutation of thesis §4.2.1",
         &[P::Liveness],
@@ -260,7 +260,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "transfer_waits_for_catch_up",
-        &[],
+        &[Bug::TransferWaitsForCatchUp],
         "a leadership transfer holds writes back for as long as its target is catching up",
         "redpanda#2592",
         NO_PROGRESS,

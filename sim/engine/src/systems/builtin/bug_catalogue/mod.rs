@@ -11,8 +11,8 @@ pub mod storage;
 
 use crate::base::nearest_name;
 use crate::base::property::Property;
+use crate::interface::replica::deviations;
 pub use crate::interface::replica::{DirectedScenario, InjectedBug};
-use crate::interface::replica::{InjectedBugExt, deviations};
 use seaworthy_core::injected_bug::{Bug, InjectedBugs};
 
 /// All injected bugs, by group.

@@ -218,7 +218,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "new_leader_drops_reads",
-        &[],
+        &[Bug::NewLeaderDropsReads],
         "a new leader drops reads without a reply until it has committed an entry",
         "restatedev/restate#2950",
         &[P::REQUESTS_ANSWERED, P::BoundedResources],
@@ -226,7 +226,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "retry_cache_outlives_leader",
-        &[],
+        &[Bug::RetryCacheOutlivesLeader],
         "a request that failed at a change of leader stays in the cache of retries",
         "RATIS-2385",
         &[P::REQUESTS_ANSWERED, P::BoundedResources, P::Liveness],
@@ -234,7 +234,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "deposed_leader_ends_session",
-        &[],
+        &[Bug::DeposedLeaderEndsSession],
         "a deposed leader tells a client that its session has ended, although its successor has just opened it",
         "tigerbeetle#679",
         &[P::SESSION_REFUSALS],
@@ -242,7 +242,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "learner_confirms_read",
-        &[],
+        &[Bug::LearnerConfirmsRead],
         "the answer of a learner counts towards the quorum that confirms a read",
         "MicroRaft 0.6",
         &[P::Linearizability, P::LeaseExclusivity],

@@ -247,7 +247,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "backoff_never_cleared",
-        &[],
+        &[Bug::BackoffNeverCleared],
         "a follower that was silent once gets one message with entries in 200 ms, for the rest of the term",
         "openraft#1723",
         &[P::ANSWER_RATE, P::Liveness, P::Availability, P::NODE_AVAILABILITY, P::REQUESTS_ANSWERED, P::CATCH_UP],

@@ -163,7 +163,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "snapshot_restarts_after_loss",
-        &[],
+        &[Bug::SnapshotRestartsAfterLoss],
         "after a lost chunk, a snapshot begins again at its first byte",
         "camunda#11496",
         NO_PROGRESS,
@@ -171,7 +171,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "slow_installation_ignored",
-        &[],
+        &[Bug::SlowInstallationIgnored],
         "the answer to a slow installation of a snapshot is dropped, and the leader searches back entry by entry",
         "ClickHouse#112405",
         NO_PROGRESS,
@@ -179,7 +179,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "own_snapshot_replaces_installed",
-        &[],
+        &[Bug::OwnSnapshotReplacesInstalled],
         "a follower's own snapshot, which was still being written, replaces the newer one that it has installed meanwhile",
         "camunda#15046",
         &[P::Monotonicity],

@@ -56,7 +56,7 @@ pub const BUGS: &[InjectedBug] = &[
     ),
     bug(
         "snapshot_without_checksum",
-        &[],
+        &[Bug::SnapshotWithoutChecksum],
         "recovery does not check the data in the file of a snapshot",
         "canonical/raft#201",
         &[P::SnapshotMatchesLog, P::NoPanic, P::ReplicasAgree, P::Liveness],

@@ -1,7 +1,7 @@
 //! `seaworthy bugs --harm`: how soon `harm` shows what each broken rule costs, and how soon a sweep by harms alone does.
 
 use crate::base::time::Span;
-use crate::engine::report::{FoundViolation, RunReportExt, WithEvidence};
+use crate::engine::report::FoundViolation;
 use crate::frontend::cli::arguments::{BugsArguments, HumanOrJson};
 use crate::frontend::cli::formats::human_output::{counted, grouped};
 use crate::frontend::cli::formats::json_output::{self, BugHarm, HarmAttempt};
@@ -56,13 +56,8 @@ pub(super) fn follow_all(
         let by_harms = BugSearch::at_random(&simulator.clone().harms_only(), search.bug());
         let swept = by_harms.run_while(seeds.clone(), interrupt, &mut |_| time() < limit);
         let time = time();
-        // The released result of a search has no evidence.
         let harm = match swept.end {
-            SearchEnd::Violation { seed, .. } => simulator
-                .clone()
-                .harms_only()
-                .simulate(&by_harms.scenario_of(&swept.found_in, seed), seed)
-                .violation_with_evidence(),
+            SearchEnd::Violation { found, .. } => Some(found),
             _ => None,
         };
         let swept = attempt(harm, swept.runs, time);
@@ -97,12 +92,8 @@ pub(super) fn follow_all(
     Ok(if interrupted { Exit::Interrupted } else { Exit::Ok })
 }
 
-fn attempt(harm: Option<WithEvidence<FoundViolation>>, runs: u64, time: Duration) -> HarmAttempt {
-    HarmAttempt {
-        harm: harm.map(|harm| harm.evidence.rule_name(harm.property)),
-        runs,
-        seconds: time.as_secs_f64(),
-    }
+fn attempt(harm: Option<FoundViolation>, runs: u64, time: Duration) -> HarmAttempt {
+    HarmAttempt { harm: harm.map(|harm| harm.rule()), runs, seconds: time.as_secs_f64() }
 }
 
 fn text(HarmAttempt { harm, runs, seconds }: &HarmAttempt) -> String {

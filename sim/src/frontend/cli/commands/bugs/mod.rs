@@ -134,7 +134,7 @@ fn save_found(
 ) -> io::Result<()> {
     let (Some(seed), Some(found_in)) = (bug.first_seed, &bug.first_source) else { return Ok(()) };
     let source = Source::fixed(bug.bug, search.scenario_of(found_in, seed));
-    let outcome = run_seed(&source, seed, None, &|scenario, seed| simulator.simulate(scenario, seed));
+    let outcome = run_seed(&source, seed, None, &|scenario, seed| simulator.run(scenario, seed));
     let mut run = ExaminedRun::new(simulator, (&source, seed), outcome, None);
     save(&mut run, &out_of_environment());
     match (format, run.failure()) {
@@ -144,7 +144,7 @@ fn save_found(
             output.line(format_args!(
                 "{GOOD}found{GOOD:#} {} at seed {seed}: {}",
                 bug.bug,
-                failure.headline_from(&failure.evidence)
+                failure.headline()
             ))?;
             advise(output, &run)?;
             output.line("")

@@ -4,6 +4,7 @@ mod model;
 mod reading;
 mod toml_text;
 mod remarks;
+mod secrets;
 mod mounts;
 mod faults;
 mod suite;
@@ -14,10 +15,12 @@ use crate::base::program::program;
 use crate::base::quorums::MAX_NODES;
 use crate::base::safe_text::{path_argument, shell_quoted};
 use crate::frontend::cli::arguments::new::NewArguments;
+use crate::frontend::cli::output_file::{cannot_create, check_new};
 use crate::frontend::cli::terminal::output::stderr_line;
 use crate::frontend::cli::{Error, Exit, Output};
 use model::Project;
 use remarks::Remarks;
+use secrets::Secrets;
 use std::collections::BTreeSet;
 use std::path::Path;
 use suite::Suite;
@@ -36,19 +39,27 @@ pub(crate) fn convert(arguments: &NewArguments, output: &mut Output) -> Result<E
     }
     let path = &arguments.file;
     let mut project = reading::read(&arguments.compose).map_err(Error::Input)?;
+    let secrets = Secrets::extract(&mut project).text();
+    let secrets_file = secrets.as_ref().map(|_| secrets::file_for(path));
     let suite = arguments.suite.as_ref().map(|argument| suite::add(&mut project, argument));
     let suite = suite.transpose().map_err(Error::Input)?;
     let folder = (path.with_file_name(".").canonicalize())
         .map_err(|error| Error::Input(format!("cannot create {}: {error}", path.display())))?;
     let mut remarks = Remarks::default();
-    let text = system_file(&project, suite.as_ref(), &folder, &mut remarks);
+    let text = system_file(&project, suite.as_ref(), secrets_file.as_deref(), &folder, &mut remarks);
     if let Some(refusal) = remarks.refusal() {
         return Err(Error::Input(refusal));
     }
     // Without this feature, the program cannot load any system file.
     #[cfg(feature = "process")]
-    check_loading(path, &folder, &text)?;
-    let advice = remarks.lines().into_iter().chain(next_steps(&project, arguments));
+    check_loading(path, &folder, &text, secrets.as_deref())?;
+    if path != "-" {
+        check_new(path)?;
+    }
+    let of_secrets =
+        secrets_file.zip(secrets).map(|(file, text)| write_secrets(&path.with_file_name(file), &text));
+    let advice =
+        of_secrets.transpose()?.into_iter().chain(remarks.lines()).chain(next_steps(&project, arguments));
     if path == "-" {
         output.line(text.trim_end())?;
         for line in advice {
@@ -65,17 +76,37 @@ pub(crate) fn convert(arguments: &NewArguments, output: &mut Output) -> Result<E
     Ok(Exit::Ok)
 }
 
-#[cfg(feature = "process")]
-fn check_loading(path: &Path, folder: &Path, text: &str) -> Result<(), Error> {
-    use crate::systems::process::system_file::check_without_images;
-    let name = if path == "-" { Path::new("seaworthy.toml") } else { path };
-    check_without_images(&name.to_string_lossy(), text, &folder.join(name.file_name().unwrap_or_default()))
-        .map_err(|mistakes| {
-            Error::Input(format!("the system file would not be valid, so nothing was written:\n{mistakes}"))
-        })
+/// Returns the line that tells the user.
+fn write_secrets(file: &Path, text: &str) -> Result<String, Error> {
+    secrets::write(file, text).map_err(|error| cannot_create(file.parent().unwrap_or(file), &error))?;
+    Ok(format!(
+        "wrote {} with the values that may be secret; only you can read it, and Git ignores it",
+        file.display()
+    ))
 }
 
-fn system_file(project: &Project, suite: Option<&Suite>, folder: &Path, remarks: &mut Remarks) -> String {
+#[cfg(feature = "process")]
+fn check_loading(path: &Path, folder: &Path, text: &str, secrets: Option<&str>) -> Result<(), Error> {
+    use crate::systems::process::system_file::check_without_images;
+    let name = if path == "-" { Path::new("seaworthy.toml") } else { path };
+    check_without_images(
+        &name.to_string_lossy(),
+        text,
+        &folder.join(name.file_name().unwrap_or_default()),
+        secrets,
+    )
+    .map_err(|mistakes| {
+        Error::Input(format!("the system file would not be valid, so nothing was written:\n{mistakes}"))
+    })
+}
+
+fn system_file(
+    project: &Project,
+    suite: Option<&Suite>,
+    secrets: Option<&Path>,
+    folder: &Path,
+    remarks: &mut Remarks,
+) -> String {
     let nodes: u64 = project.running().map(|(_, service)| u64::from(service.count())).sum();
     if !(1..=MAX_NODES).contains(&nodes) {
         remarks.refuse(
@@ -104,8 +135,9 @@ fn system_file(project: &Project, suite: Option<&Suite>, folder: &Path, remarks:
         .running()
         .map(|(name, _)| roles::role(project, name, suite.filter(|it| it.service == *name), folder, remarks));
     format!(
-        "name = {}\nroot = \"{IMAGES}\"\n{}{}",
+        "name = {}\nroot = \"{IMAGES}\"\n{}{}{}",
         quoted(&project.name),
+        String::from_iter(secrets.map(|file| format!("secrets = {}\n", quoted(&file.to_string_lossy())))),
         faults::OF_FILE,
         String::from_iter(roles)
     )

@@ -15,6 +15,8 @@ pub(super) struct Project {
     pub(super) resources: Value,
     /// The values of the environment variables that secrets and configs refer to, for those that are set.
     pub(super) variables: BTreeMap<String, String>,
+    /// The text of the compose files; `None` if the input was Compose's output.
+    pub(super) source: Option<String>,
 }
 
 #[derive(Clone, Default, Deserialize)]

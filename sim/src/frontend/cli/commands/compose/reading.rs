@@ -3,6 +3,7 @@
 
 use super::model::{Project, Service};
 use crate::base::short_text::{listed, printable};
+use crate::files::{note_input, note_private_input};
 use crate::frontend::cli::terminal::output::note;
 use seaworthy_history::formats::decode_text;
 use serde::Deserialize;
@@ -39,6 +40,10 @@ pub(super) fn read(files: &[PathBuf]) -> Result<Project, String> {
             printable(&mistake, LINE_MAX)
         )
     })?;
+    if needs_compose {
+        let text = |file: &PathBuf| String::from_utf8_lossy(&content(file).unwrap_or_default()).into_owned();
+        project.source = Some(files.iter().map(text).collect());
+    }
     let declared = ["secrets", "configs"].into_iter().filter_map(|key| project.resources[key].as_object());
     let names = Vec::from_iter(declared.flatten().filter_map(|(_, keys)| keys["environment"].as_str()));
     project.variables = if needs_compose && !names.is_empty() {
@@ -63,12 +68,17 @@ fn variables_of_compose(files: &[PathBuf], names: &[&str]) -> Result<BTreeMap<St
 
 fn content(path: &Path) -> io::Result<Vec<u8>> {
     let input: Box<dyn Read> = if path == "-" { Box::new(io::stdin()) } else { Box::new(File::open(path)?) };
+    // The output of Compose contains the values from `.env`, and a pipe has no permissions that would tell who may read them.
+    if path == "-" || !path.is_file() {
+        note_private_input()
+    } else {
+        note_input(path)
+    }
     let mut bytes = Vec::new();
     if SIZE_MAX < input.take(SIZE_MAX + 1).read_to_end(&mut bytes)? as u64 {
         return Err(io::Error::other(format!("it is larger than {} MiB", SIZE_MAX >> 20)));
     }
-    // A shell of Windows writes a byte order mark, or UTF-16.
-    decode_text(&bytes).map(String::into_bytes)
+    decode_text(&bytes).map(String::into_bytes).map_err(io::Error::other)
 }
 
 /// Returns the JSON and the warnings. `further` is the content of one more compose file.
@@ -131,7 +141,13 @@ fn parse(json: &[u8]) -> Result<Project, String> {
         Err(error) => Err(format!("the service {name}: {error}")),
     });
     let name = resources["name"].as_str().ok_or("it has no `name`")?.to_owned();
-    Ok(Project { name, services: services.collect::<Result<_, _>>()?, resources, variables: BTreeMap::new() })
+    Ok(Project {
+        name,
+        services: services.collect::<Result<_, _>>()?,
+        resources,
+        variables: BTreeMap::new(),
+        source: None,
+    })
 }
 
 /// Compose doubles each dollar sign of its output, so that this is a compose file too.

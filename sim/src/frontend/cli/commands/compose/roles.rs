@@ -6,7 +6,6 @@ use super::suite::Suite;
 use super::toml_text::{key, list, quoted, texts};
 use super::{faults, mounts};
 use crate::base::time::Span;
-use crate::scenarios::scalar::span_in_any_spelling;
 use seaworthy_protocol::commands::RestartPolicy;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -204,7 +203,7 @@ fn ready(name: &str, service: &Service, remarks: &mut Remarks) -> Option<Vec<Str
 /// A time of zero stands for the default.
 fn ready_timeout(name: &str, service: &Service, remarks: &mut Remarks) -> Option<String> {
     let text = service.healthcheck.timeout.as_deref()?;
-    let Some(time) = span_in_any_spelling(text) else {
+    let Ok(time) = text.parse::<Span>() else {
         remarks.refuse(name, format!("`healthcheck.timeout`: {text:?} is not a duration"));
         return None;
     };

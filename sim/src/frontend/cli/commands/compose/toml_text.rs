@@ -1,26 +1,22 @@
 //! Values as TOML, in the layout that a person would write.
 
-use crate::base::safe_text::is_unprintable;
+use toml_writer::{ToTomlKey, ToTomlValue, TomlStringBuilder};
 
 /// A longer list has one item per line.
 const LIST_WIDTH: usize = 100;
 
+/// Always one line, which the library's default is not.
 pub(super) fn quoted(text: &str) -> String {
-    let is_hidden = |c: char| c.is_control() || is_unprintable(c);
-    if text.contains(['"', '\\']) && !text.contains('\'') && !text.contains(is_hidden) {
-        return format!("'{text}'");
-    }
-    let escaped = text.chars().map(|c| match c {
-        '"' | '\\' | '\n' | '\t' => c.escape_default().to_string(),
-        _ if is_hidden(c) => format!("\\U{:08X}", u32::from(c)),
-        _ => c.to_string(),
-    });
-    format!("\"{}\"", String::from_iter(escaped))
+    let string = TomlStringBuilder::new(text);
+    string
+        .as_basic_pretty()
+        .or_else(|| string.as_literal())
+        .unwrap_or_else(|| string.as_basic())
+        .to_toml_value()
 }
 
 pub(super) fn key(name: &str) -> String {
-    let is_bare = !name.is_empty() && name.chars().all(|c| c.is_ascii_alphanumeric() || "-_".contains(c));
-    if is_bare { name.to_owned() } else { quoted(name) }
+    name.to_toml_key()
 }
 
 /// Formats a list whose items are already TOML, using several lines if it is too wide for one.

@@ -5,6 +5,7 @@ mod rust_crate;
 
 use super::sdk_files::{self, SdkFiles};
 use crate::base::safe_text::{Shell, path_argument};
+use crate::files::create_folder;
 use crate::frontend::cli::arguments::new::{Kind, Language, NewArguments};
 use crate::frontend::cli::terminal::output;
 use crate::frontend::cli::{Error, Exit, Output};
@@ -59,10 +60,9 @@ pub(crate) fn create(arguments: &NewArguments, output: &mut Output) -> Result<Ex
         }
         None => rust_crate::files(name, kind, arguments.server, place)?,
     };
-    // `create_dir` fails if a path such as new/../old leads to a folder that exists.
+    // `create_folder` fails if a path such as new/../old leads to a folder that exists.
     (folder.parent().map_or(Ok(()), fs::create_dir_all))
-        .and_then(|()| fs::create_dir(folder))
-        .and_then(|()| sdk_files::write(folder, &files))
+        .and_then(|()| create_folder(folder, |draft| sdk_files::write(draft, &files)))
         .map_err(|error| Error::Input(format!("cannot create {shown}: {error}")))?;
     print_next_steps(arguments, &files, output)?;
     output.flush()?;

@@ -6,8 +6,8 @@ use crate::frontend::cli::arguments::SweepArguments;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::skipped_scenarios::skipped_scenarios;
 use crate::search::sweep::{
-    Batch, Branching, FailuresByCause, KnownFile, Source, StoredBranching, StoredFailure, StoredSummary,
-    Summary, SuspectSources,
+    Batch, Branching, FailuresByCause, KnownFile, PlannedBatch, Shard, Source, StoredBranching,
+    StoredFailure, StoredSummary, Summary, SuspectSources, runs,
 };
 use crate::simulator::Simulator;
 use serde::{Deserialize, Serialize};
@@ -34,7 +34,7 @@ pub(super) struct PassedRun {
     pub(super) fingerprint: Fingerprint,
 }
 
-/// The first runs of a sweep, without a gap. Their number is therefore also the number of the next run.
+/// The first runs of a sweep, without a gap. Their number therefore also says which run is next.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct StoredRuns {
     pub(super) wall_time: Duration,
@@ -44,6 +44,22 @@ pub(crate) struct StoredRuns {
     failures: Vec<StoredFailure>,
     pub(super) observation: StoredObservation,
     branching: Option<StoredBranching>,
+}
+
+impl StoredRuns {
+    /// Converts the runs of another `version`, whose plan was `old`, into the start of a sweep with the `new` plan.
+    pub(super) fn carry_over(
+        &mut self,
+        version: &str,
+        (old, new): (&[PlannedBatch], &[PlannedBatch]),
+        shard: Option<Shard>,
+    ) {
+        let new_positions = self.summary.carry_over(version, (old, new), shard);
+        StoredFailure::rearrange(&mut self.failures, &new_positions);
+        // Both name runs that this version may not be able to repeat.
+        self.first_passed = None;
+        self.branching = self.branching.as_ref().map(|_| Branching::new().to_stored());
+    }
 }
 
 impl<'a> CountedRuns<'a> {
@@ -82,7 +98,7 @@ impl<'a> CountedRuns<'a> {
         branching: &mut Option<Branching<'a>>,
     ) -> Option<()> {
         stored.summary.restore(&mut self.summary, simulator.system());
-        self.failures = FailuresByCause::restored(stored.failures, batches, &mut self.summary)?;
+        self.failures = FailuresByCause::restored(stored.failures, batches, &self.summary)?;
         self.suspects = SuspectSources::restored(&self.summary, batches)?;
         self.failed = stored.failed;
         self.earlier_time = stored.wall_time;
@@ -91,6 +107,15 @@ impl<'a> CountedRuns<'a> {
             *branching = Branching::restored(stored.branching?, batches)?;
         }
         Some(())
+    }
+
+    /// Plans the runs of `unused` in addition to those that earlier versions have made.
+    pub(super) fn plan(&mut self, unused: &[Batch], arguments: &SweepArguments) {
+        let earlier = self.summary.runs_of_earlier_versions();
+        let all = earlier.saturating_add(runs(unused));
+        // These options fix the total, however a version divides it among the scenarios.
+        let has_fixed_total = arguments.runs.is_some() || arguments.branch;
+        self.summary.planned = if has_fixed_total { self.summary.planned.clamp(earlier, all) } else { all };
     }
 
     /// `elapsed` is the time that this process has spent on the sweep.

@@ -68,11 +68,11 @@ impl LiveOutput {
 
     /// Prints one line about a failure that the limit of failures cannot leave out, if its cause is new.
     pub(super) fn announce(&mut self, failure: &Failure, outcome: &Outcome) {
-        self.announced.get_or_insert_with(failure.cause_key(&outcome.evidence()), || {
+        self.announced.get_or_insert_with(failure.cause_key(), || {
             self.progress.print(&match self.is_explained_later {
-                true => failure.notice(&outcome.evidence()),
+                true => failure.notice(),
                 false => {
-                    let id = failure.cause_id(&outcome.evidence()).map(|id| format!(" (cause {id})"));
+                    let id = failure.cause_id().map(|id| format!(" (cause {id})"));
                     format!(
                         "{} seed {}: {}{}",
                         failure.argument,

@@ -7,12 +7,11 @@ use super::progress::{Ending, ProgressKeeper};
 use crate::base::interruption::{end_started_runs, has_ended_a_run};
 use crate::base::time::{Span, Time};
 use crate::engine::features::{CollectedFeatures, RunFeatures};
-use crate::engine::report::{Reached, ReachedExt, RunReport};
+use crate::engine::report::{Reached, RunReport};
 use crate::engine::run::ProcessUse;
-use crate::engine::trace::{InternalRecording, RecordingExt};
+use crate::engine::trace::Recording;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::{save, save_first, save_known, save_suspects, warn_of_known};
-use crate::frontend::cli::formats::kept_tests::note_sweep;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::terminal::interrupt::{self, is_interrupted};
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
@@ -24,7 +23,7 @@ use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::{
     Batch, Branching, ExaminedRun, Failure, FailuresByCause, KnownExamples, KnownFile, Limits, NumberedRuns,
     Outcome, PlannedRun, RUNS_AHEAD, Repetitions, Runner, RunsInTurns, Source, Summary, behind_assertion,
-    branches_until, has_slow_runs, run_seed, runs, source_in,
+    branches_until, has_slow_runs, run_seed, source_in,
 };
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
@@ -47,6 +46,9 @@ pub(super) struct RunningSweep<'a> {
     turns: RunsInTurns<'a>,
     /// The runs from before the sweep was resumed. [`Limits`] numbers the remaining ones from 0.
     earlier_runs: u64,
+    /// The part of `earlier_runs` that other versions made. `turns` and `branching` begin after these.
+    runs_of_earlier_versions: u64,
+    planned_runs: u64,
     earlier_failures: u64,
     started: Instant,
     branching: Option<Mutex<Branching<'a>>>,
@@ -73,7 +75,7 @@ pub(super) struct EndedRun<'a> {
 }
 
 impl<'a> RunningSweep<'a> {
-    /// A sweep that continues after the runs in `counted`.
+    /// A sweep that continues after the runs in `counted`. `batches` must not have the seeds that earlier versions used.
     pub(super) fn new(
         simulator: &'a Simulator,
         arguments: &'a SweepArguments,
@@ -81,7 +83,7 @@ impl<'a> RunningSweep<'a> {
         counted: &CountedRuns<'a>,
         branching: Option<Branching<'a>>,
     ) -> Self {
-        let earlier_runs = counted.summary.tally.runs;
+        let (earlier_runs, planned_runs) = (counted.summary.tally.runs, counted.summary.planned);
         let is_server = simulator.system().declaration.server.is_some();
         Self {
             simulator,
@@ -90,10 +92,12 @@ impl<'a> RunningSweep<'a> {
             batches,
             turns: RunsInTurns::new(batches),
             earlier_runs,
+            runs_of_earlier_versions: counted.summary.runs_of_earlier_versions(),
+            planned_runs,
             earlier_failures: counted.failed,
             started: Instant::now(),
             branching: branching.map(Mutex::new),
-            live: Mutex::new(LiveOutput::new(arguments, earlier_runs, runs(batches), is_server)),
+            live: Mutex::new(LiveOutput::new(arguments, earlier_runs, planned_runs, is_server)),
             known_examples: Mutex::default(),
         }
     }
@@ -123,7 +127,7 @@ impl<'a> RunningSweep<'a> {
         let stored =
             |counted: &CountedRuns<'a>| counted.to_stored(self.branching.as_ref(), started.elapsed());
         let mut written = Ok(());
-        limits.sweep(self, runs(self.batches) - self.earlier_runs, threads(arguments.jobs), &mut |run| {
+        limits.sweep(self, self.planned_runs - self.earlier_runs, threads(arguments.jobs), &mut |run| {
             // The report counts a run that follows a gap, but a resumed sweep must make the runs in their order.
             if run.number != counted.summary.tally.runs || run.may_be_cut_short {
                 keeper.save_last(Ending::Stopped, &|| stored(counted));
@@ -153,7 +157,7 @@ impl<'a> RunningSweep<'a> {
     pub(super) fn finish(self, counted: &mut CountedRuns<'a>) {
         let CountedRuns { summary, failures, suspects, observation, earlier_time, .. } = counted;
         let out = &self.arguments.outcome.out;
-        let total = runs(self.batches);
+        let total = self.planned_runs;
         self.save_known_examples(summary);
         for failure in failures.finish(summary, &self) {
             stderr_line!(
@@ -172,7 +176,6 @@ impl<'a> RunningSweep<'a> {
         self.live.into_inner().expect(NEVER_POISONED).finish(summary);
         warn_of_unused(summary, self.batches, 0..self.batches.len());
         warn_of_known(self.known, summary);
-        note_sweep(summary, self.batches);
     }
 
     fn add(
@@ -211,7 +214,9 @@ impl<'a> RunningSweep<'a> {
     fn save_known_examples(&self, summary: &mut Summary) {
         let mut examples = std::mem::take(&mut *self.known_examples.lock().expect(NEVER_POISONED));
         for (argument, seed) in examples.missing(summary) {
+            // The seed of an earlier version may now give a run that is no example.
             if let Some(run) = source_in(self.batches, &argument).and_then(|source| self.repeat(source, seed))
+                && matches!(&run.outcome, Outcome::Finished(report) if self.known.covers(report))
             {
                 examples.add(run, summary);
             }
@@ -250,9 +255,10 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
 
     fn run(&self, number: u64) -> Option<EndedRun<'a>> {
         let number = self.earlier_runs + number;
+        let turn = number - self.runs_of_earlier_versions;
         let planned = match self.branching() {
-            Some(branching) => branching.planned_run(number, &self.turns)?,
-            None => self.turns.planned_run(number),
+            Some(branching) => branching.planned_run(turn, &self.turns)?,
+            None => self.turns.planned_run(turn),
         };
         let covered = OnceLock::new();
         let run = |scenario: &Scenario, seed| {
@@ -327,14 +333,14 @@ impl<'a> RunningSweep<'a> {
         let is_covered = self.arguments.coverage;
         // A recording would make the hosts of a system file send all lines of their logs.
         if is_covered && !self.simulator.system().is_file() {
-            let (report, coverage) = Coverage::of_new_run(self.simulator, scenario, seed);
+            let (report, coverage) = Coverage::measure(self.simulator, scenario, seed);
             return (report, Some(coverage), RunFeatures::default());
         }
         let collected =
             if self.arguments.branch { CollectedFeatures::AlsoAfterFault } else { CollectedFeatures::First };
         let (report, mut recording) =
             self.simulator.execute(RunRequest::new(scenario, seed).for_sweep(collected, is_covered));
-        let InternalRecording { records, features, .. } = recording.internal_mut();
+        let Recording { records, features, .. } = &mut recording;
         let records = &mut records.iter().map(|(_, record)| record);
         let coverage = is_covered.then(|| Coverage::of_records(&report, records));
         (report, coverage, std::mem::take(features))

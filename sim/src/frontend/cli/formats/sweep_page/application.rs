@@ -4,7 +4,7 @@ use super::SweepPage;
 use super::markup::{NAME_MAX, Text, list_within};
 use crate::base::service::Tries;
 use crate::base::short_text::grouped;
-use crate::engine::report::{ReachedExt, TestCounts};
+use crate::engine::report::TestCounts;
 use seaworthy_protocol::test_commands::SUITE;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const BYTES_MAX: usize = 120_000;
 
 pub(super) fn test_counts<'a>(page: &SweepPage<'a>) -> Option<&'a TestCounts> {
-    page.summary.reached.internal().activity.as_ref()?.tests.as_ref()
+    page.summary.reached.activity.as_ref()?.tests.as_ref()
 }
 
 pub(super) fn test_commands(page: &SweepPage<'_>) -> String {
@@ -41,7 +41,7 @@ pub(super) fn test_commands(page: &SweepPage<'_>) -> String {
 }
 
 pub(super) fn faults_of_services(page: &SweepPage<'_>) -> String {
-    let Some(activity) = &page.summary.reached.internal().activity else { return String::new() };
+    let Some(activity) = &page.summary.reached.activity else { return String::new() };
     let services = &activity.faults_of_services;
     let faults = BTreeSet::from_iter(services.values().flat_map(BTreeMap::keys));
     let row = |fault: &String| {

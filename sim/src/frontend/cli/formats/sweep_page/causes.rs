@@ -4,7 +4,6 @@ use super::SweepPage;
 use super::markup::{LINE_MAX, NAME_MAX, Text, first_within, left_out};
 use crate::base::safe_text::path_argument;
 use crate::base::short_text::grouped;
-use crate::engine::report::WithEvidence;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::output::artifact::commands_for;
 use crate::search::sweep::{Failure, FailureCause};
@@ -50,7 +49,7 @@ pub(super) fn section(page: &SweepPage<'_>, links: &[Link], numbers: Option<&[u6
 
 /// The body of the page of a cause without a timeline.
 pub(super) fn report(page: &SweepPage<'_>, position: usize) -> String {
-    let failure = &page.summary.with_evidence(&page.summary.failures[page.causes[position].failures[0]]);
+    let failure = &page.summary.failures[page.causes[position].failures[0]];
     let steps =
         page.summary.explanation_of(failure).map(|text| format!("<pre>{}</pre>\n", Text(text, usize::MAX)));
     let why = match failure.fingerprint {
@@ -62,7 +61,7 @@ pub(super) fn report(page: &SweepPage<'_>, position: usize) -> String {
     format!(
         "<h1>{}</h1>\n<p class=\"violation\">{}</p>\n<p>{}</p>\n{}{}<p class=\"faint\">{why}</p>\n",
         title(page, position),
-        Text(&failure.headline_from(&failure.evidence), usize::MAX),
+        Text(&failure.headline(), usize::MAX),
         run_name(failure),
         steps.unwrap_or_default(),
         commands(page.program, failure),
@@ -116,9 +115,9 @@ fn article(page: &SweepPage<'_>, position: usize, link: Option<&Link>, numbers: 
          <dt>First run</dt><dd class=\"first\">{}{place}<pre>{}</pre></dd>\n</dl></article>\n",
         position + 1,
         title(page, position),
-        Text(&smallest.headline_from(&summary.evidence_of(smallest)), LINE_MAX),
+        Text(&smallest.headline(), LINE_MAX),
         run_name(smallest),
-        commands(page.program, &summary.with_evidence(smallest)),
+        commands(page.program, smallest),
         run_name(first),
         Text(&command_by_seed(page.program, first), LINE_MAX),
     )
@@ -142,13 +141,13 @@ fn command_by_seed(program: &str, failure: &Failure) -> String {
     }
 }
 
-fn commands(program: &str, failure: &WithEvidence<Failure>) -> String {
+fn commands(program: &str, failure: &Failure) -> String {
     let target = failure.artifact.as_ref().map_or_else(|| seed_target(failure), path_argument);
     let commands = match failure.cause {
         FailureCause::Violation(_) | FailureCause::Expectation(_) => {
-            commands_for(program, &target, true, &failure.evidence)
+            commands_for(program, &target, true, failure.evidence())
         }
-        FailureCause::NotDeterministic(_) | FailureCause::Panic(_) => {
+        FailureCause::NotDeterministic(_) | FailureCause::Panic { .. } => {
             vec![("Replay:", command_by_seed(program, failure))]
         }
     };

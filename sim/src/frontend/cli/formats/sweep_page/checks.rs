@@ -4,11 +4,10 @@ use super::SweepPage;
 use super::application::test_counts;
 use super::markup::{NAME_MAX, Text, list_within};
 use crate::base::missing_checks::MissingChecks;
-use crate::base::property::{PropertyExt, TABLE};
+use crate::base::property::TABLE;
 use crate::base::serialized_name::serialized_name;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::grouped;
-use crate::engine::report::ReachedExt;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::output::explanation::statement_for;
 use crate::search::sweep::CheckResult;
@@ -127,7 +126,7 @@ fn row(page: &SweepPage<'_>, result: &CheckResult<'_>, shown: usize) -> String {
     } else {
         format!("<small>{statement}</small>")
     };
-    let is_counted = page.summary.reached.internal().not_judged.is_counted();
+    let is_counted = page.summary.reached.not_judged.is_counted();
     let counts =
         [result.held, Some(result.violated), is_counted.then(|| result.not_judged())].map(
             |runs| match runs {

@@ -20,11 +20,7 @@ pub(super) fn undecided(page: &SweepPage<'_>) -> String {
     let summary = page.summary;
     let item = |run: &UndecidedRun| {
         let command = format!("{} replay {} --seed {}", page.program, path_argument(&run.argument), run.seed);
-        format!(
-            "<li>{}<pre>{}</pre></li>\n",
-            Text(summary.why_undecided(run), LINE_MAX),
-            Text(&command, LINE_MAX)
-        )
+        format!("<li>{}<pre>{}</pre></li>\n", Text(run.reason(), LINE_MAX), Text(&command, LINE_MAX))
     };
     let start = format!(
         "<section id=\"undecided\"><h2>Undecided runs</h2>\n<p>{} reached a limit{}. The first ones:</p><ul>",

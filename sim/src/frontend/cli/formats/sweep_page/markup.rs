@@ -31,11 +31,6 @@ impl fmt::Display for Text<'_> {
     }
 }
 
-/// Whether a file with this content is the page of a sweep, or the report of one of its causes.
-pub(crate) fn is_sweep_page(content: &[u8]) -> bool {
-    content.starts_with(START.as_bytes())
-}
-
 /// A whole page. Both arguments are markup.
 pub(super) fn document(title: &str, body: &str) -> String {
     format!(

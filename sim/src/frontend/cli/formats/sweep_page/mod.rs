@@ -17,11 +17,9 @@ mod features;
 mod tests;
 
 use super::human_output::{counted, short_duration, verdict_of};
-use crate::engine::report::ReachedExt;
 use crate::frontend::cli::terminal::output::{BAD, GOOD};
 use crate::search::sweep::{CauseGroup, Summary};
 pub(crate) use causes::{CAUSES_MAX, Link};
-pub(crate) use markup::is_sweep_page;
 use markup::{LINE_MAX, NAME_MAX, Text, document};
 
 /// A sweep, with what its summary does not know.
@@ -120,7 +118,7 @@ impl SweepPage<'_> {
         if self.summary.checks.is_some() {
             return String::new();
         }
-        let excuses = match self.summary.reached.internal().not_judged.is_counted() {
+        let excuses = match self.summary.reached.not_judged.is_counted() {
             true => "A violation that a scenario expects counts as held.",
             false => "They also do not say what was judged, so no check is shown as held.",
         };

@@ -5,13 +5,12 @@ use super::markup::{NAME_MAX, Text, list_within};
 use crate::base::serialized_name::serialized_name;
 use crate::base::service::Tries;
 use crate::base::short_text::grouped;
-use crate::engine::report::ReachedExt;
 
 const BYTES_MAX: usize = 120_000;
 
 pub(super) fn section(page: &SweepPage<'_>) -> String {
     let Some(table) = page.summary.situation_table() else { return String::new() };
-    let waits = &page.summary.reached.internal().waits;
+    let waits = &page.summary.reached.waits;
     let row = |label: &String| {
         let cells = table.situations.iter().map(|situation| cell(waits.of_pair(*situation, label)));
         format!(

@@ -2,7 +2,7 @@ use super::*;
 use crate::amount::is_left_to_gate;
 use crate::base::excuse::Excuse;
 use crate::base::property::Property;
-use crate::engine::report::{NotJudged, ReachedExt, RunReport, Verdict, evidence_in_old_text};
+use crate::engine::report::{NotJudged, RunReport, Verdict};
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::sweep::{Batch, Outcome, Panic, Source};
 use seaworthy_engine::testing::sample;
@@ -28,17 +28,15 @@ fn page_of(summary: &Summary) -> String {
 
 fn run(verdict: Verdict, excuses: &[(&'static str, Excuse)]) -> RunReport {
     let mut report = sample(0, verdict);
-    report.reached.internal_mut().not_judged = NotJudged::of_run(excuses.iter().copied(), false);
+    report.reached.not_judged = NotJudged::of_run(excuses.iter().copied(), false);
     report
 }
 
 fn violating(verdict: Verdict, property: Property, detail: &str) -> Outcome {
     let mut violation = sample(0, Verdict::Violation).violation;
     violation.iter_mut().for_each(|found| (found.property, found.detail) = (property, detail.to_owned()));
-    let mut report = RunReport { violation, ..run(verdict, &[]) };
-    report.reached.internal_mut().evidence =
-        report.violation.as_ref().map(evidence_in_old_text).map(Box::new);
-    Outcome::Finished(report)
+    violation.iter_mut().for_each(|found| found.restore_evidence(None));
+    Outcome::Finished(RunReport { violation, ..run(verdict, &[]) })
 }
 
 /// The text of the cells after the name and its statement.

@@ -5,7 +5,7 @@
 use crate::base::node_role::NodeRoles;
 use crate::base::time::Time;
 use crate::engine::inspection::{Arrival, Content};
-use crate::interface::host::{HostId, HostIdExt};
+use crate::interface::host::HostId;
 use seaworthy_protocol::host::machine::free_address_of;
 use std::collections::BTreeMap;
 use std::fs::File;

@@ -11,6 +11,7 @@ use crate::base::safe_text::path_argument;
 use crate::base::time::Time;
 use crate::engine::inspection::{Arrival, Cluster};
 use crate::engine::trace::Recording;
+use crate::files::{Readers, numbered};
 use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit};
@@ -23,6 +24,10 @@ use std::cell::RefCell;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
+
+/// This file is in the folder until the export is complete. The export cannot use a temporary name instead, because its cores contain
+/// the absolute paths of other exported files.
+const UNFINISHED: &str = "unfinished-seaworthy-export";
 
 pub(super) struct Export {
     /// Absolute, because the hosts write the cores.
@@ -38,13 +43,23 @@ pub(super) struct Export {
 
 pub(super) fn check_folder(folder: &Path) -> Result<(), Error> {
     let is_empty = fs::read_dir(folder).is_ok_and(|mut entries| entries.next().is_none());
-    if folder.symlink_metadata().is_ok() && !is_empty {
+    if folder.symlink_metadata().is_ok() && !is_empty && !folder.join(UNFINISHED).exists() {
         return Err(Error::Input(format!(
             "{} exists: --export needs a new or empty folder",
             path_argument(folder)
         )));
     }
     Ok(())
+}
+
+/// Moves an interrupted export out of the way. It is not deleted, because the user may have worked in it since.
+fn set_aside(folder: &Path) -> io::Result<()> {
+    let folder = folder.canonicalize()?;
+    let first = folder.with_added_extension("unfinished");
+    let free = numbered(&first).find(|path| path.symlink_metadata().is_err()).expect("the names do not end");
+    fs::rename(&folder, &free)?;
+    note(format_args!("moved an unfinished export to {}", path_argument(free)));
+    fs::create_dir(folder)
 }
 
 impl Export {
@@ -57,7 +72,12 @@ impl Export {
     fn create(folder: &Path, roles: NodeRoles, crashes: Vec<Target>) -> io::Result<Self> {
         let (folder, mut cores) = (std::path::absolute(folder)?, Vec::new());
         folder.to_str().ok_or_else(|| io::Error::other("its path is not UTF-8"))?;
+        if folder.join(UNFINISHED).exists() {
+            set_aside(&folder)?;
+        }
         fs::create_dir_all(&folder)?;
+        Readers::of_inputs().restrict(&folder)?;
+        File::create_new(folder.join(UNFINISHED))?;
         let streams =
             RefCell::new(Some((Logs::default(), Capture::create(&folder.join("packets.pcap"), roles)?)));
         for target in crashes {
@@ -142,6 +162,7 @@ impl Tool for Export {
         let mut history = BufWriter::new(File::create_new(self.folder.join("history.jsonl"))?);
         write_history(recording, &mut history).and_then(|()| history.flush())?;
         self.error.take().map_or(Ok(()), Err)?;
+        fs::remove_file(self.folder.join(UNFINISHED))?;
         note(format_args!("wrote {}", path_argument(&self.folder)));
         self.commands.take().iter().for_each(|command| note(format_args!("Core:    {command}")));
         Ok(None)

@@ -3,7 +3,7 @@
 use super::ServerRun;
 use super::outages::number_of;
 use crate::base::time::Span;
-use crate::base::workloads::{Kind, WorkloadExt};
+use crate::base::workloads::Kind;
 use crate::scenarios::random_operations::COLD_KEY;
 use crate::scenarios::scalar::{Ppm, Target};
 use Request::*;

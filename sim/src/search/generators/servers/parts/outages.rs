@@ -5,7 +5,7 @@ use super::survey_results::Occasion;
 use crate::base::fault::FaultKind as Kind;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, Distribution, FaultPointRule, FileFault, StartFault};
-use crate::scenarios::scalar::{Ppm, Target, is_named};
+use crate::scenarios::scalar::{Ppm, Target};
 use crate::search::generators::language::draw::whole_micros;
 use crate::search::generators::language::schedule::{Impairment, Messages, millis};
 use seaworthy_core::types::NodeId;
@@ -64,15 +64,16 @@ pub(crate) static KILL: Outage =
 pub(crate) static STOP: Outage =
     row((Kind::Stop, Nothing, Ends), NO_REPAIR, |_, nodes, _| each(nodes, Action::Stop));
 /// A role such as the leader stands for another node at the end, so its pause ends by itself.
-pub(crate) static PAUSE: Outage = row(
-    (Kind::Pause, Nothing, GoesOn),
-    |_, node| matches!(node, Target::Node(_)).then_some(Action::Resume(node)),
-    |_, nodes, duration| {
-        each(nodes, |node| {
-            if let Target::Node(_) = node { Action::Pause(node) } else { Action::PauseFor { node, duration } }
-        })
-    },
-);
+pub(crate) static PAUSE: Outage =
+    row(
+        (Kind::Pause, Nothing, GoesOn),
+        |_, node| node.is_fixed().then_some(Action::Resume(node)),
+        |_, nodes, duration| {
+            each(nodes, |node| {
+                if node.is_fixed() { Action::Pause(node) } else { Action::PauseFor { node, duration } }
+            })
+        },
+    );
 
 pub(crate) static ISOLATION: Outage =
     row((Kind::Isolate, Peers, GoesOn), HEAL, |_, nodes, _| each(nodes, Action::Isolate));
@@ -273,7 +274,7 @@ impl ServerRun<'_> {
 
 /// `None` for a role or a name.
 pub(crate) fn number_of(node: Target) -> Option<u64> {
-    if let (Target::Node(number), false) = (node, is_named(node)) { Some(number) } else { None }
+    if let Target::Node(number) = node { Some(number) } else { None }
 }
 
 fn each(nodes: &[Target], action: impl FnMut(Target) -> Action) -> Vec<Action> {

@@ -9,7 +9,7 @@ use super::outages::{Outage, Process, number_of};
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, TimelineEvent};
-use crate::scenarios::scalar::{Target, is_named};
+use crate::scenarios::scalar::Target;
 
 const LENGTH_MIN: Span = Span::millis(1);
 
@@ -124,7 +124,12 @@ impl ServerRun<'_> {
         // A role may have stood for any other node.
         if down.iter().any(|node| number_of(*node).is_none()) {
             nodes.retain(|node| own.period.nodes.contains(node) && !down.contains(&Target::All));
-            nodes.extend(own.period.nodes.iter().filter(|node| is_named(**node) && !down.contains(node)));
+            nodes.extend(
+                own.period
+                    .nodes
+                    .iter()
+                    .filter(|node| matches!(node, Target::Named(_)) && !down.contains(node)),
+            );
         }
         (own.period.outage.process != Process::GoesOn && !nodes.is_empty()).then_some(Action::Restart(nodes))
     }

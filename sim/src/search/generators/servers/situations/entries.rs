@@ -7,7 +7,7 @@ use crate::base::time::Span;
 use crate::base::workloads::Kind;
 use crate::scenarios::model::NodeSituation::{self, *};
 use crate::scenarios::model::Wait;
-use crate::scenarios::scalar::{Target, name_of_target};
+use crate::scenarios::scalar::Target;
 use crate::search::generators::servers::parts::ServerRun;
 use crate::search::generators::servers::parts::load::Load;
 use crate::search::generators::servers::parts::load::Request::Write;
@@ -158,11 +158,8 @@ impl Episode<'_, '_> {
         let trigger = is_triggered.then(|| self.run.draw.any_of(&triggers));
         let target = if situation == ReceivingTransfer { self.node } else { self.other };
         let at_least = Some(self.bytes_before_move());
-        let mut wait = Wait {
-            at_least,
-            name: name_of_target(target),
-            ..Wait::new(situation, self.run.time_to_return() * 2)
-        };
+        let mut wait =
+            Wait { at_least, name: target.name(), ..Wait::new(situation, self.run.time_to_return() * 2) };
         match situation {
             ReceivingTransfer => wait.among = vec![self.node],
             _ => wait.except = vec![self.node],
@@ -186,8 +183,7 @@ impl Episode<'_, '_> {
                 self.run.give_command(position, &[self.node]);
                 // We can't know between which nodes the command moves data.
                 narrowed = Target::All;
-                wait =
-                    Wait { among: Vec::new(), except: Vec::new(), name: name_of_target(self.node), ..wait };
+                wait = Wait { among: Vec::new(), except: Vec::new(), name: self.node.name(), ..wait };
                 wait.within = self.run.election_timeouts(1);
             }
         }

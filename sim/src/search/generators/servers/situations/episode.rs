@@ -3,7 +3,7 @@
 use super::odds;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, Distribution, NodeSituation, Wait};
-use crate::scenarios::scalar::{Target, name_of_target, named_target};
+use crate::scenarios::scalar::Target;
 use crate::search::generators::language::draw::whole_micros;
 use crate::search::generators::servers::parts::load::Load;
 use crate::search::generators::servers::parts::load::Request::{self, Delete, Write, WriteNewKey};
@@ -46,7 +46,7 @@ impl<'r, 'a> Episode<'r, 'a> {
             run.act(Action::SlowDisk { node: Target::All, sync: up_to(sync) });
         }
         let [node, other, third] =
-            ["$node", "$other", "$third"].map(|name| named_target(name).expect("the name is valid"));
+            ["$node", "$other", "$third"].map(|name| Target::Named(name.parse().expect("the name is valid")));
         run.node_with_own_clients = Some(node);
         let mut episode = Self {
             run,
@@ -126,7 +126,7 @@ impl<'r, 'a> Episode<'r, 'a> {
     pub(super) fn naming(&mut self, situation: NodeSituation, name: Target, except: &[Target]) -> Wait {
         let among = self.run.shuffled(self.run.replicas());
         let within = self.run.time_to_return() * 2;
-        Wait { among, except: except.to_vec(), name: name_of_target(name), ..Wait::new(situation, within) }
+        Wait { among, except: except.to_vec(), name: name.name(), ..Wait::new(situation, within) }
     }
 
     /// Takes a node out until [`Self::end_outages`], mostly by cutting it off. With `may_end_process`, it may be down instead.

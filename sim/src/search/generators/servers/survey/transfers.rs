@@ -2,7 +2,7 @@
 
 use super::start::{ready_time, start_until};
 use crate::base::time::Span;
-use crate::base::workloads::{Kind, WorkloadExt};
+use crate::base::workloads::Kind;
 use crate::scenarios::model::{Action, NodeSituation, Operations, Wait};
 use crate::scenarios::scalar::{Ppm, Target};
 use crate::search::generators::language::schedule::Schedule;

@@ -29,7 +29,7 @@ fn branches() -> Vec<(Scenario, BranchPoint, Scenario)> {
             let point = BranchPoint { number: seed + depth, node: seed % parent.cluster.nodes + 1, at };
             points.push(point);
             let branch = generator.branch(seed, &system, &points);
-            assert_eq!(system.validate_scenario(&branch), Ok(()), "{branch}");
+            assert_eq!(system.validate(&branch), Ok(()), "{branch}");
             all.push((std::mem::replace(&mut parent, branch.clone()), point, branch));
         }
     }
@@ -64,7 +64,7 @@ fn a_point_is_read_as_it_is_written_and_may_lie_outside_of_the_run() {
     for text in ["0,n0,0us", "17,n2,2345678us", "18446744073709551615,n99,18446744073709551us"] {
         let point: BranchPoint = text.parse().unwrap();
         assert_eq!(point.to_string(), text);
-        assert_eq!(system.validate_scenario(&WALK.branch(1, &system, &[point])), Ok(()));
+        assert_eq!(system.validate(&WALK.branch(1, &system, &[point])), Ok(()));
     }
     for text in ["", "1,2,3us", "1,n2,3", "1,n2,-3us", "1,n2,18446744073709552us"] {
         assert_eq!(text.parse::<BranchPoint>(), Err(()));

@@ -32,7 +32,7 @@ pub(super) fn system_file(sizes: &[u64]) -> SystemDescription {
 
 fn valid_scenarios(generator: &Generator, system: &SystemDescription, seeds: u64) -> Vec<Scenario> {
     let all = Vec::from_iter((0..seeds).map(|seed| generator.scenario(seed, system)));
-    all.iter().for_each(|scenario| assert_eq!(system.validate_scenario(scenario), Ok(()), "{scenario}"));
+    all.iter().for_each(|scenario| assert_eq!(system.validate(scenario), Ok(()), "{scenario}"));
     all
 }
 

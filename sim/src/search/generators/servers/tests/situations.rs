@@ -14,7 +14,7 @@ fn the_seeds_go_through_every_pair_with_valid_scenarios() {
         let system = system_file(sizes);
         let mut pairs = BTreeSet::new();
         for scenario in (0..320).chain([u64::MAX]).map(|seed| SITUATIONS.scenario(seed, &system)) {
-            assert_eq!(system.validate_scenario(&scenario), Ok(()), "{scenario}");
+            assert_eq!(system.validate(&scenario), Ok(()), "{scenario}");
             let lost_disks = scenario.timeline.iter().filter(|event| matches!(event.action, Action::Wipe(_)));
             assert!(lost_disks.count() <= 1, "{scenario}");
             pairs.extend(scenario.waits().filter_map(|wait| Some((wait.situation, wait.next_move.clone()?))));

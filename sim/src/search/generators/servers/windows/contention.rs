@@ -1,7 +1,7 @@
 //! Operations that overlap. Clients that think between their operations hardly ever meet within one.
 
 use crate::base::time::Span;
-use crate::base::workloads::{Kind, WorkloadExt};
+use crate::base::workloads::Kind;
 use crate::scenarios::scalar::{Ppm, Target};
 use crate::search::generators::servers::parts::ServerRun;
 use crate::search::generators::servers::parts::load::Load;

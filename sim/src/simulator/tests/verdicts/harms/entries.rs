@@ -2,8 +2,7 @@
 
 use super::Run;
 use crate::base::observation::RequestKind;
-use crate::engine::trace::{Detail, Record, RecordingExt, Write, WrittenLog};
-use crate::scenarios::model::ClusterExt;
+use crate::engine::trace::{Detail, Record, Write, WrittenLog};
 use seaworthy_core::quorum::VoteResult;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId};
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,12 +19,10 @@ struct Applied {
 /// All applications of entries, by any node, in the order of time.
 fn applied(run: &Run<'_>) -> Vec<Applied> {
     let requests =
-        BTreeMap::from_iter(run.recording.internal().details.iter().filter_map(
-            |placed| match placed.detail {
-                Detail::AppliedRequest(session, sequence) => Some((placed.lines_before, (session, sequence))),
-                _ => None,
-            },
-        ));
+        BTreeMap::from_iter(run.recording.details.iter().filter_map(|placed| match placed.detail {
+            Detail::AppliedRequest(session, sequence) => Some((placed.lines_before, (session, sequence))),
+            _ => None,
+        }));
     let lines = (1..).zip(&run.recording.trace);
     Vec::from_iter(lines.filter_map(|(number, line)| match line.record? {
         Record::Applied { id, executed, state_hash, .. } => {
@@ -123,7 +120,7 @@ impl Logs {
     fn of(run: &Run<'_>) -> Self {
         let mut logs = Self::default();
         let mut known_commit = BTreeMap::new();
-        for placed in &run.recording.internal().details {
+        for placed in &run.recording.details {
             let is_last = run.last_step <= placed.step;
             match &placed.detail {
                 Detail::Booted { node, snapshot, entries } => {

@@ -10,13 +10,11 @@ use crate::base::property::rule::{OF_PROCESSES, RULES};
 use crate::base::property::{PropertyRule, TABLE};
 use crate::base::time::{Span, Time};
 use crate::engine::report::{FoundViolation, Verdict};
-use crate::engine::trace::{Detail, Record, Recording, RecordingExt};
+use crate::engine::trace::{Detail, Record, Recording};
 use crate::engine::world::Options;
-use crate::interface::replica::InjectedBugExt;
 use crate::scenarios::Scenario;
 use crate::search::guided::harm::HarmSearch;
 use crate::search::sweep::{Mix, Source};
-use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use crate::systems::builtin::bug_catalogue::{self, InjectedBug};
 use seaworthy_core::types::NodeId;
@@ -39,7 +37,7 @@ impl Run<'_> {
     }
 
     fn details(&self) -> impl DoubleEndedIterator<Item = (Time, &Detail)> {
-        self.recording.internal().details.iter().map(|placed| (placed.at, &placed.detail))
+        self.recording.details.iter().map(|placed| (placed.at, &placed.detail))
     }
 
     /// The time so many election timeouts before the end.
@@ -118,7 +116,7 @@ fn every_harm_has_a_row() {
 
 /// Whether the records of the run show what its violation claims.
 fn is_real(by_harms: &Simulator, scenario: &Scenario, seed: u64, found: &FoundViolation) -> bool {
-    let (report, recording) = &by_harms.execute(RunRequest::new(scenario, seed).recorded());
+    let (report, recording) = &by_harms.run_recorded(scenario, seed);
     assert_eq!(report.violation.as_ref(), Some(found));
     let (_, evidence) = HARMS.iter().find(|row| row.0 == found.rule()).expect("only a harm ends the run");
     evidence(&Run { scenario, recording, end: found.at, last_step: found.step, node: found.node })
@@ -143,10 +141,7 @@ fn violations(
     all.filter_map(|(scenario, seed)| {
         let scenario = Scenario { expect: Vec::new(), ..scenario };
         let random = crate::base::randomness::Randomness::seeded(seed);
-        let found = simulator
-            .execute(RunRequest::new(&scenario, seed).with_random(random).with_options(OPTIONS))
-            .0
-            .violation?;
+        let found = simulator.run_with(&scenario, random, seed, OPTIONS).0.violation?;
         Some((scenario, seed, found))
     })
 }
@@ -184,7 +179,7 @@ fn each_harm_that_is_found_from_a_broken_rule_is_real() {
         let harm = first.and_then(|(scenario, seed, _)| {
             let search = HarmSearch::new(&simulator, &scenario, seed).ok()?;
             let (scenario, found) = search.run(NonZeroUsize::MIN, &mut |runs| runs < 64).harm?;
-            Some((scenario, seed, found.value))
+            Some((scenario, seed, found))
         });
         Vec::from_iter(harm)
     });
@@ -200,7 +195,7 @@ fn a_run_without_a_bug_shows_no_harm() {
         "timeline": [{"at": "1s", "do": {"crash": [3]}}, {"at": "3s", "do": {"crash": "all"}},
             {"at": "3.1s", "do": {"restart": "all"}}]"#;
     let scenario = &scenario_for(&simulator, fields);
-    let (report, recording) = &simulator.execute(RunRequest::new(scenario, 0).recorded());
+    let (report, recording) = &simulator.run_recorded(scenario, 0);
     assert_eq!(report.verdict, Verdict::Ok);
     let (end, last_step) = (Time::ZERO + report.virtual_time, report.steps);
     for node in (1..=3).map(NodeId::new) {
@@ -221,6 +216,6 @@ fn a_restart_that_keeps_a_log_loses_no_entry_although_no_quorum_has_had_it() {
             {"at": "1100ms", "do": {"restart": [1]}}, {"at": "1600ms", "do": {"campaign": 1}}]"#;
     let simulator = Simulator::default();
     let scenario = scenario_for(&simulator, fields);
-    assert_eq!(simulator.simulate(&scenario, 0).violation.unwrap().rule(), "commit_justified.quorum");
-    assert_eq!(simulator.harms_only().simulate(&scenario, 0).violation, None);
+    assert_eq!(simulator.run(&scenario, 0).violation.unwrap().rule(), "commit_justified.quorum");
+    assert_eq!(simulator.harms_only().run(&scenario, 0).violation, None);
 }

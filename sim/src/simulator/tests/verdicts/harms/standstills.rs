@@ -5,7 +5,7 @@ use crate::base::history::{Completion, HistoryEvent};
 use crate::base::observation::{RequestKind, View};
 use crate::base::time::{Span, Time};
 use crate::engine::network::Owner;
-use crate::engine::trace::{Detail, Record, RecordExt, RecordingExt, Write};
+use crate::engine::trace::{Detail, Record, Write};
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
@@ -29,7 +29,7 @@ impl Request {
 /// Without stale reads, which every node answers.
 fn requests(run: &Run<'_>) -> Vec<Request> {
     let mut all = BTreeMap::new();
-    for placed in &run.recording.internal().details {
+    for placed in &run.recording.details {
         match &placed.detail {
             Detail::RequestArrived(token, kind) if *kind != RequestKind::Read(ReadMode::Stale) => {
                 let mut lines = run.recording.trace[..placed.lines_before].iter().rev();
@@ -65,7 +65,7 @@ fn after_recovery<'a>(run: &'a Run<'_>) -> Option<Vec<&'a View>> {
 
 /// The last input of a node has no state after it.
 pub(super) fn node_stops_in_its_step(run: &Run<'_>) -> bool {
-    let mut last = run.recording.internal().details.iter().filter(|placed| placed.step == run.last_step);
+    let mut last = run.recording.details.iter().filter(|placed| placed.step == run.last_step);
     let is_handled = |record: &Record| record.is_input() || matches!(record, Record::Booted { .. });
     let has_input = run
         .recording
@@ -112,7 +112,7 @@ pub(super) fn member_lags(run: &Run<'_>) -> bool {
 /// The run has ended while an operator has been asking for the same thing for the whole time that it may take.
 pub(super) fn operator_waits(run: &Run<'_>) -> bool {
     let mut asked =
-        run.recording.internal().applied.iter().rev().filter(|applied| applied.owner == Owner::RecoveryCheck);
+        run.recording.applied.iter().rev().filter(|applied| applied.owner == Owner::RecoveryCheck);
     let Some(last) = asked.next() else { return has_no_leader(run) || member_lags(run) };
     let first = asked.take_while(|earlier| earlier.action == last.action).last().unwrap_or(last);
     first.at <= run.ago(run.scenario.liveness.within)

@@ -2,7 +2,7 @@
 
 use super::PAGE;
 use super::extent_store::Slot;
-use crate::interface::host::{Extent, ExtentExt};
+use crate::interface::host::Extent;
 use seaworthy_protocol::host::shared_extents::{SLOT_SIZE, SharedExtent};
 use std::collections::BTreeMap;
 use std::ops::Range;

@@ -23,7 +23,7 @@ pub(crate) use volumes::SharedVolume;
 use crate::base::host_fault::HostFault;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
-use crate::interface::host::{Call, FileKind, ROOT, StoredFile, StoredFileExt};
+use crate::interface::host::{Call, FileKind, ROOT, StoredFile};
 use content::{Content, SECTOR, Sector, SharedPart};
 use machine::Machine;
 use seaworthy_protocol::host::machine::FileAttributes;

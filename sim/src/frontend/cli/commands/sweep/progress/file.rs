@@ -13,7 +13,7 @@ use crate::frontend::cli::commands::sweep::counted_runs::StoredRuns;
 use crate::frontend::cli::formats::human_output::{counted, short_duration};
 use serde::{Deserialize, Serialize};
 use std::fs::{self, File, TryLockError};
-use std::io::{self, BufRead, BufReader, Write};
+use std::io::{self, BufRead, BufReader};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use xxhash_rust::xxh3::xxh3_64;
@@ -23,7 +23,7 @@ pub(crate) const PROGRESS_FOLDER: &str = ".progress";
 
 const EXTENSION: &str = "sweep";
 
-/// Raise this whenever a stored type changes in a way that would misread an older file.
+/// Raise this whenever an older version would misread a new file. Files in every earlier format must still be read.
 const FORMAT: u32 = 1;
 
 /// The worker of a killed process takes a moment to notice, and holds the lock until then.
@@ -60,6 +60,9 @@ struct Writer {
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct SavedSweep {
+    /// The version that wrote the file, unless it is this one.
+    #[serde(skip)]
+    pub(super) other_version: Option<String>,
     pub(crate) setup: Setup,
     pub(super) runs: StoredRuns,
 }
@@ -124,7 +127,7 @@ impl ProgressFile {
     /// `None` if there is no file. The error calls the file "it".
     pub(super) fn read(&self) -> Result<Option<SavedSweep>, String> {
         match fs::read(&self.path) {
-            Ok(bytes) => parse(&bytes, VERSION).map(Some),
+            Ok(bytes) => parse(&bytes).map(Some),
             Err(error) if matches!(error.kind(), io::ErrorKind::NotFound | io::ErrorKind::NotADirectory) => {
                 Ok(None)
             }
@@ -143,17 +146,8 @@ impl ProgressFile {
             is_complete,
             checksum: Fingerprint(xxh3_64(&body)),
         })?;
-        let unfinished = self.path.with_extension("unfinished");
-        let write = || {
-            fs::create_dir_all(self.folder())?;
-            let mut file = File::create(&unfinished)?;
-            [&header[..], b"\n", &body, b"\n"].iter().try_for_each(|part| file.write_all(part))?;
-            file.sync_all()?;
-            drop(file);
-            fs::rename(&unfinished, &self.path)
-        };
-        // A partial file would keep the disk full.
-        write().inspect_err(|_| drop(fs::remove_file(&unfinished)))
+        fs::create_dir_all(self.folder())?;
+        crate::files::replace(&self.path, &[&header[..], b"\n", &body, b"\n"].concat())
     }
 
     /// Gives the file a name that no sweep writes or reads, and returns that name.
@@ -214,22 +208,24 @@ fn header_at(path: &Path) -> Option<Header> {
     serde_json::from_slice(&line).ok()
 }
 
-/// Only the `version` that wrote a file can continue it, because the same seeds give other runs in other versions.
-fn parse(bytes: &[u8], version: &str) -> Result<SavedSweep, String> {
+fn parse(bytes: &[u8]) -> Result<SavedSweep, String> {
     let mut lines = bytes.trim_ascii_end().splitn(2, |byte| *byte == b'\n');
     let first = lines.next().unwrap_or_default();
     let damaged = |error: serde_json::Error| format!("it is damaged: {error}");
     let writer: Writer = serde_json::from_slice(first).map_err(damaged)?;
-    if writer.version != version {
-        return Err(format!("Seaworthy {} wrote it, and this is {version}", printable(&writer.version, 40)));
-    }
-    if writer.format != FORMAT {
-        return Err(format!("it has format {}, and this build reads format {FORMAT}", writer.format));
+    let version = printable(&writer.version, 40);
+    if FORMAT < writer.format {
+        return Err(format!(
+            "Seaworthy {version} wrote it in format {}, which needs a newer version",
+            writer.format
+        ));
     }
     let header: Header = serde_json::from_slice(first).map_err(damaged)?;
     let body = lines.next().unwrap_or_default();
     if xxh3_64(body) != header.checksum.0 {
         return Err("it is damaged: it was cut short or changed".into());
     }
-    serde_json::from_slice(body).map_err(|error| format!("another build of Seaworthy wrote it: {error}"))
+    let saved = serde_json::from_slice(body)
+        .map_err(|error| format!("Seaworthy {version} wrote it, and this build cannot read it: {error}"))?;
+    Ok(SavedSweep { other_version: Some(version).filter(|version| version != VERSION), ..saved })
 }

@@ -4,13 +4,12 @@
 use super::command::TestedSystem;
 use super::file::{ProgressFile, SavedSweep, extent};
 use super::setup::Setup;
-use crate::engine::report::RunReportExt;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::commands::sweep::counted_runs::{PassedRun, StoredRuns};
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
-use crate::search::sweep::{Batch, Outcome, run_seed, shares_state, source_in};
+use crate::search::sweep::{Batch, Outcome, Shard, run_seed, shares_state, source_in};
 use crate::simulator::Simulator;
 use std::num::NonZeroU64;
 use std::time::{Duration, Instant};
@@ -61,7 +60,7 @@ pub(crate) enum Ending {
 enum Content {
     /// Nothing that `--resume` could use, or we have not looked yet.
     Nothing,
-    /// This many runs of an earlier sweep of the same system. They include all of ours, until we overtake them.
+    /// This many runs of an earlier sweep of the same system. We leave them in the file until we overtake them.
     Ahead(u64),
     /// This many runs of this sweep.
     Own(u64),
@@ -91,12 +90,30 @@ impl<'a> ProgressKeeper<'a> {
         }
     }
 
+    fn changes_since(&self, saved: &SavedSweep) -> Vec<String> {
+        self.setup.changes_since(&saved.setup, saved.other_version.is_some(), self.tested)
+    }
+
     /// Returns the runs to continue from, unless the setup has changed since they were saved.
-    pub(crate) fn accept(&mut self, saved: SavedSweep) -> Result<StoredRuns, Error> {
-        self.refuse_changes(&self.setup.changes_since(&saved.setup, self.tested))?;
-        self.setup = saved.setup;
-        self.content = Content::Own(saved.runs.summary.runs());
-        Ok(saved.runs)
+    pub(crate) fn accept(&mut self, saved: SavedSweep, shard: Option<Shard>) -> Result<StoredRuns, Error> {
+        self.refuse_changes(&self.changes_since(&saved))?;
+        let SavedSweep { other_version, setup, mut runs } = saved;
+        self.content = Content::Own(runs.summary.runs());
+        let Some(version) = other_version else {
+            self.setup = setup;
+            return Ok(runs);
+        };
+        runs.carry_over(&version, (&setup.batches, &self.setup.batches), shard);
+        note(format_args!(
+            "Seaworthy {version} saved this progress; its results are kept, and further runs use other seeds"
+        ));
+        if self.tested.arguments.is_empty() {
+            stderr_line!(
+                "{UNSURE}warning:{UNSURE:#} the system is part of this program, so Seaworthy cannot tell whether it has \
+                 changed since version {version} tested it. If it has, leave out --resume."
+            );
+        }
+        Ok(runs)
     }
 
     /// Checks that one of the accepted runs still repeats. That may start a survey, so the observation must have begun.
@@ -129,8 +146,7 @@ impl<'a> ProgressKeeper<'a> {
     fn change_in(&self, PassedRun { argument, seed, fingerprint }: &PassedRun) -> Option<String> {
         // The runs of such a system may differ in any case, and its executable has been compared.
         let source = source_in(self.batches, argument).filter(|_| !shares_state(self.simulator))?;
-        let outcome =
-            run_seed(&source, *seed, None, &|scenario, seed| self.simulator.simulate(scenario, seed));
+        let outcome = run_seed(&source, *seed, None, &|scenario, seed| self.simulator.run(scenario, seed));
         let is_same = matches!(&outcome, Outcome::Finished(report) if report.fingerprint == fingerprint.0 && !report.fails());
         (!is_same && !is_interrupted()).then(|| {
             format!(
@@ -219,7 +235,7 @@ impl<'a> ProgressKeeper<'a> {
         }
         let mut written = Ok(());
         if !matches!(self.content, Content::Ahead(earlier) if count < earlier) {
-            let saved = SavedSweep { setup: self.setup.clone(), runs };
+            let saved = SavedSweep { other_version: None, setup: self.setup.clone(), runs };
             written = self.file.write(&saved, self.ending == Some(Ending::Complete));
             if written.is_ok() {
                 self.content = Content::Own(count);
@@ -243,8 +259,10 @@ impl<'a> ProgressKeeper<'a> {
     fn protect_earlier_progress(&mut self, own: &StoredRuns) -> Result<(), String> {
         let fits = |saved: &SavedSweep| {
             let firsts = saved.runs.first_passed.as_ref().zip(own.first_passed.as_ref());
-            firsts.is_none_or(|(theirs, ours)| theirs == ours)
-                && self.setup.changes_since(&saved.setup, self.tested).is_empty()
+            // After an upgrade, the same system may begin with another run.
+            let has_upgrade = saved.other_version.is_some() || saved.runs.summary.has_earlier_versions();
+            (has_upgrade || firsts.is_none_or(|(theirs, ours)| theirs == ours))
+                && self.changes_since(saved).is_empty()
         };
         match (self.file.read(), self.file.header()) {
             (Ok(None), _) => {}

@@ -1,7 +1,8 @@
 //! Saves the progress of a sweep under `--out`, so that `--resume` can continue it.
 //!
 //! A sweep counts its runs in a fixed order, so its progress is what it knows after the first N of them. Continuing from there gives
-//! the same result as never stopping, provided that the [`command`] and the [`setup`] are the same.
+//! the same result as never stopping, provided that the [`command`] and the [`setup`] are the same. If another version of Seaworthy saved
+//! the progress, the sweep keeps its results, and follows today's plan without the seeds that were used.
 
 mod keeper;
 mod file;

@@ -18,7 +18,7 @@ const NAMES_WIDTH: usize = 400;
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Setup {
     pub(crate) budget: Budget,
-    batches: Vec<PlannedBatch>,
+    pub(super) batches: Vec<PlannedBatch>,
     known_ids: BTreeSet<String>,
     images: BTreeSet<UsedImage>,
     /// Incomplete until the first save, because finding all the files takes a run.
@@ -57,19 +57,35 @@ impl Setup {
         }
     }
 
-    /// A line for each way in which this setup and the present files differ from `earlier`.
-    pub(super) fn changes_since(&self, earlier: &Self, tested: &TestedSystem) -> Vec<String> {
-        let arguments =
-            |setup: &Self| BTreeSet::from_iter(setup.batches.iter().map(|batch| batch.argument.clone()));
-        let [now, before] = [self, earlier].map(arguments);
-        let differing =
-            self.batches.iter().filter(|batch| !earlier.batches.contains(batch)).map(|batch| &batch.argument);
-        let files = earlier.files.compare(tested);
+    /// A line for each way in which this setup and the present files differ from the `earlier` ones.
+    pub(super) fn changes_since(
+        &self,
+        earlier: &Self,
+        is_upgrade: bool,
+        tested: &TestedSystem,
+    ) -> Vec<String> {
+        let files = earlier.files.compare(tested, is_upgrade);
         let mut lines = Vec::new();
         lines.extend(line("changed files", files.changed.iter()));
         lines.extend(line("missing files", files.missing.iter()));
         lines
             .extend(line("changed images", self.images.difference(&earlier.images).map(|image| &image.name)));
+        // Each version has its own bundled scenarios and generators, and may hash the same file differently.
+        if !is_upgrade {
+            lines.extend(self.changes_of_scenarios(earlier));
+        }
+        lines.extend(line("new known causes", self.known_ids.difference(&earlier.known_ids)));
+        lines.extend(line("removed known causes", earlier.known_ids.difference(&self.known_ids)));
+        lines
+    }
+
+    fn changes_of_scenarios(&self, earlier: &Self) -> Vec<String> {
+        let arguments =
+            |setup: &Self| BTreeSet::from_iter(setup.batches.iter().map(|batch| batch.argument.clone()));
+        let [now, before] = [self, earlier].map(arguments);
+        let differing =
+            self.batches.iter().filter(|batch| !earlier.batches.contains(batch)).map(|batch| &batch.argument);
+        let mut lines = Vec::new();
         lines.extend(line(
             "scenarios with other content or seeds",
             differing.filter(|name| before.contains(*name)),
@@ -79,8 +95,6 @@ impl Setup {
         if lines.is_empty() && self.batches != earlier.batches {
             lines.push("the scenarios are in another order".to_owned());
         }
-        lines.extend(line("new known causes", self.known_ids.difference(&earlier.known_ids)));
-        lines.extend(line("removed known causes", earlier.known_ids.difference(&self.known_ids)));
         lines
     }
 }

@@ -5,6 +5,7 @@ use crate::base::safe_text::portable_path;
 use crate::output::artifact::hash_of_input;
 use crate::search::sweep::{Batch, files_read_at_start};
 use crate::simulator::Simulator;
+use seaworthy_history::formats::decode_text;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -70,10 +71,10 @@ impl FileHashes {
         }
     }
 
-    /// Compares the hashes with the present files.
-    pub(super) fn compare(&self, tested: &TestedSystem) -> FileChanges {
+    /// Compares the hashes with the present files. An upgrade always changes the running executable, so that does not count then.
+    pub(super) fn compare(&self, tested: &TestedSystem, is_upgrade: bool) -> FileChanges {
         let mut changes = FileChanges::default();
-        if self.executable.is_some() && self.executable != hash_of_executable() {
+        if !is_upgrade && self.executable.is_some() && self.executable != hash_of_executable() {
             changes
                 .changed
                 .push(env::current_exe().map_or_else(|_| "this program".into(), |path| stored_name(&path)));
@@ -85,6 +86,8 @@ impl FileHashes {
         for (name, hash) in &self.files {
             match hash_of_input(Path::new(name)) {
                 Ok(now) if now == *hash => {}
+                // A `--system` command may name Seaworthy itself.
+                Ok(now) if is_upgrade && Some(&now) == hash_of_executable().as_ref() => {}
                 Ok(_) => changes.changed.push(name.clone()),
                 Err(_) if has_moved(hash) => {}
                 Err(_) => changes.missing.push(name.clone()),
@@ -129,7 +132,7 @@ fn named_files(tested: &TestedSystem) -> BTreeSet<PathBuf> {
 
 /// The file itself, and the files beside it that it mentions. The start of a run doesn't read those of the operator's commands.
 fn files_of_system_file(path: &Path) -> Vec<PathBuf> {
-    let text = fs::read_to_string(path).unwrap_or_default();
+    let text = decode_text(&fs::read(path).unwrap_or_default()).unwrap_or_default();
     let lines = text.lines().filter(|line| !line.trim_start().starts_with('#'));
     let relative = lines.flat_map(words).filter(|word| Path::new(word).is_relative());
     // Saving the same image again gives an archive with other bytes.

@@ -1,7 +1,0 @@
-module released
-
-go 1.24
-
-require seaworthy/go v0.0.0
-
-replace seaworthy/go => ../../../../../adapters/go

@@ -1,0 +1,103 @@
+//! What travels between two hosts.
+
+use crate::base::short_text::printable;
+use crate::interface::host::HostId;
+use crate::interface::replica::MessageFacts;
+
+/// The bytes that a packet, an event or the end of a connection counts besides its data.
+pub(crate) const ITEM_BYTES: usize = 100;
+
+/// The data in one packet of TCP on Ethernet. Linux splits no smaller write.
+pub(crate) const SEGMENT: usize = 1_448;
+
+/// The most characters that a line shows of the data.
+pub(crate) const TEXT_MAX: usize = 70;
+
+/// A part of a stream, or a datagram. Rules, faults and traces treat it as a message.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Packet {
+    /// The host and the port.
+    pub(crate) from: (HostId, u16),
+    pub(crate) to: (HostId, u16),
+    /// The kind of the message.
+    pub(crate) kind: &'static str,
+    /// The bytes of the program in it.
+    pub(crate) bytes: usize,
+    pub(crate) payload: Payload,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Payload {
+    /// A range of the queue of an end.
+    Items {
+        sender: EndId,
+        first: u64,
+        end: u64,
+    },
+    Reset {
+        sender: EndId,
+    },
+    Datagram(Vec<u8>),
+    /// The answer to a datagram that has found no socket: ICMP's "port unreachable".
+    Refusal,
+}
+
+/// The position of one end of a connection. That which has connected has an even one, and its peer the next.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) struct EndId(pub(super) usize);
+
+impl EndId {
+    pub(super) fn peer(self) -> Self {
+        Self(self.0 ^ 1)
+    }
+}
+
+impl Packet {
+    /// `None` for a datagram and its refusal.
+    pub(super) fn sender(&self) -> Option<EndId> {
+        match self.payload {
+            Payload::Items { sender, .. } | Payload::Reset { sender } => Some(sender),
+            Payload::Datagram(_) | Payload::Refusal => None,
+        }
+    }
+
+    /// The memory that it takes. The data of a stream stays with its sender.
+    pub(crate) fn held_bytes(&self) -> usize {
+        ITEM_BYTES + if self.sender().is_none() { self.bytes } else { 0 }
+    }
+
+    /// `None` unless it goes from a node to a node.
+    pub(crate) fn facts(&self) -> Option<MessageFacts> {
+        Some(MessageFacts::named(self.from.0.node()?, self.to.0.node()?, self.kind))
+    }
+
+    /// `:40001 to :2380, 52 bytes: SET · a · 7`, where `data` is its beginning.
+    pub(crate) fn text(&self, data: &[u8]) -> String {
+        let ports = format!(":{} to :{}", self.from.1, self.to.1);
+        match (self.bytes, readable(data, TEXT_MAX)) {
+            (0, _) => ports,
+            (bytes, text) if text.is_empty() => format!("{ports}, {bytes} bytes"),
+            (bytes, text) => format!("{ports}, {bytes} bytes: {text}"),
+        }
+    }
+}
+
+/// The text among some bytes. In binary data, a few printable bytes in a row are chance.
+pub fn readable(data: &[u8], characters_max: usize) -> String {
+    let is_printable = |byte: &u8| matches!(byte, b' '..=b'~');
+    let is_text = data.iter().all(|byte| is_printable(byte) || byte.is_ascii_whitespace());
+    let parts =
+        data.split(|byte| !is_printable(byte)).filter(|part| if is_text { 0 } else { 3 } < part.len());
+    printable(&Vec::from_iter(parts.map(String::from_utf8_lossy)).join(" · "), characters_max)
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_packet_shows_its_text() {
+        let readable = |data: &[u8]| super::readable(data, 70);
+        assert_eq!(readable(b"*2\r\n$3\r\nGET\r\n$1\r\na\r\n"), "*2 · $3 · GET · $1 · a");
+        assert_eq!(readable(b"\0\x01a\x1b[2J!\xff2343821\x02"), "[2J! · 2343821");
+        assert_eq!(readable(&[0, 7, b'x', 200]), "");
+    }
+}

@@ -1,0 +1,16 @@
+//! Writes the files that Seaworthy leaves on the user's machine, without losing or exposing anything.
+//!
+//! - `whole` makes each file or folder appear complete or not at all, so a full disk or a kill never blocks the retry.
+//! - `stamp` recognizes an output that Seaworthy wrote and nobody has edited, which is the only kind that it may replace.
+//! - `privacy` keeps outputs from being more public than the inputs.
+
+mod whole;
+mod stamp;
+mod privacy;
+
+pub(crate) use privacy::{Readers, note_input, note_private_input, private_part};
+pub(crate) use stamp::{CHECKSUM_KEY, OutputKind};
+pub(crate) use whole::{
+    create, create_folder, numbered, rename_to_new, replace, save_once, temporary_folder, unfinished_prefix,
+    write_draft,
+};

@@ -1,0 +1,28 @@
+//! The runs that a sweep made before Seaworthy was upgraded.
+//!
+//! They keep their place in the counts, but the same seed may now give another run. So the sweep continues with other seeds, and does
+//! not rely on repeating these runs.
+
+use super::Seeds;
+use serde::{Deserialize, Serialize};
+
+/// The runs of one scenario that one earlier version made.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct EarlierRuns {
+    pub(super) version: String,
+    pub(super) runs: u64,
+    /// A branch has the seed of its parent, so with `--branch` some of these were never run.
+    pub(super) seeds: Seeds,
+}
+
+impl EarlierRuns {
+    pub(super) fn count(all: &[Self]) -> u64 {
+        all.iter().map(|earlier| earlier.runs).fold(0, u64::saturating_add)
+    }
+
+    /// What `all` have left of a scenario's `seeds`.
+    #[cfg(feature = "system-cli")]
+    pub(super) fn unused_seeds(all: &[Self], seeds: Seeds) -> Seeds {
+        all.iter().fold(seeds, |seeds, earlier| seeds.beyond(&earlier.seeds))
+    }
+}

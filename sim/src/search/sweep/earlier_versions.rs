@@ -1,0 +1,31 @@
+//! Tells which version of Seaworthy made the runs that a summary counts.
+
+use super::earlier_runs::EarlierRuns;
+use super::scenario_source::BRANCH;
+use super::{ScenarioFigures, Summary};
+use std::collections::BTreeMap;
+
+impl Summary {
+    /// The number of runs that each earlier version made.
+    pub(crate) fn earlier_versions(&self) -> BTreeMap<&str, u64> {
+        let mut versions = BTreeMap::<&str, u64>::new();
+        for earlier in self.scenarios.iter().flat_map(|figures| &figures.earlier) {
+            *versions.entry(&earlier.version).or_default() += earlier.runs;
+        }
+        versions
+    }
+
+    pub(crate) fn runs_of_earlier_versions(&self) -> u64 {
+        self.scenarios.iter().map(|figures| EarlierRuns::count(&figures.earlier)).sum()
+    }
+
+    /// The earlier version that made a counted run; `None` if the version that made this summary did.
+    pub(crate) fn earlier_version_of(&self, argument: &str, seed: u64) -> Option<&str> {
+        let has_run = |figures: &&ScenarioFigures| {
+            let rest = argument.strip_prefix(&figures.argument);
+            rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(BRANCH))
+        };
+        let mut all = self.scenarios.iter().filter(has_run).flat_map(|figures| &figures.earlier);
+        Some(&all.find(|earlier| earlier.seeds.contains(seed))?.version)
+    }
+}

@@ -1,0 +1,142 @@
+//! A failed run of a sweep, and the command that repeats it.
+
+use super::{Outcome, Source, difference};
+use crate::base::program::program;
+use crate::base::property::Evidence;
+use crate::base::safe_text::path_argument;
+use crate::engine::report::{Fingerprint, FoundViolation, Missed, Verdict, evidence_of_panic};
+use std::path::PathBuf;
+
+/// A failed run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct Failure {
+    /// Name of the scenario.
+    pub scenario: String,
+    /// The argument that selects the scenario on the command line.
+    pub argument: String,
+    /// The seed.
+    pub seed: u64,
+    /// Why the run failed.
+    pub cause: FailureCause,
+    /// The run's fingerprint; `None` if the run did not end.
+    pub fingerprint: Option<Fingerprint>,
+    /// The artifact of the run; `None` if none was written.
+    pub artifact: Option<PathBuf>,
+}
+
+/// Why a run failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum FailureCause {
+    /// A property was violated.
+    Violation(FoundViolation),
+    /// An expectation of the scenario was missed.
+    Expectation(Missed),
+    /// Two runs of the same seed differed. The text describes the difference.
+    NotDeterministic(String),
+    /// The simulator or the core panicked. The text is the panic message.
+    Panic { text: String, evidence: Box<Evidence> },
+}
+
+impl FailureCause {
+    /// The cause as one of a few names, as in files.
+    pub(super) fn name(&self) -> &'static str {
+        match self {
+            Self::Violation(_) => "violation",
+            Self::Expectation(_) => "expectation",
+            Self::NotDeterministic(_) => "not_deterministic",
+            Self::Panic { .. } => "panic",
+        }
+    }
+
+    /// What happened, as reports print it.
+    pub(crate) fn detail(&self) -> String {
+        match self {
+            Self::Violation(found) => found.text(),
+            Self::Expectation(Missed { text, .. })
+            | Self::NotDeterministic(text)
+            | Self::Panic { text, .. } => text.clone(),
+        }
+    }
+
+    pub(crate) fn violation(&self) -> Option<&FoundViolation> {
+        if let Self::Violation(found) = self { Some(found) } else { None }
+    }
+}
+
+impl Failure {
+    /// The name of the violated property, or else of the cause, as in files.
+    pub(crate) fn short_name(&self) -> String {
+        self.cause
+            .violation()
+            .map_or_else(|| self.cause.name().to_owned(), |found| found.property.to_string())
+    }
+
+    /// The cause in one sentence: `election_safety at 3.39s (step 1247): n1@3 and n2@3 both lead`.
+    pub(crate) fn headline(&self) -> String {
+        match &self.cause {
+            FailureCause::Violation(found) => found.to_string(),
+            other => format!("{}: {}", other.name(), other.detail()),
+        }
+    }
+
+    /// What the failure rests on.
+    pub(crate) fn evidence(&self) -> &Evidence {
+        match &self.cause {
+            FailureCause::Violation(FoundViolation { evidence, .. })
+            | FailureCause::Expectation(Missed { evidence, .. })
+            | FailureCause::Panic { evidence, .. } => evidence,
+            FailureCause::NotDeterministic(_) => Evidence::NONE,
+        }
+    }
+
+    /// `None` if the run has not failed.
+    pub(crate) fn of_run(source: &Source, seed: u64, outcome: &Outcome) -> Option<Self> {
+        Self::of(source.name(), source.argument(), seed, outcome)
+    }
+
+    /// The command that repeats the run.
+    pub(crate) fn replay_command(&self) -> String {
+        match (&self.artifact, &self.cause) {
+            (Some(artifact), _) => {
+                format!("{} replay {}", program(), path_argument(artifact))
+            }
+            (None, FailureCause::NotDeterministic(_)) => verify_command(&self.argument, self.seed),
+            (None, _) => replay_command(&self.argument, self.seed),
+        }
+    }
+
+    /// `None` if the run has not failed.
+    pub(crate) fn of(scenario: &str, argument: &str, seed: u64, outcome: &Outcome) -> Option<Self> {
+        let cause = match outcome {
+            Outcome::Panicked(panic) => {
+                FailureCause::Panic { text: panic.to_string(), evidence: Box::new(evidence_of_panic(panic)) }
+            }
+            Outcome::Differed { first, second } => FailureCause::NotDeterministic(difference(first, second)),
+            Outcome::Finished(report) => match report.verdict {
+                Verdict::Ok | Verdict::Cutoff => return None,
+                Verdict::Violation => FailureCause::Violation(
+                    report.violation.clone().expect("the verdict rests on a violation"),
+                ),
+                Verdict::Expectation => FailureCause::Expectation(
+                    report.missed.clone().expect("the verdict rests on an expectation"),
+                ),
+            },
+        };
+        let fingerprint = match outcome {
+            Outcome::Finished(report) => Some(Fingerprint(report.fingerprint)),
+            Outcome::Panicked(_) | Outcome::Differed { .. } => None,
+        };
+        let (scenario, argument) = (scenario.to_owned(), argument.to_owned());
+        Some(Self { scenario, argument, seed, cause, fingerprint, artifact: None })
+    }
+}
+
+/// The command that repeats a run that was not saved.
+pub(crate) fn replay_command(argument: &str, seed: u64) -> String {
+    format!("{} replay {} --seed {seed}", program(), path_argument(argument))
+}
+
+/// The command that runs a seed twice and compares the runs.
+pub(crate) fn verify_command(argument: &str, seed: u64) -> String {
+    format!("{} run {} --seed {seed} --verify-determinism", program(), path_argument(argument))
+}
