@@ -1,8 +1,5 @@
 //! The command line: what users type, and what the program prints.
 
-#[cfg(feature = "simulator")]
-#[path = "../../tests/script_interface.rs"]
-mod script_interface;
 mod server_process;
 
 use seaworthy_core::kv;
@@ -77,10 +74,10 @@ fn the_commands_in_the_book_have_valid_options() {
 #[test]
 #[cfg(feature = "simulator")]
 fn a_saved_session_is_a_scenario_with_the_same_answers() {
-    use seaworthy_sim::history::{Completion, HistoryEvent};
+    use seaworthy_sim::internal::built_in::parse;
+    use seaworthy_sim::internal::built_in::run_recorded;
+    use seaworthy_sim::internal::history::{Completion, HistoryEvent};
     use seaworthy_sim::report::Verdict;
-    use seaworthy_sim::run::run_recorded;
-    use seaworthy_sim::scenario::parse;
 
     let root = tempfile::tempdir().expect("the directory can be created");
     let path = root.path().join("session.json");
@@ -207,7 +204,7 @@ fn a_cluster_can_be_extended_and_recovers_from_its_disks() {
 
 /// A cluster of one server, to which others can be added.
 fn found_and_restart_with_join(data: &Path) -> ServerProcess {
-    assert_eq!(ServerProcess::start(data, "1", &["--bootstrap"]).terminate(), Some(0));
+    assert_eq!(ServerProcess::start(data, "1", &[]).terminate(), Some(0));
     ServerProcess::start(data, "1", &["--join"])
 }
 
@@ -365,7 +362,7 @@ fn a_server_that_cannot_start_reports_the_reason() {
         assert_eq!(output.status.code(), Some(1));
         stderr(&output).to_owned()
     };
-    let running = ServerProcess::start(data.as_ref(), "1", &["--bootstrap"]);
+    let running = ServerProcess::start(data.as_ref(), "1", &[]);
     assert!(serve(&["--id", "1"]).contains("is in use by another process"));
     drop(running);
     assert!(serve(&["--id", "2"]).contains("belongs to n1, not to n2: correct --id or --data"));
@@ -481,14 +478,4 @@ fn bench_reports_every_cluster_operation_and_number_of_clients() {
     assert_eq!(mixed["keys"], 100);
     // A busy machine may stall during one measurement, but not during all of them.
     assert!(figures.iter().any(|figure| is_positive(&figure["per_second"])), "{report}");
-}
-
-#[cfg(feature = "simulator")]
-#[test]
-fn flags_exit_codes_and_json_keys_are_those_of_the_release() {
-    script_interface::assert_kept(
-        &["tests/releases/681aaf6e/scripts"],
-        env!("CARGO_BIN_EXE_seaworthy-server"),
-        &[],
-    );
 }

@@ -21,7 +21,7 @@ use seaworthy_server::torture::{
     Fault, NetworkKind, OverloadReport, Plan, check_disk_faults_possible, check_kernel_network_possible,
     server_command, torture,
 };
-use seaworthy_sim::linearizability::Verdict;
+use seaworthy_sim::internal::linearizability::Verdict;
 use std::process::Command;
 use std::time::Duration;
 

@@ -3,13 +3,13 @@
 use super::{Backup, INDEX_GAP};
 use crate::application_name::{ApplicationName, OtherApplication};
 use crate::client::Failure;
+use crate::new_file::NewFile;
 use seaworthy_core::encoding::DecodeError;
 use seaworthy_core::snapshot::EncodedState;
 use seaworthy_core::types::{Bytes, EntryId};
-use std::fs::{self, File};
+use std::fs;
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
-use tempfile::NamedTempFile;
 use xxhash_rust::xxh3::xxh3_64;
 
 const MAGIC: [u8; 8] = *b"swbackup";
@@ -63,7 +63,10 @@ pub enum BackupError {
 }
 
 fn io_error(action: &'static str, path: &Path) -> impl FnOnce(io::Error) -> BackupError {
-    move |source| BackupError::Io { action, path: path.to_owned(), source }
+    move |source| match source.kind() {
+        io::ErrorKind::AlreadyExists => BackupError::Exists(path.to_owned()),
+        _ => BackupError::Io { action, path: path.to_owned(), source },
+    }
 }
 
 impl Backup {
@@ -139,10 +142,7 @@ impl Backup {
 /// A backup file that is being written. It gets its name when it is complete and has been checked; if this value is
 /// dropped before, nothing is left.
 #[derive(Debug)]
-pub struct BackupFile {
-    path: PathBuf,
-    file: NamedTempFile,
-}
+pub struct BackupFile(NewFile);
 
 impl BackupFile {
     /// Begins a file that only its owner can read.
@@ -150,11 +150,7 @@ impl BackupFile {
     /// # Errors
     /// The file exists, or its directory cannot be written to.
     pub fn create(path: &Path) -> Result<Self, BackupError> {
-        if path.exists() {
-            return Err(BackupError::Exists(path.to_owned()));
-        }
-        let file = tempfile::Builder::new().prefix(".seaworthy-backup-").tempfile_in(directory(path));
-        Ok(Self { path: path.to_owned(), file: file.map_err(io_error("create", path))? })
+        NewFile::create(path).map(Self).map_err(io_error("create", path))
     }
 
     /// Appends bytes.
@@ -162,30 +158,19 @@ impl BackupFile {
     /// # Errors
     /// The disk is full or broken.
     pub fn write(&mut self, bytes: &[u8]) -> Result<(), BackupError> {
-        self.file.write_all(bytes).map_err(io_error("write", &self.path))
+        self.0.draft.write_all(bytes).map_err(io_error("write", &self.0.path))
     }
 
-    /// Makes the file durable, checks it, and gives it its name.
+    /// Checks the file, makes it durable, and gives it its name.
     ///
     /// # Errors
     /// The file is incomplete or damaged, or a file of this name was created meanwhile.
     pub fn finish(self) -> Result<Backup, BackupError> {
-        let Self { path, file } = self;
-        file.as_file().sync_all().map_err(io_error("sync", &path))?;
-        let backup = Backup::read(file.path())?;
-        file.persist_noclobber(&path).map_err(|error| match error.error.kind() {
-            io::ErrorKind::AlreadyExists => BackupError::Exists(path.clone()),
-            _ => io_error("rename", &path)(error.error),
-        })?;
-        let parent = directory(&path);
-        File::open(parent).and_then(|parent| parent.sync_all()).map_err(io_error("sync", parent))?;
+        let path = self.0.path.clone();
+        let backup = Backup::read(self.0.draft.path())?;
+        self.0.finish().map_err(io_error("write", &path))?;
         Ok(backup)
     }
-}
-
-/// The directory of a file.
-fn directory(path: &Path) -> &Path {
-    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
 #[cfg(test)]

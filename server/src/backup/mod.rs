@@ -23,6 +23,7 @@ mod file;
 mod survivor;
 
 pub use file::{BackupError, BackupFile};
+pub(crate) use survivor::latest_membership;
 pub use survivor::{Survivor, SurvivorError};
 
 use crate::application_name::ApplicationName;
@@ -61,8 +62,8 @@ pub struct Backup {
 impl Backup {
     /// The durable state with which `node` starts a new cluster, of which it is the only member.
     ///
-    /// The cluster needs another [`Identity`](seaworthy_core::journal::Identity) than the old one, or members of the old
-    /// one could join it. The sessions of clients do not survive: a request that is sent again after the restore is
+    /// If you assemble the server yourself, give it another [`Identity`](seaworthy_core::journal::Identity) than the old cluster, whose
+    /// members could otherwise join it. The sessions of clients do not survive: a request that is sent again after the restore is
     /// refused instead of run a second time.
     pub fn restored_state(self, node: NodeId) -> DurableState {
         let last = EntryId { index: LogIndex(self.last.index.0 + INDEX_GAP), ..self.last };

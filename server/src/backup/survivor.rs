@@ -77,15 +77,12 @@ impl Survivor {
         identity: Identity,
         lost: &[NodeId],
     ) -> Result<Self, SurvivorError> {
-        let Some(snapshot) = &durable.snapshot else { return Err(SurvivorError::Blank(identity.node)) };
+        let Some((snapshot, membership)) = durable.snapshot.as_ref().zip(latest_membership(durable)) else {
+            return Err(SurvivorError::Blank(identity.node));
+        };
+        check_majority_is_lost(membership, lost)?;
         let entries = durable.log.entries();
         let entries = &entries[entries.partition_point(|entry| entry.id.index <= snapshot.last.index)..];
-        // A configuration is in force as soon as it is in the log (thesis §4.1).
-        let membership = entries.iter().rev().find_map(|entry| match &entry.payload {
-            Payload::Membership(membership) => Some(&**membership),
-            _ => None,
-        });
-        check_majority_is_lost(membership.unwrap_or(&snapshot.membership), lost)?;
         let state = snapshot.data.read().expect("the snapshot was read with the log");
         let mut state = StateMachine::<A>::decode(&state).map_err(SurvivorError::State)?;
         for entry in entries {
@@ -101,6 +98,18 @@ impl Survivor {
         };
         Ok(Self { backup, committed: snapshot.last })
     }
+}
+
+/// The configuration that is in force as soon as it is in the log (thesis §4.1); `None` for a blank server.
+pub(crate) fn latest_membership(durable: &DurableState) -> Option<&Membership> {
+    let snapshot = durable.snapshot.as_ref()?;
+    let mut entries =
+        durable.log.entries().iter().rev().take_while(|entry| snapshot.last.index < entry.id.index);
+    let logged = entries.find_map(|entry| match &entry.payload {
+        Payload::Membership(membership) => Some(&**membership),
+        _ => None,
+    });
+    Some(logged.unwrap_or(&snapshot.membership))
 }
 
 fn check_majority_is_lost(membership: &Membership, lost: &[NodeId]) -> Result<(), SurvivorError> {

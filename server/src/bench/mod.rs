@@ -261,13 +261,3 @@ fn median<T, V: Copy + Ord + Default>(all: &[T], value: impl Fn(&T) -> V) -> V {
     values.sort_unstable();
     percentile(&values, 50).unwrap_or_default()
 }
-
-// Names of the release 6d33db6, see `old_names`.
-#[doc(hidden)]
-pub use OperationKind as Kind;
-#[doc(hidden)]
-#[deprecated = "use `Measurement`"]
-pub type Figure = Measurement;
-#[doc(hidden)]
-#[deprecated = "use `HardwareBaseline`"]
-pub type Gauge = HardwareBaseline;

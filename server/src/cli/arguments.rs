@@ -9,6 +9,7 @@ use crate::grpc::Tls;
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use seaworthy_core::kv::ANSWER_MAX;
 use seaworthy_core::types::NodeId;
+use seaworthy_history::formats::parse_duration;
 use std::net::Ipv6Addr;
 use std::num::NonZeroU64;
 use std::path::PathBuf;
@@ -153,8 +154,8 @@ pub(super) enum BackupTask {
         /// Id of the server in the new cluster
         #[arg(long, value_parser = node, value_name = "N")]
         id: NodeId,
-        /// Name of the new cluster; must not have been used before
-        #[arg(long, value_parser = cluster_name, value_name = "NAME")]
+        /// Name of the new cluster. It may reuse the old cluster's name
+        #[arg(long, default_value = "seaworthy", value_parser = cluster_name, value_name = "NAME")]
         cluster: String,
         /// Data directory, which must be empty or not exist yet
         #[arg(long, value_name = "DIR")]
@@ -242,7 +243,7 @@ pub(super) struct Bench {
     #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=100), value_name = "N")]
     pub(super) rounds: u32,
     /// Duration of each measurement
-    #[arg(long, alias = "burst", default_value_t = 2_000, value_parser = clap::value_parser!(u64).range(10..=60_000), value_name = "MS")]
+    #[arg(long, default_value_t = 2_000, value_parser = clap::value_parser!(u64).range(10..=60_000), value_name = "MS")]
     pub(super) duration: u64,
     /// Directory for temporary data; use a real disk, because syncs are free in memory [default: the system's temporary directory]
     #[arg(long, value_name = "DIR")]
@@ -313,7 +314,7 @@ pub(super) struct Serve {
     /// Address and port to listen on
     #[arg(long, env = "SEAWORTHY_LISTEN", value_parser = address, value_name = "ADDRESS")]
     pub(super) listen: String,
-    /// Address that other machines use to reach this server [default: its address in --peers, or that of --listen]
+    /// Address that other machines use to reach this server [default: its address in --peers, or else the --listen address]
     #[arg(long, env = "SEAWORTHY_ADVERTISE", value_parser = address, value_name = "ADDRESS")]
     pub(super) advertise: Option<String>,
     /// Ids and addresses of the servers, such as 1=10.0.0.1:7101,2=10.0.0.2:7101. On their first start, the servers form a new
@@ -321,7 +322,7 @@ pub(super) struct Serve {
     /// a restart with --join
     #[arg(long, value_delimiter = ',', env = "SEAWORTHY_PEERS", value_parser = peer, value_name = "N=ADDRESS")]
     pub(super) peers: Vec<(NodeId, String)>,
-    /// Name of the cluster; must be the same on all of its servers, and unique among your clusters
+    /// Name of the cluster; must be the same on all of its servers
     #[arg(long, default_value = "seaworthy", env = "SEAWORTHY_CLUSTER", value_parser = cluster_name, value_name = "NAME")]
     pub(super) cluster: String,
     /// Data directory; must not be shared with another server
@@ -330,10 +331,6 @@ pub(super) struct Serve {
     /// Storage format
     #[arg(long, default_value = "files", ignore_case = true, env = "SEAWORTHY_STORAGE")]
     pub(super) storage: StorageKind,
-    /// Has no effect, and is accepted for compatibility. A server with an empty data directory creates the cluster unless --join
-    /// is set
-    #[arg(long, hide = true, conflicts_with = "join")]
-    bootstrap: bool,
     /// If the data directory is empty, wait for an operator to add this server to an existing cluster instead of creating a new
     /// one
     #[arg(long)]
@@ -349,14 +346,14 @@ pub(super) struct Serve {
     pub(super) metrics: Option<String>,
     #[command(flatten)]
     pub(super) tls: TlsFiles,
-    /// Cluster name to expect in certificates [default: that in --cluster]. This lets a restored cluster keep using the old
+    /// Cluster name to expect in certificates [default: the value of --cluster]. This lets a restored cluster keep using the old
     /// cluster's certificates under its new name
     #[arg(long, env = "SEAWORTHY_TLS_CLUSTER", value_parser = cluster_name, requires = "tls_ca", value_name = "NAME")]
     tls_cluster: Option<String>,
     /// Minimum election timeout; each timeout is chosen at random between this value and twice this value
     #[arg(long, default_value = "1000", env = "SEAWORTHY_ELECTION_TIMEOUT", value_parser = milliseconds, value_name = "MS")]
     pub(super) election_timeout: Duration,
-    /// Interval between the leader's heartbeats [default: 100, or half of an election timeout of at most 100]
+    /// Interval between the leader's heartbeats [default: 100, or half the election timeout if the timeout is 100 or less]
     #[arg(long, env = "SEAWORTHY_HEARTBEAT", value_parser = milliseconds, value_name = "MS")]
     heartbeat: Option<Duration>,
     /// Take a snapshot when the log reaches this percentage of the last snapshot's size, and at least 16 MiB. Higher values write
@@ -433,18 +430,15 @@ fn cluster_name(text: &str) -> std::result::Result<String, String> {
 }
 
 fn milliseconds(text: &str) -> std::result::Result<Duration, String> {
-    let number = text.strip_suffix("ms").unwrap_or(text).parse();
-    let number = number.ok().filter(|number| (1..=600_000).contains(number));
-    number
-        .map(Duration::from_millis)
+    let duration = text.parse().ok().map(Duration::from_millis).or_else(|| parse_duration(text));
+    duration
+        .filter(|duration| (Duration::from_millis(1)..=Duration::from_secs(600)).contains(duration))
         .ok_or_else(|| "a duration is a number of milliseconds from 1 to 600000, such as 150".to_owned())
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    #[cfg(feature = "simulator")]
-    use crate::torture::Fault;
     use clap::CommandFactory;
 
     #[test]
@@ -496,16 +490,5 @@ mod tests {
                 "{words:?}"
             );
         }
-    }
-
-    #[test]
-    #[cfg(feature = "simulator")]
-    fn the_former_names_of_options_are_still_accepted() {
-        let line = "seaworthy-server torture --blows cut-leader,cut-pair,slow --crowd 7 --rush 100";
-        let arguments = Arguments::try_parse_from(line.split(' ')).expect("these are aliases");
-        let Some(Task::Torture(torture)) = arguments.task else { panic!("the command is torture") };
-        assert_eq!(torture.faults, [Fault::IsolateLeader, Fault::CutLink, Fault::SlowNetwork]);
-        assert_eq!((torture.overload_clients, torture.overload_duration), (7, 100));
-        assert!(Arguments::try_parse_from(["seaworthy-server", "bench", "--burst", "500"]).is_ok());
     }
 }

@@ -5,7 +5,8 @@ use super::arguments::{BackupTask, ConnectionOptions, StorageKind};
 use crate::application_name::ApplicationName;
 use crate::backup::{Backup, Survivor};
 use crate::grpc::Endpoints;
-use crate::storage::{NewDirectory, StorageError, claim_directory};
+use crate::roster::Roster;
+use crate::storage::{begin_restore, claim_directory, create_roster};
 use seaworthy_core::Application;
 use seaworthy_core::types::{EntryId, NodeId};
 use std::path::Path;
@@ -68,18 +69,9 @@ fn restore<A: Application>(
     // Reads all of it, so that nothing is created if that is impossible.
     print_contents::<A>(name, &backup)?;
     let identity = name.identity(cluster, id);
-    if identity.cluster == backup.cluster {
-        return Err(format!(
-            "the backup comes from a cluster with the name {cluster}, whose servers could join the new one: choose a name \
-             that no cluster has had, such as {cluster}-2"
-        )
-        .into());
-    }
     claim_directory(data, name)?;
-    let Some(directory) = NewDirectory::open(data)? else {
-        return Err(StorageError::Occupied(data.to_owned()).into());
-    };
-    directory.begin_restore()?;
+    begin_restore(data)?;
+    create_roster(data, &Roster::restored(id))?;
     storage.create(data, identity, backup.restored_state(id))?;
     println!("created {id} of the new cluster {cluster} in {}", data.display());
     Ok(())

@@ -1,6 +1,7 @@
 //! The configuration file of `serve`: a JSON object whose fields are the long options.
 
 use super::Result;
+use seaworthy_history::formats::decode_text;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
@@ -32,7 +33,8 @@ fn options(path: &Path) -> Result<Vec<OsString>> {
     if CONFIG_MAX < size {
         return Err(invalid(format!("it has {size} bytes, and at most {CONFIG_MAX} are allowed")).into());
     }
-    let text = std::fs::read_to_string(path).map_err(|error| invalid(error.to_string()))?;
+    let bytes = std::fs::read(path).map_err(|error| invalid(error.to_string()))?;
+    let text = decode_text(&bytes).map_err(|error| invalid(error.to_string()))?;
     let object: serde_json::Map<String, serde_json::Value> =
         serde_json::from_str(&text).map_err(|error| invalid(error.to_string()))?;
     let mut options = Vec::new();

@@ -44,10 +44,8 @@ clientAuth, while clients and operators need clientAuth.";
 pub(super) const BACKUP: &str = "\
 To back up a running cluster, and start a new cluster from the backup:
   seaworthy-server backup save --endpoints 10.0.0.1:7101 monday.backup
-  seaworthy-server backup restore monday.backup --cluster demo-2 --id 1 \\
-    --data /var/lib/seaworthy
-  seaworthy-server serve --cluster demo-2 --id 1 --data /var/lib/seaworthy \\
-    --join …
+  seaworthy-server backup restore monday.backup --id 1 --data /var/lib/seaworthy
+  seaworthy-server serve --id 1 --data /var/lib/seaworthy --join …
 
 The new cluster consists of one server. To add more, start them with empty data
 directories and `serve --join`, and then run `member add`.";

@@ -3,6 +3,7 @@
 
 use seaworthy_core::kv::{SYNOPSES, Synopsis};
 use seaworthy_core::types::NodeId;
+use seaworthy_history::formats::parse_duration;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -171,15 +172,7 @@ fn groups(words: &[&str]) -> Option<Vec<Vec<NodeId>>> {
 
 /// `50ms` or `2s`, up to a minute.
 fn delay(words: &[&str]) -> Option<Duration> {
-    let [word] = words else { return None };
-    let (number, unit) = word.split_at(word.find(|c: char| !c.is_ascii_digit()).unwrap_or(word.len()));
-    let number: u64 = number.parse().ok()?;
-    let milliseconds = match unit {
-        "ms" => number,
-        "s" => number.checked_mul(1_000)?,
-        _ => return None,
-    };
-    (milliseconds <= 60_000).then_some(Duration::from_millis(milliseconds))
+    parse_duration(&words.join(" ")).filter(|delay| *delay <= Duration::from_secs(60))
 }
 
 fn percent(words: &[&str]) -> Option<u32> {

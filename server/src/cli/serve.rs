@@ -3,15 +3,19 @@
 use super::Result;
 use super::arguments::Serve;
 use crate::application_name::ApplicationName;
+use crate::backup::latest_membership;
 use crate::driver::{Server, ServerError};
-use crate::grpc::{self, Founder, Peers, Service, Tls};
+use crate::grpc::{self, Admission, Founder, Peers, Service, Tls};
 use crate::metrics;
 use crate::processes::wait_for_stdin_end;
-use crate::storage::{NewDirectory, Storage, StorageError, claim_directory, founders};
+use crate::roster::Roster;
+use crate::storage::{
+    NewDirectory, RosterRecord, Storage, StorageError, claim_directory, create_roster, founders,
+};
 use seaworthy_core::Application;
 use seaworthy_core::config::Config;
 use seaworthy_core::durable_state::DurableState;
-use seaworthy_core::journal::RecoveryError;
+use seaworthy_core::journal::{Identity, RecoveryError};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::founding_disk;
 use seaworthy_core::state_machine::Limits;
@@ -98,7 +102,9 @@ async fn create_data_directory(
     let identity = founder.identity;
     claim_directory(&serve.data, founder.application)?;
     if serve.join {
-        return match serve.storage.create(&serve.data, identity, DurableState::default()) {
+        let created = create_roster(&serve.data, &Roster::blank())
+            .and_then(|()| serve.storage.create(&serve.data, identity, DurableState::default()));
+        return match created {
             Ok(()) | Err(StorageError::Occupied(_)) => Ok(()),
             Err(error) => Err(error.into()),
         };
@@ -113,10 +119,40 @@ async fn create_data_directory(
              data, remove {node} from the cluster, and add the server with another id and --join"
         )
     })?;
+    let roster = Roster::founding(serve.id, directory.id(), founders.clone());
     directory.confirm(founders)?;
+    create_roster(&serve.data, &roster)?;
     serve.storage.create(&serve.data, identity, founding_disk(members, Limits::for_servers()))?;
     tracing::info!(node = %serve.id, "founded a new cluster");
     Ok(())
+}
+
+/// Reads the roster of the data directory, or creates one if an older version wrote the directory.
+fn open_roster(
+    serve: &Serve,
+    identity: Identity,
+    founders: &BTreeMap<NodeId, u64>,
+) -> std::result::Result<Arc<Admission>, StorageError> {
+    let record = RosterRecord::open(&serve.data)?;
+    let unreadable = match record.read(serve.id) {
+        Ok(Some(roster)) => return Ok(Admission::new(serve.id, roster, record)),
+        other => other.err(),
+    };
+    // This comes first, because it gives the better error if the whole directory belongs to another server.
+    let mut storage = serve.storage.open(&serve.data, identity)?;
+    let state = storage.recover()?;
+    unreadable.map_or(Ok(()), Err)?;
+    let roster = match latest_membership(&state) {
+        None => Roster::blank(),
+        Some(membership) => {
+            // Founders can disagree about a server whose directory was replaced while they waited. That server never started.
+            let mut founders = founders.clone();
+            founders.retain(|node, _| membership.voters.contains(*node));
+            Roster::upgrading(serve.id, founders)
+        }
+    };
+    record.write(&roster)?;
+    Ok(Admission::new(serve.id, roster, record))
 }
 
 /// Completes when the server is asked to stop.
@@ -191,8 +227,9 @@ async fn open_resources(
         never = metrics::serve_while_founding(metrics.as_ref()) => match never {},
     }
     let founders = founders(&serve.data)?;
+    let admission = open_roster(serve, identity, &founders).map_err(explain_storage_error)?;
     let storage = serve.storage.open(&serve.data, identity).map_err(explain_storage_error)?;
-    let peers = Peers::for_application(application, identity, address, addresses, tls);
+    let peers = Peers::with_admission(application, identity, address, addresses, tls, Some(admission));
     let max_answer_bytes = serve.max_answer_bytes.map(|bytes| bytes as usize);
     Ok(Some(Resources {
         config,

@@ -7,7 +7,7 @@ use crate::torture::{
     Fault, NetworkKind, OverloadReport, Plan, Report, TortureError, check_disk_faults_possible,
     check_kernel_network_possible, server_command, torture as run, with_default_timeouts,
 };
-use seaworthy_sim::linearizability::Verdict;
+use seaworthy_sim::internal::linearizability::Verdict;
 use std::process::ExitCode;
 use std::time::Duration;
 

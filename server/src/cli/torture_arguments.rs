@@ -17,8 +17,8 @@ pub(super) struct Torture {
     pub(super) operations: u64,
     /// Faults to inject, cycling through them in order: kill-leader, kill-one, kill-two, kill-all, freeze-leader, isolate-leader,
     /// isolate-follower, mute-leader, cut-link, slow-network, cut-power, cut-all-power, break-disk, fill-disk, overload [default:
-    /// all that this machine supports, except overload, which takes long]
-    #[arg(long, alias = "blows", value_delimiter = ',', value_name = "FAULT")]
+    /// every fault that this machine supports except overload, which is slow]
+    #[arg(long, value_delimiter = ',', value_name = "FAULT")]
     pub(super) faults: Vec<Fault>,
     /// How clients read
     #[arg(long, default_value = "leader")]
@@ -30,10 +30,10 @@ pub(super) struct Torture {
     #[arg(long)]
     pub(super) default_timeouts: bool,
     /// Number of extra clients during the overload fault
-    #[arg(long, alias = "crowd", default_value_t = 512, value_parser = clap::value_parser!(u32).range(1..=4096), value_name = "N")]
+    #[arg(long, default_value_t = 512, value_parser = clap::value_parser!(u32).range(1..=4096), value_name = "N")]
     pub(super) overload_clients: u32,
     /// How long the overload fault lasts
-    #[arg(long, alias = "rush", default_value_t = 60_000, value_parser = clap::value_parser!(u64).range(100..=86_400_000), value_name = "MS")]
+    #[arg(long, default_value_t = 60_000, value_parser = clap::value_parser!(u64).range(100..=86_400_000), value_name = "MS")]
     pub(super) overload_duration: u64,
 }
 

@@ -3,7 +3,7 @@
 use super::connections::Kind;
 use super::listen::Caller;
 use super::tls::{CertificateRole, Tls};
-use super::{peer_codec, proto};
+use super::{admission, peer_codec, proto};
 use crate::application_name::ApplicationName;
 use seaworthy_core::journal::Identity;
 use seaworthy_core::types::NodeId;
@@ -41,7 +41,7 @@ impl Access {
         Ok(())
     }
 
-    /// Checks that a peer belongs to this application and cluster, wants to reach this server, and may speak for its
+    /// Checks that a peer has the same application and cluster name, wants to reach this server, and may speak for its
     /// node, whose id is returned.
     pub(super) fn check_peer<T>(
         &self,
@@ -51,7 +51,7 @@ impl Access {
         let hello = hello.ok_or_else(|| Status::invalid_argument("the Hello is missing"))?;
         let same = self.application.check("the calling server", &hello.application);
         same.map_err(|error| Status::failed_precondition(error.to_string()))?;
-        if hello.cluster != self.identity.cluster {
+        if !admission::has_same_name(hello, self.identity) {
             return Err(Status::failed_precondition("this server belongs to another cluster"));
         }
         if hello.to != self.identity.node.get() {

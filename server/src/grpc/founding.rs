@@ -12,6 +12,7 @@
 //! it, and without the answers of all others it does nothing.
 
 use super::access::Access;
+use super::admission::with_roster;
 use super::http_middleware::{Filtered, HttpAnswer, HttpService};
 use super::listen::accept;
 use super::peer_connections::{describe, endpoint};
@@ -19,6 +20,7 @@ use super::proto::{self, founding_client, founding_server, introduce_reply::Answ
 use super::reflection::reflection;
 use super::tls::Tls;
 use crate::application_name::ApplicationName;
+use crate::roster::Roster;
 use seaworthy_core::journal::Identity;
 use seaworthy_core::types::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
@@ -158,7 +160,9 @@ impl Founder {
             from: self.identity.node.get(),
             to: node.get(),
             address: self.address.clone(),
+            roster: None,
         };
+        let hello = with_roster(hello, &Roster { directory: self.directory, ..Roster::blank() });
         let request = proto::IntroduceRequest {
             hello: Some(hello),
             directory: self.directory,
@@ -224,9 +228,9 @@ impl founding_server::Founding for Introductions {
             }
             Reply::Member(_) => Answer::ClusterExists(proto::ClusterExists {}),
         };
-        if !matches!(answer, Answer::ClusterExists(_))
-            && request.get_ref().first_state_version != FIRST_STATE_VERSION
-        {
+        let has_same_version = request.get_ref().first_state_version == FIRST_STATE_VERSION
+            && request.get_ref().hello.as_ref().is_some_and(|hello| hello.roster.is_some());
+        if !matches!(answer, Answer::ClusterExists(_)) && !has_same_version {
             return Err(Status::failed_precondition(
                 "it has another version of Seaworthy: all servers of a new cluster need the same",
             ));
@@ -291,23 +295,28 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_server_that_begins_with_another_state_is_no_founder() {
+    async fn a_server_of_another_version_is_no_founder() {
         use founding_server::Founding;
         let identity = Identity { cluster: 7, node: NodeId::new(1) };
         let access = Access { application: ApplicationName::STORE, identity, tls: None };
         let new = Reply::New { directory: 100, members: vec![1, 2] };
         for reply in [new, Reply::Member(Arc::new([(NodeId::new(2), 101)].into()))] {
             let service = Introductions { access: access.clone(), reply };
-            for first_state_version in [0, FIRST_STATE_VERSION] {
-                let hello = Some(proto::Hello { cluster: 7, from: 2, to: 1, ..proto::Hello::default() });
+            let older = proto::Hello { cluster: 7, from: 2, to: 1, ..proto::Hello::default() };
+            let current = with_roster(older.clone(), &Roster::blank());
+            for (hello, first_state_version, is_founder) in [
+                (&current, 0, false),
+                (&older, FIRST_STATE_VERSION, false),
+                (&current, FIRST_STATE_VERSION, true),
+            ] {
                 let request = proto::IntroduceRequest {
-                    hello,
+                    hello: Some(hello.clone()),
                     directory: 101,
                     members: vec![1, 2],
                     first_state_version,
                 };
                 let answer = service.introduce(Request::new(request)).await;
-                assert_eq!(answer.is_ok(), first_state_version == FIRST_STATE_VERSION, "{answer:?}");
+                assert_eq!(answer.is_ok(), is_founder, "{answer:?}");
             }
         }
     }

@@ -7,7 +7,7 @@
 //! - `peer_codec` and `client_codec` convert and validate messages.
 //! - `connections`, `request_limits` (an `http_middleware`) and `session_rate` stop one caller from starving the
 //!   others.
-//! - `founding` starts a new cluster, and `take_backup` takes backups.
+//! - `founding` starts a new cluster, `admission` keeps the servers of other clusters out, and `take_backup` takes backups.
 //! - `answer_pieces` splits large answers, and `whole_answer` reassembles them.
 //! - `client_stream_pool` and `reply_stream` are the two ends of a client's streams.
 //!
@@ -24,6 +24,7 @@ mod listen;
 mod http_middleware;
 mod request_limits;
 mod access;
+mod admission;
 mod reflection;
 mod founding;
 mod take_backup;
@@ -36,6 +37,7 @@ mod peer_connections;
 mod client_stream_pool;
 mod client_endpoints;
 
+pub(crate) use admission::Admission;
 pub use client_endpoints::{Endpoints, TypedEndpoints};
 pub use founding::{ClusterExists, Founder};
 pub use peer_connections::Peers;
@@ -62,7 +64,3 @@ const REPLY_MAX: usize = 8 << 20;
 /// The metadata with which a server marks each status that it sends. A status without it may come from a proxy or from the
 /// client's own transport, after the request has run.
 const OWN_STATUS: &str = "seaworthy-own-status";
-
-// Names of the release 6d33db6, see `old_names`.
-#[doc(hidden)]
-pub use tls::CertificateRole as Role;

@@ -1,9 +1,11 @@
 //! Sends the messages of a server to the other servers, over streams that are kept open.
 
+use super::admission::{Admission, with_roster};
 use super::proto::{self, item, peer_client};
 use super::{Tls, peer_codec};
 use crate::application_name::ApplicationName;
 use crate::driver::Network;
+use crate::roster::Roster;
 use crate::unpoisoned_lock::lock_unpoisoned;
 use seaworthy_core::journal::Identity;
 use seaworthy_core::membership::MAX_NODES;
@@ -14,7 +16,7 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
-use tokio::sync::mpsc;
+use tokio::sync::{mpsc, watch};
 use tokio::task::spawn_blocking;
 use tokio::time;
 use tokio_stream::Stream;
@@ -49,6 +51,8 @@ struct Inner {
     /// The address at which this server is reached.
     address: String,
     tls: Option<Tls>,
+    /// `None` if only `identity` tells this cluster from others.
+    admission: Option<Arc<Admission>>,
     /// The addresses in the configuration of this server.
     configured: BTreeMap<NodeId, String>,
     /// The addresses that other servers have announced when they connected.
@@ -79,12 +83,26 @@ impl Peers {
 
     /// Opens streams from the server `identity` to all `configured` servers. `address` is the own address, which is
     /// announced to them. Servers that are not configured become reachable when they connect and announce theirs.
+    ///
+    /// The server accepts every peer with the same `identity.cluster`, so draw that number at random for each cluster.
     pub fn for_application(
         application: ApplicationName,
         identity: Identity,
         address: String,
         configured: BTreeMap<NodeId, String>,
         tls: Option<Tls>,
+    ) -> Self {
+        Self::with_admission(application, identity, address, configured, tls, None)
+    }
+
+    /// Like [`for_application`](Self::for_application), but a roster can decide which peers belong to the cluster.
+    pub(crate) fn with_admission(
+        application: ApplicationName,
+        identity: Identity,
+        address: String,
+        configured: BTreeMap<NodeId, String>,
+        tls: Option<Tls>,
+        admission: Option<Arc<Admission>>,
     ) -> Self {
         let others: Vec<NodeId> = configured.keys().copied().filter(|node| *node != identity.node).collect();
         let (announced, peers, channels) = Default::default();
@@ -93,6 +111,7 @@ impl Peers {
             identity,
             address,
             tls,
+            admission,
             configured,
             announced,
             peers,
@@ -113,6 +132,10 @@ impl Peers {
 
     pub(super) fn tls(&self) -> Option<&Tls> {
         self.0.tls.as_ref()
+    }
+
+    pub(super) fn admission(&self) -> Option<&Arc<Admission>> {
+        self.0.admission.as_ref()
     }
 
     /// The address of a server for clients: the one that it has announced, or else the configured one.
@@ -147,16 +170,33 @@ impl Peers {
         hashes: &[proto::StateHash],
         compare: impl Fn(NodeId, Vec<proto::StateHash>),
     ) {
-        let channels = lock_unpoisoned(&self.0.channels).clone();
-        for (node, channel) in channels {
-            let request =
-                proto::CompareStatesRequest { hello: Some(self.0.hello(node)), hashes: hashes.to_vec() };
-            let mut client = peer_client::PeerClient::new(channel);
+        let nodes = Vec::from_iter(lock_unpoisoned(&self.0.channels).keys().copied());
+        for node in nodes {
             // A server that does not answer is compared the next time; one with an earlier version never answers.
-            if let Ok(Ok(reply)) = time::timeout(CONNECT_TIMEOUT, client.compare_states(request)).await {
-                compare(node, reply.into_inner().hashes);
+            if let Some(theirs) = self.exchange_hashes(node, hashes).await {
+                compare(node, theirs);
             }
         }
+    }
+
+    /// Whether the roster lists `node`, but the server with the listed data directory does not answer.
+    pub(super) async fn is_listed_and_gone(&self, node: NodeId) -> bool {
+        let is_listed = self.admission().is_some_and(|it| it.roster().borrow().members.contains_key(&node));
+        // A server with another directory refuses the call.
+        is_listed && self.exchange_hashes(node, &[]).await.is_none()
+    }
+
+    async fn exchange_hashes(
+        &self,
+        node: NodeId,
+        hashes: &[proto::StateHash],
+    ) -> Option<Vec<proto::StateHash>> {
+        let channel = lock_unpoisoned(&self.0.channels).get(&node)?.clone();
+        let hello = Some(self.0.greeting(node).hello());
+        let request = proto::CompareStatesRequest { hello, hashes: hashes.to_vec() };
+        let mut client = peer_client::PeerClient::new(channel);
+        let reply = time::timeout(CONNECT_TIMEOUT, client.compare_states(request)).await;
+        Some(reply.ok()?.ok()?.into_inner().hashes)
     }
 
     fn open(&self, node: NodeId) {
@@ -165,15 +205,36 @@ impl Peers {
 }
 
 impl Inner {
-    /// What identifies both ends of a connection to `node`.
-    fn hello(&self, node: NodeId) -> proto::Hello {
-        proto::Hello {
+    fn greeting(&self, node: NodeId) -> Greeting {
+        let ends = proto::Hello {
             application: self.application.as_str().to_owned(),
             cluster: self.identity.cluster,
             from: self.identity.node.get(),
             to: node.get(),
             address: self.address.clone(),
+            roster: None,
+        };
+        Greeting { ends, roster: self.admission.as_ref().map(|admission| admission.roster()) }
+    }
+}
+
+/// What identifies both ends of a connection, and the cluster.
+struct Greeting {
+    ends: proto::Hello,
+    roster: Option<watch::Receiver<Roster>>,
+}
+
+impl Greeting {
+    fn hello(&mut self) -> proto::Hello {
+        match &mut self.roster {
+            Some(roster) => with_roster(self.ends.clone(), &roster.borrow_and_update()),
+            None => self.ends.clone(),
         }
+    }
+
+    /// Whether the roster has changed since the last [`hello`](Self::hello).
+    fn is_outdated(&self) -> bool {
+        self.roster.as_ref().is_some_and(|roster| roster.has_changed().unwrap_or(false))
     }
 }
 
@@ -230,11 +291,13 @@ async fn keep_stream_open(inner: std::sync::Weak<Inner>, node: NodeId, queue: mp
             .get(&node)
             .cloned()
             .or_else(|| lock_unpoisoned(&strong.announced).get(&node).cloned());
-        let (tls, hello) = (strong.tls.clone(), strong.hello(node));
+        let tls = strong.tls.clone();
+        let greeting = strong.greeting(node);
         drop(strong);
         if let Some(address) = address {
             let begun = time::Instant::now();
-            let ended = run_stream(&address, tls.as_ref(), &inner, hello, &queue, &mut logged_refusal).await;
+            let ended =
+                run_stream(&address, tls.as_ref(), &inner, greeting, &queue, &mut logged_refusal).await;
             tracing::debug!(peer = %node, %address, reason = ended, "a stream to a peer has ended");
             if PAUSE_MAX < begun.elapsed() {
                 pause = PAUSE_MIN;
@@ -259,11 +322,11 @@ async fn run_stream(
     address: &str,
     tls: Option<&Tls>,
     inner: &std::sync::Weak<Inner>,
-    hello: proto::Hello,
+    greeting: Greeting,
     queue: &Queue,
     logged_refusal: &mut String,
 ) -> String {
-    let node = NodeId::new(hello.to);
+    let node = NodeId::new(greeting.ends.to);
     let endpoint = match endpoint(address, tls, Some(node)) {
         Ok(endpoint) => endpoint,
         Err(error) => return error.to_string(),
@@ -275,7 +338,7 @@ async fn run_stream(
     if let Some(inner) = inner.upgrade() {
         lock_unpoisoned(&inner.channels).insert(node, channel.clone());
     }
-    let stream = OutgoingStream { hello: Some(hello), queue: Arc::clone(queue) };
+    let stream = OutgoingStream { greeting, has_begun: false, next: None, queue: Arc::clone(queue) };
     match peer_client::PeerClient::new(channel).exchange(stream).await {
         Ok(_) => "closed by this server".to_owned(),
         Err(status) => {
@@ -293,9 +356,13 @@ async fn run_stream(
 /// The messages for one peer. The queue is reused when the stream is opened again.
 type Queue = Arc<Mutex<mpsc::Receiver<Message>>>;
 
-/// The items of a stream: first a `Hello`, then the messages of the queue.
+/// The items of a stream: first a `Hello`, then the messages of the queue. If the roster changes, another `Hello` precedes the next
+/// message. A follower therefore knows a new member's directory before it receives the entry that makes the member a voter.
 struct OutgoingStream {
-    hello: Option<proto::Hello>,
+    greeting: Greeting,
+    has_begun: bool,
+    /// The message that waits for a repeated `Hello`.
+    next: Option<Message>,
     queue: Queue,
 }
 
@@ -303,14 +370,19 @@ impl Stream for OutgoingStream {
     type Item = proto::Item;
 
     fn poll_next(mut self: Pin<&mut Self>, context: &mut Context<'_>) -> Poll<Option<proto::Item>> {
-        if let Some(hello) = self.hello.take() {
-            return Poll::Ready(Some(proto::Item { item: Some(item::Item::Hello(hello)) }));
+        if self.has_begun && self.next.is_none() {
+            let Some(message) = ready!(lock_unpoisoned(&self.queue).poll_recv(context)) else {
+                return Poll::Ready(None);
+            };
+            self.next = Some(message);
         }
-        let message = ready!(lock_unpoisoned(&self.queue).poll_recv(context));
-        Poll::Ready(message.map(|message| {
-            let message = item::Item::Message(peer_codec::encode(message));
-            proto::Item { item: Some(message) }
-        }))
+        self.has_begun = true;
+        let is_outdated = self.greeting.is_outdated();
+        let item = match self.next.take_if(|_| !is_outdated) {
+            Some(message) => item::Item::Message(peer_codec::encode(message)),
+            None => item::Item::Hello(self.greeting.hello()),
+        };
+        Poll::Ready(Some(proto::Item { item: Some(item) }))
     }
 }
 

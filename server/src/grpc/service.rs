@@ -1,6 +1,7 @@
 //! Handles the calls of other servers, clients and operators: checks their permissions, and passes them to the server.
 
 use super::access::Access;
+use super::admission::AdmittedStream;
 use super::application_service::{ApplicationService, TypedService, answer, stopped};
 use super::founding::{HEALTH_NAMES, Introductions, Reply};
 use super::http_middleware::Filtered;
@@ -11,7 +12,7 @@ use super::reply_stream::ReplyStream;
 use super::request_limits::{DeliveryTimeout, ReceivedBytes, limit_request};
 use super::take_backup;
 use super::tls::{CertificateRole, Tls, TlsError};
-use super::{PEER_MESSAGE_MAX, Peers, REQUEST_MAX, client_codec, peer_codec, whole_answer};
+use super::{PEER_MESSAGE_MAX, Peers, REQUEST_MAX, admission, client_codec, peer_codec, whole_answer};
 use crate::client::refusal_text;
 use crate::driver::state_hashes::StateHash;
 use crate::driver::{RequestError, ServerHandle};
@@ -179,6 +180,10 @@ async fn watch_peers(server: Arc<dyn ApplicationService>, peers: Peers) {
         let samples: Vec<_> = own.samples().into_iter().map(proto::StateHash::from).collect();
         peers.compare_states(&samples, |node, hashes| drop(own.compare(node, &state_hashes(hashes)))).await;
         let Ok(status) = server.status().await else { continue };
+        // A blank server does not know the members yet.
+        if let Some(admission) = peers.admission().filter(|_| status.snapshot.is_some()) {
+            admission.finish_upgrade(status.membership.nodes().collect()).await;
+        }
         for peer in status.membership.nodes().filter(|node| peers.address(*node).is_none()) {
             if reported.insert(peer) {
                 tracing::warn!(%peer, "a member has not connected, and its address is unknown: add it to --peers");
@@ -253,6 +258,20 @@ impl Service {
         Self { max_answer_bytes, ..self }
     }
 
+    /// A former member that `changes` would add again, although its server is gone. The cluster would refuse any other server with
+    /// that id.
+    async fn reused_id(&self, changes: &[Change]) -> Result<Option<NodeId>, Status> {
+        for change in changes {
+            let Change::AddLearner(node) = *change else { continue };
+            let status = answer(self.server.status()).await?.map_err(|_| stopped())?;
+            let is_member = status.membership.nodes().any(|member| member == node);
+            if status.leader == Some(status.id) && !is_member && self.peers.is_listed_and_gone(node).await {
+                return Ok(Some(node));
+            }
+        }
+        Ok(None)
+    }
+
     async fn instruct(&self, instruction: Instruction) -> Result<Response<proto::InstructReply>, Status> {
         let address = |node: NodeId| self.peers.address(node);
         let refusal = match answer(self.server.instruct(instruction)).await? {
@@ -276,6 +295,8 @@ impl peer_server::Peer for Service {
             return Err(Status::invalid_argument("the first item must be a Hello"));
         };
         let from = self.access.check_peer(&request, Some(&hello))?;
+        let mut stream =
+            AdmittedStream::open(self.peers.admission(), admission::caller(from, &hello)?).await?;
         request.extensions().get::<ReceivedBytes>().into_iter().for_each(ReceivedBytes::trust);
         self.peers.learn_address(from, hello.address);
         let mut items = request.into_inner();
@@ -286,13 +307,24 @@ impl peer_server::Peer for Service {
                 () = self.server.inbox().closed() => return Err(stopped()),
             };
             let Some(proto::Item { item }) = item else { return Ok(Response::new(proto::ExchangeReply {})) };
-            let Some(item::Item::Message(message)) = item else {
-                return Err(Status::invalid_argument("every item after the first must be a Message"));
+            let message = match item {
+                Some(item::Item::Message(message)) => message,
+                Some(item::Item::Hello(hello)) if hello.from == from.get() => {
+                    stream = AdmittedStream::open(self.peers.admission(), admission::caller(from, &hello)?)
+                        .await?;
+                    continue;
+                }
+                _ => {
+                    return Err(Status::invalid_argument(
+                        "an item must be a Message, or a Hello of the same server",
+                    ));
+                }
             };
             let message = peer_codec::decode(message, from, self.access.identity.node).map_err(|error| {
                 tracing::warn!(peer = %from, %error, "closing a stream: the peer sent an invalid message");
                 Status::invalid_argument(error.to_string())
             })?;
+            stream.check(&message).await?;
             // Waits while the queue of the server is full, which also slows down the peer.
             self.server.inbox().send(message).await.map_err(|_| stopped())?;
         }
@@ -302,7 +334,11 @@ impl peer_server::Peer for Service {
         &self,
         request: Request<proto::CompareStatesRequest>,
     ) -> Result<Response<proto::CompareStatesReply>, Status> {
-        let from = self.access.check_peer(&request, request.get_ref().hello.as_ref())?;
+        let hello = request.get_ref().hello.as_ref();
+        let from = self.access.check_peer(&request, hello)?;
+        if let Some((admission, hello)) = self.peers.admission().zip(hello) {
+            admission.admit(&admission::caller(from, hello)?).await?;
+        }
         let hashes = state_hashes(request.into_inner().hashes);
         let known = self.server.counters().state_hashes.compare(from, &hashes);
         Ok(Response::new(proto::CompareStatesReply { hashes: known.into_iter().map(Into::into).collect() }))
@@ -391,6 +427,12 @@ impl admin_server::Admin for Service {
         if self.stays_alone && changes.iter().any(adds) {
             let text = format!(
                 "{id} would found a second cluster if it lost its data: restart it with --join, then add the server"
+            );
+            return Ok(Response::new(proto::InstructReply { refusal: Some(client_codec::invalid(text)) }));
+        }
+        if let Some(node) = self.reused_id(&changes).await? {
+            let text = format!(
+                "{node} was a member before: give the new server an id that the cluster has never used"
             );
             return Ok(Response::new(proto::InstructReply { refusal: Some(client_codec::invalid(text)) }));
         }

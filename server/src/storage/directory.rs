@@ -1,6 +1,8 @@
 //! The data directory of a server: not writable outside its user and group, and locked while it is open.
 
 use super::StorageError;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
 use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
 use std::io::{self, Write as _};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
@@ -14,7 +16,7 @@ const LOCK: &str = "LOCK";
 pub(super) struct Directory {
     path: PathBuf,
     handle: File,
-    _lock: Lock,
+    _lock: Option<Lock>,
 }
 
 /// A locked file.
@@ -74,7 +76,12 @@ impl Directory {
             Err(TryLockError::Error(error)) => return Err(StorageError::io("lock", &lock)(error)),
         };
         let handle = File::open(&path).map_err(StorageError::io("open", &path))?;
-        Ok(Self { path, handle, _lock: lock })
+        Ok(Self { path, handle, _lock: Some(lock) })
+    }
+
+    /// Releases the lock, so that this process can open the directory again.
+    pub(super) fn unlocked(self) -> Self {
+        Self { _lock: None, ..self }
     }
 
     pub(super) fn path(&self) -> &Path {
@@ -108,6 +115,21 @@ impl Directory {
         file.sync_data().map_err(StorageError::io("sync", &path))?;
         self.rename(&temporary, name)?;
         self.sync()
+    }
+
+    /// Like [`replace_file`](Self::replace_file), for a record in JSON.
+    pub(super) fn write_json(&self, name: &str, record: &impl Serialize) -> Result<(), StorageError> {
+        self.replace_file(name, &serde_json::to_vec(record).expect("a record has only numbers"))
+    }
+
+    /// The record in a file; `None` if there is no such file.
+    pub(super) fn read_json<T: DeserializeOwned>(&self, name: &str) -> Result<Option<T>, StorageError> {
+        let Some((_, bytes)) = self.read(|other| other == name)?.pop() else { return Ok(None) };
+        let unreadable = |error: serde_json::Error| StorageError::Unreadable {
+            path: self.join(name),
+            reason: error.to_string(),
+        };
+        serde_json::from_slice(&bytes).map(Some).map_err(unreadable)
     }
 
     pub(super) fn rename(&self, from: &str, to: &str) -> Result<(), StorageError> {
@@ -156,7 +178,7 @@ mod tests {
     fn a_closed_directory_is_free_while_a_child_process_has_a_copy_of_its_lock() -> io::Result<()> {
         let root = tempfile::tempdir()?;
         let directory = Directory::open(root.path()).expect("the directory is free");
-        let _copy_in_a_child = directory._lock.0.try_clone()?;
+        let _copy_in_a_child = directory._lock.as_ref().expect("it is locked").0.try_clone()?;
         assert!(matches!(Directory::open(root.path()), Err(StorageError::InUse(_))));
         drop(directory);
         Directory::open(root.path()).expect("the directory is free again");

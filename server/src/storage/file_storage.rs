@@ -154,8 +154,4 @@ impl Storage for FileStorage {
         self.journal().seal();
         self.perform_all()
     }
-
-    fn rest(&mut self) -> Result<(), StorageError> {
-        self.on_idle()
-    }
 }

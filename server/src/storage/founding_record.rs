@@ -39,14 +39,14 @@ impl NewDirectory {
         if !directory.names(is_state)?.is_empty() {
             return Ok(None);
         }
-        let id = match read(&directory)? {
+        let id = match directory.read_json(RECORD)? {
             Some(Record { directory: Some(id), .. }) => id,
             Some(Record { directory: None, .. }) => {
                 return Err(StorageError::DataMissing(directory.path().to_owned()));
             }
             None => {
                 let id = random_u64();
-                write(&directory, &Record { directory: Some(id), founders: BTreeMap::new() })?;
+                directory.write_json(RECORD, &Record { directory: Some(id), founders: BTreeMap::new() })?;
                 id
             }
         };
@@ -64,17 +64,14 @@ impl NewDirectory {
     /// The directory cannot be written to.
     pub fn confirm(self, founders: BTreeMap<NodeId, u64>) -> Result<(), StorageError> {
         let founders = founders.into_iter().map(|(node, id)| (node.get(), id)).collect();
-        write(&self.directory, &Record { directory: Some(self.id), founders })
+        self.directory.write_json(RECORD, &Record { directory: Some(self.id), founders })
     }
+}
 
-    /// Gives up the id. Call it before the state of a server is restored here: if that is interrupted, the directory is
-    /// not taken for a new one.
-    ///
-    /// # Errors
-    /// The directory cannot be written to.
-    pub fn begin_restore(self) -> Result<(), StorageError> {
-        write(&self.directory, &Record::default())
-    }
+/// Prepares a directory without state for a restored server. If the restore is interrupted, it can be repeated, but `serve` does not
+/// take the directory for a new one.
+pub(crate) fn begin_restore(path: &Path) -> Result<(), StorageError> {
+    super::create_empty(path)?.write_json(RECORD, &Record::default())
 }
 
 /// The directories of the other founders; empty if this server did not found its cluster. Call it before each start of a
@@ -84,23 +81,12 @@ impl NewDirectory {
 /// The directory cannot be used.
 pub fn founders(path: &Path) -> Result<BTreeMap<NodeId, u64>, StorageError> {
     let directory = Directory::open(path)?;
-    let Some(mut record) = read(&directory)? else { return Ok(BTreeMap::new()) };
+    let Some(mut record) = directory.read_json::<Record>(RECORD)? else { return Ok(BTreeMap::new()) };
     if record.directory.take().is_some() {
-        write(&directory, &record)?;
+        directory.write_json(RECORD, &record)?;
     }
     let founder = |(node, id): (u64, u64)| Some((NodeId::try_new(node)?, id));
     Ok(record.founders.into_iter().filter_map(founder).collect())
-}
-
-fn read(directory: &Directory) -> Result<Option<Record>, StorageError> {
-    let Some((name, bytes)) = directory.read(|name| name == RECORD)?.pop() else { return Ok(None) };
-    let record = serde_json::from_slice(&bytes).map_err(|error| error.to_string());
-    record.map(Some).map_err(|reason| StorageError::Unreadable { path: directory.join(&name), reason })
-}
-
-fn write(directory: &Directory, record: &Record) -> Result<(), StorageError> {
-    let text = serde_json::to_string(record).expect("a record has only numbers");
-    directory.replace_file(RECORD, text.as_bytes())
 }
 
 #[cfg(test)]

@@ -13,7 +13,6 @@ use seaworthy_core::message::{Entry, Payload};
 use seaworthy_core::snapshot::Snapshot;
 use seaworthy_core::types::{Bytes, EntryId, NodeId, SessionId, Term};
 use serde::{Deserialize, Serialize};
-use std::fmt::Write as _;
 use std::num::NonZeroU64;
 use std::path::Path;
 
@@ -73,7 +72,8 @@ impl JsonStorage {
             ));
         }
         let state: State = serde_json::from_str(text).map_err(|error| error.to_string())?;
-        let (cluster, node) = (hex(&self.identity.cluster.to_be_bytes()), self.identity.node);
+        let cluster = const_hex::encode(self.identity.cluster.to_be_bytes());
+        let node = self.identity.node;
         if state.cluster != cluster {
             return Err(format!("belongs to cluster {}, not to {cluster}", state.cluster));
         }
@@ -175,12 +175,14 @@ impl State {
         let snapshot = durable.snapshot.as_ref().map(|snapshot| SnapshotText {
             last: snapshot.last,
             membership: snapshot.membership.clone(),
-            data: hex(&snapshot.data.read().expect("without snapshot files, snapshots are in memory")),
+            data: const_hex::encode(
+                snapshot.data.read().expect("without snapshot files, snapshots are in memory"),
+            ),
         });
         let entry = |entry: &Entry| EntryText { id: entry.id, holds: PayloadText::of(&entry.payload) };
         Self {
             format: FORMAT,
-            cluster: hex(&identity.cluster.to_be_bytes()),
+            cluster: const_hex::encode(identity.cluster.to_be_bytes()),
             node: identity.node,
             term: durable.hard_state.term,
             vote: durable.hard_state.vote,
@@ -228,7 +230,7 @@ impl PayloadText {
                 {
                     Self::Command { session, sequence, line: command.to_string() }
                 }
-                _ => Self::Bytes(hex(data)),
+                _ => Self::Bytes(const_hex::encode(&data[..])),
             },
         }
     }
@@ -254,16 +256,7 @@ impl PayloadText {
     }
 }
 
-fn hex(bytes: &[u8]) -> String {
-    let mut text = String::with_capacity(2 * bytes.len());
-    bytes.iter().for_each(|byte| write!(text, "{byte:02x}").expect("writing to a string succeeds"));
-    text
-}
-
 fn unhex(text: &str) -> Result<Bytes, String> {
-    let digit = |digit: u8| char::from(digit).to_digit(16);
-    let (pairs, rest) = text.as_bytes().as_chunks::<2>();
-    let bytes = pairs.iter().map(|[high, low]| Some((digit(*high)? << 4 | digit(*low)?) as u8));
-    let bytes = bytes.collect::<Option<Vec<u8>>>().filter(|_| rest.is_empty());
+    let bytes = const_hex::decode(text).ok();
     bytes.map(Bytes::from).ok_or_else(|| "binary data must consist of pairs of hexadecimal digits".to_owned())
 }

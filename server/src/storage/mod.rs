@@ -9,6 +9,7 @@
 mod directory;
 mod application_record;
 mod founding_record;
+mod roster_record;
 mod file_storage;
 mod spare_files;
 mod free_deleted_files;
@@ -19,10 +20,12 @@ mod journal_file_io;
 pub(crate) use application_record::check_application;
 pub use application_record::claim_directory;
 pub use file_storage::FileStorage;
+pub(crate) use founding_record::begin_restore;
 pub use founding_record::{NewDirectory, founders};
 pub use journal_file_io::SnapshotFiles;
 pub use json::JsonStorage;
 pub use memory::MemoryStorage;
+pub(crate) use roster_record::{RosterRecord, create_roster};
 pub(crate) use spare_files::SPARE_SUFFIX;
 
 use crate::application_name::OtherApplication;
@@ -57,14 +60,7 @@ pub trait Storage: Send + 'static {
     ///
     /// # Errors
     /// As for [`persist`](Self::persist).
-    #[expect(deprecated, reason = "a storage for the release 6d33db6 implements `rest`")]
     fn on_idle(&mut self) -> Result<(), StorageError> {
-        self.rest()
-    }
-
-    #[doc(hidden)]
-    #[deprecated = "use `on_idle`"]
-    fn rest(&mut self) -> Result<(), StorageError> {
         Ok(())
     }
 
@@ -86,10 +82,6 @@ impl Storage for Box<dyn Storage> {
 
     fn on_idle(&mut self) -> Result<(), StorageError> {
         self.as_mut().on_idle()
-    }
-
-    fn rest(&mut self) -> Result<(), StorageError> {
-        self.on_idle()
     }
 
     fn snapshot_files(&self) -> Option<SnapshotFiles> {
@@ -199,14 +191,3 @@ fn check_format(directory: &Directory, is_own: fn(&str) -> bool) -> Result<(), S
         (false, false) => Err(StorageError::TwoFormats(path)),
     }
 }
-
-// Names of the release 6d33db6, see `old_names`.
-#[doc(hidden)]
-#[deprecated = "use `FileStorage`"]
-pub type Files = FileStorage;
-#[doc(hidden)]
-#[deprecated = "use `JsonStorage`"]
-pub type Json = JsonStorage;
-#[doc(hidden)]
-#[deprecated = "use `MemoryStorage`"]
-pub type Memory = MemoryStorage;

@@ -59,14 +59,6 @@ impl Fault {
     /// Faults of power and disks, which require root: each server needs a disk of its own.
     pub const DISKS: [Self; 4] = [Self::CutPower, Self::BreakDisk, Self::CutAllPower, Self::FillDisk];
 
-    /// Names of earlier versions, which are still accepted.
-    const ALIASES: [(&str, Self); 4] = [
-        ("cut-leader", Self::IsolateLeader),
-        ("cut-follower", Self::IsolateFollower),
-        ("cut-pair", Self::CutLink),
-        ("slow", Self::SlowNetwork),
-    ];
-
     fn all() -> impl Iterator<Item = Self> {
         Self::PROCESSES.into_iter().chain(Self::DISKS).chain([Self::Overload])
     }
@@ -113,8 +105,7 @@ impl FromStr for Fault {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let names = || Self::all().map(Self::name).collect::<Vec<_>>().join(", ");
-        let mut known = Self::all().map(|fault| (fault.name(), fault)).chain(Self::ALIASES);
-        let found = known.find(|(name, _)| *name == text).map(|(_, fault)| fault);
+        let found = Self::all().find(|fault| fault.name() == text);
         found.ok_or_else(|| format!("there is no such fault; the faults are {}", names()))
     }
 }

@@ -7,7 +7,7 @@ use crate::unpoisoned_lock::lock_unpoisoned;
 use seaworthy_core::kv::Command;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::Bytes;
-use seaworthy_sim::history::{ClientId, Completion, HistoryEvent, OperationId};
+use seaworthy_sim::internal::history::{ClientId, Completion, HistoryEvent, OperationId};
 use seaworthy_sim::time::Time;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

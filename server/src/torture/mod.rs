@@ -18,7 +18,7 @@ use crate::processes::{KernelNetwork, LaunchOptions, LoopDisk};
 use crate::temporary_directory::TemporaryDirectory;
 use runner::Runner;
 use seaworthy_core::raft::ReadMode;
-use seaworthy_sim::linearizability::{Verdict, check};
+use seaworthy_sim::internal::linearizability::{Verdict, check};
 use std::io;
 use std::path::Path;
 use std::process::Command;
@@ -158,13 +158,3 @@ pub async fn torture(
         verdict: check(&history),
     })
 }
-
-// Names of the release 6d33db6, see `old_names`.
-#[doc(hidden)]
-pub use {
-    Fault as Blow, NetworkKind as Wiring, check_disk_faults_possible as try_disks,
-    check_kernel_network_possible as try_network,
-};
-#[doc(hidden)]
-#[deprecated = "use `OverloadReport`"]
-pub type Rush = OverloadReport;

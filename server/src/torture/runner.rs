@@ -7,7 +7,7 @@ use crate::grpc::Endpoints;
 use crate::processes::{LaunchOptions, LinkState, LoopDisk, NODES, ServerProcesses};
 use crate::temporary_directory::TemporaryDirectory;
 use seaworthy_core::types::NodeId;
-use seaworthy_sim::history::HistoryEvent;
+use seaworthy_sim::internal::history::HistoryEvent;
 use std::collections::BTreeMap;
 use std::io;
 use std::pin::pin;

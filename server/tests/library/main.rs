@@ -6,7 +6,6 @@ mod start_single_server;
 
 mod in_memory_cluster;
 mod observability;
-mod old_names;
 mod own_application;
 mod persist_before_send;
 mod storage;

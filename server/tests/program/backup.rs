@@ -114,12 +114,12 @@ async fn a_restored_cluster_runs_no_request_of_the_old_one_again() {
     assert_eq!(request(&new, opened[0], 1, Some("APPEND k b")).await, Outcome::Answer(Answer::Integer(2)));
 }
 
-fn run(arguments: &[impl AsRef<OsStr> + Debug]) -> Output {
+pub(crate) fn run(arguments: &[impl AsRef<OsStr> + Debug]) -> Output {
     program().args(arguments).stdin(Stdio::null()).output().expect("the program starts")
 }
 
 /// The output of a command that must succeed.
-fn succeed(arguments: &[impl AsRef<OsStr> + Debug]) -> String {
+pub(crate) fn succeed(arguments: &[impl AsRef<OsStr> + Debug]) -> String {
     let output = run(arguments);
     let [stdout, stderr] =
         [output.stdout, output.stderr].map(|text| String::from_utf8_lossy(&text).into_owned());
@@ -151,8 +151,6 @@ fn a_new_cluster_starts_from_a_backup_and_grows() {
 
     let restore =
         |cluster, data| ["backup", "restore", &file, "--id", "1", "--cluster", cluster, "--data", data];
-    let same_name = fail(&restore("seaworthy", &data));
-    assert!(same_name.contains("choose a name that no cluster has had, such as seaworthy-2"), "{same_name}");
     succeed(&restore("second", &data));
     assert!(fail(&restore("second", &data)).contains("already belongs to a server"));
     let first = ServerProcess::start(data.as_ref(), "1", &["--cluster", "second", "--join"]);

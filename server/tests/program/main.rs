@@ -1,4 +1,4 @@
-//! The program `seaworthy-server` with its backups, its clients, and the data and clients of earlier releases.
+//! The program `seaworthy-server` with its backups, its clients, and the data of earlier releases.
 
 mod lossy_proxy;
 #[path = "../server_process/mod.rs"]
@@ -7,6 +7,7 @@ mod server_process;
 mod start_single_server;
 
 mod backup;
+mod identity;
 mod client_streams;
-mod old_clients;
+mod large_answers;
 mod releases;

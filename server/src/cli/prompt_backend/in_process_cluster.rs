@@ -9,6 +9,7 @@ use crate::client::{Client, Failure, Settings};
 use crate::driver::{RequestError, Server};
 use crate::faulty_network::{FaultyNetwork, NetworkFaults};
 use crate::grpc::{self, Endpoints, Peers, Service};
+use crate::randomness::random_u64;
 use crate::storage::StorageError;
 use crate::temporary_directory::TemporaryDirectory;
 use seaworthy_core::config::Config;
@@ -27,7 +28,7 @@ use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time;
 
-/// The id of the cluster. Any constant works, since no other cluster connects to these servers.
+/// The id of the cluster in its data directories.
 const CLUSTER: u64 = 0x5ea_0001;
 
 /// How long open connections may take to close after their server has stopped.
@@ -35,6 +36,8 @@ const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The servers of this process, and the client of the prompt.
 pub(in super::super) struct InProcessCluster {
+    /// The id of the cluster on the network. It is random, because another process may take over the port of a crashed server.
+    network_id: u64,
     root: PathBuf,
     storage: StorageKind,
     client: Client<Endpoints>,
@@ -76,6 +79,7 @@ impl InProcessCluster {
         }
         let addresses = local_servers.values().map(|local_server| local_server.address.clone()).collect();
         let mut cluster = Self {
+            network_id: random_u64(),
             root,
             storage,
             client: Client::new(Endpoints::new(addresses, None), Settings::default()),
@@ -205,7 +209,8 @@ impl InProcessCluster {
             self.local_servers.get_mut(&node).expect("the caller has created the server or found it");
         let listener = TcpListener::bind(&local_server.address).await?;
         let identity = Identity { cluster: CLUSTER, node };
-        let peers = Peers::new(identity, local_server.address.clone(), others, None);
+        let on_network = Identity { cluster: self.network_id, node };
+        let peers = Peers::new(on_network, local_server.address.clone(), others, None);
         let network = FaultyNetwork::new(self.faults.clone(), peers.clone());
         let server =
             Server::start(Config::new(node, 0), self.storage.open(&local_server.path, identity)?, network)?;

@@ -7,20 +7,19 @@ use super::super::cluster_status::{ServerStatus, leader, no_server};
 use super::super::prompt_commands::{Fault, Target};
 use crate::client::{ClientError, Failure};
 use crate::driver::{FollowerStatus, Status};
+use crate::new_file::NewFile;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::types::NodeId;
-use seaworthy_sim::history::{ClientId, Completion};
+use seaworthy_sim::internal::RaftReplica;
+use seaworthy_sim::internal::built_in::validate;
+use seaworthy_sim::internal::history::{ClientId, Completion};
+use seaworthy_sim::internal::world::{Options, Stop, World};
 use seaworthy_sim::observation::View;
-use seaworthy_sim::raft_replica::RaftReplica;
 use seaworthy_sim::randomness::Randomness;
-use seaworthy_sim::report::property_name;
 use seaworthy_sim::scenario::model::{Action, Distribution, Scenario, TimelineEvent};
 use seaworthy_sim::scenario::scalar::{Ppm, Target as Role};
-use seaworthy_sim::scenario::validate;
 use seaworthy_sim::time::{Span, Time};
-use seaworthy_sim::world::{Options, Stop, World};
 use std::collections::BTreeSet;
-use std::fs::OpenOptions;
 use std::io::Write as _;
 use std::path::Path;
 use std::sync::mpsc::{Receiver, RecvTimeoutError, Sender, channel};
@@ -200,8 +199,10 @@ impl SimulatedCluster {
             let problems: Vec<String> = problems.iter().map(|problem| problem.message.clone()).collect();
             return Err(format!("this session cannot be saved as a scenario: {}", problems.join("; ")));
         }
-        let written = OpenOptions::new().write(true).create_new(true).open(path);
-        let written = written.and_then(|mut file| write!(file, "{scenario}"));
+        let written = NewFile::create(path).and_then(|mut file| {
+            write!(file.draft, "{scenario}")?;
+            file.finish()
+        });
         written.map_err(|error| format!("cannot create {}: {error}", path.display()))?;
         Ok(format!("seaworthy run {} --seed {seed}", path.display()))
     }
@@ -298,7 +299,7 @@ impl RealTimeWorld<'_> {
         self.end_reason = match stepped {
             Ok(()) => return,
             Err(Stop::Violation(violation)) => {
-                Some(format!("VIOLATION {}: {}", property_name(violation.property), violation.detail))
+                Some(format!("VIOLATION {}: {}", violation.property, violation.text()))
             }
             Err(Stop::Missed(_) | Stop::Ended | Stop::Cutoff(_)) => Some(STOPPED.to_owned()),
         };

@@ -1,4 +1,4 @@
-//! Today's server and client with the scripts, clients and servers of the release 6d33db6.
+//! Large answers and requests, as a plain gRPC client sees them.
 
 mod proto {
     #![allow(dead_code, missing_docs, unreachable_pub, clippy::all)]
@@ -35,7 +35,7 @@ async fn write_hash(server: &ServerProcess, key: &str, fields: u8) -> Result<Vec
     Ok(pairs)
 }
 
-/// Reads as the client of 6d33db6 does.
+/// Reads as a client does that only uses `Execute`.
 async fn read_in_one_call(server: &ServerProcess, line: &str) -> Result<Answer> {
     let client = proto::store_client::StoreClient::connect(format!("http://{}", server.address)).await?;
     let request = proto::ExecuteRequest { command: Some(line.to_owned()), ..Default::default() };
@@ -75,7 +75,7 @@ async fn without_the_option_a_large_collection_is_too_large() -> Result {
     Ok(())
 }
 
-/// Today's client accepts replies of 8 MiB. It sends a long request in a call of its own, as an old client does.
+/// Our client accepts replies of 8 MiB. It sends a long request through `Execute`, as a plain client does.
 #[tokio::test]
 async fn a_client_that_reads_pieces_gets_no_joined_answer() -> Result {
     let root = tempfile::tempdir()?;
@@ -86,32 +86,6 @@ async fn a_client_that_reads_pieces_gets_no_joined_answer() -> Result {
     let read = Command::HGetAll { key: Bytes::from(key.as_str()) };
     client(&server).execute_in_pieces(read, |_| pieces += 1).await?;
     assert_eq!(pieces, 9);
-    Ok(())
-}
-
-#[tokio::test]
-async fn the_old_program_name_and_a_short_election_timeout_work() -> Result {
-    let root = tempfile::tempdir()?;
-    let server = ServerProcess::start(&root.path().join("data"), "1", &["--election-timeout", "100"]);
-    client(&server).execute(Command::parse("SET ship Beagle")?).await?;
-    let mut program = std::process::Command::new(env!("CARGO_BIN_EXE_seaworthy-node"));
-    let output =
-        program.env_clear().args(["client", "--endpoints", &server.address, "-c", "GET ship"]).output()?;
-    assert_eq!(str::from_utf8(&output.stdout)?, "\"Beagle\"\n");
-    Ok(())
-}
-
-/// A server of 6d33db6 has no route for backups. gRPC then sends a code without a text.
-#[tokio::test]
-async fn a_backup_from_a_server_without_backups_fails_with_the_reason() -> Result {
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await?;
-    let address = listener.local_addr()?.to_string();
-    let server = tonic::transport::Server::builder().add_service(tonic_health::server::health_reporter().1);
-    tokio::spawn(server.serve_with_incoming(tokio_stream::wrappers::TcpListenerStream::new(listener)));
-    let root = tempfile::tempdir()?;
-    let saved = Endpoints::new(vec![], None).save_backup(&address, &root.path().join("backup")).await;
-    let error = saved.expect_err("the route is missing").to_string();
-    assert_eq!(error, format!("{address} does not know this request: it may run an earlier version"));
     Ok(())
 }
 

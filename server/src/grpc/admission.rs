@@ -1,0 +1,154 @@
+//! Applies the rules of a [`Roster`] to the servers that call this one, and keeps the roster on disk.
+
+use super::{peer_codec, proto};
+use crate::roster::{Directories, Peer, Rejection, Roster};
+use crate::storage::RosterRecord;
+use crate::unpoisoned_lock::lock_unpoisoned;
+use seaworthy_core::journal::Identity;
+use seaworthy_core::message::{Body, Message};
+use seaworthy_core::types::NodeId;
+use std::sync::{Arc, Mutex};
+use tokio::sync::watch;
+use tokio::task::spawn_blocking;
+use tonic::Status;
+
+/// The roster of a running server. Every change is durable before it takes effect.
+#[derive(Debug)]
+pub(crate) struct Admission {
+    node: NodeId,
+    roster: watch::Sender<Roster>,
+    /// Locked for the whole of each change.
+    record: Mutex<RosterRecord>,
+}
+
+impl Admission {
+    pub(crate) fn new(node: NodeId, roster: Roster, record: RosterRecord) -> Arc<Self> {
+        Arc::new(Self { node, roster: watch::Sender::new(roster), record: Mutex::new(record) })
+    }
+
+    pub(super) fn roster(&self) -> watch::Receiver<Roster> {
+        self.roster.subscribe()
+    }
+
+    /// See [`Roster::admit`].
+    pub(super) async fn admit(self: &Arc<Self>, caller: &Peer) -> Result<(), Status> {
+        let node = self.node;
+        let caller = caller.clone();
+        self.change(move |roster| roster.admit(node, &caller)).await
+    }
+
+    /// See [`Roster::join`].
+    async fn join(self: &Arc<Self>, leader: &Peer) -> Result<(), Status> {
+        let node = self.node;
+        let leader = leader.clone();
+        self.change(move |roster| roster.join(node, &leader)).await
+    }
+
+    /// See [`Roster::finish_upgrade`].
+    pub(super) async fn finish_upgrade(self: &Arc<Self>, members: Vec<NodeId>) {
+        // A failed write is logged, and the caller tries again later.
+        let _ = self.change(move |roster| Ok(roster.finish_upgrade(&members))).await;
+    }
+
+    async fn change(
+        self: &Arc<Self>,
+        rule: impl Fn(&Roster) -> Result<Roster, Rejection> + Send + 'static,
+    ) -> Result<(), Status> {
+        let changed = move |admission: &Self| {
+            let roster = admission.roster.borrow();
+            let next =
+                rule(&roster).map_err(|rejection| Status::failed_precondition(rejection.to_string()))?;
+            Ok::<_, Status>((next != *roster).then_some(next))
+        };
+        if changed(self)?.is_none() {
+            return Ok(());
+        }
+        let admission = Arc::clone(self);
+        let write = spawn_blocking(move || {
+            let record = lock_unpoisoned(&admission.record);
+            // Another call may have changed the roster meanwhile.
+            let Some(next) = changed(&admission)? else { return Ok(()) };
+            record.write(&next).map_err(|error| {
+                tracing::error!(%error, "cannot store the roster");
+                Status::unavailable("the server cannot write to its disk")
+            })?;
+            if next.upgrade.is_none() && admission.roster.borrow().upgrade.is_some() {
+                tracing::info!("all members are upgraded: from now on, this server refuses all others");
+            }
+            admission.roster.send_replace(next);
+            Ok(())
+        });
+        write.await.map_err(|_| Status::unavailable("the server has stopped"))?
+    }
+}
+
+/// An incoming stream whose sender was admitted.
+pub(super) struct AdmittedStream {
+    sender: Peer,
+    /// `None` if this server has no roster.
+    admission: Option<(Arc<Admission>, watch::Receiver<Roster>)>,
+}
+
+impl AdmittedStream {
+    pub(super) async fn open(admission: Option<&Arc<Admission>>, sender: Peer) -> Result<Self, Status> {
+        let admission = admission.map(|admission| (Arc::clone(admission), admission.roster()));
+        if let Some((admission, _)) = &admission {
+            admission.admit(&sender).await?;
+        }
+        Ok(Self { sender, admission })
+    }
+
+    /// Call it before a message is delivered. The sender may no longer be welcome, for example because this server has joined another
+    /// cluster since the stream began.
+    pub(super) async fn check(&mut self, message: &Message) -> Result<(), Status> {
+        let Some((admission, roster)) = &mut self.admission else { return Ok(()) };
+        if matches!(&message.body, Body::InstallSnapshot(chunk) if chunk.newcomer.is_some()) {
+            admission.join(&self.sender).await?;
+        } else if roster.has_changed().unwrap_or(false) {
+            roster.mark_unchanged();
+            admission.admit(&self.sender).await?;
+        }
+        Ok(())
+    }
+}
+
+/// The `Hello` with a roster. An older version ignores the roster, so unless the receiver may run one, the cluster's name moves to a
+/// field that such a version does not read, which makes it refuse the call.
+pub(super) fn with_roster(hello: proto::Hello, roster: &Roster) -> proto::Hello {
+    let encode = |directories: &Directories| proto::Directories {
+        directories: (directories.iter())
+            .map(|(node, id)| proto::Directory { node: node.get(), id: *id })
+            .collect(),
+    };
+    let encoded = proto::Roster {
+        cluster: hello.cluster,
+        directory: roster.directory,
+        members: Some(encode(&roster.members)),
+        upgrade: roster.upgrade.as_ref().map(encode),
+    };
+    let cluster = if roster.allows_older_version(NodeId::new(hello.to)) { hello.cluster } else { 0 };
+    proto::Hello { cluster, roster: Some(encoded), ..hello }
+}
+
+/// Whether the caller and `identity` give the same cluster name.
+pub(super) fn has_same_name(hello: &proto::Hello, identity: Identity) -> bool {
+    hello.roster.as_ref().map_or(hello.cluster, |roster| roster.cluster) == identity.cluster
+}
+
+/// The server `node`, which has sent this `Hello`.
+pub(super) fn caller(node: NodeId, hello: &proto::Hello) -> Result<Peer, Status> {
+    let decode = |encoded: &proto::Directories| {
+        let entries =
+            encoded.directories.iter().map(|entry| peer_codec::node(entry.node).map(|node| (node, entry.id)));
+        entries
+            .collect::<Result<Directories, _>>()
+            .map_err(|error| Status::invalid_argument(error.to_string()))
+    };
+    let Some(roster) = &hello.roster else { return Ok(Peer { node, roster: None }) };
+    let roster = Roster {
+        directory: roster.directory,
+        members: roster.members.as_ref().map(decode).transpose()?.unwrap_or_default(),
+        upgrade: roster.upgrade.as_ref().map(decode).transpose()?,
+    };
+    Ok(Peer { node, roster: Some(roster) })
+}
