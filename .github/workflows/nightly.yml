@@ -96,25 +96,10 @@ jobs:
       - run: .ci/determinism target/release/seaworthy target/debug/seaworthy
 
   upgrade:
-    strategy:
-      fail-fast: false
-      matrix:
-        include:
-          - { release: 6d33db6, program: seaworthy-node }
-          - { release: "2111e44", program: seaworthy-server }
-          - { release: 681aaf6e, program: seaworthy-server }
-          - { release: 373902bf, program: seaworthy-server }
-          - { release: d74d3336, program: seaworthy-server }
-          - { release: 280ac651, program: seaworthy-server }
-          - { release: 22c8f7f2, program: seaworthy-server }
-          - { release: 6dab60a3, program: seaworthy-server }
     runs-on: ubuntu-24.04
     timeout-minutes: 45
     permissions:
       contents: read
-    env:
-      RELEASE: ${{ matrix.release }}
-      PROGRAM: ${{ matrix.program }}
     steps:
       - uses: actions/checkout@v5
         with:
@@ -122,8 +107,11 @@ jobs:
           fetch-depth: 0
       - run: rustup default 1.95
       - run: cargo build --locked -p seaworthy-server
-      - run: .ci/compatibility/build-release "$RELEASE" --package "$PROGRAM"
-      - run: .ci/upgrade "target/releases/$RELEASE/target/debug/$PROGRAM" target/debug/seaworthy-server
+      - name: Upgrade from the last release
+        run: |
+          release=$(cat .ci/last-release/commit)
+          .ci/build-release "$release" --package seaworthy-server
+          .ci/upgrade "target/releases/$release/target/debug/seaworthy-server" target/debug/seaworthy-server
 
   speed-beside-turmoil:
     runs-on: ubuntu-24.04

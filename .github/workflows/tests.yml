@@ -25,7 +25,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-          # The checks of compatibility and of new files read the last release.
+          # .ci/last-release and .ci/lint read earlier commits.
           fetch-depth: 0
       - uses: mamba-org/setup-micromamba@v3
         with:
