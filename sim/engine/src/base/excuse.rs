@@ -134,6 +134,15 @@ excuses! {
     LastUpdatesLost = "a power loss destroyed the last updates",
         "Acknowledged updates are missing, but the server declares `power_loss_keeps_prefix`, and a prefix survived.",
         "Also run scenarios without power losses.";
+    NothingLogged = "no node printed or logged anything",
+        "There was no line to search for one of the `forbidden_lines`.",
+        "If your program logs to a file, list that file in `log_files`. If it logs only errors, let it print a line when it starts.";
+    RegularExpression = "its pattern is written as a regular expression",
+        "One of the `forbidden_lines` looks like a regular expression, but is matched literally, so it would miss the lines that it is meant for.",
+        "Use only `*`, which matches any text, and give each alternative its own name.";
+    NoDeclaredWorkload = "the system file declares no workload for this operation",
+        "An operation has the name of a workload's operation, but no checker judges its answers.",
+        "Add the workload to `workloads`, or write `guarantee = \"none\"` if that is intended.";
 }
 
 impl Excuse {

@@ -1,5 +1,6 @@
 //! The declarations that apply only to servers.
 
+use super::excuse::Excuse;
 use super::time::Span;
 use super::workloads::{SIZE_MAX, Workload};
 use std::collections::BTreeMap;
@@ -55,6 +56,10 @@ pub struct DeclaredServer {
     pub settings: BTreeMap<String, Vec<String>>,
     /// For each of those variables, the parts of the system file that replace its value, such as ``the `variables` of `db` ``.
     pub overridden_settings: BTreeMap<String, Vec<String>>,
+    /// The assertions that are forbidden lines, which any output is enough to check.
+    pub forbidden_lines: Vec<String>,
+    /// The checks in a system file that cannot fail as they are written, each with the reason.
+    pub idle_checks: BTreeMap<String, Excuse>,
 }
 
 impl Default for DeclaredServer {
@@ -85,6 +90,8 @@ impl Default for DeclaredServer {
             mount: String::new(),
             settings: BTreeMap::new(),
             overridden_settings: BTreeMap::new(),
+            forbidden_lines: Vec::new(),
+            idle_checks: BTreeMap::new(),
         }
     }
 }

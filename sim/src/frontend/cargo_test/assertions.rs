@@ -8,8 +8,7 @@ use crate::base::missing_checks::MissingChecks;
 use crate::base::program::{program, test_name};
 use crate::base::property::Property;
 use crate::base::safe_text::safe_text;
-use crate::base::short_text::listed;
-use crate::engine::report::{FoundViolation, RunReport, Verdict};
+use crate::engine::report::{Conclusion, Findings, FoundViolation, RunReport, Verdict};
 use crate::output::artifact::out_of_environment;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{
@@ -107,8 +106,7 @@ pub(super) fn check(
     known: &KnownFile,
     out: &Path,
 ) -> Result<(), String> {
-    let mut summary = Summary::of(batches);
-    summary.add_known(known);
+    let mut summary = Summary::of_system(simulator.system(), batches, known);
     let fails = |report: &RunReport| report.verdict != Verdict::Ok && !known.covers(report);
     let mut suspects = SuspectSources::default();
     let first = first_run(simulator, batches, fails, |position, report| {
@@ -116,11 +114,12 @@ pub(super) fn check(
         suspects.note(source, report);
         match known.covers(report) {
             true => summary.count_known_run(position, source, report),
-            false => summary.count_reached(position, source.argument(), report),
+            false => summary.count_report(position, source.argument(), report),
         }
     })?;
     summary.fail_on_suspects = demands.no_suspects;
     summary.mark_known_suspects();
+    let findings = summary.findings();
     let test = Some(test_name()).filter(|name| !name.is_empty()).map_or_else(String::new, |name| name + ": ");
     // After a failure, the other causes may not have had their runs.
     for (id, cause) in summary.known_causes.iter().filter(|(_, cause)| first.is_none() || 0 < cause.runs) {
@@ -134,16 +133,11 @@ pub(super) fn check(
         MissingChecks::note(system.name(), &system.declaration.missing_checks())
             .into_iter()
             .for_each(print_once);
-        for gap in summary.reached.gaps(runs(batches)) {
+        let gaps = summary.reached.gaps(runs(batches));
+        for gap in gaps.iter().filter(|gap| !findings.reasons().contains(gap)) {
             print_once(format!("warning: {test}{gap}"));
         }
-        let warnings = suspects.save(simulator, &mut summary, out, &|| false);
-        let texts = summary.new_suspects().map(|suspect| SuspectText {
-            suspect,
-            program: program(),
-            runs: runs(batches),
-        });
-        for warning in warnings.into_iter().chain(texts.map(|text| format!("suspect: {}", text.whole()))) {
+        for warning in suspects.save(simulator, &mut summary, out, &|| false) {
             print_once(format!("warning: {test}{warning}"));
         }
     }
@@ -160,17 +154,21 @@ pub(super) fn check(
     let result = match first {
         Some(run) if assertion.fails_again() => Err(assertion.short_message(simulator, run, out)),
         Some(run) => Err(failure_message(simulator, run, out, &mut print_now)),
-        None => match summary.reached.why_unchecked() {
-            Some(why) => Err(why.to_owned()),
-            None if summary.fails_for_suspects() => {
-                let ids = listed(summary.new_suspects().map(|suspect| &suspect.id));
-                Err(format!("the test is set to fail on suspects, and the runs found {ids}"))
-            }
-            None => demands.marks.check(simulator.system().marks, &summary.reached),
-        },
+        None if findings.conclusion() != Conclusion::Ok => Err(message_without_failure(&summary, &findings)),
+        None => demands.marks.check(simulator.system().marks, &summary.reached),
     };
     assertion.end();
     result
+}
+
+/// The message of a test whose runs all passed, but showed suspects or left something unchecked.
+fn message_without_failure(summary: &Summary, findings: &Findings) -> String {
+    let reasons = if findings.doubts.is_empty() { &findings.unexercised } else { &findings.doubts };
+    let reasons = reasons.iter().map(|reason| format!("{}: {reason}", findings.conclusion().word()));
+    let runs = summary.tally.runs;
+    let suspects =
+        summary.new_suspects().map(|suspect| SuspectText { suspect, program: program(), runs }.whole());
+    Vec::from_iter(reasons.chain(suspects)).join("\n")
 }
 
 /// Prints a text at once, unless a test of this program has printed it before.

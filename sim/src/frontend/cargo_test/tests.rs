@@ -43,6 +43,21 @@ fn as_on_unix(text: &str, out: &Path) -> String {
 }
 
 #[test]
+fn a_test_gets_the_same_verdict_as_a_sweep() {
+    let out = tempfile::tempdir().unwrap();
+    let waiting_for = |situation: &str| {
+        let wait = format!(r#"{{"wait_until": {{"situation": "{situation}", "within": "2s"}}}}"#);
+        let text =
+            format!(r#"{{"name": "w", "claim": "It waits.", "timeline": [{{"at": "0s", "do": {wait}}}]}}"#);
+        let batch = Batch::new(Source::fixed("w", parse("w.json", &text).unwrap()), &(0..2), None);
+        check(&System::<crate::prelude::Raft>::new().simulator(), &[batch], out.path())
+    };
+    assert_eq!(waiting_for("leader"), Ok(()));
+    let message = waiting_for("behind").unwrap_err();
+    assert!(message.starts_with("UNCHECKED: in w, the wait for `behind`"), "{message}");
+}
+
+#[test]
 fn a_failure_names_the_property_the_seed_and_the_command() {
     let out = tempfile::tempdir().unwrap();
     let failure = check(&stub(Verdict::Violation), &[batch(5..9)], out.path()).unwrap_err();

@@ -1,6 +1,6 @@
 //! The exit codes, on which scripts may rely.
 
-use crate::engine::report::Verdict;
+use crate::engine::report::{Conclusion, RunReport};
 use crate::search::injected_bug_search::results::BugVerdict;
 use crate::search::sweep::Summary;
 use std::process::ExitCode;
@@ -10,9 +10,9 @@ use std::process::ExitCode;
 pub(crate) enum Exit {
     /// All results are as expected.
     Ok,
-    /// There was nothing to run, or nothing to check.
+    /// There was nothing to run, or a check was never exercised.
     NothingRan,
-    /// A run exceeded a limit, and its verdict is unknown.
+    /// Something is probably wrong, or a run ended without a verdict.
     Undecided,
     /// A property was violated, or an expectation was missed.
     Failed,
@@ -62,26 +62,28 @@ impl Exit {
 
 impl From<&Summary> for Exit {
     fn from(summary: &Summary) -> Self {
-        let tally = &summary.tally;
         Self::most_severe([
             (summary.interrupted, Self::Interrupted),
-            (tally.panics > 0, Self::Internal),
-            (tally.not_deterministic > 0, Self::NotDeterministic),
-            (tally.violations + tally.expectations > 0, Self::Failed),
-            (summary.hidden_failures().next().is_some(), Self::Failed),
-            (summary.fails_for_suspects(), Self::Failed),
-            (tally.cutoffs > 0, Self::Undecided),
-            (tally.runs == 0 || summary.reached.why_unchecked().is_some(), Self::NothingRan),
+            (0 < summary.tally.panics, Self::Internal),
+            (0 < summary.tally.not_deterministic, Self::NotDeterministic),
+            (true, summary.findings().conclusion().into()),
         ])
     }
 }
 
-impl From<Verdict> for Exit {
-    fn from(verdict: Verdict) -> Self {
-        match verdict {
-            Verdict::Ok => Self::Ok,
-            Verdict::Violation | Verdict::Expectation => Self::Failed,
-            Verdict::Cutoff => Self::Undecided,
+impl From<&RunReport> for Exit {
+    fn from(report: &RunReport) -> Self {
+        report.findings().conclusion().into()
+    }
+}
+
+impl From<Conclusion> for Exit {
+    fn from(conclusion: Conclusion) -> Self {
+        match conclusion {
+            Conclusion::Ok => Self::Ok,
+            Conclusion::Unchecked => Self::NothingRan,
+            Conclusion::Undecided => Self::Undecided,
+            Conclusion::Failed => Self::Failed,
         }
     }
 }

@@ -3,8 +3,7 @@
 //! In Antithesis's hosted service, a false assertion does not end the run, so a suite may contain one that always fails. Here it does
 //! end the run. A sweep therefore repeats such a run without that assertion, and lists what fails next.
 
-use super::known_runs::listed_id;
-use super::{Failure, Outcome, Source, Summary, catch_panic};
+use super::{Failure, Outcome, Source, catch_panic};
 use crate::base::program::program;
 use crate::base::property::Property;
 use crate::base::safe_text::{path_argument, shell_quoted};
@@ -68,15 +67,4 @@ fn false_assertion(outcome: &Outcome) -> Option<String> {
     let (sdk, found) = (report.reached.sdk.as_ref()?, report.violation.as_ref()?);
     let name = found.property.custom_name()?;
     (report.fails() && sdk.assertions.contains_key(name)).then(|| name.to_owned())
-}
-
-impl Summary {
-    /// The hidden failures that aren't known causes, each with its id.
-    pub(crate) fn hidden_failures(&self) -> impl Iterator<Item = (&String, &HiddenFailure)> {
-        let all = self.reached.sdk.iter().flat_map(|sdk| &sdk.hidden_failures);
-        all.filter(|(id, hidden)| {
-            let older = Vec::from_iter(hidden.older_ids.iter().chain(&hidden.former_id).cloned());
-            listed_id(&self.known_causes, id, &older).is_none()
-        })
-    }
 }

@@ -8,7 +8,7 @@ use super::known_cause::{Form, KnownCause, KnownRun};
 use super::known_file::EXACT;
 use super::{Failure, KnownFile, Outcome, Source, Summary, Tally};
 use crate::base::short_text::listed;
-use crate::engine::report::RunReport;
+use crate::engine::report::{HiddenFailure, RunReport};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -159,6 +159,15 @@ impl Summary {
         self.scenarios[position].failed_runs.pop();
     }
 
+    /// The hidden failures that aren't known causes, each with its id.
+    pub(crate) fn hidden_failures(&self) -> impl Iterator<Item = (&String, &HiddenFailure)> {
+        let all = self.reached.sdk.iter().flat_map(|sdk| &sdk.hidden_failures);
+        all.filter(|(id, hidden)| {
+            let older = Vec::from_iter(hidden.older_ids.iter().chain(&hidden.former_id).cloned());
+            listed_id(&self.known_causes, id, &older).is_none()
+        })
+    }
+
     /// Changes the counts if the cause of a counted failure is known, and returns whether it is.
     fn move_to_known(&mut self, position: usize, failure: &Failure) -> bool {
         let Some(id) = failure.id_in(&self.known_causes) else { return false };
@@ -174,6 +183,7 @@ impl Summary {
             };
             *runs = runs.saturating_sub(1);
         }
+        self.scenarios[position].note_unexercised();
         true
     }
 }

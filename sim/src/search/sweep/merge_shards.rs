@@ -122,6 +122,10 @@ fn merge_scenario(shards: &[&ShardResult], position: usize, batch: &PlannedBatch
         let seeds = batch.seeds_of(result.shard);
         runs.extend(seeds.iter().chain(iter::repeat(u64::MAX)).zip(&figures.fingerprints));
     }
+    let mut with_runs =
+        shards.iter().map(|result| &result.summary.scenarios[position]).filter(|it| 0 < it.tally.runs);
+    sum.unexercised = with_runs.next().map_or_else(Vec::new, |figures| figures.unexercised.clone());
+    with_runs.for_each(|figures| sum.unexercised.retain(|gap| figures.unexercised.contains(gap)));
     runs.sort_shared_by_key(|(seed, _)| batch.order(*seed));
     sum.fingerprints = runs.into_iter().map(|(_, fingerprint)| *fingerprint).collect();
     sum

@@ -44,10 +44,6 @@ impl Lists {
     }
 }
 
-fn gap(what: String, remedy: &str) -> Gap {
-    Gap { what, remedy: remedy.to_owned() }
-}
-
 impl Summary {
     /// The most important item comes first.
     pub(crate) fn not_tested(&self, lists: Lists) -> Vec<Gap> {
@@ -70,7 +66,7 @@ impl Summary {
         gaps.extend(self.features.as_ref().and_then(|features| features.gap_of_dependencies()));
         gaps.extend(self.scenarios_left_out(lists));
         gaps.extend(self.never_judged(lists));
-        gaps
+        self.findings().before(gaps)
     }
 
     /// Whether the gaps say something about the system. If failures ended the sweep or all of its runs, they are the reason for most gaps.
@@ -114,14 +110,14 @@ impl Summary {
             ExchangeChoice::Listed => name.to_owned(),
         });
         let names = Lists::Whole.of(enabled.chain(never_generated))?;
-        Some(gap(format!("untested faults: {names}"), self.remedy_for_faults()))
+        Some(Gap::new(format!("untested faults: {names}"), self.remedy_for_faults()))
     }
 
     /// A run stops at its first failure, so a frequent known cause hides whatever would have gone wrong later.
     fn ended_by_known_causes(&self) -> Option<Gap> {
         let known = self.tally.known();
-        (self.tally.runs / 2 < known).then(|| {
-            gap(
+        (self.tally.runs / 2 < known && self.ends_at_known_causes().is_none()).then(|| {
+            Gap::new(
                 format!(
                     "{} of {} runs stopped at a known cause, which hides any later failure",
                     grouped(known),
@@ -135,20 +131,20 @@ impl Summary {
     /// A program that cannot open a file or trust a certificate may spend the whole run on that error.
     fn trouble_with_hosts(&self) -> impl Iterator<Item = Gap> {
         let reached = ADVICE_ON_MARKS.into_iter().filter(|(mark, ..)| self.reached.marks.contains_key(*mark));
-        reached.map(|(mark, _, advice)| gap(mark.to_owned(), advice))
+        reached.map(|(mark, _, advice)| Gap::new(mark.to_owned(), advice))
     }
 
     fn without_faults(&self) -> Option<Gap> {
         let is_server = self.reached.activity.is_some();
         let has_fired = self.reached.fault_points_fired.values().any(|count| 0 < *count);
         (is_server && injected_faults(&self.tally.faults) == 0 && !has_fired).then(|| {
-            gap("no run had a fault".to_owned(), "Sweep without naming a scenario to get random faults.")
+            Gap::new("no run had a fault".to_owned(), "Sweep without naming a scenario to get random faults.")
         })
     }
 
     fn unlearned_messages(&self) -> Option<Gap> {
         self.checks.as_ref()?.may_miss_message_kinds.then(|| {
-            gap(
+            Gap::new(
                 "late-messages may not know every kind of message, because the system panicked, hung or flooded the network while \
                  being observed"
                     .to_owned(),
@@ -162,7 +158,7 @@ impl Summary {
         let pairs = self.checks.as_ref()?.late_message_pairs.filter(|_| self.shard.is_none())?;
         let runs = self.scenarios.iter().find(|figures| figures.scenario == LATE_MESSAGES.name)?.tally.runs;
         (0 < runs && runs < pairs).then(|| {
-            gap(
+            Gap::new(
                 format!(
                     "{} of the {pairs} ways to combine a late message with a cluster change",
                     pairs - runs
@@ -175,7 +171,7 @@ impl Summary {
     fn unreached_code(&self, lists: Lists) -> impl Iterator<Item = Gap> {
         let reached = &self.reached;
         let marks = lists.of(zeros(&reached.marks).map(shown)).map(|names| {
-            gap(
+            Gap::new(
                 format!("marks never reached: {names}"),
                 "Make more runs, or write a scenario that reaches them.",
             )
@@ -189,7 +185,7 @@ impl Summary {
             }
         });
         let points = lists.of(points).map(|names| {
-            gap(
+            Gap::new(
                 format!("fault points never fired: {names}"),
                 "Make more runs, or list them in a scenario's `fault_points`.",
             )
@@ -198,7 +194,7 @@ impl Summary {
         let is_harmless = |name: &str| HARMLESS_PROBES.iter().any(|start| name.starts_with(start));
         let lacking = lacking.filter(|name| lists == Lists::Whole || !is_harmless(name));
         let lacking = lists.of(lacking.map(shown)).map(|names| {
-            gap(
+            Gap::new(
                 format!("a program did without {names}"),
                 "These parts of Linux are not simulated, so the code that uses them did not run.",
             )
@@ -209,12 +205,12 @@ impl Summary {
     fn scenarios_left_out(&self, lists: Lists) -> impl Iterator<Item = Gap> {
         // Other shards run what this one leaves out.
         let idle = self.scenarios.iter().filter(|figures| figures.tally.runs == 0 && self.shard.is_none());
-        let idle = lists
-            .of(idle.map(|figures| shown(&figures.argument)))
-            .map(|names| gap(format!("the sweep ended before any run of {names}"), "Raise --runs or --for."));
+        let idle = lists.of(idle.map(|figures| shown(&figures.argument))).map(|names| {
+            Gap::new(format!("the sweep ended before any run of {names}"), "Raise --runs or --for.")
+        });
         let beyond_runs = (0 < self.scenarios_beyond_runs).then(|| {
             let count = grouped(self.scenarios_beyond_runs);
-            gap(
+            Gap::new(
                 format!("--runs left out {count} of the scenarios and generators"),
                 &format!("Add at least {count} to --runs, so that each of them gets a run."),
             )
@@ -223,7 +219,7 @@ impl Summary {
         let skipped = Lists::Whole.of(reasons).map(|reasons| {
             let count = self.skipped_scenarios.values().copied().fold(0, u64::saturating_add);
             let noun = if count == 1 { "scenario" } else { "scenarios" };
-            gap(
+            Gap::new(
                 format!("skipped {} bundled {noun}: {reasons}", grouped(count)),
                 "They assume a design that differs from the one that the system declares.",
             )
@@ -238,7 +234,7 @@ impl Summary {
             Lists::Short => not_judged.rest(SHORT_WIDTH, "--all-rows"),
             Lists::Whole => not_judged.text(),
         };
-        Some(gap(
+        Some(Gap::new(
             format!("never judged: {}", names?),
             "No run gave these checks anything to judge. `explain NAME` describes each of them.",
         ))

@@ -3,7 +3,7 @@
 use super::checks::Checks;
 use super::{Source, Summary};
 use crate::engine::report::{Reached, RunReport};
-use crate::scenarios::{Diagnostics, SystemDescription, bundled, warnings_about};
+use crate::scenarios::{Diagnostics, SystemDescription, warnings_about};
 #[cfg(feature = "system-cli")]
 use crate::search::generators::Generator;
 use crate::search::generators::{LATE_MESSAGES, late_messages};
@@ -26,7 +26,7 @@ impl Summary {
     }
 
     /// `argument` is that of the batch at `position`, unless the run is a branch.
-    pub(crate) fn count_reached(&mut self, position: usize, argument: &str, report: &RunReport) {
+    pub(super) fn count_reached(&mut self, position: usize, argument: &str, report: &RunReport) {
         if report.reached.suspects.ranked.is_empty() {
             self.reached.add(&report.reached);
         } else {
@@ -40,6 +40,7 @@ impl Summary {
         let unused = &report.reached.unused;
         let unused = if is_cut_short { &unused.gone_places() } else { unused };
         self.scenarios[position].unused.get_or_insert_with(|| unused.clone()).intersect(unused);
+        self.scenarios[position].note_unexercised();
     }
 
     #[cfg(feature = "system-cli")]
@@ -61,7 +62,6 @@ impl Summary {
         let Source::Fixed { scenario, diagnostics: Some(file), .. } = source else { return None };
         let unused = self.scenarios[position].unused.as_ref()?;
         // A user cannot change those, and they are written for many systems.
-        let is_bundled = bundled().iter().any(|entry| (entry.path, entry.text) == file.file());
-        warnings_about(unused, scenario, file).filter(|_| !is_bundled)
+        warnings_about(unused, scenario, file).filter(|_| !source.is_bundled())
     }
 }

@@ -142,6 +142,7 @@ impl StoredSummary {
             figures.failed_runs = stored.failed_runs;
             figures.earlier = stored.earlier;
             figures.unused = stored.unused.map(|unused| Unused { roles: system.declaration.roles, ..unused });
+            figures.note_unexercised();
         }
         summary.undecided = self.undecided;
         for ((argument, seed), reason) in &self.unsupported_by_run {

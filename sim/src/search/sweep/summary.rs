@@ -3,10 +3,11 @@
 use super::checks::Checks;
 use super::earlier_runs::EarlierRuns;
 use super::features::SweepFeatures;
+use super::handwritten::Handwritten;
 use super::{Batch, Failure, KnownCause, Outcome, Shard, Speed, replay_command, runs};
 use crate::base::shared_sort::tree_of;
 use crate::engine::report::{
-    Cutoff, Fingerprint, MessageCounts, OperationCounts, Reached, SCHEMA_VERSION, Verdict,
+    Cutoff, Fingerprint, Gap, MessageCounts, OperationCounts, Reached, RunReport, SCHEMA_VERSION, Verdict,
 };
 use crate::engine::trace;
 use crate::scenarios::Unused;
@@ -79,7 +80,7 @@ pub(crate) struct Summary {
     /// The number of runs that were branches; `None` without `--branch`.
     #[serde(skip)]
     pub(crate) branches: Option<u64>,
-    /// Whether a new suspect makes the sweep fail.
+    /// Whether a new suspect makes the sweep fail, instead of leaving it undecided.
     #[serde(skip)]
     pub(crate) fail_on_suspects: bool,
     #[serde(skip)]
@@ -162,6 +163,12 @@ pub(crate) struct ScenarioFigures {
     /// What no run has used of the scenario; `None` before the first run.
     #[serde(skip)]
     pub(super) unused: Option<Unused>,
+    /// `None` for a scenario that Seaworthy provides, and in the result of a shard.
+    #[serde(skip)]
+    pub(super) handwritten: Option<Handwritten>,
+    /// What the author of a handwritten scenario asked for, and no run did.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) unexercised: Vec<Gap>,
     /// The part of the runs that other versions made before the sweep was resumed.
     #[serde(skip)]
     pub(super) earlier: Vec<EarlierRuns>,
@@ -176,7 +183,16 @@ impl ScenarioFigures {
             fingerprints: Vec::new(),
             failed_runs: Vec::new(),
             unused: None,
+            handwritten: None,
+            unexercised: Vec::new(),
             earlier: Vec::new(),
+        }
+    }
+
+    /// Call this whenever `unused` or the tally has changed.
+    pub(super) fn note_unexercised(&mut self) {
+        if let (Some(scenario), Some(unused)) = (&self.handwritten, &self.unused) {
+            self.unexercised = scenario.unexercised(unused, &self.tally);
         }
     }
 }
@@ -184,9 +200,10 @@ impl ScenarioFigures {
 impl Summary {
     /// An empty summary of `batches`.
     pub(crate) fn of(batches: &[Batch]) -> Self {
-        let scenarios = batches
-            .iter()
-            .map(|batch| ScenarioFigures::without_runs(batch.source.name(), batch.source.argument()));
+        let scenarios = batches.iter().map(|Batch { source, .. }| ScenarioFigures {
+            handwritten: Handwritten::of(source),
+            ..ScenarioFigures::without_runs(source.name(), source.argument())
+        });
         let running = trace::fingerprint_hasher::FingerprintHasher::default();
         Self {
             schema_version: SCHEMA_VERSION,
@@ -224,6 +241,11 @@ impl Summary {
         let argument = self.scenarios[position].argument.clone();
         self.count_run(position, (&argument, seed), outcome);
         Failure::of(&self.scenarios[position].scenario, &argument, seed, outcome)
+    }
+
+    /// Like [`count_run`](Self::count_run), for a run that has a report.
+    pub(crate) fn count_report(&mut self, position: usize, argument: &str, report: &RunReport) {
+        self.count_run(position, (argument, report.seed), &Outcome::Finished(report.clone()));
     }
 
     /// `argument` is that of the batch, unless the run is a branch.

@@ -3,7 +3,7 @@
 use super::features::{CodeReport, LineUnderFaults};
 use super::{Failure, KnownCause, ScenarioFigures, Shard, Speed, Summary, Tally, UndecidedRun};
 use crate::base::counted_faults::injected_faults;
-use crate::engine::report::{Fingerprint, Reached};
+use crate::engine::report::{Conclusion, Fingerprint, Gap, Reached};
 use crate::search::protocol_coverage::Coverage;
 use serde::{Serialize, Serializer};
 use std::collections::BTreeMap;
@@ -11,6 +11,9 @@ use std::collections::BTreeMap;
 #[derive(Serialize)]
 struct SummaryRecord<'a> {
     schema_version: u32,
+    verdict: Conclusion,
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    verdict_reasons: &'a [Gap],
     planned: u64,
     shard: Option<Shard>,
     interrupted: bool,
@@ -50,8 +53,11 @@ struct SummaryRecord<'a> {
 
 impl Serialize for Summary {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let findings = self.findings();
         let record = SummaryRecord {
             schema_version: self.schema_version,
+            verdict: findings.conclusion(),
+            verdict_reasons: findings.reasons(),
             planned: self.planned,
             shard: self.shard,
             interrupted: self.interrupted,

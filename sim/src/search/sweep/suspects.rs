@@ -28,7 +28,7 @@ impl Summary {
     }
 
     /// Whether the user asked to fail for suspects, and there is a new one.
-    pub(crate) fn fails_for_suspects(&self) -> bool {
+    pub(super) fn fails_for_suspects(&self) -> bool {
         self.fail_on_suspects && self.new_suspects().next().is_some()
     }
 

@@ -110,8 +110,10 @@ fn rules_and_actions_without_an_effect_get_a_warning_at_their_place() {
             { "at": "1s", "do": { "clog": 2 } }, { "at": "1s", "do": "unclog" },
             { "at": "1s", "do": { "campaign": 3 } }, { "at": "1s", "do": { "pause": 2, "for": "1ms" } }]"#,
     );
-    for arguments in ["run a.json", "run a.json --format json", "sweep a.json --seeds 2"] {
-        let result = directory.run(arguments).expect(0, "did you mean `AppendReply`?");
+    for (arguments, code) in
+        [("run a.json", 0), ("run a.json --format json", 0), ("sweep a.json --seeds 2", 4)]
+    {
+        let result = directory.run(arguments).expect(code, "did you mean `AppendReply`?");
         assert_eq!(places(&result), ["W0003:6", "W0003:7", "W0003:8", "W0002:3", "W0002:4", "W0003:9"]);
     }
 }

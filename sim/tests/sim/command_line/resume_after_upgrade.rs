@@ -174,8 +174,8 @@ fn a_sweep_with_branches_ends_at_its_number_of_runs() {
     require!(linux_host);
     let directory = stored("server");
     let sweep = "sweep walk --branch --coverage --runs 30 --resume";
-    assert_eq!(resume(&directory, &format!("{sweep} --for 0s"), 0).0, [3]);
-    let (seeds, summary) = resume(&directory, sweep, 0);
+    assert_eq!(resume(&directory, &format!("{sweep} --for 0s"), 3).0, [3]);
+    let (seeds, summary) = resume(&directory, sweep, 3);
     assert!(seeds.len() == 26 && seeds.iter().all(|seed| 3 <= *seed), "{seeds:?}");
     assert_eq!((&summary["runs"], &summary["earlier_versions"]), (&json!(30), &json!({"0.1.7": 3})));
     assert!(summary["code"]["programs"][0].is_object(), "{summary}");

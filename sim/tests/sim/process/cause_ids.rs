@@ -18,7 +18,7 @@ const OF_TEST: &str = "serial_driver_check-d07ff902";
 const OF_CHINESE_LINE: &str = "no_panic-0654cd37";
 const OF_MASKED_TEST: &str = "suite-d2041274";
 const OF_ORDER_TEST: &str = "suite-5cea4e9a";
-const OF_LOSS: &str = "register.lost-10386b58";
+pub(super) const OF_LOSS: &str = "register.lost-10386b58";
 const OF_LOSS_AND_FULL_DISK: &str = "register.lost-7aee055a";
 
 /// The API runs `./script` after a restart. The suite then fails with the output that the script leaves for it.
@@ -314,7 +314,7 @@ fn a_replay_finds_its_bug_with_another_key_and_shows_other_failures() {
         .run(&format!("{SYSTEM} replay --out found seaworthy.out"))
         .expect(1, "same violation, found in");
     program.change(r#"[ $coin = 1 ] || { echo "the index lacks $key"; exit 1; }"#);
-    let text = replay(3, "another failure, in ");
+    let text = replay(1, "another failure, in ");
     assert!(text.contains("the index lacks") && !text.contains("passes"), "{text}");
     let folder = text.lines().find_map(|line| line.strip_prefix("  Replay:  ")?.rsplit(' ').next()).unwrap();
     program.0.run(&format!("{SYSTEM} replay {folder}")).expect(1, "same fingerprint");

@@ -108,7 +108,7 @@ fn faults_that_come_before_the_first_answer_or_the_first_assertion_get_a_warning
     let pause = |at| format!(r#""timeline": [{{"at": "{at}", "do": {{"pause": 1}}}}]"#);
     let late = r#""duration": "2s", "faults_after_first_answer": true, "workload": {"clients": 1, "start": "1999ms", "think_time": "1s"}"#;
     has(
-        &output(OWN_VALUES, &format!("{late}, {}", pause("1s")), "run x.json", 0),
+        &output(OWN_VALUES, &format!("{late}, {}", pause("1s")), "run x.json", 4),
         &["the planned faults were left out"],
     );
     for (delay, is_late) in [("0", false), ("3", true)] {

@@ -78,7 +78,7 @@ echo 'ERROR index is stale'; echo 'WARN disk is slow'; echo 'INFO skipped: KeyEr
     );
     let events = r#"{"at": "300ms", "do": {"kill": [1]}}, {"at": "400ms", "do": {"restart": 1}}"#;
     write_scenario(&directory, &format!(r#""timeline": [{events}]"#));
-    let sweep = json(&directory.run("sweep x.json --seeds 1 --format json").expect(0, "").stdout);
+    let sweep = json(&directory.run("sweep x.json --seeds 1 --format json").expect(3, "suspect.").stdout);
     let lines = sweep["lines_under_faults"].as_array().unwrap();
     assert_eq!(
         Vec::from_iter(lines.iter().map(|line| line["template"].as_str().unwrap())),

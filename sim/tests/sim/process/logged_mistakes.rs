@@ -136,7 +136,9 @@ fn an_exit_is_named_after_the_real_exception_and_its_released_id_still_matches()
         let directory = printing(EXITS, output);
         directory.run("run x.json").expect(1, &format!("n1 has ended: exit code 1: {headline}"));
         fs::write(directory.path("known.txt"), format!("{id} a bug\n")).unwrap();
-        directory.run("sweep x.json --seeds 1 --known known.txt").expect(0, "no new failure");
+        directory
+            .run("sweep x.json --seeds 1 --known known.txt --without suspect")
+            .expect(0, "no new failure");
     }
 }
 

@@ -46,24 +46,6 @@ fn a_random_sweep_and_its_shards_name_the_faults_that_are_ruled_out() {
 }
 
 #[test]
-fn a_check_that_ends_neither_true_nor_false_is_named() {
-    require!(linux_host);
-    let sweep = |check: &str| {
-        let directory = system(&format!(
-            "start = 'sleep 2; : >/run/late; exec sleep 1000'\n\
-             properties = [{{ name = 'it serves', holds = 'always', check = '{check}' }}]"
-        ));
-        write_scenario(&directory, r#""duration": "4s""#);
-        gaps(&directory, "sweep x.json --seeds 2")
-    };
-    has(
-        &sweep("[ ! -e /run/late ] || exit 22"),
-        "the property \"it serves\" was neither true nor false in 2 of 2 runs. It exited with 22",
-    );
-    assert!(!sweep("[ -e /run/late ] || exit 22").contains("neither true nor false"));
-}
-
-#[test]
 fn an_operation_that_is_hardly_ever_answered_is_named() {
     require!(linux_host);
     let directory = system(

@@ -64,10 +64,10 @@ fn what_does_not_apply_to_the_system_gets_a_warning() {
         seaworthy.expect(&server("", ""), "run a.json", status, &[])
     };
     for (fields, status, help) in [
-        (r#""expect": { "elections_at_most": 0 }"#, 0, "no node has said that it leads"),
+        (r#""expect": { "elections_at_most": 0 }"#, 4, "no node has said that it leads"),
         (r#""expect": { "leader_exists": true }"#, 1, "no node has said that it leads"),
-        (r#""expect": { "term_at_most": 0 }"#, 0, "no node has shown a term"),
-        (r#""expect": { "commit_at_most": 0 }"#, 0, "it shows no entries"),
+        (r#""expect": { "term_at_most": 0 }"#, 4, "no node has shown a term"),
+        (r#""expect": { "commit_at_most": 0 }"#, 4, "it shows no entries"),
         (r#""expect": { "voters": [1] }"#, 1, "only a Raft shows this"),
         (r#""expect": { "violated": "election_safety" }"#, 1, "this property does not apply"),
         (r#""workload": { "commands": { "GET": 1 } }"#, 0, "only the key-value store reads this"),

@@ -53,7 +53,11 @@ fn a_service_that_has_ended_with_0_gets_no_fault_and_is_not_ready() {
     require!(linux_host);
     let once = "restart = 'on-failure'\nstart = 'echo = once'";
     let faults = [(1, r#""crash": [1]"#), (2, r#""restart": [1]"#)];
-    assert_eq!(results(run(&services("", &[("app", once), WITNESS]), &timeline(2, &faults), "")), ["once"]);
+    let spared = run(&services("", &[("app", once), WITNESS]), &timeline(2, &faults), "");
+    assert_eq!(
+        spared.expect(4, "the fault at timeline[0] never happened").stdout.matches(" = once").count(),
+        1
+    );
     let awaited = services("", &[("db", &format!("{once}\nready = 'false'")), ("app", "after.db = 'ready'")]);
     run(&awaited, &timeline(2, &[]), "").expect(1, "db has not become ready");
 }

@@ -31,11 +31,11 @@ fn suspects_log_lines_and_warnings_are_kept() {
         .map(|(time, action)| format!(r#"{{"at": "{time}ms", "do": {{"{action}": [1]}}}}"#));
     write_scenario(&directory, &format!(r#""timeline": [{}]"#, events.join(",")));
     let sweep = "sweep x.json --seeds 2 --format json";
-    let whole = directory.run(sweep).expect(0, "suspect.").expect(0, "this action did nothing");
-    directory.run(&format!("{sweep} --for 0s")).expect(0, "");
+    let whole = directory.run(sweep).expect(3, "suspect.").expect(3, "this action did nothing");
+    directory.run(&format!("{sweep} --for 0s")).expect(3, "");
     for _ in 0..2 {
         fs::remove_dir_all(directory.path("seaworthy.out/suspects")).unwrap();
-        let resumed = directory.run(&format!("{sweep} --resume")).expect(0, "this action did nothing");
+        let resumed = directory.run(&format!("{sweep} --resume")).expect(3, "this action did nothing");
         assert_eq!(outcome(&resumed), outcome(&whole));
     }
 }

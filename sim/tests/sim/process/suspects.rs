@@ -22,7 +22,7 @@ fn server(on_sigterm: &str) -> TestDirectory {
 }
 
 fn sweep(directory: &TestDirectory, options: &str) -> Value {
-    json(&directory.run(&format!("sweep x.json --seeds 4 --format json{options}")).expect(0, "").stdout)
+    json(&directory.run(&format!("sweep x.json --seeds 4 --format json{options}")).expect(3, "").stdout)
 }
 
 fn id_of_first(result: &Value) -> &str {
@@ -41,7 +41,8 @@ fn only_a_stop_that_ends_with_an_error_or_never_ends_is_a_suspect() {
         ("sleep 20; exit 3", Some("api failed to stop cleanly after SIGTERM: exit code 3")),
         (":", Some("api was still running 30s after SIGTERM, and had to be killed")),
     ] {
-        let result = json(&server(on_sigterm).run("run x.json --format json").expect(0, "").stdout);
+        let code = if headline.is_some() { 3 } else { 0 };
+        let result = json(&server(on_sigterm).run("run x.json --format json").expect(code, "").stdout);
         assert_eq!(result["suspects"][0]["headline"].as_str(), headline, "{on_sigterm}");
     }
 }
@@ -55,7 +56,7 @@ fn a_failed_stop_ignores_what_was_printed_before_the_signal() {
         );
         let directory = services("", &[("api", &start)]);
         write_scenario(&directory, &timeline(1, &STOP));
-        let result = json(&directory.run("run x.json --format json").expect(0, "").stdout);
+        let result = json(&directory.run("run x.json --format json").expect(3, "").stdout);
         assert_eq!(
             result["suspects"][0]["headline"],
             "api failed to stop cleanly after SIGTERM: exit code 99"
@@ -70,7 +71,7 @@ fn a_shell_around_the_server_does_not_hide_its_exit_code() {
     require!(linux_host);
     let start = r#"start = '''echo always true it runs >/proc/seaworthy; sh -c 'trap "exit 3" TERM; sleep 1000 & wait'; echo done'''"#;
     run(&services("", &[("api", start)]), &timeline(1, &STOP), "")
-        .expect(0, "stop cleanly after SIGTERM: exit code 3");
+        .expect(3, "stop cleanly after SIGTERM: exit code 3");
 }
 
 #[test]
@@ -87,10 +88,10 @@ fn a_stop_that_another_fault_hinders_is_counted_but_is_no_suspect() {
 fn a_sweep_ranks_a_suspect_below_its_verdict_and_saves_a_run_for_replay_and_shrink() {
     require!(linux_host);
     let directory = server(FAILS);
-    let text = directory.run("sweep x.json --seeds 4").expect(0, "").stdout;
-    let (_, below) = text.split_once("\nok: 4 runs, ").expect(&text);
+    let text = directory.run("sweep x.json --seeds 4").expect(3, "").stdout;
+    let (_, below) = text.split_once("\nUNDECIDED: 4 runs, ").expect(&text);
     assert!(below.contains("; 1 suspect\n\nSuspects (") && below.contains("(in 4 of 4 runs)"), "{text}");
-    assert!(text.lines().next_back().unwrap().starts_with("ok: 1 suspect"), "{text}");
+    assert!(text.lines().next_back().unwrap().starts_with("UNDECIDED: 1 suspect. Fix it, or"), "{text}");
     let saved =
         below.split_whitespace().find(|word| word.starts_with("seaworthy.out/suspects/")).expect(&text);
     directory
@@ -104,11 +105,14 @@ fn a_sweep_ranks_a_suspect_below_its_verdict_and_saves_a_run_for_replay_and_shri
 }
 
 #[test]
-fn a_suspect_changes_the_exit_code_only_on_request() {
+fn a_suspect_is_undecided_until_it_is_listed_as_known() {
     require!(linux_host);
     let directory = server(FAILS);
     let id = id_of_first(&sweep(&directory, "")).to_owned();
-    directory.run("run x.json").expect(0, "exit code 1: fatal: cannot flush");
+    directory
+        .run("run x.json")
+        .expect(3, "UNDECIDED 1 suspect")
+        .expect(3, "exit code 1: fatal: cannot flush");
     directory.run("run x.json --fail-on-suspects").expect(1, &id);
     let strict = "sweep x.json --seeds 1 --fail-on-suspects";
     directory.run(strict).expect(1, "\nFAILED: 1 suspect");
@@ -116,9 +120,12 @@ fn a_suspect_changes_the_exit_code_only_on_request() {
     fs::write(directory.path("known.txt"), format!("{id} harmless")).unwrap();
     let known = directory.run(&format!("{strict} --known known.txt")).expect(0, "1 run: harmless").text();
     assert!(!known.contains("did not appear") && !known.contains("Suspects"), "{known}");
+    directory.run("run x.json --known known.txt").expect(0, "Known:   harmless");
+    directory.run("replay x.json --seed 0").expect(3, &id);
+    directory.run("replay x.json --seed 0 --known known.txt").expect(0, "");
     let listed = |name: &str| format!(r#"{}, "fail_on_suspects": ["{name}"]"#, timeline(1, &STOP));
     run(&directory, &listed("suspect.failed_stop"), "").expect(1, "SUSPECT");
-    run(&directory, &listed("suspect.failed_stop-00000000"), "").expect(0, &id);
+    run(&directory, &listed("suspect.failed_stop-00000000"), "").expect(3, &id);
     run(&directory, &listed("failed_stop"), "").expect(2, "there is no suspect");
 }
 
@@ -146,16 +153,16 @@ fn every_format_and_merged_shards_have_the_suspects_and_what_was_not_tested() {
         let result = sweep(&directory, &format!(" --shard {shard}/2"));
         fs::write(directory.path(&format!("{shard}.json")), result.to_string()).unwrap();
     }
-    let merged = json(&directory.run("merge 1.json 2.json --format json").expect(0, "").stdout);
+    let merged = json(&directory.run("merge 1.json 2.json --format json").expect(3, "").stdout);
     assert_eq!((&merged["suspects"], &merged["not_tested"]), (&whole["suspects"], &whole["not_tested"]));
     let merge = |code, options: &str, part: &str| {
         directory.run(&format!("merge 1.json 2.json {options}")).expect(code, part);
     };
-    merge(0, "--html page.html", "\nNot tested:\n  - ");
-    merge(0, "--format junit", r#"<skipped type="suspect" message="api failed to stop"#);
-    merge(0, "--format junit", r#"<testsuite name="not tested""#);
+    merge(3, "--html page.html", "\nNot tested:\n  - ");
+    merge(3, "--format junit", r#"<error type="suspect" message="api failed to stop"#);
+    merge(3, "--format junit", r#"<testsuite name="not tested""#);
     merge(1, "--format junit --fail-on-suspects", r#"<failure type="suspect""#);
-    merge(0, "--format github", "::warning title=seaworthy suspect::api failed to stop");
+    merge(3, "--format github", "::error title=seaworthy suspect::api failed to stop");
     let page = fs::read_to_string(directory.path("page.html")).unwrap();
     let places = ["id=\"verdict\"", "error: &lt;b&gt;&amp;", "id=\"not-tested\"", "id=\"faults\""]
         .map(|part| page.find(part));
@@ -167,6 +174,6 @@ fn two_leaders_of_a_protocol_are_a_suspect() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
     seaworthy.expect(&detector("", ""), "new a.json", 0, &[]);
     let system = detector("", "output.update(leads=True, shown_term=3)");
-    seaworthy.expect(&system, "sweep a.json --seeds 2", 0, &["Suspect: suspect.two_leaders-"]);
+    seaworthy.expect(&system, "sweep a.json --seeds 2", 3, &["Suspect: suspect.two_leaders-"]);
     seaworthy.expect(&system, "replay", 1, &["SUSPECT", "n1 and n2 were both leaders of term 3"]);
 }

@@ -345,13 +345,14 @@ fn values_must_converge_and_properties_must_hold() {
 }
 
 #[test]
-fn a_check_that_gives_no_result_is_not_judged() {
+fn a_check_that_gives_no_result_is_undecided() {
     require!(linux_host);
     let directory = system(
         "start = 'sleep 1000'\nproperties = [{ name = 'broken', holds = 'always', check = 'exit 2' },
         { name = 'sound', holds = 'always', check = 'true' }]",
     );
-    run(&directory, "", "").expect(0, "\"broken\" was never checked");
+    run(&directory, "", "").expect(3, "\"broken\" was neither true nor false");
+    run(&directory, r#""liveness": {"check": false}"#, "").expect(0, "\"broken\" was never checked");
 }
 
 #[test]

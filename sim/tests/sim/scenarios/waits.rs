@@ -45,8 +45,8 @@ fn a_wait_that_times_out_is_reported_and_names_no_node() {
         with_timeline(&[(0, wait), (10, r#"{"crash": "$slow"}"#)], r#", "liveness": {"check": false}"#);
     directory
         .run("run x.json")
-        .expect(0, "no node was in this situation")
-        .expect(0, "some waits timed out: `behind` (1 of 1)");
+        .expect(4, "no node was in this situation")
+        .expect(4, "some waits timed out: `behind` (1 of 1)");
     let report = json(&directory.run("run x.json --format json").stdout);
     assert_eq!(report["virtual_seconds"], 1.1);
     assert!(report["faults"]["crash"].is_null(), "{report}");
@@ -56,7 +56,7 @@ fn a_wait_that_times_out_is_reported_and_names_no_node() {
 fn a_timeout_can_end_the_faults() {
     let wait = r#"{"wait_until": {"situation": "behind", "or_end_faults": true, "within": "1s"}}"#;
     let directory = with_timeline(&[(0, wait), (10, r#"{"crash": 1}"#)], "");
-    let report = json(&directory.run("run x.json --format json").expect(0, "").stdout);
+    let report = json(&directory.run("run x.json --format json").expect(4, "").stdout);
     assert!(report["faults"]["crash"].is_null(), "{report}");
 }
 
@@ -82,7 +82,7 @@ fn a_cut_off_leader_takes_writes_and_falls_behind() {
     assert_eq!(reached, [3, 3, 0].map(Some), "{waits}");
     directory
         .run("sweep x.json --seeds 3 --html x.html")
-        .expect(0, "1 of the 2 ways to combine a situation with a move: late at follower");
+        .expect(4, "1 of the 2 ways to combine a situation with a move: late at follower");
     let page = fs::read_to_string(directory.path("x.html")).unwrap();
     assert!(page.contains("Moves in each situation") && page.contains("&lt;b&gt;"), "{page}");
 }

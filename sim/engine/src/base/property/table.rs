@@ -235,8 +235,8 @@ properties! {
         QUEUE = "queue", needs [Workload(Name::Queue)], judges_answers: true;
         /// A lock has only one holder during a lease, and its fencing tokens keep earlier holders away from the resource.
         LOCK = "lock", needs [Workload(Name::Lock)], judges_answers: true;
-        /// The system does nothing that is probably a bug. A correct system may break these rules, so a run only fails for one
-        /// if you ask for that.
+        /// The system does nothing that is probably a bug. A correct system may break these rules, so breaking one leaves the
+        /// verdict undecided.
         SUSPECT = "suspect", needs [];
     }
 }

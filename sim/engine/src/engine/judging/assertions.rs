@@ -1,6 +1,6 @@
 //! The assertions of a server, and the kinds of its facts. Each is a cause of its own, with its own switch.
 
-use super::{Judge, Situation};
+use super::{Judge, Situation, Stop};
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
 use crate::base::log_template::{Masks, template};
@@ -44,16 +44,24 @@ impl<R: Replica> Judge<R> {
     pub(super) fn judged_assertions(
         &self,
         run: &Situation<'_, R>,
+        stop: &Stop,
     ) -> Vec<(&'static str, Result<(), Excuse>)> {
-        let judged = |name: &String| match run.declaration.unchecked.has_custom(name) {
-            true => Err(Excuse::SwitchedOff),
-            false => Excuse::unless_fed(self.assertions.contains(name)),
+        let Some(server) = &run.declaration.server else { return Vec::new() };
+        let judged = |name: &String| {
+            if run.declaration.unchecked.has_custom(name) {
+                Err(Excuse::SwitchedOff)
+            } else if let Some(excuse) = server.idle_checks.get(name) {
+                Err(*excuse)
+            } else if self.assertions.contains(name) {
+                Ok(())
+            } else if *stop == Stop::Ended && server.forbidden_lines.contains(name) {
+                Err(Excuse::NothingLogged)
+            } else {
+                Err(Excuse::NoOccasion)
+            }
         };
-        run.declaration
-            .assertions()
-            .iter()
-            .map(|name| (Property::custom(name).name(), judged(name)))
-            .collect()
+        let names = server.assertions.iter().chain(server.idle_checks.keys());
+        names.map(|name| (Property::custom(name).name(), judged(name))).collect()
     }
 
     /// Whether a node has stated this fact before.

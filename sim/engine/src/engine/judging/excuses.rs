@@ -69,7 +69,7 @@ impl<R: Replica> Judge<R> {
             results.push((row.name, ending.built_in(row)));
         }
         results.extend(ending.custom());
-        results.extend(self.judged_assertions(run));
+        results.extend(self.judged_assertions(run, stop));
         let (property, rule) = match stop {
             Stop::Violation(found) => (found.property.name(), found.rule.map_or("", |rule| rule.name)),
             _ => ("", ""),

@@ -15,6 +15,9 @@ use std::collections::{BTreeMap, BTreeSet};
 /// With fewer tries, faults alone may explain why none succeeded.
 const TRIES_MIN: u64 = 3;
 
+/// With so many tries and no success, an operation counts as never exercised.
+const TRIES_FOR_VERDICT: u64 = 10;
+
 /// An operation is hardly tested if it takes more than this many tries per answer, over at least `RARE_TRIES_MIN` tries. Faults and
 /// standbys that refuse requests stay well below that.
 const TRIES_PER_ANSWER_MAX: u64 = 10;
@@ -143,24 +146,17 @@ impl Activity {
 
     /// What these counts show to be hardly tested. They are the sum over `runs` runs.
     pub fn gaps(&self, runs: u64, choice: ExchangeChoice) -> Vec<Gap> {
-        let of_runs = |count: u64| match runs {
-            1 => String::new(),
-            _ => format!(" in {} of {} runs", grouped(count), grouped(runs)),
-        };
+        let of_runs = |count: u64| of_runs(count, runs);
         let mut gaps = Vec::from_iter(self.gap_of_readiness());
         gaps.extend(self.tests.iter().flat_map(TestCounts::gaps));
         gaps.extend(self.late_answers.gaps());
         gaps.extend(self.exchanges.gaps(choice));
         gaps.extend(self.settings.iter().flat_map(TriedSettings::gaps));
         gaps.extend(self.unclear_checks.gaps(&of_runs));
-        gaps.extend(self.failing_requests());
+        gaps.extend(self.failing_requests(TRIES_MIN, 1));
+        gaps.extend(self.rare_answers());
+        gaps.extend(self.gap_of_late_starts(runs).filter(|_| runs / 2 < self.late_starts));
         let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
-        if runs / 2 < self.late_starts {
-            add(
-                format!("the planned faults were left out{}", of_runs(self.late_starts)),
-                "They were due before the first answer arrived. Shorten the first start, or declare longer `timeouts`.",
-            );
-        }
         if 0 < self.runs_with_assertions.tried && self.runs_with_assertions.succeeded == 0 {
             add(
                 "no assertion was checked during a fault".into(),
@@ -195,36 +191,60 @@ impl Activity {
         gaps
     }
 
-    /// The operations and operator commands that never or hardly ever succeeded.
-    fn failing_requests(&self) -> Vec<Gap> {
-        let mut gaps = Vec::new();
-        let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
+    /// What a search of so many `runs` never got to work.
+    pub(super) fn unexercised(&self, runs: u64) -> Vec<Gap> {
+        let mut gaps = self.failing_requests(TRIES_FOR_VERDICT, TRIES_FOR_VERDICT);
+        gaps.extend(self.gap_of_late_starts(runs).filter(|_| runs <= self.late_starts));
+        gaps
+    }
+
+    fn gap_of_late_starts(&self, runs: u64) -> Option<Gap> {
+        (0 < self.late_starts).then(|| {
+            Gap::new(
+                format!("the planned faults were left out{}", of_runs(self.late_starts, runs)),
+                "They were due before the first answer arrived. Shorten the first start, or declare longer `timeouts`.",
+            )
+        })
+    }
+
+    /// The operations and operator commands that were tried at least so often, and never succeeded.
+    fn failing_requests(&self, operations_min: u64, commands_min: u64) -> Vec<Gap> {
         // If nothing at all was answered, another gap says so.
         let has_answer = self.operations.values().any(|tries| 0 < tries.succeeded);
-        for (name, tried) in never_succeeded(&self.operations, TRIES_MIN).filter(|_| has_answer) {
-            add(format!("no `{name}` was answered in {tried}"), "Run `process check` to see why it fails.");
-        }
-        for (name, Tries { tried, succeeded }) in &self.operations {
-            let expected_max = succeeded.saturating_mul(TRIES_PER_ANSWER_MAX);
-            if 0 < *succeeded && RARE_TRIES_MIN <= *tried && expected_max < *tried {
-                let name = printable(name, NAME_MAX);
-                add(
-                    format!(
-                        "`{name}` was answered in only {} of {} attempts",
-                        grouped(*succeeded),
-                        grouped(*tried)
-                    ),
-                    "The checkers learn little from the other attempts. Replay a run with --trace to see how they end.",
-                );
-            }
-        }
-        for (name, tried) in never_succeeded(&self.operator_commands, 1) {
-            add(
+        let operations = never_succeeded(&self.operations, operations_min).filter(|_| has_answer);
+        let operations = operations.map(|(name, tried)| {
+            Gap::new(
+                format!("no `{name}` was answered in {tried}"),
+                "Run `process check` to see why it fails.",
+            )
+        });
+        let commands = never_succeeded(&self.operator_commands, commands_min).map(|(name, tried)| {
+            Gap::new(
                 format!("the operator's command `{name}` never succeeded in {tried}"),
                 "Replay a run with --trace to see what it prints.",
-            );
-        }
-        gaps
+            )
+        });
+        operations.chain(commands).collect()
+    }
+
+    fn rare_answers(&self) -> impl Iterator<Item = Gap> {
+        self.operations.iter().filter_map(|(name, Tries { tried, succeeded })| {
+            let expected_max = succeeded.saturating_mul(TRIES_PER_ANSWER_MAX);
+            (0 < *succeeded && RARE_TRIES_MIN <= *tried && expected_max < *tried).then(|| {
+                let name = printable(name, NAME_MAX);
+                Gap::new(
+                    format!("`{name}` was answered in only {} of {} attempts", grouped(*succeeded), grouped(*tried)),
+                    "The checkers learn little from the other attempts. Replay a run with --trace to see how they end.",
+                )
+            })
+        })
+    }
+}
+
+fn of_runs(count: u64, runs: u64) -> String {
+    match runs {
+        1 => String::new(),
+        _ => format!(" in {} of {} runs", grouped(count), grouped(runs)),
     }
 }
 

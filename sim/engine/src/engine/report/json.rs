@@ -20,7 +20,7 @@ pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// The JSON form of a run's result.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct RunRecord {
+pub struct RunRecord<V = Verdict> {
     /// [`SCHEMA_VERSION`].
     pub schema_version: u32,
     /// The system under test, such as `raft-rs 0.7`.
@@ -31,7 +31,7 @@ pub struct RunRecord {
     /// The seed.
     pub seed: u64,
     /// How the run ended.
-    pub verdict: Verdict,
+    pub verdict: V,
     /// The violation that was found, even if the scenario expected it.
     pub violation: Option<FoundViolation>,
     /// The expectation that was not met, in words.
@@ -61,12 +61,19 @@ pub struct RunRecord {
 impl RunRecord {
     /// Creates the record for `report`. To include the real time that the run took, pass it as `wall`.
     pub fn new(report: &RunReport, wall: Option<Duration>) -> Self {
+        Self::with_verdict(report, wall, report.verdict)
+    }
+}
+
+impl<V> RunRecord<V> {
+    /// Like [`new`](RunRecord::new), for output whose verdict says more than how the run ended.
+    pub fn with_verdict(report: &RunReport, wall: Option<Duration>, verdict: V) -> Self {
         Self {
             schema_version: SCHEMA_VERSION,
             system: report.system.clone(),
             scenario: report.scenario.clone(),
             seed: report.seed,
-            verdict: report.verdict,
+            verdict,
             violation: report.violation.clone(),
             missed: report.missed.clone(),
             cutoff: report.cutoff,

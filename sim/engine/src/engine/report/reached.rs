@@ -3,8 +3,8 @@
 use super::dropped_lines::DroppedLines;
 use super::excused_ends::ExcusedEnds;
 use super::{
-    Activity, Cutoff, ExchangeChoice, FoundViolation, Gap, NotJudged, RunReport, SdkUse, Suspects,
-    TwoLeaders, Verdict, WaitCounts,
+    Activity, Cutoff, ExchangeChoice, Extent, Findings, FoundViolation, Gap, NotJudged, RunReport, SdkUse,
+    Suspects, TwoLeaders, Verdict, WaitCounts,
 };
 use crate::base::service::FinalAnswers;
 use crate::base::shared_sort::tree_of;
@@ -107,6 +107,10 @@ pub struct Reached {
     #[serde(skip)]
     #[doc(hidden)]
     pub unused: Unused,
+    /// What a command found in this run, with its known causes and its options. Empty for a sweep.
+    #[serde(skip)]
+    #[doc(hidden)]
+    pub findings_of_command: Option<Box<Findings>>,
 }
 
 /// The judge cannot tell an overrun from another broken process, so it leaves its verdict for that case in the report.
@@ -122,11 +126,30 @@ pub(crate) enum AfterOverrun {
 
 #[doc(hidden)]
 impl Reached {
-    /// Why runs without a failure show nothing about the system; `None` if they do.
-    pub fn why_unchecked(&self) -> Option<&'static str> {
-        let of_tests = self.activity.as_ref().and_then(|it| it.tests.as_ref()?.why_unchecked());
-        of_tests.or((self.nothing_checked == Some(true))
-            .then_some("the system has no clients, and no fact or property of its own was checked"))
+    /// What these counts show about runs that neither failed nor hit a limit.
+    pub fn findings(&self, extent: Extent) -> Findings {
+        Findings {
+            has_new_failure: false,
+            doubts: Vec::from_iter(self.suspects.doubt()),
+            unexercised: self.unexercised(extent),
+        }
+    }
+
+    fn unexercised(&self, extent: Extent) -> Vec<Gap> {
+        let tests = self.activity.as_ref().and_then(|activity| activity.tests.as_ref());
+        let mut gaps = tests.map_or_else(Vec::new, |tests| tests.unexercised(extent));
+        if gaps.is_empty() && self.nothing_checked == Some(true) {
+            gaps.push(Gap::new(
+                "the system has no clients, and no fact or property of its own was checked",
+                "Give it a workload, a test command or a property to check.",
+            ));
+        }
+        gaps.extend(self.not_judged.unexercised(extent));
+        if let Extent::Search { runs } = extent {
+            gaps.extend(self.activity.iter().flat_map(|activity| activity.unexercised(runs)));
+            gaps.extend(self.sdk.iter().flat_map(|sdk| sdk.unexercised(runs)));
+        }
+        gaps
     }
 
     /// What makes the "ok" of so many runs worth little, the most important first.

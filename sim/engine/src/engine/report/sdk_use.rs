@@ -1,10 +1,11 @@
 //! What programs have declared through the SDKs of Antithesis. Unlike the names of a system file, these are known only from runs.
 
 use super::not_judged::{Gap, is_zero};
-use crate::base::excuse::Excuse;
 use crate::base::short_text::{first_items, grouped, printable};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+
+const RUNS_TO_REACH_ALL: u64 = 100;
 
 /// What programs declared through the SDKs, in one run or summed over several.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -75,6 +76,11 @@ impl SdkUse {
         self.gap_of_unreached().into_iter().chain(self.gap_of_unfinished())
     }
 
+    /// An SDK declares every assertion in the code, and a short sweep is unlikely to reach those on rare paths.
+    pub(super) fn unexercised(&self, runs: u64) -> Option<Gap> {
+        self.gap_of_unreached().filter(|_| RUNS_TO_REACH_ALL <= runs)
+    }
+
     fn gap_of_unfinished(&self) -> Option<Gap> {
         (0 < self.unfinished_runs).then(|| Gap {
             what: format!(
@@ -89,7 +95,9 @@ impl SdkUse {
         let names = Vec::from_iter(self.unreached().map(|name| printable(name, 60)));
         (!names.is_empty()).then(|| Gap {
             what: format!("assertions never reached: {}", first_items(&names, 400, "--format json")),
-            remedy: Excuse::NoOccasion.advice().to_owned(),
+            remedy:
+                "Make more runs, or disable those that cannot be reached with --without assertion='MESSAGE'."
+                    .to_owned(),
         })
     }
 }

@@ -124,11 +124,6 @@ impl SuiteCounts {
         self.excused_failures += other.excused_failures;
     }
 
-    /// The reason for the verdict `UNCHECKED`, if no run has had a real verdict of the suite.
-    pub(super) fn why_empty(&self) -> Option<&'static str> {
-        self.empty_passes.keys().next().map(|why| why.reason())
-    }
-
     pub(super) fn gaps_of_empty_passes(&self) -> impl Iterator<Item = Gap> {
         self.empty_passes.keys().map(|why| why.gap())
     }

@@ -104,6 +104,18 @@ impl Suspects {
         suspects
     }
 
+    /// `None` if the user has listed every suspect as known.
+    pub fn doubt(&self) -> Option<Gap> {
+        match self.ranked.iter().filter(|suspect| suspect.known.is_none()).count() {
+            0 => self.gap(),
+            1 => Some(Gap::new("1 suspect", "Fix it, or list its id in the known causes if it is harmless.")),
+            count => Some(Gap::new(
+                format!("{count} suspects"),
+                "Fix them, and list the ids of the harmless ones in the known causes.",
+            )),
+        }
+    }
+
     pub(super) fn gap(&self) -> Option<Gap> {
         self.has_more.then(|| Gap {
             what: format!("there were more than {SUSPECTS_MAX} suspects, and the rest were dropped"),

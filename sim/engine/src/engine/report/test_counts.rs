@@ -1,5 +1,6 @@
 //! What the test commands have done in one run, or in several.
 
+use super::Extent;
 use super::not_judged::Gap;
 use super::suite_counts::{SuiteCounts, counted};
 use crate::base::service::Tries;
@@ -11,11 +12,16 @@ use std::collections::{BTreeMap, BTreeSet};
 /// About the most characters of the names in one gap.
 const NAMES_WIDTH: usize = 400;
 
+const NEEDS_DRIVER: &str = "An `eventually_` or `finally_` command needs a driver in its template, and `finally_` also waits for all other commands to exit.";
+
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct TestCounts {
     /// For each command of the nodes, how often it has begun, and has ended with 0.
     pub commands: BTreeMap<String, Tries>,
+    /// The commands that need not pass for a sweep to have exercised them: each has failed, or the user has switched it off.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub(crate) failed_or_ignored: BTreeSet<String>,
     /// The starts of the suite as load, and those that have ended with 0.
     #[serde(skip_serializing_if = "is_unused")]
     pub suite_as_load: Tries,
@@ -63,6 +69,7 @@ impl TestCounts {
             .iter()
             .for_each(|(name, tries)| self.commands.entry(name.clone()).or_default().add(*tries));
         self.ignored_files.extend(other.ignored_files.iter().cloned());
+        self.failed_or_ignored.extend(other.failed_or_ignored.iter().cloned());
         self.due_checks.extend(other.due_checks.iter().cloned());
         for (command, text) in &other.crashes {
             let known = self.crashes.entry(command.clone()).or_insert_with(|| text.clone());
@@ -87,21 +94,61 @@ impl TestCounts {
         self.are_on_all_nodes |= other.are_on_all_nodes;
     }
 
-    pub(super) fn why_unchecked(&self) -> Option<&'static str> {
+    /// Why the commands show nothing, or else those that a search has left without a verdict.
+    pub(super) fn unexercised(&self, extent: Extent) -> Vec<Gap> {
+        match (self.gap_of_all_commands(), extent) {
+            (Some(gap), _) => vec![gap],
+            (None, Extent::Selection) => Vec::new(),
+            (None, Extent::Search { .. }) => {
+                let needs_verdict = |name: &str| !self.failed_or_ignored.contains(name);
+                // A driver does its job even if it runs until it is killed.
+                let is_check =
+                    |name: &str| needs_verdict(name) && !TestKind::of(name).is_some_and(TestKind::is_driver);
+                self.never_passed(is_check).into_iter().chain(self.never_started(needs_verdict)).collect()
+            }
+        }
+    }
+
+    fn gap_of_all_commands(&self) -> Option<Gap> {
+        const SEE_TRACE: &str = "Replay a run with --trace to see what it waits for.";
+        let is_unstarted = |name: &String| self.commands.get(name).is_some_and(|tries| tries.tried == 0);
         if self.commands.is_empty() {
             None
-        } else if let Some(why) = self.suite.why_empty().filter(|_| self.suite_after_faults.tried == 0) {
-            Some(why)
+        } else if let Some(gap) =
+            self.gaps_of_empty_passes().next().filter(|_| self.suite_after_faults.tried == 0)
+        {
+            Some(gap)
         } else if self.ended == 0 && self.commands.contains_key(SUITE) {
-            Some("the suite never reached a verdict after the faults")
+            Some(Gap::new("the suite never reached a verdict after the faults", SEE_TRACE))
         } else if self.ended == 0 && !self.has_main_process_checked {
-            Some("no test command finished, apart from any `first_`")
-        } else if self.due_checks.iter().any(|name| self.commands.get(name).is_some_and(|it| it.tried == 0)) {
-            Some("an `eventually_` or `finally_` command never started")
+            Some(Gap::new("no test command finished, apart from any `first_`", SEE_TRACE))
+        } else if self.due_checks.iter().any(is_unstarted) {
+            Some(Gap::new("an `eventually_` or `finally_` command never started", NEEDS_DRIVER))
         } else {
-            (0 < self.runs_for_faults && self.after_fault == 0)
-                .then_some("no test command was exposed to a fault")
+            (0 < self.runs_for_faults && self.after_fault == 0).then(|| {
+                Gap::new(
+                    "no test command was exposed to a fault",
+                    "Make more runs, or let a command run during or after the scenario's faults.",
+                )
+            })
         }
+    }
+
+    fn never_passed(&self, is_wanted: impl Fn(&str) -> bool) -> Option<Gap> {
+        let all =
+            self.commands.iter().filter(|(name, it)| 0 < it.tried && it.succeeded == 0 && is_wanted(name));
+        Some(Gap::new(
+            format!("{} never exited with 0", names(all.map(|(name, _)| name))?),
+            "A killed command gives no verdict. Replay a run with --trace to see its output.",
+        ))
+    }
+
+    fn never_started(&self, is_wanted: impl Fn(&str) -> bool) -> Option<Gap> {
+        let all = self.commands.iter().filter(|(name, tries)| tries.tried == 0 && is_wanted(name));
+        Some(Gap::new(
+            format!("{} never started", names(all.map(|(name, _)| name))?),
+            &format!("Each run starts only some of the commands, so try more runs. {NEEDS_DRIVER}"),
+        ))
     }
 
     pub(super) fn gaps(&self) -> Vec<Gap> {
@@ -114,29 +161,14 @@ impl TestCounts {
                 "No fault or test command could start in these runs. Replay one with --trace to see which node is not ready.",
             );
         }
-        let without_success = |has_begun: bool| {
-            let wanted =
-                self.commands.iter().filter(|(_, it)| it.succeeded == 0 && (0 < it.tried) == has_begun);
-            names(wanted.map(|(name, _)| name))
-        };
-        if let Some(names) = without_success(true) {
-            add(
-                format!("{names} never exited with 0"),
-                "A killed command gives no verdict. Replay a run with --trace to see its output.",
-            );
-        }
-        if let Some(names) = without_success(false) {
-            add(
-                format!("{names} never started"),
-                "Each run starts only some of the commands, so try more runs. An `eventually_` or `finally_` command needs a driver in its template, and `finally_` also waits for all other commands to exit.",
-            );
-        }
         for (command, text) in &self.crashes {
             add(
                 format!("in `{}`, {}", printable(command, 100), printable(text, 300)),
                 "Only a command's exit code counts, so make it fail when one of its processes crashes. Use --trace to see the stack.",
             );
         }
+        gaps.extend(self.never_passed(|_| true));
+        gaps.extend(self.never_started(|_| true));
         gaps.extend(self.gaps_of_kills());
         gaps.extend(self.gaps_of_folders());
         gaps

@@ -1,7 +1,7 @@
 //! The properties of a system file whose last `check` in a run was neither true nor false.
 //!
-//! Such a check leaves the previous result standing. That is right during a fault, but a check that keeps failing with another exit
-//! code, as `curl` does, would otherwise pass without a word.
+//! Such a check leaves the previous result standing. That is right during a fault. If the check still ends that way once its node
+//! has had time to recover, the run is undecided. The counts here also cover the runs in which the node did not have to recover.
 
 use super::not_judged::Gap;
 use crate::base::short_text::printable;
@@ -44,20 +44,22 @@ impl UnclearChecks {
     /// `of_runs` puts a number of runs into words.
     pub(super) fn gaps(&self, of_runs: &dyn Fn(u64) -> String) -> Vec<Gap> {
         let gap = |(property, check): (&String, &UnclearCheck)| {
-            Gap {
-            what: format!(
-                "the last check of the property \"{}\" was neither true nor false{}",
-                printable(property, NAME_MAX),
-                of_runs(check.runs)
-            ),
-            remedy: match check.code {
-                Some(code) => format!(
-                    "It exited with {code}, and only 0 and 1 count. Append `|| exit 1` if any failure means that the property is false."
-                ),
-                None => "It timed out. Give the command a time limit of its own and exit with 1, or raise `client_timeout`.".into(),
-            },
-        }
+            gap_of_unclear_check(property, check.code, &of_runs(check.runs))
         };
         self.0.iter().map(gap).collect()
+    }
+}
+
+/// `place` says where or how often it happened, and `code` is `None` if the check timed out.
+pub(crate) fn gap_of_unclear_check(property: &str, code: Option<i32>, place: &str) -> Gap {
+    let property = printable(property, NAME_MAX);
+    Gap {
+        what: format!("the last check of the property \"{property}\" was neither true nor false{place}"),
+        remedy: match code {
+            Some(code) => format!(
+                "It exited with {code}, and only 0 and 1 count. Append `|| exit 1` if any failure means that the property is false."
+            ),
+            None => "It timed out. Give the command a time limit of its own and exit with 1, or raise `client_timeout`.".into(),
+        },
     }
 }

@@ -1,5 +1,5 @@
-//! The end of a run of a system file: its services must run, their health checks must pass, its drivers must end again, and its suite
-//! must pass.
+//! The end of a run of a system file: its services must run, their health checks must pass, its drivers must end again, its suite
+//! must pass, and the checks of its properties must give a result.
 //!
 //! These checks begin when the run would otherwise end, so they change nothing that another check sees.
 
@@ -8,8 +8,9 @@ use crate::base::node_sets::{Nodes, only};
 use crate::base::property::rule;
 use crate::base::time::{Span, Time};
 use crate::engine::event::Event;
-use crate::engine::host::Host;
+use crate::engine::host::{Host, position};
 use crate::engine::judging::{Judge, ServiceChecks};
+use crate::engine::report::{Gap, gap_of_unclear_check};
 use crate::interface::host::HostEvent;
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
@@ -49,7 +50,10 @@ impl<R: Replica> World<'_, R> {
         let (judge, run) = self.judge();
         let may_fail_again = judge.check_slow_loops(&run)?;
         let is_waiting = judge.excuse_of_services(&run).is_none()
-            && (self.awaits_health(began_at)? || self.awaits_repeated_tests() || self.awaits_suite());
+            && (self.awaits_health(began_at)?
+                || self.awaits_repeated_tests()
+                || self.awaits_suite()
+                || self.awaits_clear_checks(began_at)?);
         // The result of a stop that is still under way would be lost.
         let is_stopping = self.hosts.iter().any(|host| host.process.is_stopping && host.replica.is_some());
         if !may_fail_again && !is_waiting && !is_stopping {
@@ -81,12 +85,8 @@ impl<R: Replica> World<'_, R> {
 
     fn awaits_health(&mut self, began_at: Time) -> Result<bool, Stop> {
         let unhealthy = self.servers().last_checks.unhealthy;
-        let timeouts =
-            self.hosts.iter().filter_map(|it| self.declaration.roles.deployment_of(it.id).ready_timeout);
-        // The first check may have begun too early.
-        let least = Span::micros(2 * timeouts.fold(READY_TIMEOUT, u64::max));
+        let limit = self.time_to_recover();
         let (judge, run) = self.judge();
-        let limit = run.scenario.liveness.within.max(least) + run.time_of_restarts();
         judge.check_ended_services(&run)?;
         let is_awaited = |host: &&Host<R>| unhealthy & only(host.id) != 0 && run.has_health_check(host);
         match Vec::from_iter(run.hosts.iter().filter(is_awaited)).as_slice() {
@@ -94,6 +94,36 @@ impl<R: Replica> World<'_, R> {
             hosts if began_at + limit <= run.now => Err(Judge::unhealthy(&run, hosts, limit).into()),
             _ => Ok(true),
         }
+    }
+
+    /// The `check` of a property may end in an error while its node recovers. If it still does afterwards, nobody knows whether the
+    /// property holds.
+    fn awaits_clear_checks(&mut self, began_at: Time) -> Result<bool, Stop> {
+        let error = self.counts.last_checks.iter().find(|((node, property), code)| {
+            let host = &self.hosts[position(*node)];
+            !matches!(code, Some(0 | 1))
+                && host.replica.is_some()
+                && !host.is_done()
+                && !host.has_had_disk_fault
+                && !self.declaration.unchecked.has_custom(property)
+        });
+        let Some(((node, property), code)) = error else { return Ok(false) };
+        let name = self.declaration.name_of(*node, self.hosts.len());
+        let Gap { what, remedy } = gap_of_unclear_check(property, *code, &format!(" on {name}"));
+        let deadline = began_at + self.time_to_recover();
+        if self.now < deadline {
+            return Ok(true);
+        }
+        Err(self.undecided(format!("{what}\n{remedy}")))
+    }
+
+    fn time_to_recover(&mut self) -> Span {
+        let timeouts =
+            self.hosts.iter().filter_map(|it| self.declaration.roles.deployment_of(it.id).ready_timeout);
+        // The first check may have begun too early.
+        let least = Span::micros(2 * timeouts.fold(READY_TIMEOUT, u64::max));
+        let (_, run) = self.judge();
+        run.scenario.liveness.within.max(least) + run.time_of_restarts()
     }
 
     pub(super) fn service_checks(&self) -> ServiceChecks {

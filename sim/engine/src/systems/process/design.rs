@@ -2,6 +2,7 @@
 
 use crate::base::capabilities::Feature;
 use crate::base::design::{DeclaredDesign, Design};
+use crate::base::excuse::Excuse;
 use crate::base::server_design::{DeclaredServer, ServerDesign};
 use crate::base::time::Span;
 use crate::base::workloads::Workload;
@@ -75,9 +76,11 @@ pub struct ServerJson {
     shared_extents: Option<bool>,
     costly_operations: Option<bool>,
     mount: Option<String>,
-    /// Only the host of a system file sends this field and the next.
+    /// Only the host of a system file sends this field and the next three.
     varied_variables: Option<BTreeMap<String, Vec<String>>>,
     overridden_variables: Option<BTreeMap<String, Vec<String>>>,
+    forbidden_lines: Option<Vec<String>>,
+    idle_checks: Option<BTreeMap<String, Excuse>>,
     /// The shell command for the process of a start.
     pub(super) command: Option<String>,
 }
@@ -103,6 +106,8 @@ impl ServerJson {
             mount: self.mount.as_deref().unwrap_or_default().trim_end_matches('/').to_owned(),
             settings: self.varied_variables.clone().unwrap_or_default(),
             overridden_settings: self.overridden_variables.clone().unwrap_or_default(),
+            forbidden_lines: self.forbidden_lines.clone().unwrap_or_default(),
+            idle_checks: self.idle_checks.clone().unwrap_or_default(),
             workloads: self.workloads.clone(),
             assertions: self.assertions.clone().unwrap_or_default(),
             changes_members: self.members.unwrap_or(false),

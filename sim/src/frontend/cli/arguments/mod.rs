@@ -202,6 +202,7 @@ pub(crate) enum Command {
 
 #[derive(Debug, Args)]
 #[command(after_help = RUN_DETAILS)]
+#[command(mut_arg("known", |argument| argument.help("Accept the suspects listed in this file; each line gives an id and a reason")))]
 pub(crate) struct RunArguments {
     /// Scenarios to run: files, folders, names or topics from `list`, or "-" for standard input
     #[arg(value_name = "SCENARIO", required = true)]
@@ -212,6 +213,8 @@ pub(crate) struct RunArguments {
     pub(crate) seed: Option<u64>,
     #[command(flatten)]
     pub(crate) inject: InjectArguments,
+    #[command(flatten)]
+    pub(crate) known: sweep::KnownArguments,
     #[command(flatten)]
     pub(crate) outcome: OutcomeArguments,
     #[command(flatten)]
@@ -248,7 +251,7 @@ pub(crate) struct OutcomeArguments {
     /// Run each seed twice, and check that both runs are identical
     #[arg(long, help_heading = CHECKS)]
     pub(crate) verify_determinism: bool,
-    /// Exit with code 1 if Seaworthy finds a suspect (a probable bug)
+    /// Exit with code 1 instead of 3 if Seaworthy finds a new suspect (a probable bug)
     #[arg(long, help_heading = CHECKS)]
     pub(crate) fail_on_suspects: bool,
     /// Folder in which to save failing runs
@@ -306,6 +309,7 @@ pub(crate) struct BugsArguments {
 
 #[derive(Debug, Args)]
 #[command(after_help = REPLAY_DETAILS)]
+#[command(mut_arg("known", |argument| argument.help("Accept the suspects listed in this file, and the listed failures of similar runs")))]
 pub(crate) struct ReplayArguments {
     #[command(flatten)]
     pub(crate) failure: FailureArguments,
@@ -316,6 +320,8 @@ pub(crate) struct ReplayArguments {
     #[arg(short, long, value_name = "N", value_parser = positive::<NonZeroUsize>, env = "SEAWORTHY_JOBS", hide_env_values = true)]
     #[arg(help_heading = AMOUNT)]
     pub(crate) jobs: Option<NonZeroUsize>,
+    #[command(flatten)]
+    pub(crate) known: sweep::KnownArguments,
     #[command(flatten)]
     pub(crate) trace: TraceArguments,
     /// Output format

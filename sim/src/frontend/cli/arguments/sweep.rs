@@ -137,7 +137,7 @@ pub(crate) struct MergeArguments {
     pub(crate) files: Vec<String>,
     #[command(flatten)]
     pub(crate) known: KnownArguments,
-    /// Exit with code 1 if Seaworthy finds a suspect (a probable bug)
+    /// Exit with code 1 instead of 3 if Seaworthy finds a new suspect (a probable bug)
     #[arg(long, help_heading = CHECKS)]
     pub(crate) fail_on_suspects: bool,
     /// Output format

@@ -6,7 +6,7 @@ use super::run::{recording_limit, sources_to_run, write_page};
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
 use crate::base::short_text::printable;
-use crate::engine::report::{RunReport, Verdict};
+use crate::engine::report::{Conclusion, Gap, RunReport, Verdict};
 use crate::engine::trace::Recording;
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::failure::announce_controls;
@@ -24,7 +24,7 @@ use crate::output::artifact::{
 use crate::output::explanation::explanation_text;
 use crate::scenarios::Scenario;
 use crate::scenarios::journal;
-use crate::search::sweep::{Source, catch_panic, compare_with_controls};
+use crate::search::sweep::{KnownFile, Source, Summary, catch_panic, compare_with_controls};
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::ops::ControlFlow::{Break, Continue};
@@ -97,8 +97,9 @@ fn by_seed(
     seed: u64,
     output: &mut Output,
 ) -> Result<Exit, Error> {
+    let known = arguments.known.read().map_err(Error::Input)?;
     let noted = journal::begin_named(source.argument(), seed);
-    let (report, mut recording) =
+    let (mut report, mut recording) =
         match catch_panic(|| repeat(simulator, arguments, (&source.scenario(seed), seed), None)) {
             Ok(Continue(run)) => run,
             Ok(Break(end)) => return end,
@@ -106,6 +107,7 @@ fn by_seed(
         };
     drop(noted);
     compare_versions(simulator, arguments, &source.scenario(seed), (&report, &mut recording));
+    Summary::of_system(simulator.system(), &[], &known).conclude(source, &mut report);
     show(arguments, Some(source), (&report, &recording), output)?;
     if arguments.format == HumanOrJson::Json {
         RunObject::new(&report, explanation_text(&report, &recording), None).print(output)?;
@@ -113,7 +115,7 @@ fn by_seed(
     write_page(arguments.trace.html.as_deref(), &source.scenario(seed), &report, &recording)?;
     output.flush()?;
     note_single_run(source, &report);
-    Ok(report.verdict.into())
+    Ok(Exit::from(&report))
 }
 
 /// Reads a saved failure that this simulator can judge.
@@ -143,11 +145,12 @@ fn by_artifact(
     (dir, pack): (&Path, Option<&Pack>),
     output: &mut Output,
 ) -> Result<Exit, Error> {
+    let known = arguments.known.read().map_err(Error::Input)?;
     let artifact = open(simulator, dir)?;
     let seed = artifact.result.run.seed;
     let limit = recording_limit(&arguments.trace);
     let saved = Some(artifact.result.run.fingerprint.0);
-    let (report, mut recording) =
+    let (mut report, mut recording) =
         match catch_panic(|| repeat(simulator, arguments, (&artifact.scenario, seed), saved)) {
             Ok(Continue(run)) => run,
             Ok(Break(end)) => return end,
@@ -162,17 +165,19 @@ fn by_artifact(
     let mut comparison = compare(&artifact, &report, &recording.trace)?;
     let searches =
         0 < arguments.similar && !arguments.stops() && is_lost(&artifact, comparison.outcome, &report);
-    let similar = searches.then(|| SimilarRuns::search(simulator, &artifact, arguments)).transpose()?;
+    let similar =
+        searches.then(|| SimilarRuns::search(simulator, &artifact, &known, arguments)).transpose()?;
     if is_interrupted() {
         return Ok(Exit::Interrupted);
     } else if let Some(similar @ SimilarRuns { found: Some(run), .. }) = &similar {
         return show_similar(simulator, arguments, (similar, run), output).inspect(|_| warn_of_changes());
     } else if comparison.outcome == ReplayOutcome::Fixed
-        && similar.as_ref().is_some_and(|runs| !runs.confirm_fix_of(&artifact))
+        && let Some(runs) = &similar
     {
-        comparison.outcome = ReplayOutcome::Undecided;
+        comparison.outcome = runs.outcome();
     }
     compare_versions(simulator, arguments, &artifact.scenario, (&report, &mut recording));
+    conclude(simulator, &artifact, &known, (comparison.outcome, similar.as_ref()), &mut report);
     let source = Source::find(&dir.join(SCENARIO).to_string_lossy(), simulator.system()).ok();
     show(arguments, source.as_ref(), (&report, &recording), output)?;
     // The first difference of a long run may be in the part that is left out. The saved values are shortened.
@@ -196,11 +201,27 @@ fn by_artifact(
     output.flush()?;
     warn_of_changes();
     write_page(arguments.trace.html.as_deref(), &artifact.scenario, &report, &recording)?;
-    let is_open = matches!(
-        comparison.outcome,
-        ReplayOutcome::NotJudged | ReplayOutcome::NotRepeated | ReplayOutcome::Undecided
-    );
-    Ok(if is_open { Exit::Undecided } else { report.verdict.into() })
+    Ok(Exit::from(&report))
+}
+
+/// Stores in `report` what the whole replay has found: in the saved run, in the similar runs, and by comparing them with the saved failure.
+fn conclude(
+    simulator: &Simulator,
+    artifact: &Artifact,
+    known: &KnownFile,
+    (outcome, similar): (ReplayOutcome, Option<&SimilarRuns>),
+    report: &mut RunReport,
+) {
+    let source = Source::fixed(SCENARIO, artifact.scenario.clone());
+    Summary::of_system(simulator.system(), &[], known).conclude(&source, report);
+    let mut findings = report.findings();
+    if let Some(similar) = similar {
+        findings.add(similar.findings());
+    }
+    if matches!(outcome, ReplayOutcome::NotJudged | ReplayOutcome::NotRepeated | ReplayOutcome::Undecided) {
+        findings.doubts.push(Gap::new("the fix is not confirmed", "Sweep to look for the saved failure."));
+    }
+    report.reached.findings_of_command = Some(Box::new(findings));
 }
 
 /// Whether the repetition lacks the saved failure, and chance may be the reason. After a user's own change, another failure is news.
@@ -291,6 +312,7 @@ fn replay_summary(artifact: &Artifact, outcome: ReplayOutcome, report: &RunRepor
         (None, Some(violation)) => violation.property.to_string(),
         (None, None) => "nothing".to_owned(),
     };
+    let findings = report.findings();
     match outcome {
         ReplayOutcome::Same if report.verdict == Verdict::Ok => {
             format!("{GOOD}same run{GOOD:#}, same fingerprint")
@@ -302,10 +324,21 @@ fn replay_summary(artifact: &Artifact, outcome: ReplayOutcome, report: &RunRepor
                 saved.fingerprint
             )
         }
+        _ if !report.fails() && findings.conclusion() == Conclusion::Failed => {
+            format!(
+                "{BAD}FAILED{BAD:#}: this run has no {what}, but similar runs fail in another way; the saved failure is {before}"
+            )
+        }
         ReplayOutcome::OtherFailure if let Some(message) = &artifact.evidence().message => {
             format!("{BAD}different failure{BAD:#}: the saved one is {before}: {}", printable(message, 300))
         }
         ReplayOutcome::OtherFailure => format!("{BAD}different failure{BAD:#}: the saved one is {before}"),
+        ReplayOutcome::Fixed if let Some(reason) = findings.reasons().first() => {
+            format!(
+                "{UNSURE}{}{UNSURE:#}: the saved {what} is gone, but {reason}",
+                findings.conclusion().word()
+            )
+        }
         ReplayOutcome::Fixed => format!(
             "{GOOD}passes{GOOD:#}: this run has no {what}; the saved one is {before}. Sweep to check other runs."
         ),

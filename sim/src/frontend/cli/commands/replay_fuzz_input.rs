@@ -70,7 +70,7 @@ pub(crate) fn replay(
     if is_json {
         RunObject::new(&report, explanation_text(&report, &recording), folder.as_deref()).print(output)?;
     }
-    Ok(report.verdict.into())
+    Ok(Exit::from(&report))
 }
 
 fn check(target: &str, run: &dyn Fn(), output: &mut Output) -> Result<Exit, Error> {

@@ -1,21 +1,22 @@
 //! Looks for a saved failure in similar runs, when its own seed does not show it any more.
 
 use crate::base::program::program;
-use crate::base::property::Property;
 use crate::base::safe_text::path_argument;
 use crate::base::short_text::printable;
-use crate::engine::report::{RunReport, Verdict};
+use crate::engine::report::{Findings, RunReport, Suspect};
 use crate::engine::trace::RecordingLimit;
 use crate::frontend::cli::arguments::ReplayArguments;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::{BAD, note, stderr_line};
+use crate::frontend::cli::terminal::output::{BAD, UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Output, threads};
-use crate::output::artifact::{Artifact, write};
+use crate::output::artifact::{Artifact, ReplayOutcome, SCENARIO, write};
 use crate::scenarios::Scenario;
 use crate::search::moved_times::with_varied_times;
 use crate::search::similar_runs::similar_run;
-use crate::search::sweep::{Failure, Outcome, catch_panic, run_parallel_ordered};
+use crate::search::sweep::{
+    Batch, Failure, KnownFile, Outcome, Source, Summary, catch_panic, run_parallel_ordered,
+};
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use serde::Serialize;
@@ -36,6 +37,14 @@ pub(super) struct SimilarRuns {
     /// The other failures, by their causes.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     other_causes: Vec<OtherCause>,
+    /// The runs that failed for a known cause.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    known: Option<u64>,
+    /// The suspects that are not listed as known.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    suspects: Vec<Suspect>,
+    #[serde(skip)]
+    findings: Findings,
 }
 
 /// The similar runs that fail for one cause, which is not the saved one.
@@ -48,8 +57,6 @@ struct OtherCause {
     runs: u64,
     /// `None` until the run is saved, and if that fails.
     artifact: Option<PathBuf>,
-    #[serde(skip)]
-    property: Option<Property>,
     #[serde(skip)]
     run: (Scenario, u64),
 }
@@ -89,6 +96,7 @@ impl SimilarRuns {
     pub(super) fn search(
         simulator: &Simulator,
         artifact: &Artifact,
+        known: &KnownFile,
         arguments: &ReplayArguments,
     ) -> Result<Self, Error> {
         let (saved, most) = (&artifact.result.run, arguments.similar);
@@ -104,36 +112,62 @@ impl SimilarRuns {
             }
             (catch_panic(|| simulator.run(&scenario, seed)), (scenario, seed))
         };
-        let (mut result, interrupted) = (Self::default(), interrupt::watch_and_end_long_runs());
+        let mut result = Self::default();
+        let batches =
+            [Batch { source: Source::fixed(SCENARIO, artifact.scenario.clone()), seeds: (0..most).into() }];
+        let mut summary = Summary::of_system(simulator.system(), &batches, known);
+        let interrupted = interrupt::watch_and_end_long_runs();
         run_parallel_ordered(most, threads(arguments.jobs), interrupted, &run, &mut |_, (report, run)| {
             result.tried += 1;
-            match report.as_ref().map(|report| (Likeness::of(artifact, report), report.verdict)) {
-                Ok((Likeness::Rule, _)) => {
-                    result.found = Some(run);
-                    return ControlFlow::Break(());
+            let outcome = report.map_or_else(Outcome::Panicked, Outcome::Finished);
+            if let Outcome::Finished(report) = &outcome {
+                match Likeness::of(artifact, report) {
+                    Likeness::Rule => {
+                        result.found = Some(run);
+                        return ControlFlow::Break(());
+                    }
+                    Likeness::Property => {
+                        result.found.get_or_insert(run);
+                        return ControlFlow::Continue(());
+                    }
+                    Likeness::Nothing if known.covers(report) => {
+                        summary.count_known_run(0, &batches[0].source, report);
+                        return ControlFlow::Continue(());
+                    }
+                    Likeness::Nothing => {}
                 }
-                Ok((Likeness::Property, _)) => result.found = result.found.take().or(Some(run)),
-                Ok((_, Verdict::Ok)) => result.passed += 1,
-                Ok((_, Verdict::Cutoff)) => result.undecided += 1,
-                _ => result.add_other(run, &report.map_or_else(Outcome::Panicked, Outcome::Finished)),
+            }
+            if let Some(failure) = summary.count(0, run.1, &outcome) {
+                result.add_other(run, &failure);
             }
             ControlFlow::Continue(())
         });
+        result.take_counts(summary);
         if result.found.is_none() {
             result.save_others(simulator, &arguments.failure.out.join(OTHER_FAILURES));
         }
         Ok(result)
     }
 
-    fn add_other(&mut self, run: (Scenario, u64), outcome: &Outcome) {
-        self.other_failures += 1;
-        let failure = Failure::of(&run.0.name, "", run.1, outcome).expect("the run has failed");
-        let (id, property) = (failure.cause_id(), failure.cause.violation().map(|it| it.property));
+    fn take_counts(&mut self, mut summary: Summary) {
+        summary.mark_known_suspects();
+        self.passed = summary.tally.ok;
+        self.undecided = summary.tally.cutoffs;
+        self.other_failures = summary.tally.failed();
+        self.known = Some(summary.tally.known()).filter(|runs| 0 < *runs);
+        // A similar run is a variant of the scenario, which no argument selects.
+        let without_run = |suspect: &Suspect| Suspect { argument: None, seed: None, ..suspect.clone() };
+        self.suspects = summary.new_suspects().map(without_run).collect();
+        self.findings = summary.findings();
+    }
+
+    fn add_other(&mut self, run: (Scenario, u64), failure: &Failure) {
+        let id = failure.cause_id();
         if let Some(cause) = self.other_causes.iter_mut().find(|cause| cause.id == id) {
             cause.runs += 1;
         } else {
             let headline = failure.headline();
-            self.other_causes.push(OtherCause { id, headline, runs: 1, artifact: None, property, run });
+            self.other_causes.push(OtherCause { id, headline, runs: 1, artifact: None, run });
         }
     }
 
@@ -153,11 +187,17 @@ impl SimilarRuns {
         }
     }
 
-    /// Whether the similar runs show that the saved failure is gone. Another failure of the same property doesn't count
-    /// as a fix, because it may be the same bug with a different message.
-    pub(super) fn confirm_fix_of(&self, artifact: &Artifact) -> bool {
-        let saved = artifact.result.run.violation.as_ref().map(|found| found.property);
-        0 < self.passed && self.other_causes.iter().all(|cause| saved.is_none() || cause.property != saved)
+    /// What the similar runs say about a saved run that now passes.
+    pub(super) fn outcome(&self) -> ReplayOutcome {
+        match self {
+            Self { other_failures: 1.., .. } => ReplayOutcome::OtherFailure,
+            Self { passed: 0, .. } => ReplayOutcome::Undecided,
+            _ => ReplayOutcome::Fixed,
+        }
+    }
+
+    pub(super) fn findings(&self) -> Findings {
+        self.findings.clone()
     }
 
     /// Prints each other cause, and then the counts.
@@ -173,12 +213,22 @@ impl SimilarRuns {
             }
             id.iter().try_for_each(|id| output.line(format_args!("  Cause:   {id}")))?;
         }
+        for Suspect { id, headline, runs, .. } in &self.suspects {
+            let runs = counted(*runs, "similar run");
+            let headline = printable(headline, LINE_MAX);
+            output.line(format_args!("{UNSURE}a suspect{UNSURE:#}, in {runs}: {headline}"))?;
+            output.line(format_args!("  Suspect: {id}"))?;
+        }
         output.line(self.counts())
     }
 
     /// As in `48 of 50 similar runs pass; 2 undecided`.
     fn counts(&self) -> String {
-        let rest = [(self.undecided, "undecided"), (self.other_failures, "with another failure")];
+        let rest = [
+            (self.undecided, "undecided"),
+            (self.known.unwrap_or(0), "with a known cause"),
+            (self.other_failures, "with another failure"),
+        ];
         let rest =
             rest.iter().filter(|(count, _)| 0 < *count).map(|(count, what)| format!("; {count} {what}"));
         format!("{} of {} pass{}", self.passed, counted(self.tried, "similar run"), String::from_iter(rest))

@@ -4,7 +4,7 @@ use super::run::{print_trace, recording_limit};
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::Recording;
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
-use crate::frontend::cli::formats::{failure, human_output, json_output};
+use crate::frontend::cli::formats::{failure, human_output, json_output, suspects_output};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::explanation::Explanation;
 use crate::scenarios::Scenario;
@@ -48,6 +48,7 @@ pub(super) fn show(
     }
     if arguments.format == HumanOrJson::Human {
         human_output::run(output, report)?;
+        suspects_output::print_run(output, report)?;
         // Also a violation that the scenario expects, as a shrunk one does: it is the reason for the replay.
         if (report.violation.is_some() || report.verdict != Verdict::Ok) && !arguments.trace.trace {
             failure::print_explanation(output, source, &Explanation::new(report, recording), recording)?;

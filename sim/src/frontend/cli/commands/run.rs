@@ -34,6 +34,7 @@ pub(crate) fn run(
     if arguments.trace.trace && reporter.trace_printer().is_none() {
         return Err(Error::Input("--trace needs --format human, json or jsonl".to_owned()));
     }
+    let known = arguments.known.read().map_err(Error::Input)?;
     let batch = |source: Source| {
         let seeds = Seeds::only(arguments.seed.unwrap_or_else(|| source.first_seed()));
         Batch { source, seeds }
@@ -43,7 +44,7 @@ pub(crate) fn run(
     let batches = sources.map(|source| source.map(batch)).collect::<Result<Vec<_>, _>>()?;
     let interrupted = interrupt::watch_and_end_long_runs();
     let started = Instant::now();
-    let mut summary = Summary::of(&batches);
+    let mut summary = Summary::of_system(simulator.system(), &batches, &known);
     summary.fail_on_suspects = arguments.outcome.fail_on_suspects;
     for (position, batch) in batches.iter().enumerate() {
         if interrupted.load(Ordering::Relaxed) {
@@ -59,6 +60,9 @@ pub(crate) fn run(
     }
     summary.interrupted |= has_ended_a_run();
     summary.set_wall_time(started.elapsed());
+    summary.mark_known_suspects();
+    // A run that the user asked for fails whether or not its cause is known, so the report has no use for the list.
+    summary.known_causes.clear();
     reporter.all_single_runs(output, &summary)?;
     output.flush()?;
     Ok(Exit::from(&summary))
@@ -135,7 +139,8 @@ fn run_one(
     if !run.awaits_slow_controls() {
         run.add_controls();
     }
-    if let Outcome::Finished(report) = &run.outcome {
+    if let Outcome::Finished(report) = &mut run.outcome {
+        summary.conclude(source, report);
         format.reporter().verdict_of_single_run(output, report)?;
     }
     save(&mut run, &arguments.outcome.out);

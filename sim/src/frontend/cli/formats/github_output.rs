@@ -2,6 +2,7 @@
 
 use super::{human_output, suspects_output};
 use crate::base::short_text::printable_character;
+use crate::engine::report::Conclusion;
 use crate::frontend::cli::Output;
 use crate::search::sweep::{Failure, Summary};
 use std::io;
@@ -15,17 +16,19 @@ pub(crate) fn error(output: &mut Output, file: Option<&str>, failure: &Failure) 
     output.flush()
 }
 
-/// Prints the known causes and the suspects as warnings, and the verdict of the whole sweep as a notice.
+/// Prints the known causes as warnings, the suspects as errors, and the verdict of the whole sweep.
 pub(crate) fn verdict(output: &mut Output, summary: &Summary) -> io::Result<()> {
     for (id, cause) in &summary.known_causes {
         output.workflow_command(&format!("warning title=seaworthy::{}", data(&cause.text(id))))?;
     }
-    let level = if summary.fail_on_suspects { "error" } else { "warning" };
     for text in suspects_output::texts(summary) {
-        output.workflow_command(&format!("{level} title=seaworthy suspect::{}", data(&text.whole())))?;
+        output.workflow_command(&format!("error title=seaworthy suspect::{}", data(&text.whole())))?;
     }
     let (_, word, rest) = human_output::verdict_of(summary);
-    output.workflow_command(&format!("notice title=seaworthy::{}", data(&format!("{word}{rest}"))))
+    // Failures and suspects have their own errors.
+    let is_unchecked = summary.findings().conclusion() == Conclusion::Unchecked;
+    let level = if is_unchecked { "error" } else { "notice" };
+    output.workflow_command(&format!("{level} title=seaworthy::{}", data(&format!("{word}{rest}"))))
 }
 
 /// Escapes the text of a command, which ends with the line.

@@ -5,7 +5,9 @@ use super::check_output::{CheckedHistory, HistoryRecord};
 use super::shrink_output::ShownSize;
 use crate::base::missing_checks::MissingChecks;
 use crate::base::safe_text::portable_path;
-use crate::engine::report::{FoundViolation, Gap, Reached, RunRecord, RunReport, SCHEMA_VERSION};
+use crate::engine::report::{
+    Conclusion, FoundViolation, Gap, Reached, RunRecord, RunReport, SCHEMA_VERSION, Verdict,
+};
 use crate::engine::trace::TraceLine;
 use crate::frontend::cli::Output;
 use crate::output::artifact::TraceRecord;
@@ -66,7 +68,9 @@ enum Line<'a> {
 #[derive(Serialize)]
 pub(crate) struct RunObject<'a> {
     #[serde(flatten)]
-    record: RunRecord,
+    record: RunRecord<RunVerdict>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    verdict_reasons: Vec<Gap>,
     injected_faults: u64,
     #[serde(flatten)]
     reached: &'a Reached,
@@ -88,14 +92,27 @@ pub(crate) struct RunObject<'a> {
     pub(crate) similar_runs: Option<Value>,
 }
 
+/// How a run ended or, if it passed, what the command that asked for this very run has concluded.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum RunVerdict {
+    End(Verdict),
+    OfCommand(Conclusion),
+}
+
 impl<'a> RunObject<'a> {
     pub(crate) fn new(report: &'a RunReport, explanation: Option<String>, folder: Option<&Path>) -> Self {
         let artifact = folder.map(portable_path);
+        let findings =
+            report.reached.findings_of_command.as_deref().filter(|_| report.verdict == Verdict::Ok);
+        let verdict =
+            findings.map_or(RunVerdict::End(report.verdict), |it| RunVerdict::OfCommand(it.conclusion()));
         Self {
-            record: RunRecord::new(report, None),
+            record: RunRecord::with_verdict(report, None, verdict),
+            verdict_reasons: findings.map_or_else(Vec::new, |findings| findings.reasons().to_vec()),
             injected_faults: injected_faults(&report.faults),
             reached: &report.reached,
-            not_tested: if report.fails() { Vec::new() } else { report.reached.gaps(1) },
+            not_tested: if report.fails() { Vec::new() } else { report.not_tested() },
             explanation,
             artifact,
             cause_id: None,

@@ -7,7 +7,7 @@
 
 use super::{human_output, suspects_output};
 use crate::base::serialized_name::serialized_name;
-use crate::engine::report::{Gap, NotJudged};
+use crate::engine::report::{Conclusion, Gap, NotJudged};
 use crate::frontend::cli::Output;
 use crate::search::sweep::{Failure, FailureCause, Lists, ScenarioFigures, Summary, UndecidedRun};
 use seaworthy_history::safe_text::with_escapes;
@@ -22,7 +22,7 @@ enum Case {
     Passed,
     /// A property was violated, or an expectation was missed.
     Failure,
-    /// The run could not be checked, or not to its end.
+    /// The result is undecided or unchecked.
     Error,
     /// The run was not started, or has failed for a known cause.
     Skipped,
@@ -61,9 +61,15 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
         missing.case("sweep", "runs not started", &Case::Skipped, "not_started", &format!("{word}{rest}"));
         suites += &all.enclose("sweep", missing);
     }
-    if let Some(why) = summary.reached.why_unchecked().filter(|_| summary.tally.failed() == 0) {
+    if summary.hidden_failures().next().is_some() {
+        suites += &all.enclose("hidden failures", of_hidden_failures(summary));
+    }
+    let findings = summary.findings();
+    if findings.conclusion() == Conclusion::Unchecked {
         let mut unchecked = Suite::default();
-        unchecked.case("checks", "nothing was checked", &Case::Error, "unchecked", why);
+        for gap in findings.reasons() {
+            unchecked.case("checks", &gap.what, &Case::Error, "unchecked", &gap.to_string());
+        }
         suites += &all.enclose("checks", unchecked);
     }
     let gaps = summary.not_tested(Lists::Whole);
@@ -135,9 +141,18 @@ fn of_known_causes(summary: &Summary) -> Suite {
     suite
 }
 
+fn of_hidden_failures(summary: &Summary) -> Suite {
+    let mut suite = Suite::default();
+    for (id, hidden) in summary.hidden_failures() {
+        let text = format!("{}\n{}", hidden.headline, hidden.command);
+        suite.case("hidden failures", id, &Case::Failure, &hidden.property, &text);
+    }
+    suite
+}
+
 fn of_suspects(summary: &Summary) -> Suite {
     let mut suite = Suite::default();
-    let case = if summary.fail_on_suspects { Case::Failure } else { Case::Skipped };
+    let case = if summary.fail_on_suspects { Case::Failure } else { Case::Error };
     for text in suspects_output::texts(summary) {
         suite.case("suspects", &text.suspect.id, &case, "suspect", &text.whole());
     }

@@ -5,7 +5,6 @@ use crate::base::program::program;
 use crate::base::safe_text::path_argument;
 use crate::engine::report::{RunReport, Verdict};
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
-use crate::scenarios::bundled;
 use crate::scenarios::model::Expectation;
 use crate::search::sweep::{Batch, Source, Summary};
 
@@ -41,9 +40,9 @@ pub(crate) fn note_sweep(summary: &Summary, batches: &[Batch]) {
 }
 
 fn is_kept(source: &Source) -> bool {
-    let Source::Fixed { scenario, diagnostics: Some(file), .. } = source else { return false };
+    let Source::Fixed { scenario, diagnostics: Some(_), .. } = source else { return false };
     !scenario.seeds.is_empty()
         && !source.tests_checkers()
         && !scenario.expect.iter().any(Expectation::is_violation)
-        && !bundled().iter().any(|entry| (entry.path, entry.text) == file.file())
+        && !source.is_bundled()
 }

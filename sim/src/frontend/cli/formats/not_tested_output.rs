@@ -1,9 +1,8 @@
 //! The "Not tested" section for people: what an "ok" does not cover, and how to cover it.
 
 use super::rows::{COLUMNS, indented, paragraph};
-use super::suspects_output;
 use crate::base::missing_checks::MissingChecks;
-use crate::engine::report::{Gap, RunReport, Verdict};
+use crate::engine::report::{Findings, Gap, RunReport, Verdict};
 use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE, is_quiet, note};
 use crate::search::sweep::{Lists, Summary};
 use std::io;
@@ -20,7 +19,7 @@ pub(crate) fn print_run(output: &mut Output, report: &RunReport) -> io::Result<(
     if let Some(names) = not_judged.rest(COLUMNS - NOT_JUDGED.len() - 1, "--format json") {
         output.line(format_args!("{FAINT}{NOT_JUDGED}{FAINT:#} {names}"))?;
     }
-    print(output, &report.reached.gaps(1))
+    print(output, &without_verdict(report.not_tested(), &report.findings()))
 }
 
 /// Prints the section of a sweep. With `all_rows`, no list of names is cut short.
@@ -35,8 +34,15 @@ pub(crate) fn print_sweep(output: &mut Output, summary: &Summary, all_rows: bool
         false if summary.has_telling_gaps() => summary.not_tested(Lists::Short),
         false => Vec::new(),
     };
+    let gaps = without_verdict(gaps, &summary.findings());
     print(output, &gaps)?;
     if gaps.is_empty() { Ok(()) } else { output.line("") }
+}
+
+/// The verdict itself states its first reason.
+fn without_verdict(mut gaps: Vec<Gap>, findings: &Findings) -> Vec<Gap> {
+    gaps.retain(|gap| Some(gap) != findings.reasons().first());
+    gaps
 }
 
 fn print(output: &mut Output, gaps: &[Gap]) -> io::Result<()> {
@@ -56,9 +62,6 @@ pub(crate) fn note_for_test(system: &str, summary: &Summary) {
     MissingChecks::note(system, summary.missing_checks()).into_iter().for_each(note);
     for gap in summary.reached.gaps(summary.tally.runs) {
         note(format_args!("warning: {gap}"));
-    }
-    for text in suspects_output::texts(summary) {
-        note(format_args!("warning: suspect: {}", text.whole()));
     }
 }
 

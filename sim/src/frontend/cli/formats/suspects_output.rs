@@ -3,7 +3,7 @@
 use super::human_output::{counted, grouped, verdict_of};
 use crate::base::program::program;
 use crate::engine::report::RunReport;
-use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE};
+use crate::frontend::cli::terminal::output::{Output, UNSURE};
 use crate::search::sweep::{Summary, SuspectText};
 use std::io;
 
@@ -31,6 +31,7 @@ pub(crate) fn print_run(output: &mut Output, report: &RunReport) -> io::Result<(
     for suspect in suspects {
         output.line(format_args!("  - {}", suspect.headline))?;
         output.line(format_args!("    Suspect: {}", suspect.id))?;
+        suspect.known.iter().try_for_each(|reason| output.line(format_args!("    Known:   {reason}")))?;
     }
     Ok(())
 }
@@ -65,21 +66,12 @@ pub(crate) fn print_sweep(output: &mut Output, summary: &Summary, all_rows: bool
     if shown < count {
         output.line(format_args!("     and {} more (see --all-rows)", grouped((count - shown) as u64)))?;
     }
-    let (style, word) = match verdict_of(summary) {
-        _ if summary.tally.failed() == 0 && summary.hidden_failures().next().is_some() => {
-            (BAD, "FAILED".to_owned())
-        }
-        (style, word, _) => (style, word),
+    let (style, word, _) = verdict_of(summary);
+    let rest = match summary.reached.suspects.doubt() {
+        Some(doubt) if summary.tally.failed() == 0 => doubt.to_string(),
+        _ => format!("see the causes above; also {}", counted(count as u64, "suspect")),
     };
-    let suspects = counted(count as u64, "suspect");
-    if 0 < summary.tally.failed() {
-        return output.line(format_args!("\n{style}{word}{style:#}: see the causes above; also {suspects}"));
-    }
-    let hint = match summary.fail_on_suspects {
-        true => "list the harmless ones in --known",
-        false => "pass --fail-on-suspects to fail on them",
-    };
-    output.line(format_args!("\n{style}{word}{style:#}: {suspects}; {hint}"))
+    output.line(format_args!("\n{style}{word}{style:#}: {rest}"))
 }
 
 fn print_title(output: &mut Output) -> io::Result<()> {

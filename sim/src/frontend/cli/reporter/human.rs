@@ -131,11 +131,7 @@ impl Reporter for Human {
             cpu_time_output::print(output, &summary.cpu_seconds)?;
             output.line(speed)?;
         }
-        if summary.tally.failed() == 0 && summary.hidden_failures().next().is_some() {
-            output.line(format_args!("{BAD}FAILED{BAD:#}: a known cause hides a new one"))?;
-        } else {
-            output.line(verdict)?;
-        }
+        output.line(verdict)?;
         suspects_output::print_sweep(output, summary, self.all_rows)
     }
 }

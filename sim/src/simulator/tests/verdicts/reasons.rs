@@ -109,7 +109,7 @@ impl Run<'_> {
             ShortRun | NoOccasion | Settings | NotApplicable => true,
             DiskFault | NotShown | NoFollowers | Undecided | NeedsLiveness | BrokenRule | SwitchedOff
             | Supervised | NoReadBack | UnknownTake | Standby | AwaitsOperator | Damage | WrongClock
-            | LastUpdatesLost => false,
+            | LastUpdatesLost | NothingLogged | RegularExpression | NoDeclaredWorkload => false,
         }
     }
 }

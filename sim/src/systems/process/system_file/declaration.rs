@@ -3,11 +3,12 @@
 use super::keys::Keys;
 use super::overridden_settings;
 use super::{services, workloads};
+use crate::base::excuse::Excuse;
 use seaworthy_protocol::commands::services::JOB_FINISHED;
 use seaworthy_protocol::commands::{Commands, Guarantee, Property, READY, STALL_POINTS};
 use seaworthy_protocol::process_end::FINISHED;
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 /// The operations of a file without workloads that need no description, with their commands.
 pub(super) const BUILT_IN: [(&str, &str); 3] = [
@@ -19,7 +20,7 @@ pub(super) const BUILT_IN: [(&str, &str); 3] = [
 /// The revision of the protocol of servers that a host speaks.
 const REVISION: u64 = 4;
 
-pub(super) fn of(keys: &Keys) -> Value {
+pub(super) fn of(keys: &Keys, idle_checks: &BTreeMap<&str, Excuse>) -> Value {
     let host = &keys.host;
     let mut hello = without_nulls(json!(keys.hello));
     // Two versions of a system may differ in the command of a property.
@@ -56,6 +57,9 @@ pub(super) fn of(keys: &Keys) -> Value {
     if host.shows_readiness() {
         hello["server"]["ready_command"] = true.into();
     }
+    if !idle_checks.is_empty() {
+        hello["server"]["idle_checks"] = json!(idle_checks);
+    }
     hello["system_file"] =
         json!({"has_leads": host.leads.is_some(), "is_application": host.is_application()});
     hello
@@ -85,6 +89,7 @@ fn server(keys: &Keys) -> Value {
     let assertions =
         BTreeSet::from_iter(keys.assertions.iter().chain(host.forbidden_lines.keys()).chain(watched));
     set_list(&mut server, "assertions", assertions.into_iter().map(String::as_str));
+    set_list(&mut server, "forbidden_lines", host.forbidden_lines.keys().map(String::as_str));
     for (field, is_set) in
         [("members", host.members.is_some()), ("after_faults", host.after_faults.is_some())]
     {

@@ -253,7 +253,7 @@ impl Content {
         if !of_requests.mistakes.is_empty() {
             return Err(of_requests.mistakes);
         }
-        let hello = declaration::of(&document.keys);
+        let hello = declaration::of(&document.keys, &warnings::idle_checks(&document));
         // A field of `hello` has the name of its key.
         if let Err(InvalidField { field, message }) = Hello::read(&hello.to_string()) {
             return Err(vec![Mistake::at(

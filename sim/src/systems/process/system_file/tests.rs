@@ -83,7 +83,8 @@ fn a_client_has_all_operations_and_a_forbidden_line_is_an_assertion() {
     );
     let expected = json!({
         "operator_commands": [], "revision": 4, "workloads": {"register": {}},
-        "max_value_size": 999_999, "assertions": ["a", "b", "c"], "members": true, "mount": "/data",
+        "max_value_size": 999_999, "assertions": ["a", "b", "c"], "forbidden_lines": ["b", "c"],
+        "members": true, "mount": "/data",
         "copies": true, "shared_extents": true, "costly_operations": false,
     });
     assert_eq!(hello["server"], expected);

@@ -6,9 +6,12 @@ use super::document::Document;
 use super::overridden_settings;
 use super::shell_text::{NamedFile, named_files, needed_variables, words};
 use super::workloads::operation_named;
+use crate::base::excuse::Excuse;
 use crate::base::nearest_name::right_spelling;
 use seaworthy_protocol::commands::{CommandLine, Commands, Guarantee, Role};
 use seaworthy_protocol::requests::Task;
+use seaworthy_protocol::workloads::Operation;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// The variables that a host gives to each command, and those that a shell sets itself.
@@ -49,11 +52,23 @@ pub(super) fn check(document: &Document<'_>) -> Vec<Mistake> {
     warnings
 }
 
+/// The checks that these warnings show to be unable to fail. They leave every run of the file unchecked.
+pub(super) fn idle_checks<'a>(document: &'a Document<'_>) -> BTreeMap<&'a str, Excuse> {
+    let lines = document.keys.host.forbidden_lines.iter();
+    let lines = lines.filter(|(_, text)| sign_of_regular_expression(text).is_some());
+    let operation = operation_without_workload(document).map(|it| (it.name, Excuse::NoDeclaredWorkload));
+    lines.map(|(name, _)| (name.as_str(), Excuse::RegularExpression)).chain(operation).collect()
+}
+
 /// An operation of a workload in a file that names none.
-fn unjudged_operation(document: &Document<'_>) -> Option<Mistake> {
+fn operation_without_workload(document: &Document<'_>) -> Option<&'static Operation> {
     let host = &document.keys.host;
     let is_implied = host.guarantee == Some(Guarantee::None) && !document.has("guarantee");
-    let operation = host.operations.keys().find_map(|name| operation_named(name)).filter(|_| is_implied)?;
+    host.operations.keys().find_map(|name| operation_named(name)).filter(|_| is_implied)
+}
+
+fn unjudged_operation(document: &Document<'_>) -> Option<Mistake> {
+    let operation = operation_without_workload(document)?;
     let help = format!(
         "declare its workload, for example: workloads = [{:?}]. If this is intended, add: guarantee = \"none\"",
         operation.workload.name()

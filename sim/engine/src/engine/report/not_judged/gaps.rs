@@ -5,6 +5,7 @@ use crate::base::excuse::Excuse;
 use crate::base::property::{Property, PropertyRule, TABLE};
 use crate::base::short_text::{first_items, grouped, printable};
 use crate::base::sorted_map::SortedMap;
+use crate::engine::report::Extent;
 
 /// The checks that hold the answers to the clients against a promise. A system has one of them, or one per workload.
 const OF_ANSWERS: [Property; 8] = [
@@ -25,12 +26,18 @@ const NAMES_WIDTH: usize = 60;
 const RUNS_MIN: u64 = 10;
 
 /// Something that the runs did not test: one item of the "Not tested" section.
-#[derive(serde::Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Gap {
     /// A clause without a full stop, such as `no answer was checked`.
     pub what: String,
     /// What to change, in whole sentences.
     pub remedy: String,
+}
+
+impl Gap {
+    pub fn new(what: impl Into<String>, remedy: &str) -> Self {
+        Self { what: what.into(), remedy: remedy.to_owned() }
+    }
 }
 
 impl std::fmt::Display for Gap {
@@ -55,14 +62,7 @@ enum Missing {
 impl NotJudged {
     /// The gaps of so many runs, the most important first.
     pub fn gaps(&self, runs: u64) -> Vec<Gap> {
-        let mut groups = SortedMap::<(Missing, Excuse), Vec<String>>::new();
-        for (name, excuse) in self.listed() {
-            if let Some(missing) = self.missing(name, excuse) {
-                let name = printable(name, NAMES_WIDTH);
-                let name = if missing == Missing::OwnCheck { format!("\"{name}\"") } else { name };
-                groups.get_or_default((missing, excuse)).push(name);
-            }
-        }
+        let mut groups = self.never_judged_by_reason();
         let lacks_answers = groups.keys().any(|(missing, _)| *missing == Missing::AllAnswers);
         let mut gaps = Vec::new();
         if !lacks_answers && runs / 2 < self.runs_without_answer {
@@ -79,6 +79,31 @@ impl NotJudged {
         gaps.extend(groups.iter().map(|((missing, excuse), names)| gap(*missing, *excuse, names)));
         gaps.extend(self.seldom_judged(runs));
         gaps
+    }
+
+    /// The gaps that leave a check of the user's, or the answers to the clients, without any verdict.
+    pub(crate) fn unexercised(&self, extent: Extent) -> Vec<Gap> {
+        let is_search = extent != Extent::Selection;
+        let mut groups = self.never_judged_by_reason();
+        groups.retain(|(missing, excuse), _| match missing {
+            // A chosen scenario need not reach every assertion, or make the program log anything.
+            Missing::OwnCheck => is_search || !matches!(excuse, Excuse::NoOccasion | Excuse::NothingLogged),
+            Missing::AllAnswers => is_search && is_of_clients(*excuse),
+            _ => false,
+        });
+        groups.iter().map(|((missing, excuse), names)| gap(*missing, *excuse, names)).collect()
+    }
+
+    fn never_judged_by_reason(&self) -> SortedMap<(Missing, Excuse), Vec<String>> {
+        let mut groups = SortedMap::<_, Vec<String>>::new();
+        for (name, excuse) in self.listed() {
+            if let Some(missing) = self.missing(name, excuse) {
+                let name = printable(name, NAMES_WIDTH);
+                let name = if missing == Missing::OwnCheck { format!("\"{name}\"") } else { name };
+                groups.get_or_default((missing, excuse)).push(name);
+            }
+        }
+        groups
     }
 
     /// The checks of answers, losses and recovery that some run judged, but that over three quarters of the runs excused.

@@ -238,6 +238,7 @@ impl<R: Replica> World<'_, R> {
         let counts = &mut self.tests().counts;
         counts.ended += u64::from(kind != TestKind::First);
         counts.commands.entry(command.clone()).or_default().succeeded += u64::from(code == 0);
+        counts.failed_or_ignored.extend((code != 0).then(|| command.clone()));
         let (judge, run) = self.judge();
         Ok(judge.on_test_end(&run, node, command, (code, output), crash.as_deref())?)
     }
@@ -357,7 +358,7 @@ impl<R: Replica> World<'_, R> {
         })
     }
 
-    fn undecided(&mut self, reason: String) -> Stop {
+    pub(super) fn undecided(&mut self, reason: String) -> Stop {
         self.servers().unsupported = Some(reason);
         Stop::Cutoff(Cutoff::Unsupported)
     }
@@ -381,6 +382,7 @@ impl<R: Replica> World<'_, R> {
         let checks = tests.found.iter().filter(|it| it.kind.is_last()).filter(is_asked);
         let checks =
             checks.map(|it| it.command.clone()).filter(|name| !self.declaration.unchecked.has_custom(name));
+        let ignored = tests.counts.commands.keys().filter(|name| self.declaration.unchecked.has_custom(name));
         (tests.stage != Stage::Unused || tests.exist() && !self.declaration.has_clients).then(|| TestCounts {
             incomplete_setups: (tests.stage == Stage::Setup).into(),
             runs_for_faults: (is_random || self.planned_faults().next().is_some()).into(),
@@ -388,6 +390,7 @@ impl<R: Replica> World<'_, R> {
             after_fault: tests.counts.after_fault
                 + u64::from(tests.counts.has_main_process_checked && self.has_had_fault()),
             due_checks: checks.collect(),
+            failed_or_ignored: tests.counts.failed_or_ignored.iter().chain(ignored).cloned().collect(),
             has_only_suite: !self.declaration.has_clients
                 && tests.found.iter().all(|it| it.kind == TestKind::Suite),
             skipped_finally: tests.queue.has_skipped_finally.into(),

@@ -1,0 +1,91 @@
+//! What the runs of a command have found, for its verdict. This adds to the findings of the runs what only the command can know.
+
+use super::checks::Checks;
+use super::{Batch, KnownFile, Seeds, Source, Summary};
+use crate::base::counted_faults::injected_faults;
+use crate::engine::report::{Extent, Findings, Gap, RunReport};
+use crate::scenarios::SystemDescription;
+use crate::search::generators::{EACH_EXCHANGE, Generator};
+
+/// If so many random runs in a row end at a known cause, that is no longer chance.
+const KNOWN_RUNS_MIN: u64 = 5;
+
+impl Summary {
+    /// An empty summary of runs that are not part of a sweep's report.
+    pub(crate) fn of_system(system: &SystemDescription, batches: &[Batch], known: &KnownFile) -> Self {
+        let mut summary = Self::of(batches);
+        summary.checks = Some(Checks::of(system));
+        summary.add_known(known);
+        summary
+    }
+
+    /// Stores in `report` what a command that asked for this run has found. The known causes only apply to its suspects, because a
+    /// user who asks for a failing run wants to see it fail.
+    pub(crate) fn conclude(&self, source: &Source, report: &mut RunReport) {
+        let mut alone = Self::of(&[Batch { source: source.clone(), seeds: Seeds::only(report.seed) }]);
+        alone.checks = self.checks.clone().map(|checks| Checks { expected_violations: [].into(), ..checks });
+        alone.known_causes.clone_from(&self.known_causes);
+        alone.fail_on_suspects = self.fail_on_suspects;
+        alone.count_report(0, source.argument(), report);
+        alone.mark_known_suspects();
+        for (suspect, marked) in report.reached.suspects.ranked.iter_mut().zip(alone.suspects()) {
+            suspect.known.clone_from(&marked.known);
+        }
+        report.reached.findings_of_command = Some(Box::new(alone.findings()));
+    }
+
+    pub(crate) fn findings(&self) -> Findings {
+        let extent = self.extent();
+        let mut findings = self.reached.findings(extent);
+        findings.has_new_failure =
+            0 < self.tally.failed() || self.hidden_failures().next().is_some() || self.fails_for_suspects();
+        if 0 < self.tally.cutoffs {
+            findings.doubts.insert(0, Gap::of_undecided_runs(self.tally.cutoffs));
+        }
+        // A regression test that still shows its violation has checked what it was written for.
+        if extent == Extent::Selection && self.has_accepted_violation() {
+            findings.unexercised.clear();
+        }
+        if self.tally.runs < self.planned && self.interrupted {
+            findings
+                .doubts
+                .push(Gap::new("the sweep was interrupted", "Run it again, with --resume to keep its runs."));
+        }
+        if self.tally.runs == 0 {
+            findings.unexercised.push(Gap::new("nothing was run", "Give the sweep at least one seed."));
+        }
+        // What one shard leaves out, another may exercise, so only `merge` can tell.
+        if self.shard.is_none() {
+            let of_sweep = self.ends_at_known_causes().into_iter().chain(self.unexercised_in_scenarios());
+            findings.unexercised.splice(..0, of_sweep);
+        }
+        findings
+    }
+
+    /// A single random run is the repetition of one seed, and `--exchanges` only starts the commands that it interrupts.
+    fn extent(&self) -> Extent {
+        let is_random = |name: &str| Generator::named(name).is_some_and(|it| it.name != EACH_EXCHANGE.name);
+        let random = self.scenarios.iter().filter(|figures| is_random(&figures.argument));
+        let runs = random.map(|figures| figures.tally.runs).sum();
+        if 1 < runs && self.shard.is_none() { Extent::Search { runs } } else { Extent::Selection }
+    }
+
+    fn has_accepted_violation(&self) -> bool {
+        0 < self.tally.known() || self.checks.as_ref().is_some_and(|it| !it.expected_violations.is_empty())
+    }
+
+    pub(super) fn ends_at_known_causes(&self) -> Option<Gap> {
+        let Extent::Search { runs } = self.extent() else { return None };
+        let is_certain = KNOWN_RUNS_MIN <= runs || injected_faults(&self.tally.faults) == 0;
+        (self.tally.known() == self.tally.runs && is_certain).then(|| {
+            Gap::new(
+                "every run stopped at a known cause, which hides any later failure",
+                "Fix that cause, or switch off its rule with --without.",
+            )
+        })
+    }
+
+    fn unexercised_in_scenarios(&self) -> impl Iterator<Item = Gap> {
+        self.scenarios.iter().flat_map(|figures| figures.unexercised.iter().cloned())
+    }
+}

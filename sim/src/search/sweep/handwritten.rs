@@ -1,0 +1,103 @@
+//! The parts of a handwritten scenario that never happened in any of its runs, so that its passes don't show what it claims.
+
+use super::{Source, Tally};
+use crate::base::counted_faults::injected_faults;
+use crate::base::safe_text::path_argument;
+use crate::base::serialized_name::serialized_name;
+use crate::engine::report::Gap;
+use crate::interface::replica::MessageKind;
+use crate::scenarios::model::{Action, Purpose};
+use crate::scenarios::{Scenario, Unused, UnusedPart};
+use crate::search::generators::Generator;
+
+const SEE_WARNING: &str = "The warning about that place says why.";
+
+/// A scenario that a user wrote, as opposed to a bundled or generated one.
+#[derive(Clone, Debug)]
+pub(super) struct Handwritten {
+    name: String,
+    scenario: Box<Scenario>,
+    /// Whether each fault is meant to happen. A property test draws its timeline at random, and a fix may take the target away from
+    /// a fault in a regression test.
+    is_deliberate: bool,
+}
+
+impl Handwritten {
+    pub(super) fn of(source: &Source) -> Option<Self> {
+        let Source::Fixed { argument, file, scenario, .. } = source else { return None };
+        (!source.is_bundled() && !Generator::has_made(scenario)).then(|| Self {
+            name: path_argument(argument).to_string(),
+            scenario: scenario.clone(),
+            is_deliberate: file.is_some() && scenario.seeds.is_empty(),
+        })
+    }
+
+    /// `unused` is what none of the runs in `tally` has used.
+    pub(super) fn unexercised(&self, unused: &Unused, tally: &Tally) -> Vec<Gap> {
+        let mut gaps = Vec::from_iter(unused.parts.iter().filter_map(|part| self.of_wait(*part)));
+        if self.is_deliberate {
+            let has_faults = 0 < injected_faults(&tally.faults);
+            // Which of several faults find their target in a single run is a matter of its seed.
+            let parts = unused
+                .parts
+                .iter()
+                .filter(|part| 1 < tally.runs || !has_faults || matches!(part, UnusedPart::NotShown(..)));
+            gaps.extend(parts.filter_map(|part| self.of_part(*part, unused)));
+            gaps.extend(self.of_known_causes(tally));
+        }
+        gaps.dedup();
+        gaps
+    }
+
+    fn gap(&self, what: &str, remedy: &str) -> Gap {
+        Gap::new(format!("in {}, {what}", self.name), remedy)
+    }
+
+    fn of_wait(&self, part: UnusedPart) -> Option<Gap> {
+        let UnusedPart::NoChange(position) = part else { return None };
+        let Action::WaitUntil(wait) = &self.scenario.timeline[position].action else { return None };
+        let situation = serialized_name(&wait.situation);
+        Some(self.gap(
+            &format!("the wait for `{situation}` at timeline[{position}] always timed out"),
+            "Add the actions that lead to this situation, or raise `within`.",
+        ))
+    }
+
+    fn of_part(&self, part: UnusedPart, unused: &Unused) -> Option<Gap> {
+        let what = match part {
+            UnusedPart::NoTarget(position)
+            | UnusedPart::TooEarly(position)
+            | UnusedPart::HeldByTests(position)
+            | UnusedPart::TooManyDown(position)
+            | UnusedPart::Exempt(position)
+            | UnusedPart::NeverDue(position)
+                if self.scenario.timeline[position].action.facts().purpose == Purpose::Fault =>
+            {
+                format!("the fault at timeline[{position}] never happened")
+            }
+            UnusedPart::Rule(position) if self.names_unknown_message(position, unused) => {
+                format!("rules[{position}] never matched a message")
+            }
+            UnusedPart::FaultPoint(position) => format!("fault_points[{position}] never fired"),
+            UnusedPart::NotShown(position, _) => format!("expect[{position}] checks nothing"),
+            _ => return None,
+        };
+        Some(self.gap(&what, SEE_WARNING))
+    }
+
+    /// A rule that matches nothing may only be a precaution, unless it names a kind of message that the system has never sent.
+    fn names_unknown_message(&self, position: usize, unused: &Unused) -> bool {
+        matches!(self.scenario.rules[position].kind, Some(kind @ MessageKind::Other(_)) if !unused.was_sent(kind))
+    }
+
+    fn of_known_causes(&self, tally: &Tally) -> Option<Gap> {
+        let has_fault =
+            self.scenario.timeline.iter().any(|event| event.action.facts().purpose == Purpose::Fault);
+        (has_fault && tally.known() == tally.runs && injected_faults(&tally.faults) == 0).then(|| {
+            self.gap(
+                "every run stopped at a known cause before the first fault",
+                "Fix that cause, or switch off its rule with --without.",
+            )
+        })
+    }
+}
