@@ -1,8 +1,8 @@
 //! The id of a cause, such as `no_panic-3fa91c07`. It is made from evidence alone, so it outlasts a rebuild, another folder and other
 //! words in a report. Users commit ids: a new part may only be hashed where it is present.
 //!
-//! When a release makes an id finer, the failure keeps the ids that earlier releases gave it, and listing any of them covers it. The id of
-//! 0.1.5 never equals that of a failure with templates, so a listed id of a silent failure does not cover those that print something.
+//! When a release makes an id finer, the failure keeps the ids that earlier releases gave it, and listing any of them covers it. No
+//! failure's current id may be another failure's older id, or listing the first would hide the second.
 
 use super::{Failure, FailureCause};
 use crate::base::property::{Evidence, Property};
@@ -12,6 +12,9 @@ use seaworthy_protocol::process_end::Signature;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 use xxhash_rust::xxh3::xxh3_64;
+
+/// Before an id from 0.1.7, this keeps it from also covering the failures that only had it in an earlier release.
+pub(super) const EXACT: char = '=';
 
 const NAME_MAX: usize = 48;
 const DIGITS: usize = 8;
@@ -44,25 +47,25 @@ impl Failure {
         if let Some(rule) = evidence.rule.filter(|rule| rule.property == Property::SUSPECT) {
             return Some(suspect_id(rule, evidence));
         }
-        let (name, mut parts) = parts_of_id(self.subject()?, evidence);
-        parts.push(("lasting_errors", evidence.lasting_cause()));
-        parts.push(("recovers_late", evidence.recovers_late.then(String::new)));
-        Some(hashed(name, parts))
+        Some(id_of(self.subject()?, evidence, evidence.has_exact_id.0))
     }
 
-    /// The other ids that earlier releases gave this failure, the newest first.
+    /// The other spellings that cover this failure in a file of known causes, because earlier releases printed them. The newest
+    /// comes first.
     pub(crate) fn older_ids(&self) -> Vec<String> {
         let evidence = self.evidence();
-        let own = self.cause_id();
-        let (subject, evidence) = match (&evidence.former.0, self.subject()) {
-            (_, None) => return Vec::new(),
-            (Some(former), _) => (Subject::Violation(former.property), &former.evidence),
-            (None, Some(subject)) => (subject, evidence),
+        let Some(subject) = self.subject() else { return Vec::new() };
+        let in_0_1_7 = id_of(subject, evidence, false);
+        let mut ids = vec![format!("{EXACT}{in_0_1_7}"), in_0_1_7];
+        let (subject, evidence) = match &evidence.former.0 {
+            Some(former) => (Subject::Violation(former.property), &former.evidence),
+            None => (subject, evidence),
         };
         let releases = [parts_of_id(subject, evidence), parts_in_0_1_5(subject, evidence)];
-        let mut ids = Vec::from(releases.map(|(name, parts)| hashed(name, parts)));
+        ids.extend(releases.map(|(name, parts)| hashed(name, parts)));
         ids.dedup();
-        ids.retain(|id| Some(id) != own.as_ref());
+        let own = self.cause_id();
+        ids.retain(|id| Some(id.trim_start_matches(EXACT)) != own.as_deref());
         ids
     }
 
@@ -82,6 +85,14 @@ impl Failure {
             FailureCause::Violation(found) => Some(Subject::Violation(found.property)),
         }
     }
+}
+
+fn id_of(subject: Subject, evidence: &Evidence, is_exact: bool) -> String {
+    let (name, mut parts) = parts_of_id(subject, evidence);
+    let no_error = (is_exact && !evidence.recovers_late).then(String::new);
+    parts.push(("lasting_errors", evidence.lasting_cause().or(no_error)));
+    parts.push(("recovers_late", evidence.recovers_late.then(String::new)));
+    hashed(name, parts)
 }
 
 /// Everything but the lasting errors, which 0.1.6 did not know.

@@ -1,6 +1,6 @@
 //! The file that lists known causes: in each line an id, and the reason why that cause does not fail a sweep.
 
-use super::cause_id::is_id;
+use super::cause_id::{EXACT, is_id};
 use crate::base::short_text::printable;
 use seaworthy_history::formats::decode_text;
 use std::collections::BTreeMap;
@@ -9,9 +9,6 @@ use std::io::Read;
 use std::path::Path;
 
 const BYTES_MAX: u64 = 1 << 20;
-
-/// Before an id, this keeps it from also covering the failures that only had it in an earlier release.
-pub(super) const EXACT: char = '=';
 
 /// The reasons by their ids, as the file spells them.
 #[derive(Debug, Default)]

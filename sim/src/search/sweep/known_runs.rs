@@ -1,11 +1,10 @@
 //! Counts the runs that have failed for a known cause. Such a run is neither ok nor one of the failures of a [`Summary`], so that the
 //! summary stays small however frequent the cause is.
 
-use super::cause_id::is_wordless;
+use super::cause_id::{EXACT, is_wordless};
 use super::causes::with_lasting_error;
 use super::checks::violated_names;
 use super::known_cause::{Form, KnownCause, KnownRun};
-use super::known_file::EXACT;
 use super::{Failure, KnownFile, Outcome, Source, Summary, Tally};
 use crate::base::short_text::listed;
 use crate::engine::report::{HiddenFailure, RunReport};

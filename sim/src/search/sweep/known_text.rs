@@ -1,8 +1,7 @@
 //! A listed cause for people, with each form of the failures that its id covers.
 
-use super::cause_id::is_wordless;
+use super::cause_id::{EXACT, is_wordless};
 use super::known_cause::{Form, KnownCause, KnownRun};
-use super::known_file::EXACT;
 use super::replay_command;
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
@@ -32,7 +31,7 @@ impl KnownCause {
     /// Lines that say why `id` may be too coarse to tell bugs apart, followed by each form and the command for its shortest run.
     /// There are none if the id is specific and all of its runs look alike.
     pub(crate) fn lines_of_forms(&self, id: &str) -> Vec<String> {
-        let is_older = self.forms.iter().any(|form| form.id != id.trim_start_matches(EXACT));
+        let is_older = !id.starts_with(EXACT) && self.forms.iter().any(|form| form.id != id);
         let title = match self.forms.as_slice() {
             _ if is_older => {
                 "This id is too coarse: it may cover several bugs. Replace it with the ids of those that you know:"
@@ -50,9 +49,6 @@ impl KnownCause {
             let id = if is_older { format!("{id} ") } else { String::new() };
             lines.push(printable(&format!("{id}in {}: {text}", count(*runs, "run")), LINE_MAX));
             lines.push(printable(&format!("  {}", shortest.replay_command()), LINE_MAX));
-        }
-        if is_older && self.forms.iter().any(|form| form.id == id) {
-            lines.push(format!("To cover only the form that still has this id, list it as {EXACT}{id}."));
         }
         let others = self.forms.iter().fold(self.runs, |rest, form| rest.saturating_sub(form.runs));
         lines.extend((0 < others).then(|| {

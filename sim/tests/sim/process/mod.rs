@@ -30,6 +30,7 @@ mod suites;
 mod suite_verdicts;
 mod late_answers;
 mod suspects;
+mod verdicts;
 mod test_commands;
 mod sdk_assertions;
 mod opaque_messages_and_stacks;

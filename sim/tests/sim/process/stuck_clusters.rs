@@ -1,5 +1,6 @@
 //! Livelocks, nodes that stay behind, and requests that are applied twice, each with a broken server and with correct ones.
 
+use super::cause_ids::OF_LOSS;
 use super::promises::compiled;
 use super::system_files::write_scenario;
 use crate::amount::is_left_to_gate;
@@ -105,8 +106,9 @@ fn repeated_work_in_a_run_that_passes_is_a_suspect() {
     let Some(directory) = cluster(write(), &[3]) else { return };
     let suspect = |name: &str| {
         let result = result(&directory, &format!("--inject slow --inject tidy --inject {name}"));
-        assert_eq!(result["verdict"], "ok");
-        result["suspects"][0]["id"].as_str().map(str::to_owned)
+        let id = result["suspects"][0]["id"].as_str().map(str::to_owned);
+        assert_eq!(result["verdict"], if id.is_some() { "undecided" } else { "ok" });
+        id
     };
     assert!(suspect("loops").is_some_and(|id| id.starts_with("suspect.repeated_work-")));
     assert_eq!(suspect("backup_job"), None);
@@ -150,7 +152,7 @@ fn a_node_that_returns_a_later_write_has_lost_the_update_and_is_not_behind() {
 }
 
 #[test]
-fn the_switch_restores_the_loss_and_its_id_still_matches() {
+fn the_switch_restores_the_loss_and_only_its_released_id_matches_both() {
     require!(linux_host);
     let Some(directory) = cluster(write(), &[3]) else { return };
     let (behind, lost) = ("--inject deaf", "--inject deaf --without register.behind");
@@ -158,8 +160,10 @@ fn the_switch_restores_the_loss_and_its_id_still_matches() {
     assert_eq!((&new["fingerprint"], &new["steps"]), (&old["fingerprint"], &old["steps"]));
     let text = directory.run(&format!("sweep x.json --seeds 1 {lost}")).expect(1, "[register.lost]").text();
     let id = text.split_whitespace().find(|word| word.starts_with("register.lost-")).expect(&text);
-    std::fs::write(directory.path("known.txt"), format!("{id} it is being fixed")).unwrap();
-    directory.run(&format!("sweep x.json --seeds 1 {behind} --known known.txt")).expect(0, "known cause");
+    for (id, code, part) in [(id, 1, "[register.behind]"), (OF_LOSS, 0, "known cause")] {
+        std::fs::write(directory.path("known.txt"), format!("{id} it is being fixed")).unwrap();
+        directory.run(&format!("sweep x.json --seeds 1 {behind} --known known.txt")).expect(code, part);
+    }
 }
 
 #[test]

@@ -95,6 +95,10 @@ pub struct Evidence {
     /// The errors that nodes were still logging when the run failed, sorted by their patterns.
     #[serde(skip_serializing_if = "Uncompared::is_default")]
     pub lasting_errors: Uncompared<Vec<LastingError>>,
+    /// Whether the id also says that there is no lasting error. Without that, it would equal the id that 0.1.6 gave to this failure's
+    /// finer relatives, and would cover them too. Releases up to 0.1.7 did not set it.
+    #[serde(skip_serializing_if = "Uncompared::is_default")]
+    pub has_exact_id: Uncompared<bool>,
     /// How 0.1.6 described this failure, if that differs in more than the lasting errors. Its id keeps matching.
     #[serde(skip_serializing_if = "Uncompared::is_default")]
     pub former: Uncompared<Option<Box<FormerFailure>>>,
@@ -204,6 +208,7 @@ impl Evidence {
         kind_of_fact: None,
         depends_on_logs: false,
         lasting_errors: Uncompared(Vec::new()),
+        has_exact_id: Uncompared(false),
         former: Uncompared(None),
     };
 

@@ -12,7 +12,11 @@ use seaworthy_protocol::test_commands::TestKind;
 
 impl<R: Replica> World<'_, R> {
     pub(super) fn with_circumstances(&mut self, mut violation: Violation) -> Violation {
-        if !Self::MAY_BE_SERVER || !self.servers.is_some() {
+        let is_server = Self::MAY_BE_SERVER && self.servers.is_some();
+        let evidence = &mut violation.evidence;
+        evidence.has_exact_id.0 =
+            is_server || evidence.templates.0.is_some() || evidence.kind_of_fact.is_some();
+        if !is_server {
             return violation;
         }
         let (judge, run) = self.judge();
