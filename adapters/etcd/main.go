@@ -42,6 +42,8 @@ var system = seaworthy.System{
 	},
 	MinVoters:  1,
 	Activation: "when_applied",
+	// An only voter confirms a read at its commit index at once, even if a restart has set that index back.
+	NoEarlyReads: true,
 	// Slow disks depose a leader by design: heartbeats and their answers wait for the writes before them. With
 	// asynchronous writes, holdsBack does so on purpose.
 	Unchecked: []string{"leader_stability"},

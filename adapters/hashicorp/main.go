@@ -19,6 +19,8 @@ var system = seaworthy.System{
 	Unchecked: []string{"leader_stability"},
 	// LeaderWithID promises the current leader, or none.
 	NamesCurrentLeader: true,
+	// VerifyLeader does not wait for the leader's first commit, which the library leaves to its users.
+	NoEarlyReads: true,
 	// The library calls its peers over TCP. Calls can overtake each other, because they use several connections.
 	Assumes: []string{"no_duplicates"},
 }

@@ -239,6 +239,7 @@ fn rare_schedules_find_the_bugs_that_they_are_made_for() {
             "read_before_own_commit",
             P::Linearizability,
         ),
+        ("reads/new-leader-waits-for-its-own-commit", "read_before_own_commit", P::Linearizability),
         ("membership/voter-loses-its-disk-during-its-removal", "wiped_node_accepted", P::Durability),
     ];
     for (name, bug, property) in schedules {

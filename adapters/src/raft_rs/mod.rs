@@ -69,6 +69,11 @@ impl<L: Library> Replica for RaftRs<L> {
     type Write = Write;
     type DurableState = Disk;
 
+    fn design() -> Design {
+        // The library silently drops a read that arrives before the leader's first commit.
+        Design::new().no_early_reads()
+    }
+
     fn founding_disk(initial: &InitialState) -> Disk {
         Disk::founding(initial)
     }
@@ -82,7 +87,7 @@ impl<L: Library> Replica for RaftRs<L> {
         if let Some(write) = disk.name_founders_if_blank(boot) {
             effects.write(write);
         }
-        let service = KvService::new(boot.config, disk.snapshot());
+        let service = KvService::start(boot, disk.snapshot());
         let ticks = Ticks::new(boot.config, now);
         let stored_commit = disk.hard_state().commit;
         let library = L::start(boot, &ticks, disk);

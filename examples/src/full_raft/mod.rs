@@ -50,7 +50,7 @@ impl Replica for Node {
     fn boot(boot: &Boot<'_>, now: Instant, disk: &Disk, effects: &mut Effects<Self>) -> Self {
         let mut disk = disk.clone();
         effects.write_atomically(disk.name_founders_if_blank(boot));
-        let service = KvService::start(boot, disk.snapshot()).passing_early_reads();
+        let service = KvService::start(boot, disk.snapshot());
         let snapshot_interval = boot.config.snapshot_interval.map(|entries| entries.get());
         Self { raft: Raft::new(config(boot), disk, now), service, snapshot_interval }
     }

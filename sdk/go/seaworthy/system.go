@@ -35,6 +35,7 @@ type System struct {
 	AlwaysOn           []string `json:"always_on,omitempty"` // "pre_vote", "check_quorum".
 	CampaignsAtBoot    bool     `json:"campaigns_at_boot,omitempty"`
 	LateProposals      bool     `json:"late_proposals,omitempty"`
+	NoEarlyReads       bool     `json:"no_early_reads,omitempty"`
 	LeaderReplacesVote bool     `json:"leader_replaces_vote,omitempty"`
 	EarlyVoteRequests  bool     `json:"early_vote_requests,omitempty"`
 	NamesCurrentLeader bool     `json:"names_current_leader,omitempty"`

@@ -31,6 +31,7 @@ class Hello(TypedDict, total=False):
     always_on: Sequence[Literal["pre_vote", "check_quorum"]]
     campaigns_at_boot: bool
     late_proposals: bool
+    no_early_reads: bool
     leader_replaces_vote: bool
     early_vote_requests: bool
     names_current_leader: bool

@@ -174,6 +174,7 @@ if sys.argv[1] == "raft":
         always_on=["pre_vote"],
         campaigns_at_boot=True,
         late_proposals=True,
+        no_early_reads=True,
         leader_replaces_vote=True,
         removal_is_final=True,
         initial_logs=False,

@@ -167,6 +167,7 @@ if (process.argv[2] === "raft") {
     always_on: ["pre_vote"],
     campaigns_at_boot: true,
     late_proposals: true,
+    no_early_reads: true,
     leader_replaces_vote: true,
     removal_is_final: true,
     initial_logs: false,

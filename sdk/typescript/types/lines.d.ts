@@ -24,6 +24,7 @@ export interface Hello {
   always_on?: readonly ("pre_vote" | "check_quorum")[];
   campaigns_at_boot?: boolean;
   late_proposals?: boolean;
+  no_early_reads?: boolean;
   leader_replaces_vote?: boolean;
   early_vote_requests?: boolean;
   names_current_leader?: boolean;

@@ -13,6 +13,7 @@ func serveRaft(system seaworthy.System) {
 	system.Activation, system.AlwaysOn = "when_applied", []string{"pre_vote"}
 	system.Quorums = []seaworthy.Quorum{{Voters: 4, Election: 3, Commit: 2}}
 	system.CampaignsAtBoot, system.LateProposals, system.LeaderReplacesVote = true, true, true
+	system.NoEarlyReads = true
 	system.RemovalIsFinal, system.NoInitialLogs = true, true
 	seaworthy.ServeRaft(system, func(n *seaworthy.RaftNode, start seaworthy.RaftStart) raft {
 		showStart := func() {

@@ -37,6 +37,7 @@ pub struct DeclaredDesign {
     pub campaigns_at_boot: bool,
     pub blocking_sync: bool,
     pub late_proposals: bool,
+    pub no_early_reads: bool,
     pub leader_replaces_vote: bool,
     pub early_vote_requests: bool,
     pub names_current_leader: bool,
@@ -121,6 +122,14 @@ impl Design {
     /// [`Consensus::propose`](crate::interface::replica::kv_service::Consensus::propose).
     pub fn late_proposals(mut self) -> Self {
         self.declared.late_proposals = true;
+        self
+    }
+
+    /// Declares that a new leader must not receive reads until it has committed an entry of its own term, because the
+    /// library leaves that wait to its users (thesis §6.4). A service from
+    /// [`KvService::start`](crate::interface::replica::kv_service::KvService::start) then refuses such reads.
+    pub fn no_early_reads(mut self) -> Self {
+        self.declared.no_early_reads = true;
         self
     }
 

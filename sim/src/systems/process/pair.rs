@@ -18,7 +18,7 @@ enum Rule {
     Either,
 }
 
-const RULES: [(&str, Rule); 35] = [
+const RULES: [(&str, Rule); 36] = [
     ("/guarantee", Rule::Equal("null")),
     ("/clients", Rule::Equal("true")),
     ("/activation", Rule::Equal("\"when_appended\"")),
@@ -53,6 +53,7 @@ const RULES: [(&str, Rule); 35] = [
     ("/late_proposals", Rule::Either),
     ("/leader_replaces_vote", Rule::Either),
     ("/learners_campaign", Rule::Either),
+    ("/no_early_reads", Rule::Either),
     ("/removal_is_final", Rule::Either),
 ];
 

@@ -5,6 +5,7 @@ mod branches;
 mod code_coverage;
 mod container_dns;
 mod declarations;
+mod raft_reads;
 mod ends;
 mod exchanges;
 mod facts_and_properties;

@@ -21,8 +21,8 @@ pub trait Consensus {
     /// Returns the current leader, if this node knows it.
     fn leader(&self) -> Option<NodeId>;
 
-    /// Whether this leader has committed an entry of its own term. Until then, [`KvService`] refuses reads, unless you choose
-    /// [`passing_early_reads`](KvService::passing_early_reads).
+    /// Whether this leader has committed an entry of its own term. If you declare
+    /// [`no_early_reads`](crate::base::design::Design::no_early_reads), [`KvService`] refuses reads until then.
     fn has_committed_in_own_term(&self) -> bool;
 
     /// Appends data to this leader's log. Returns the new entry's id, or `None` if the library refuses.
@@ -88,18 +88,22 @@ impl KvService {
             unconfirmed,
             ready,
             reads: 0,
-            passed_reads: PassedReads::AfterFirstCommit,
+            passed_reads: PassedReads::EarlyToo,
         }
     }
 
     /// Like [`KvService::new`], but also follows the system's [design](crate::base::design::Design).
     pub fn start(boot: &Boot<'_>, snapshot: Option<&Snapshot>) -> Self {
-        Self { late_writers: boot.design.late_proposals.then(Vec::new), ..Self::new(boot.config, snapshot) }
+        let mut service = Self::new(boot.config, snapshot);
+        service.late_writers = boot.design.late_proposals.then(Vec::new);
+        if boot.design.no_early_reads {
+            service.passed_reads = PassedReads::AfterFirstCommit;
+        }
+        service
     }
 
-    /// Passes reads to a leader even before it has committed an entry of its term. Use this unless the library tells its users
-    /// to wait for that commit: such a leader may have an outdated commit index, and the default would hide a library that uses it
-    /// (thesis §6.4).
+    /// Passes reads to a leader even before it has committed an entry of its term. This is the default, so the call only
+    /// matters if the design declares [`no_early_reads`](crate::base::design::Design::no_early_reads).
     #[must_use]
     pub fn passing_early_reads(self) -> Self {
         Self { passed_reads: PassedReads::EarlyToo, ..self }
@@ -218,7 +222,6 @@ impl KvService {
         if is_at_wrong_node && self.passed_reads != PassedReads::All {
             return Some(Err(Refusal::NotLeader { leader }));
         }
-        // Some libraries silently drop reads before the leader has committed an entry of its term.
         if self.passed_reads == PassedReads::AfterFirstCommit && leads && !raft.has_committed_in_own_term() {
             return Some(Err(Refusal::Busy));
         }
@@ -295,6 +298,21 @@ impl KvService {
         replies.extend(tokens.map(|token| (token, Err(Refusal::Unknown { leader }))));
     }
 
+    /// Refuses the confirmed reads whose index is not applied yet, because the next leader's log may never reach it.
+    pub(crate) fn fail_reads_of_unapplied_entries(
+        &mut self,
+        leader: Option<NodeId>,
+        replies: &mut Vec<Reply>,
+    ) {
+        for (key @ (index, _), read) in std::mem::take(&mut self.ready) {
+            if self.applied < index {
+                replies.push((read.token, Err(Refusal::NotLeader { leader })));
+            } else {
+                self.ready.insert(key, read);
+            }
+        }
+    }
+
     /// Answers all waiting clients after a change of the leader: the outcome of their writes is unknown, and they must
     /// send their reads again. If it is the library's job to drop those reads, use
     /// [`fail_waiting_writes`](Self::fail_waiting_writes).
@@ -357,11 +375,13 @@ mod tests {
     }
 
     #[test]
-    fn a_read_reaches_a_new_leader_or_a_follower_only_on_request() {
+    fn a_read_reaches_a_new_leader_by_default_and_a_follower_only_on_request() {
         let refusals = |mut service: KvService| [true, false].map(|leads| read(&mut service, leads).err());
         let not_leader = Some(Refusal::NotLeader { leader: None });
-        assert_eq!(refusals(service()), [Some(Refusal::Busy), not_leader]);
-        assert_eq!(refusals(service().passing_early_reads()), [None, not_leader]);
+        let holding_back = || KvService { passed_reads: PassedReads::AfterFirstCommit, ..service() };
+        assert_eq!(refusals(service()), [None, not_leader]);
+        assert_eq!(refusals(holding_back()), [Some(Refusal::Busy), not_leader]);
+        assert_eq!(refusals(holding_back().passing_early_reads()), [None, not_leader]);
         assert_eq!(refusals(service().passing_all_reads()), [None, None]);
     }
 

@@ -15,6 +15,7 @@ public final class Main {
                 .minVoters(1)
                 .campaignsAtBoot()
                 .blockingSync()
+                .noEarlyReads() // The library fails such a query, and its users have to try again.
                 .removalIsFinal()
                 .timeouts(Duration.ofSeconds(1), Duration.ofSeconds(5), Duration.ofSeconds(10))
                 .bugs(Workarounds.BUGS)

@@ -149,6 +149,11 @@ public final class Hello {
         return set("late_proposals", true);
     }
 
+    /** The leader of a Raft must not receive reads until it has committed an entry of its own term. */
+    public Hello noEarlyReads() {
+        return set("no_early_reads", true);
+    }
+
     /** A Raft drops its vote once the term has a leader, or stores that leader as its vote. */
     public Hello leaderReplacesVote() {
         return set("leader_replaces_vote", true);

@@ -64,6 +64,7 @@ public final class ScriptedNode {
                     .alwaysOn("pre_vote")
                     .campaignsAtBoot()
                     .lateProposals()
+                    .noEarlyReads()
                     .leaderReplacesVote()
                     .removalIsFinal()
                     .initialLogs(false);

@@ -7,6 +7,7 @@ use crate::interface::replica::Effects;
 use crate::interface::replica::disk_content::{Entry, HardState, Snapshot, Write};
 use crate::interface::replica::kv_service::Consensus;
 use crate::systems::process::annotations::state_facts;
+use crate::systems::process::hello::ProcessFeature;
 use crate::systems::process::line::QUOTED_MAX;
 use crate::systems::process::message::Message;
 use crate::systems::process::output::{Output, Record};
@@ -111,11 +112,22 @@ impl ProcessReplica {
             self.service.confirm(&read.id.0, LogIndex(read.index.0));
         }
         if leader_before != (self.node.view.term, self.node.leader()) {
-            self.node.reads_in_log.clear();
-            self.node.dropped_proposals.clear();
-            self.service.fail_waiting_clients(self.node.leader(), &mut effects.replies);
+            self.on_leader_change(effects);
         }
         Ok(())
+    }
+
+    fn on_leader_change(&mut self, effects: &mut Effects<Self>) {
+        let leader = self.node.leader();
+        self.node.dropped_proposals.clear();
+        if self.node.hello.has(ProcessFeature::Reads) {
+            // Unconfirmed reads keep waiting, so that a node which wrongly confirms one later is found out.
+            self.service.fail_waiting_writes(leader, &mut effects.replies);
+            self.service.fail_reads_of_unapplied_entries(leader, &mut effects.replies);
+        } else {
+            self.node.reads_in_log.clear();
+            self.service.fail_waiting_clients(leader, &mut effects.replies);
+        }
     }
 
     /// Checks a record, and applies it to the node's copy of its disk.
