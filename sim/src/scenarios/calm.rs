@@ -16,8 +16,8 @@ impl SystemDescription {
         let think_time = Distribution::Constant(Span::millis(50));
         let mut scenario = Scenario {
             duration: Span::seconds(1),
-            read_back: declaration.has_clients,
-            last_updates: declaration.has_clients,
+            read_back: Some(declaration.has_clients),
+            last_updates: Some(declaration.has_clients),
             workload: declaration.has_clients.then_some(Workload {
                 clients: 1,
                 think_time,
@@ -26,7 +26,6 @@ impl SystemDescription {
             ..Scenario::named("first-run", "The system works without faults.")
         };
         scenario.cluster.nodes = declaration.voters_near(nodes);
-        scenario.host_faults.extend(declaration.usual_host_faults());
         declaration.design.scale(&mut scenario);
         scenario.liveness.within = scenario.liveness.within.max(TIME_LIMIT);
         self.adapt(scenario.clone(), 0).unwrap_or(scenario)

@@ -78,8 +78,8 @@ impl SystemDescription {
         Scenario {
             setup: Some(setup),
             workload: None,
-            read_back: false,
-            last_updates: false,
+            read_back: Some(false),
+            last_updates: Some(false),
             ..self.calm_scenario(3)
         }
     }

@@ -238,7 +238,7 @@ impl SystemDescription {
     pub(crate) fn adapt(&self, mut scenario: Scenario, seed: u64) -> Option<Scenario> {
         restrict(&mut scenario, &self.declaration);
         self.add_commands_and_fault_points(&mut scenario, seed);
-        self.validate(&scenario).is_ok().then_some(scenario)
+        self.validate(&scenario).is_ok().then(|| self.declaration.with_defaults(&scenario).into_owned())
     }
 
     /// Gives a random scenario the commands of this system, and switches on the fault points of `seed`.

@@ -8,7 +8,6 @@ struct Template {
     nodes: u64,
     has_loss: bool,
     has_clients: bool,
-    host_faults: Vec<&'static str>,
     outage: Option<&'static Outage>,
     /// Whether the outage hits the leader, and not node 1.
     hits_leader: bool,
@@ -32,7 +31,6 @@ const FOR_RAFT: Template = Template {
     nodes: 5,
     has_loss: true,
     has_clients: true,
-    host_faults: Vec::new(),
     outage: Some(&ISOLATION),
     hits_leader: true,
     expects_new_leader: true,
@@ -53,10 +51,6 @@ impl Template {
                 r#""network": {{ "latency": {{ "uniform": {{ "min": "1ms", "max": "10ms" }} }}{loss} }}"#
             ),
         ];
-        let host_faults = Vec::from_iter(self.host_faults.iter().map(|name| format!("{name:?}")));
-        fields.extend(
-            (!host_faults.is_empty()).then(|| format!(r#""host_faults": [{}]"#, host_faults.join(", "))),
-        );
         fields.extend(self.has_clients.then(|| r#""workload": { "clients": 3 }"#.to_owned()));
         if let Some(Outage { action, repair, .. }) = self.outage {
             let target = if self.hits_leader { r#""leader""# } else { "1" };
@@ -127,7 +121,6 @@ pub(crate) fn template_for(system: &crate::base::declaration::Declaration, name:
         nodes,
         has_loss: system.supports(FaultKind::Drop),
         has_clients: system.has_clients,
-        host_faults: system.usual_host_faults().map(|fault| fault.kind().name()).collect(),
         outage,
         hits_leader,
         expects_new_leader: outage.is_some()

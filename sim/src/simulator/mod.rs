@@ -135,6 +135,7 @@ impl Simulator {
 
     /// Runs `scenario`, which must be [valid](SystemDescription::validate) for the system, with the random numbers of `seed`.
     pub fn run(&self, scenario: &Scenario, seed: u64) -> RunReport {
+        let scenario = &self.system.declaration.with_defaults(scenario);
         self.execute(RunRequest::new(scenario, seed).with_cause()).0
     }
 
@@ -142,6 +143,7 @@ impl Simulator {
     /// the length of the run.
     #[doc(hidden)]
     pub fn run_recorded(&self, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
+        let scenario = &self.system.declaration.with_defaults(scenario);
         self.execute(RunRequest::new(scenario, seed).recorded())
     }
 
@@ -155,6 +157,7 @@ impl Simulator {
         seed: u64,
         options: Options,
     ) -> (RunReport, Recording) {
+        let scenario = &self.system.declaration.with_defaults(scenario);
         self.execute(RunRequest::new(scenario, seed).with_random(random).with_options(options))
     }
 

@@ -46,7 +46,9 @@ impl Simulator {
         ((nodes, injected), node): &(CalmCluster, NodeId),
     ) -> Result<bool, Interrupted> {
         let mut scenario = self.system.calm_scenario(*nodes);
-        (scenario.workload, scenario.read_back, scenario.last_updates) = (None, false, false);
+        scenario.workload = None;
+        scenario.read_back = Some(false);
+        scenario.last_updates = Some(false);
         (scenario.liveness.check, scenario.injected) = (false, injected.clone());
         for duration in [USUAL_TIME, ONE_SHOT_TIME] {
             scenario.duration = duration;

@@ -25,7 +25,7 @@ impl Simulator {
         let run =
             || with_skipped_starts(settings, &|settings| (self.run)(scenario, &mut random.clone(), settings));
         let known = &settings.declaration.calm_services;
-        if !scenario.read_back || known.of(&scenario.calm_cluster()).is_some() {
+        if !scenario.has_final_reads() || known.of(&scenario.calm_cluster()).is_some() {
             return run();
         }
         let is_answer_demanded = |first: &RunReport| {

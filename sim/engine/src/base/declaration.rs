@@ -201,8 +201,8 @@ impl Declaration {
             && !server.unsupported_faults.iter().any(|name| name == fault.name())
     }
 
-    /// The host faults that every scenario for this system should enable, because they prevent false alarms.
-    pub fn usual_host_faults(&self) -> impl Iterator<Item = HostFault> {
+    /// The host faults that are enabled by default, because they prevent false alarms.
+    pub(crate) fn usual_host_faults(&self) -> impl Iterator<Item = HostFault> {
         let all = HostFault::ALL.iter().copied();
         all.filter(|fault| fault.prevents_false_alarms() && self.supports(fault.kind()))
     }

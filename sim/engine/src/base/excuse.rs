@@ -115,7 +115,7 @@ excuses! {
         "Replay a run with --trace to see why it exits.";
     NoReadBack = "not read back",
         "An acknowledged update was not read at the end, so its loss would have gone unnoticed.",
-        "Set `read_back` in the scenario. If it is set, use --trace to see why the last reads end early.";
+        "If the scenario sets `read_back` to false, remove that. Otherwise use --trace to see why the last reads end early.";
     UnknownTake = "a take without an answer",
         "A message is missing, and a take whose outcome is unknown may have swallowed it.",
         "If the client always gives the message back after an error, have it report the take as refused.";

@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 /// Declares [`HostFault`] from its table. Each has a [`FaultKind`] of the same name.
 macro_rules! host_faults {
     ($($fault:ident: $words:literal,)*) => {
-        /// A Linux behaviour that a server's host exhibits only if the scenario lists it.
+        /// A Linux behaviour that a scenario can enable on a server's hosts.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
         #[serde(rename_all = "snake_case")]
         pub enum HostFault {

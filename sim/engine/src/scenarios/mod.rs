@@ -6,6 +6,7 @@ pub mod scalar;
 pub mod evaluate_expectations;
 pub mod restrictions;
 mod fit_to_design;
+mod server_defaults;
 pub mod random_operations;
 pub mod exchange;
 pub mod survey_event;

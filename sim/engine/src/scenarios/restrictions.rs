@@ -46,7 +46,7 @@ pub fn remove_unsupported(scenario: &mut Scenario, system: &Declaration) -> Vec<
     for (key, is_set) in
         [("read_back", &mut scenario.read_back), ("last_updates", &mut scenario.last_updates)]
     {
-        if system.server.is_none() && mem::take(is_set) {
+        if system.server.is_none() && is_set.take() == Some(true) {
             let needs = Need::Other(format!("`{key}`, which is only for servers"));
             remover.removed.push(Unsupported { path: key.into(), needs });
         }

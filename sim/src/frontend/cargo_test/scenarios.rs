@@ -56,7 +56,7 @@ pub(super) fn batches(
             system
                 .validate(&scenario)
                 .map_err(|all| format!("{}: {}; {}", all[0].path, all[0].message, all[0].help))?;
-            Ok(vec![Source::fixed(&scenario.name.clone(), *scenario)])
+            Ok(vec![Source::fixed(&scenario.name, system.declaration.with_defaults(&scenario).into_owned())])
         }
     };
     Ok(sources

@@ -10,8 +10,12 @@ use crate::scenarios::model::Expectation;
 pub(crate) fn line_of_expectation(text: &str, expectation: &Expectation) -> Option<usize> {
     let mut tree = json_syntax::tree("", text).ok()?;
     normalize(&mut tree, schema_tree::scenario(), &mut Diagnostics::new("", text));
-    let found = tree.as_object()?.get_array("expect")?.elements.iter().find(|element| {
-        serde_json::from_str::<Expectation>(&to_text(element)).is_ok_and(|found| found == *expectation)
-    })?;
+    let elements = &tree.as_object()?.get_array("expect")?.elements;
+    let find = |wanted: &Expectation| {
+        let read = |element| serde_json::from_str::<Expectation>(&to_text(element));
+        elements.iter().find(|element| read(element).is_ok_and(|found| found == *wanted))
+    };
+    // The defaults for a server may have given it a time.
+    let found = find(expectation).or_else(|| find(&Expectation { at: None, ..expectation.clone() }))?;
     Some(1 + text[..json_path::bytes(found).start].matches('\n').count())
 }

@@ -4,6 +4,7 @@ mod json_syntax;
 mod schema_tree;
 mod short_forms;
 mod old_names;
+mod old_defaults;
 mod normalize;
 mod node_roles;
 mod cluster_size;
@@ -60,7 +61,10 @@ impl SystemDescription {
         }
         let (problems, omitted) = validation::problems(&scenario, self);
         if problems.is_empty() {
-            return Ok((scenario, diagnostics));
+            if self.declaration.server.is_some() && old_defaults::was_saved(text, &scenario) {
+                self.declaration.rule_out_defaults(&mut scenario);
+            }
+            return Ok((self.declaration.with_defaults(&scenario).into_owned(), diagnostics));
         }
         for problem in problems {
             let span = json_path::locate(&tree, &problem.path);

@@ -118,7 +118,7 @@ pub(super) fn without_bug(scenario: &Scenario, bug: &str) -> Scenario {
 
 /// Whether a run goes on after its `duration`, with all faults healed.
 pub(super) fn has_last_phase(scenario: &Scenario) -> bool {
-    scenario.liveness.check || scenario.read_back
+    scenario.liveness.check || scenario.has_final_reads()
 }
 
 /// The scenario without everything that is scheduled after the violation at `at`.

@@ -1,6 +1,6 @@
 //! Repeats a failing run with one thing changed, so that its report can say what the failure needs.
 
-use super::needed_faults::{lacks_real_machine, missing_fault, needed_faults, suspects};
+use super::needed_faults::{needed_faults, suspects};
 use super::needed_interruption::needed_interruption;
 use super::needed_settings::{alternatives, needed_settings};
 use super::one_version::compare_with_one_version;
@@ -21,7 +21,6 @@ pub(crate) fn has_slow_controls(simulator: &Simulator, scenario: &Scenario, repo
     let declaration = &simulator.system().declaration;
     declaration.server.is_some()
         && (!suspects(report).is_empty()
-            || lacks_real_machine(simulator, scenario, report)
             || !alternatives(simulator, scenario).is_empty() && report.violation.is_some()
             || (scenario.has_old_version() || declaration.has_services()) && report.violation.is_some())
 }
@@ -37,7 +36,6 @@ pub(crate) fn compare_with_controls(
     let simulator = &simulator.without_suite_controls();
     let mut notes = Vec::from_iter(needed_interruption(simulator, scenario, (report, recording)));
     notes.extend(needed_faults(simulator, scenario, report));
-    notes.extend(missing_fault(simulator, scenario, report));
     notes.extend(needed_settings(simulator, scenario, report));
     recording.needed_faults = notes;
 }

@@ -39,7 +39,9 @@ impl Source {
         (scenario.faults_after_first_answer, scenario.shared_start) = (false, None);
         (scenario.seeds, scenario.expect) = (Vec::new(), Vec::new());
         // The operations of the scenario may all come before the crash, or find the node down.
-        scenario.read_back |= system.declaration.allows_final_reads(scenario.liveness.check);
+        if system.declaration.allows_final_reads(scenario.liveness.check) {
+            scenario.read_back = Some(true);
+        }
         let action =
             Action::FileFault { node: Target::All, fault, nth, counts_all: true, after_growth: false };
         scenario

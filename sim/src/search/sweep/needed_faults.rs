@@ -3,7 +3,6 @@
 use crate::base::catch_panic::catch_panic;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::host_fault::HostFault;
-use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::engine::report::{RunReport, Verdict};
 use crate::scenarios::Scenario;
@@ -54,31 +53,6 @@ pub(super) fn needed_faults(simulator: &Simulator, scenario: &Scenario, failed: 
     };
     let is_confirmed = fails_with_next_seed(&[]) && !fails_with_next_seed(&needed);
     needed.into_iter().map(|kind| note(kind, is_confirmed)).collect()
-}
-
-/// Whether a process may have ended only because the scenario lacks [`HostFault::RealMachine`].
-pub(super) fn lacks_real_machine(simulator: &Simulator, scenario: &Scenario, failed: &RunReport) -> bool {
-    failed.violated() == Some(Property::NoPanic)
-        && simulator.system().declaration.supports(FaultKind::RealMachine)
-        && !scenario.host_faults.contains(&HostFault::RealMachine)
-}
-
-/// The note for such a run, if it passes with that fault.
-pub(super) fn missing_fault(
-    simulator: &Simulator,
-    scenario: &Scenario,
-    failed: &RunReport,
-) -> Option<String> {
-    let mut changed = lacks_real_machine(simulator, scenario, failed).then(|| scenario.clone())?;
-    changed.host_faults.push(HostFault::RealMachine);
-    let report = catch_panic(|| simulator.execute(RunRequest::new(&changed, failed.seed)).0).ok()?;
-    has_passed(&report).then(|| {
-        format!(
-            "With `real_machine` among the `host_faults` of the scenario, this seed does not fail. {} If the server relies on that, \
-             add it to the scenario.",
-            HostFault::RealMachine.words()
-        )
-    })
 }
 
 /// A missed expectation does not count, because the scenario may expect the violation.

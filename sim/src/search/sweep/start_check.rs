@@ -38,8 +38,8 @@ fn with_one_restart(simulator: &Simulator, scenario: &Scenario) -> Scenario {
         nemesis: Vec::new(),
         fault_points: Vec::new(),
         expect: Vec::new(),
-        read_back: false,
-        last_updates: false,
+        read_back: Some(false),
+        last_updates: Some(false),
         ..scenario.clone()
     };
     sample.liveness.check = false;

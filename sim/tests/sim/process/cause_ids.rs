@@ -253,7 +253,8 @@ fn a_disk_fault_after_the_first_wrong_answer_is_not_part_of_the_cause() {
     }
     require!(linux_host);
     let program = Program::new(&format!("start = 'sleep 9999'\n{FORGETFUL_REGISTER}"), "");
-    let clients = r#", "workload": {"clients": 1}"#;
+    // The final reads would end the run before its disk is full.
+    let clients = r#", "workload": {"clients": 1}, "read_back": false"#;
     program.scenario(1, clients);
     let without_fault = program.ids();
     program.scenario(1, &format!(r#"{clients}, "timeline": [{{"at": "950ms", "do": {{"fill_disk": 1}}}}]"#));

@@ -8,8 +8,8 @@ use crate::amount::is_left_to_gate;
 /// A run must check something.
 const END: &str = "echo always 1 asked >/proc/seaworthy; sleep 99";
 
-fn with_dns(nodes: u64, actions: &[(u64, &str)]) -> String {
-    format!(r#"{}, "host_faults": ["container_dns"]"#, timeline(nodes, actions))
+fn without_dns(nodes: u64, actions: &[(u64, &str)]) -> String {
+    format!(r#"{}, "without_host_faults": ["container_dns"]"#, timeline(nodes, actions))
 }
 
 /// The key of a role that prints what these names or addresses resolve to, in the middle of each of its first seconds.
@@ -38,9 +38,9 @@ fn a_name_resolves_while_its_node_runs_even_if_that_is_paused_or_cut_off() {
         (7, r#""restart": [1]"#),
     ];
     let (up, down) = ("10.0.0.1 pg 10.0.0.1 test-db-1.test_default 10.0.0.1 n1", "none none 10.0.0.1 n1");
-    let printed = results(run(&directory, &with_dns(2, &actions), "--without liveness.health"));
+    let printed = results(run(&directory, &timeline(2, &actions), "--without liveness.health"));
     assert_eq!(printed, [up, down, up, up, down, up, down, up]);
-    let without_fault = results(run(&directory, &timeline(2, &actions), "--without liveness.health"));
+    let without_fault = results(run(&directory, &without_dns(2, &actions), "--without liveness.health"));
     assert_eq!(without_fault, [["10.0.0.1 n1 db pg"; 3].join(" ").as_str(); 8]);
 }
 
@@ -51,7 +51,7 @@ fn a_shared_name_has_the_replicas_that_run_also_for_a_node_that_was_paused() {
     let directory = system(&format!("start = 'exec sleep 99'\n{roles}\n{}", looks_up("web test-web-1", 3)));
     let actions = [(1, r#""pause": 3"#), (1, r#""kill": [1]"#), (2, r#""resume": 3"#), (3, r#""kill": [2]"#)];
     assert_eq!(
-        results(run(&directory, &with_dns(3, &actions), "")),
+        results(run(&directory, &timeline(3, &actions), "")),
         ["10.0.0.1 web 10.0.0.2 web 10.0.0.1 test-web-1", "10.0.0.2 web none", "none none"]
     );
 }
@@ -63,7 +63,7 @@ fn a_name_is_unknown_before_the_first_start_and_after_the_end() {
     let once = "restart = 'no'\nafter = { job = 'finished' }\nstart = 'sleep 1'";
     let directory = services("", &[("job", job), ("once", once), ("tests", &looks_up("job once", 3))]);
     assert_eq!(
-        results(run(&directory, &with_dns(3, &[]), "")),
+        results(run(&directory, &timeline(3, &[]), "")),
         ["10.0.0.1 job none", "none 10.0.0.2 once", "none none"]
     );
 }
@@ -78,7 +78,7 @@ fn nodes_that_start_at_one_instant_find_each_other() {
     let directory =
         services("", &[("a", &first), ("b", &needs("a")), ("c", &later("d")), ("d", &later("c"))]);
     let actions = [(3, r#""kill": ["all"]"#), (4, r#""restart": ["all"]"#), (5, r#""crash": ["all"]"#)];
-    run(&directory, &with_dns(4, &actions), "").expect(0, "");
+    run(&directory, &timeline(4, &actions), "").expect(0, "");
 }
 
 #[test]
@@ -88,7 +88,7 @@ fn a_client_gets_the_same_answers() {
         "operations.ask = 'echo = $(getent hosts db || echo none) >&2; echo always 1 asked >/proc/seaworthy'";
     let directory = services(ask, &[("db", "clients = false"), ("api", "")]);
     let workload = r#""workload": {"clients": 1, "think_time": "1s"}"#;
-    let fields = format!("{}, {workload}", with_dns(2, &[(4, r#""kill": [1]"#)]));
+    let fields = format!("{}, {workload}", timeline(2, &[(4, r#""kill": [1]"#)]));
     let mut printed = results(run(&directory, &fields, ""));
     printed.dedup();
     assert_eq!(printed[..2], ["10.0.0.1 db", "none"]);
@@ -106,7 +106,7 @@ fn a_failed_lookup_excuses_an_exception_only_if_a_service_has_that_name() {
             ("late", "after = { job = 'finished' }"),
             ("app", &app),
         ];
-        run(&services("", &roles), &with_dns(3, &[]), "").expect(code, "SIGABRT");
+        run(&services("", &roles), &timeline(3, &[]), "").expect(code, "SIGABRT");
     }
 }
 
@@ -119,7 +119,6 @@ fn only_an_application_gets_the_fault_and_can_rule_it_out() {
     let application = services("", &roles);
     application.run("process check").expect(1, "proxy has ended: exit code 2");
     application.run("sweep --runs 1 --jobs 1").expect(1, "Without the fault `container_dns`");
-    application.shell("seaworthy new y.json && cat y.json").expect(0, r#"["real_machine", "container_dns"]"#);
     services("unsupported_faults = ['container_dns']", &roles).run("process check").expect(0, "");
-    system("start = 'true'").shell("seaworthy new y.json && cat y.json").expect(0, r#"["real_machine"]"#);
+    run(&application, &timeline(3, &[]), "").expect(1, "proxy has ended: exit code 2");
 }

@@ -28,9 +28,13 @@ fn write(value: u32) -> String {
     invoke(&format!(r#""type": "write", "value": {value}"#))
 }
 
-/// Without a setup, since no program writes the line `ready`.
+/// Without a setup, since no program writes the line `ready`, and without final reads, since only one read may be slow.
 fn schedule(system: &Suite, events: &[(u32, &str)]) {
-    system.scenario(events).0.replace("x.json", r#""setup": {"ready_line": true},"#, "");
+    system.scenario(events).0.replace(
+        "x.json",
+        r#""setup": {"ready_line": true},"#,
+        r#""read_back": false,"#,
+    );
 }
 
 #[test]

@@ -82,7 +82,11 @@ fn an_operation_or_a_command_that_never_succeeds_gets_a_warning() {
     let operate =
         |name| format!(r#"{{"at": "1s", "do": {{"operate": {{"node": 1, "command": "{name}"}}}}}}"#);
     let cas = r#"{"at": "1s", "do": {"invoke": {"client": 2, "command": {"type": "cas", "key": "z", "from": 1, "to": 2}}}}"#;
-    let fields = format!(r#"{ONE_CLIENT}, "timeline": [{cas}, {}, {}]"#, operate("compact"), operate("trim"));
+    let fields = format!(
+        r#"{ONE_CLIENT}, "read_back": false, "timeline": [{cas}, {}, {}]"#,
+        operate("compact"),
+        operate("trim")
+    );
     let text = output(&file, &fields, "sweep x.json --seeds 3", 0);
     has(&text, &["no `cas` was answered", "the operator's command `compact` never succeeded in 3 tries"]);
     assert!(

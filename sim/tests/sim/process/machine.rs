@@ -31,7 +31,13 @@ fn restarts(faults: &[&str]) -> String {
     let events = [(1, "kill"), (2, "restart"), (3, "kill"), (4, "restart"), (5, "crash"), (6, "restart")];
     let events =
         events.map(|(second, action)| format!(r#"{{"at": "{second}s", "do": {{"{action}": [1]}}}}"#));
-    format!(r#""duration": "7s", "host_faults": {faults:?}, "timeline": [{}]"#, events.join(","))
+    format!(r#""duration": "7s", {}, "timeline": [{}]"#, only(faults), events.join(","))
+}
+
+/// The fields that enable these host faults, and no others.
+fn only(faults: &[&str]) -> String {
+    let without = if faults.contains(&"real_machine") { "" } else { r#""real_machine""# };
+    format!(r#""host_faults": {faults:?}, "without_host_faults": [{without}]"#)
 }
 
 #[track_caller]
@@ -43,7 +49,7 @@ fn of_four_starts(directory: &TestDirectory, faults: &[&str]) -> Vec<String> {
 
 #[track_caller]
 fn of_three_nodes(directory: &TestDirectory, faults: &[&str]) -> Vec<String> {
-    results(run(directory, &format!(r#""cluster": {{"nodes": 3}}, "host_faults": {faults:?}"#), ""))
+    results(run(directory, &format!(r#""cluster": {{"nodes": 3}}, {}"#, only(faults)), ""))
 }
 
 fn report(directory: &TestDirectory, fields: &str) -> CommandResult {
@@ -73,7 +79,7 @@ fn a_report_names_the_setting_that_decides_a_failure() {
     }
     require!(linux_host);
     let pid_file = script("if kill -0 $(cat /data/pid); then exit 1; fi; echo $$ >/data/pid");
-    report(&pid_file, &restarts(&[])).expect(1, "With `real_machine` among");
+    report(&pid_file, &restarts(&[])).expect(1, "no_panic");
     let all = restarts(&["real_machine", "leftovers", "distinct_hosts", "coarse_file_times"]);
     run(&pid_file, &all, "").expect(0, "");
     let report = report(&script("mkdir /run/lock"), &all).expect(1, "Without the fault `leftovers`");

@@ -6,6 +6,7 @@ mod code_coverage;
 mod container_dns;
 mod declarations;
 mod raft_reads;
+mod scenario_defaults;
 mod ends;
 mod exchanges;
 mod facts_and_properties;

@@ -164,7 +164,8 @@ fn names_resolve_through_the_c_library_and_through_dns() {
     );
     std::fs::write(directory.path("resolver.c"), include_str!("resolver.c")).unwrap();
     directory.shell("cc resolver.c -o resolver -lresolv").expect(0, "");
-    let printed = results(run(&directory, &timeline(3, &[]), ""));
+    let fields = format!(r#"{}, "without_host_faults": ["container_dns"]"#, timeline(3, &[]));
+    let printed = results(run(&directory, &fields, ""));
     assert_eq!(printed[..2], ["db1 10.20.20.2 10.0.0.2 10.0.0.3", "10.20.20.2 db1 n1 db pg.local"]);
     assert_eq!(printed[2..], ["10.20.20.2", "10.0.0.2", "10.0.0.3", "none", "unknown", "db1"]);
 }

@@ -45,8 +45,9 @@ fn scenario(directory: &TestDirectory, update: Value, killed: &[u32]) {
 }
 
 fn write_timeline(directory: &TestDirectory, timeline: &Value) {
-    let fields =
-        format!(r#""duration": "4s", "cluster": {{"nodes": 3}}, "read_back": true, "timeline": {timeline}"#);
+    let fields = format!(
+        r#""duration": "4s", "cluster": {{"nodes": 3}}, "last_updates": false, "timeline": {timeline}"#
+    );
     write_scenario(directory, &fields);
 }
 

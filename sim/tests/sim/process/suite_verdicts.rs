@@ -65,8 +65,8 @@ fn a_scenario_with_a_shared_start_is_thorough_if_it_says_so() {
     };
     let shared = r#""shared_start": {"seed": 1, "until": "500ms"},"#;
     let thorough = starts("");
-    assert_eq!(starts(shared), thorough - 3);
-    assert_eq!(starts(&format!(r#"{shared} "thorough_suite": true,"#)), thorough);
+    assert_eq!(starts(shared), thorough);
+    assert_eq!(starts(&format!(r#"{shared} "thorough_suite": false,"#)), thorough - 3);
 }
 
 #[test]

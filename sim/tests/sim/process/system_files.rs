@@ -281,7 +281,8 @@ fn a_late_answer_is_judged_and_waiting_for_it_is_no_standstill() {
             "cluster_sizes = [1]\nstart = 'sleep 1000'\nclient_timeout = '10s'\noperations = {{ {operations} }}"
         ))
     };
-    let fields = format!(r#"{}, "liveness": {{"within": "1s"}}"#, invocations(&[WRITE, READ]));
+    let fields =
+        format!(r#"{}, "liveness": {{"within": "1s"}}, "read_back": false"#, invocations(&[WRITE, READ]));
     run(&slow("7"), &fields, "").expect(0, "operations ok 2, failed 0, unknown 0");
     run(&slow("8"), &fields, "").expect(1, "linearizability");
     slow("8").run("run windows --seed 0").expect(1, "linearizability");

@@ -57,11 +57,20 @@ impl Transcript {
         self.lines(word).next().unwrap()
     }
 
+    /// A transcript has no answers for final reads or last updates, unless its scenario asked for them.
+    fn scenario(&self) -> Value {
+        let mut scenario = json(self.line("scenario"));
+        for key in ["read_back", "last_updates"] {
+            scenario[key] = (scenario[key] == true).into();
+        }
+        scenario
+    }
+
     fn run(&self) -> Run {
         let directory = TestDirectory::new();
         let text = String::from_iter(self.0.iter().map(|(word, rest)| format!("{word} {rest}\n")));
         fs::write(directory.path("transcript.txt"), text).unwrap();
-        fs::write(directory.path("scenario.json"), self.line("scenario")).unwrap();
+        fs::write(directory.path("scenario.json"), self.scenario().to_string()).unwrap();
         fs::write(directory.path("play_server.sh"), include_str!("play_server.sh")).unwrap();
         let result = directory
             .shell("seaworthy --system 'bash play_server.sh' run scenario.json --trace --format json");

@@ -74,6 +74,7 @@ fn a_log_without_a_read_back_is_not_judged_for_losses() {
         serde_json::json!({"invoke": {"client": 1, "command": {"type": "append", "key": "a", "value": 1}}});
     let scenario = serde_json::json!({
         "name": "x", "claim": "It holds.", "duration": "3s", "cluster": {"nodes": 2}, "timeline": [{"at": "1s", "do": append}],
+        "read_back": false,
     });
     let simulator = System::<Server>::new().simulator();
     let (scenario, _) = simulator.system().parse("x.json", &scenario.to_string()).unwrap();
@@ -137,7 +138,7 @@ fn a_loss_that_a_take_without_an_answer_excuses_is_counted() {
     let is_excused = |bugs: &[&str]| {
         let scenario = serde_json::json!({
             "name": "x", "claim": "It holds.", "duration": "3s", "cluster": {"nodes": 2},
-            "injected": bugs, "timeline": [{"at": "1s", "do": put}, {"at": "2s", "do": take}],
+            "injected": bugs, "timeline": [{"at": "1s", "do": put}, {"at": "2s", "do": take}], "read_back": false,
         });
         let (scenario, _) = simulator.system().parse("x.json", &scenario.to_string()).unwrap();
         format!("{:?}", simulator.run_recorded(&scenario, 0).0).contains("UnknownTake")

@@ -186,7 +186,7 @@ impl<R: Replica> Ending<'_, R> {
     fn final_node_check(&self, is_asked_for: bool) -> Judged {
         self.recovery()?;
         match () {
-            () if !self.run.scenario.read_back || !is_asked_for => Err(Excuse::Settings),
+            () if !self.run.scenario.has_final_reads() || !is_asked_for => Err(Excuse::Settings),
             () if !self.judge.was_asked => Err(Excuse::NoClients),
             () => self.last_requests.final_answers.is_complete.then_some(()).ok_or(Excuse::ShortRun),
         }
@@ -262,7 +262,7 @@ impl<R: Replica> Ending<'_, R> {
             if declaration.has_keys() {
                 results.push((
                     rule::OLD_KEYS_CHANGE.name,
-                    self.final_node_check(self.run.scenario.last_updates),
+                    self.final_node_check(self.run.scenario.has_last_updates()),
                 ));
             }
             results.extend(self.rules_of_application().into_iter().map(|(rule, result)| (rule.name, result)));

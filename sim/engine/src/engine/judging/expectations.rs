@@ -2,12 +2,14 @@
 
 use super::time_limits::Waits;
 use super::{Judge, Situation, Stop};
+use crate::base::history::{ClientId, Completion};
 use crate::base::property::About;
 use crate::base::shared_sort::tree_of;
 use crate::engine::host::position;
 use crate::interface::replica::Replica;
 use crate::scenarios::evaluate_expectations::{Missed, RunState, check};
 use crate::scenarios::model::{Expectation, Predicate, Scenario};
+use std::collections::BTreeMap;
 
 /// How far the expectations of a scenario are checked.
 pub(super) struct Expectations {
@@ -17,6 +19,15 @@ pub(super) struct Expectations {
     pub(super) waits: Option<Waits>,
     /// The position of the one that was not met.
     pub(super) missed: Option<usize>,
+    /// `None` until the final reads begin. Expectations are about the scenario's own operations, so later answers do not count.
+    pub(super) before_final_reads: Option<Answers>,
+}
+
+/// What the clients have been told so far.
+#[derive(Clone)]
+pub(super) struct Answers {
+    count: u64,
+    last: BTreeMap<ClientId, Completion<String>>,
 }
 
 impl Expectations {
@@ -25,6 +36,7 @@ impl Expectations {
             checked: vec![false; scenario.expect.len()],
             waits: scenario.expect.iter().any(Expectation::is_time_limit).then(Waits::default),
             missed: None,
+            before_final_reads: None,
         }
     }
 }
@@ -68,12 +80,23 @@ impl<R: Replica> Judge<R> {
         })
     }
 
+    pub(crate) fn on_final_reads(&mut self, run: &Situation<'_, R>) {
+        self.expectations.before_final_reads = Some(self.answers(run));
+    }
+
+    fn answers(&self, run: &Situation<'_, R>) -> Answers {
+        self.expectations.before_final_reads.clone().unwrap_or_else(|| {
+            let as_text =
+                self.last_completions.iter().map(|(client, last)| (*client, last.map(self.text.answer)));
+            Answers { count: run.counts.operations.ok, last: tree_of(as_text) }
+        })
+    }
+
     fn holds(&self, run: &Situation<'_, R>, that: &Predicate) -> Result<(), Missed> {
         // A node without state counts as down, so that it need not converge.
         let counts =
             |node| !matches!(that, Predicate::Converged(_)) || run.declaration.roles.of(node).has_state;
-        let as_text =
-            self.last_completions.iter().map(|(client, last)| (*client, last.map(self.text.answer)));
+        let answers = self.answers(run);
         let state = RunState {
             nodes: run
                 .hosts
@@ -82,8 +105,8 @@ impl<R: Replica> Judge<R> {
                 .collect(),
             log_terms: &|node| run.hosts[position(node)].log().iter().map(|entry| entry.id.term).collect(),
             elections: run.counts.elections,
-            answered: run.counts.operations.ok,
-            last_completions: &tree_of(as_text),
+            answered: answers.count,
+            last_completions: &answers.last,
             violated: None,
         };
         check(that, &state)

@@ -102,7 +102,7 @@ impl FinalNodeCheck {
             return None;
         }
         let mut stages = vec![Stage::SilentNodes, Stage::FinalReads];
-        if scenario.last_updates {
+        if scenario.has_last_updates() {
             stages.extend([Stage::LastUpdates, Stage::SilentNodes]);
         }
         Some(Box::new(Self {

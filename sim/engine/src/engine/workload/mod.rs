@@ -182,7 +182,7 @@ impl<A: Application> Clients<A> {
             shared,
             start: Time::ZERO + workload.start,
             converges: false,
-            are_final_reads_due: scenario.read_back,
+            are_final_reads_due: scenario.has_final_reads(),
         }
     }
 

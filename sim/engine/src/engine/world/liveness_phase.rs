@@ -19,7 +19,7 @@ impl<R: Replica> World<'_, R> {
         let Liveness { check, within, .. } = self.scenario.liveness;
         if self.phase == Phase::Healed {
             return Ok(());
-        } else if !check && !self.scenario.read_back {
+        } else if !check && !self.scenario.has_final_reads() {
             return Err(Stop::Ended);
         }
         self.heal_everything()?;
@@ -52,11 +52,13 @@ impl<R: Replica> World<'_, R> {
             let (judge, run) = self.judge();
             judge.on_standstill(&run, standstill)?;
         }
-        if self.scenario.read_back && self.clients.open() == 0 && !self.clients.are_in_final_reads() {
+        if self.scenario.has_final_reads() && self.clients.open() == 0 && !self.clients.are_in_final_reads() {
             // Enough for a server that lags, after subscribers and slow nodes have taken their time.
             let end =
                 self.now + Span(3 * self.declaration.final_reads_time_limit(self.scenario.liveness.within).0);
             if self.clients.await_final_reads() {
+                let (judge, run) = self.judge();
+                judge.on_final_reads(&run);
                 self.clients.begin_final_reads(self.now, end, &mut self.client_effects);
             } else if self.clients.await_final_node_check() {
                 let excused = self.nodes_that_may_await_operator();
@@ -75,7 +77,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Without final reads, a run could end while a repeated read still has time for its answer.
     fn waits_for_late_read(&self) -> bool {
-        !self.scenario.read_back
+        !self.scenario.has_final_reads()
             && self.declaration.has_machine()
             && !self.declaration.unchecked.names(rule::LATE_READS_ARE_RIGHT)
             && self.observers.judge.operations.await_read()
@@ -96,7 +98,8 @@ impl<R: Replica> World<'_, R> {
         if Self::MAY_BE_SERVER && self.servers.is_some() && waits {
             let name_of = |node| self.declaration.name_of(node, self.hosts.len());
             let waiting = self.clients.waiting_text(self.observers.judge.text.command, &name_of);
-            let waiting = waiting.filter(|_| self.clients.await_final_reads() || !self.scenario.read_back);
+            let waiting =
+                waiting.filter(|_| self.clients.await_final_reads() || !self.scenario.has_final_reads());
             let (operation, waiting) = waiting.unzip();
             standstill.evidence.unanswered = standstill.evidence.unanswered.or(operation);
             standstill.evidence.subjects.add(&[&waiting]);

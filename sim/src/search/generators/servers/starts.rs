@@ -14,7 +14,7 @@ use crate::scenarios::{Scenario, SystemDescription};
 /// Whether a generated scenario is one of the few whose faults do not wait for a server.
 pub(crate) fn has_fault_in_first_start(system: &SystemDescription, scenario: &Scenario) -> bool {
     // The generators of protocols know no start, and set no final reads.
-    system.declaration.has_clients && scenario.read_back && !scenario.faults_after_first_answer
+    system.declaration.has_clients && scenario.has_final_reads() && !scenario.faults_after_first_answer
 }
 
 /// Without clients or a setup, the start may be all that a program does.

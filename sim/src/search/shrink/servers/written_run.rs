@@ -57,7 +57,7 @@ impl WrittenRun {
         [unit, end]: [Span; 2],
     ) -> Self {
         let mut scenario = written_unchanged(best, recording, report, [true, writes_end]);
-        scenario.read_back &= !writes_end;
+        scenario.read_back = scenario.read_back.map(|reads_back| reads_back && !writes_end);
         scenario.timeline.retain(|event| system.supports_action(&event.action));
         let first_answer = recording.history.iter().find_map(|event| match event {
             HistoryEvent::Completed { completion: Completion::Ok(_), at, .. } => Some(at.since_start()),

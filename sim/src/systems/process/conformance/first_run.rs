@@ -352,8 +352,8 @@ impl FirstRun<'_> {
             duration: at(timeline.len()),
             timeline,
             workload: None,
-            read_back: false,
-            last_updates: false,
+            read_back: Some(false),
+            last_updates: Some(false),
             ..self.scenario.clone()
         };
         scenario.liveness.check = false;
