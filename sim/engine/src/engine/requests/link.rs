@@ -146,6 +146,19 @@ impl Link {
 }
 
 impl Turn {
+    /// Counts a request that was taken for a read as a write, if it has succeeded and the callee has created something for it.
+    /// `has_written` says whether the callee has made a write of its own.
+    pub(super) fn correct_read(&mut self, has_written: impl FnOnce() -> bool, decoded: &mut Decoded) {
+        let doubted = self.request_text.as_mut().filter(|_| self.answer == Some(Answer::Success));
+        let is_created = self.reply.split(|byte| *byte == b' ').nth(1) == Some(b"201");
+        if let Some(change) =
+            doubted.and_then(|text| text.doubted_change.take()).filter(|_| is_created || has_written())
+        {
+            self.write = Some(decoded.add(change));
+            decoded.settle(self.write, Outcome::Done);
+        }
+    }
+
     fn add_text(&mut self, text: &[u8]) {
         self.text.extend_from_slice(&text[..text.len().min(TEXT_BYTES - self.text.len())]);
     }

@@ -168,7 +168,14 @@ impl Requests {
             self.note_writes(number, decoded);
             return;
         }
-        self.link(number).read_reply(data, &mut decoded);
+        let link = self.links.get_mut(&number).expect("`link_of` has found it");
+        link.read_reply(data, &mut decoded);
+        let request = link.turn.request;
+        let is_for_request = |write: &Write| {
+            write.outcome == Outcome::Done
+                && write.owner.is_some_and(|it| Some(it.request) == request && !it.is_guess)
+        };
+        link.turn.correct_read(|| self.writes.iter().rev().any(is_for_request), &mut decoded);
         self.note_writes(number, decoded);
         let Some(answer) = self.links[&number].turn.answer else { return };
         self.end_request_on(number, End::Answered(answer));

@@ -252,3 +252,18 @@ fn a_request_that_says_goodbye_on_its_connections_is_still_an_example_of_success
     let verdict = application.handle("POST /orders/2", &[ORDER[0], "?DECR stock"], 500).verdict();
     assert_eq!(verdict, ["POST /orders/#: RPUSH jobs"]);
 }
+
+#[test]
+fn a_post_with_the_name_of_a_read_is_a_write_if_the_service_stores_something_for_it() {
+    for (request, commands, status, is_write) in [
+        ("POST /carts/7/validate", &["HSET cart:7 valid 1"][..], 200, true),
+        ("POST /price-alerts", &[], 201, true),
+        ("POST /carts/7/validate", &["HGETALL cart:7"], 200, false),
+        ("POST /search", &["RPUSH queries 1"], 200, false),
+    ] {
+        let mut application = Application::default();
+        application.handle(request, commands, status);
+        let writes = &application.requests.writes;
+        assert_eq!(writes.iter().any(|write| write.change.label.starts_with("POST")), is_write, "{request}");
+    }
+}

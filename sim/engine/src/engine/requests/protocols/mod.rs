@@ -4,6 +4,7 @@ pub(super) mod plain_text;
 mod postgres;
 mod sql;
 mod redis;
+mod redis_commands;
 mod reader;
 
 #[cfg(test)]

@@ -47,7 +47,8 @@ enum Stage {
 
 #[derive(Debug)]
 enum Pending {
-    Write(usize),
+    /// The number of each write, and whether the server counts its rows.
+    Writes(Vec<(usize, bool)>),
     Statement(SqlKind),
     /// The end of a query, or a `Sync` message.
     Ready,
@@ -134,18 +135,19 @@ impl Postgres {
         let prepared = if let SqlKind::Execute(name) = &sql.kind { self.prepared.get(name) } else { None };
         let Sql { kind, label, text } = prepared.cloned().unwrap_or(sql);
         let mut statement = Statement { label: None, text, effect: Effect::Read };
-        let mut write = None;
+        let mut numbers = Vec::new();
         match &kind {
-            SqlKind::Write(change) => {
-                let number = decoded.add(change.clone());
-                write = Some(number);
-                if self.in_transaction {
-                    self.sent_writes.push((number, label.clone()));
-                    statement.effect = Effect::Uncommitted;
-                } else {
-                    decoded.committing.push(number);
-                    statement.effect = Effect::Write;
+            SqlKind::Writes(writes) => {
+                for write in writes {
+                    let number = decoded.add(write.change.clone());
+                    numbers.push((number, write.is_counted));
+                    if self.in_transaction {
+                        self.sent_writes.push((number, write.change.label.clone()));
+                    } else {
+                        decoded.committing.push(number);
+                    }
                 }
+                statement.effect = if self.in_transaction { Effect::Uncommitted } else { Effect::Write };
                 statement.label = Some(label);
             }
             SqlKind::Begin => self.in_transaction = true,
@@ -165,7 +167,11 @@ impl Postgres {
             // Statements without a table, such as `SET` or a pool's `SELECT 1`, are housekeeping.
             SqlKind::Execute(_) | SqlKind::Other => statement.label = label.contains(' ').then_some(label),
         }
-        self.pending.push_back(write.map_or(Pending::Statement(kind), Pending::Write));
+        self.pending.push_back(if numbers.is_empty() {
+            Pending::Statement(kind)
+        } else {
+            Pending::Writes(numbers)
+        });
         decoded.statements.push(statement);
     }
 
@@ -188,10 +194,15 @@ impl Postgres {
     /// `tag` is the server's summary of the statement, such as `UPDATE 3`.
     fn complete(&mut self, tag: &[u8], decoded: &mut Decoded) {
         match self.pending.pop_front() {
-            Some(Pending::Write(number)) if tag.ends_with(b" 0\0") => {
-                decoded.settle([number], Outcome::NoEffect)
+            Some(Pending::Writes(writes)) => {
+                for (number, is_counted) in writes {
+                    if is_counted && tag.ends_with(b" 0\0") {
+                        decoded.settle([number], Outcome::NoEffect);
+                    } else {
+                        self.uncommitted.push(number);
+                    }
+                }
             }
-            Some(Pending::Write(number)) => self.uncommitted.push(number),
             // The server answers `ROLLBACK` to the commit of a transaction that has failed.
             Some(Pending::Statement(SqlKind::Commit | SqlKind::Rollback)) => {
                 self.end_transaction(tag.starts_with(b"COMMIT"), decoded);
@@ -212,8 +223,8 @@ impl Postgres {
     fn become_ready(&mut self, is_idle: bool, decoded: &mut Decoded) {
         // After an error, the server skips the remaining statements.
         while let Some(skipped) = self.pending.pop_front().filter(|it| !matches!(it, Pending::Ready)) {
-            if let Pending::Write(number) = skipped {
-                decoded.settle([number], Outcome::Refused);
+            if let Pending::Writes(writes) = skipped {
+                decoded.settle(writes.into_iter().map(|(number, _)| number), Outcome::Refused);
             }
         }
         let has_failed = std::mem::take(&mut self.has_failed);

@@ -1,32 +1,20 @@
 //! Follows a connection to Redis, to learn which writes it carries out.
 
 use super::reader::Reader;
-use super::{Change, Decoded, Outcome, Statement};
+use super::redis_commands::{ARGUMENT_BYTES_MAX, Command, Reply};
+use super::{Change, Decoded, Statement};
+use crate::base::log_template::is_among;
 use crate::scenarios::exchange::Effect;
 use std::collections::VecDeque;
 
 /// A client that sends plain lines instead of arrays is recognized only on this port.
 const PORT: u16 = 6379;
 
-/// How much of a command is read.
-const ARGUMENTS_MAX: usize = 8;
-const ARGUMENT_BYTES_MAX: usize = 128;
-
-/// The writes that change nothing when they are repeated.
-const REPEATABLE_WRITES: &str = "SET SETNX MSET MSETNX GETSET GETDEL SETBIT SETRANGE DEL UNLINK EXPIRE PEXPIRE EXPIREAT \
-    PEXPIREAT PERSIST RENAME RENAMENX COPY HSET HSETNX HMSET HDEL SADD SREM SMOVE ZADD ZREM ZREMRANGEBYSCORE \
-    ZREMRANGEBYRANK LSET LREM LTRIM XACK XDEL XTRIM PFADD GEOADD JSON.SET JSON.DEL";
-
-/// The other writes. A script counts as one, because it probably writes.
-const OTHER_WRITES: &str = "INCR INCRBY INCRBYFLOAT DECR DECRBY APPEND HINCRBY HINCRBYFLOAT ZINCRBY ZPOPMIN ZPOPMAX \
-    BZPOPMIN BZPOPMAX SPOP LPUSH RPUSH LPUSHX RPUSHX LINSERT LPOP RPOP BLPOP BRPOP LMOVE BLMOVE RPOPLPUSH BRPOPLPUSH \
-    XADD EVAL EVALSHA FCALL";
+/// How many arguments of a command are read.
+const ARGUMENTS_MAX: usize = 16;
 
 /// The commands with which a client sets up or checks its connection.
 const HOUSEKEEPING: &str = "AUTH CLIENT COMMAND DISCARD EXEC HELLO INFO MULTI PING QUIT SELECT UNWATCH";
-
-/// A counter with one of these words in its key hands out ids, and a gap in those does no harm.
-const ID_WORDS: [&str; 7] = ["id", "ids", "next", "nextid", "seq", "sequence", "serial"];
 
 #[derive(Debug, Default)]
 pub(crate) struct Redis {
@@ -34,8 +22,8 @@ pub(crate) struct Redis {
     replies: Values,
     /// The numbers and labels of the writes since `MULTI`. `None` outside a transaction.
     queued: Option<Vec<(usize, String)>>,
-    /// For each command without a reply, the writes that it carries out.
-    pending: VecDeque<Vec<usize>>,
+    /// For each command without a reply, the writes that it carries out, and how to read that reply.
+    pending: VecDeque<(Vec<usize>, Reply)>,
 }
 
 /// Reads the values of one direction.
@@ -67,8 +55,8 @@ impl Redis {
             if !head.starts_with('*') {
                 arguments = head.split_whitespace().map(str::to_owned).collect();
             }
-            if let Some((command, arguments)) = arguments.split_first() {
-                self.execute(&command.to_ascii_uppercase(), arguments, decoded);
+            if let Some((name, arguments)) = arguments.split_first() {
+                self.execute(Command { name: &name.to_ascii_uppercase(), arguments }, decoded);
             }
         }
     }
@@ -76,30 +64,26 @@ impl Redis {
     pub(super) fn read_reply(&mut self, data: &[u8], decoded: &mut Decoded) {
         self.replies.reader.push(data);
         while let Some((head, _)) = self.replies.next_value() {
-            let outcome = match head.as_bytes() {
-                // The server pushes this value unasked.
-                [b'>', ..] => continue,
-                [b'-' | b'!', ..] => Outcome::Refused,
-                b"$-1" | b"*-1" | b"_" => Outcome::NoEffect,
-                _ => Outcome::Done,
-            };
-            decoded.settle(self.pending.pop_front().unwrap_or_default(), outcome);
+            // The server pushes such a value unasked.
+            if !head.starts_with('>') {
+                let (writes, reply) = self.pending.pop_front().unwrap_or_default();
+                decoded.settle(writes, reply.outcome(&head));
+            }
         }
     }
 
-    fn execute(&mut self, command: &str, arguments: &[String], decoded: &mut Decoded) {
-        let is_script = matches!(command, "EVAL" | "EVALSHA" | "FCALL");
-        let key = arguments.get(if is_script { 2 } else { 0 }).map_or("", String::as_str);
+    fn execute(&mut self, command: Command<'_>, decoded: &mut Decoded) {
+        let key = command.key();
         // A client sends the text of a script only if the server does not know its hash yet.
-        let name = if command == "EVALSHA" { "EVAL" } else { command };
+        let name = if command.name == "EVALSHA" { "EVAL" } else { command.name };
         let label = format!("{name} {}", key_pattern(key)).trim_end().to_owned();
         let mut statement = Statement {
-            label: (!is_among(command, HOUSEKEEPING)).then(|| label.clone()),
+            label: (!is_among(name, HOUSEKEEPING)).then(|| label.clone()),
             text: label.clone(),
             effect: Effect::Read,
         };
         let mut carried_out = Vec::new();
-        match command {
+        match name {
             "MULTI" => self.queued = Some(Vec::new()),
             "DISCARD" => self.queued = None,
             "EXEC" => {
@@ -109,8 +93,8 @@ impl Redis {
                     statement = Statement::commit("EXEC", writes.into_iter().map(|(_, label)| label));
                 }
             }
-            _ if is_lasting_write(command, key, arguments) => {
-                let is_repeatable = is_among(command, REPEATABLE_WRITES);
+            _ if command.is_lasting_write() => {
+                let is_repeatable = command.is_repeatable();
                 let number =
                     decoded.add(Change { label: label.clone(), object: key_pattern(key), is_repeatable });
                 statement.effect = if self.queued.is_some() { Effect::Uncommitted } else { Effect::Write };
@@ -122,7 +106,7 @@ impl Redis {
             _ => {}
         }
         decoded.committing.extend(&carried_out);
-        self.pending.push_back(carried_out);
+        self.pending.push_back((carried_out, command.reply()));
         decoded.statements.push(statement);
     }
 }
@@ -163,15 +147,6 @@ impl Values {
     }
 }
 
-/// A value that expires is a lock or a cache entry, which nobody has to complete or undo.
-fn is_lasting_write(command: &str, key: &str, arguments: &[String]) -> bool {
-    let is_expiry = |option: &String| is_among(&option.to_ascii_uppercase(), "EX PX EXAT PXAT");
-    let expires = command == "SET" && arguments.iter().skip(2).any(is_expiry);
-    let mut words_of_key = key.split(|it: char| !it.is_ascii_alphanumeric());
-    let draws_id = command == "INCR" && words_of_key.any(|word| ID_WORDS.contains(&word));
-    (is_among(command, REPEATABLE_WRITES) || is_among(command, OTHER_WRITES)) && !expires && !draws_id
-}
-
 /// `order:*` for `order:17:items`. All but the beginning of a key may differ from one request to the next.
 fn key_pattern(key: &str) -> String {
     let is_name = |it: char| it.is_alphabetic() || it == '_';
@@ -183,8 +158,4 @@ fn key_pattern(key: &str) -> String {
         Some(_) if first.chars().all(|it| it.is_ascii_hexdigit()) => "*".to_owned(),
         Some(end) => format!("{}*", &key[..end]),
     }
-}
-
-fn is_among(command: &str, commands: &str) -> bool {
-    commands.split(' ').any(|it| it == command)
 }

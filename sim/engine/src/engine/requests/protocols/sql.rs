@@ -1,6 +1,7 @@
 //! Recognizes the SQL statements that change data or control a transaction.
 
 use super::Change;
+use crate::base::log_template::is_among;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Sql {
@@ -21,44 +22,107 @@ pub(super) enum SqlKind {
     /// `PREPARE name AS statement`
     Prepare(String, Box<Sql>),
     Execute(String),
-    Write(Change),
+    /// At least one write.
+    Writes(Vec<Write>),
     Other,
 }
 
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Write {
+    pub(super) change: Change,
+    /// Whether it changed nothing if the server counts no rows for the whole statement.
+    pub(super) is_counted: bool,
+}
+
+/// With one of these words, a statement may leave out some of the rows that it reads.
+const FILTERS: &str = "WHERE JOIN USING LIMIT OFFSET HAVING CONFLICT EXCEPT INTERSECT";
+
+/// In a `DO` block, a statement can also begin after one of these tokens.
+const BEFORE_STATEMENTS: &str = "( ) BEGIN THEN ELSE LOOP IN";
+
 /// The statements in a query.
 pub(super) fn statements(query: &str) -> Vec<Sql> {
-    let tokens = tokens(query);
+    let tokens = tokens(query, true);
     tokens.split(|token| token == ";").filter(|tokens| !tokens.is_empty()).map(statement).collect()
 }
 
-fn statement(tokens: &[String]) -> Sql {
+fn statement(nested: &[String]) -> Sql {
+    let tokens = &without_parentheses(nested)[..];
     let is_word = |token: &&str| token.starts_with(is_name_start);
     let words = Vec::from_iter(tokens.iter().map(String::as_str).filter(is_word));
     let verb = words.first().map(|word| word.to_ascii_uppercase()).unwrap_or_default();
     let last_word = || words.last().copied().unwrap_or_default().to_owned();
-    let kind = match (verb.as_str(), find(tokens, "as")) {
+    let kind = match (verb.as_str(), find(nested, "as")) {
         ("BEGIN" | "START", _) => SqlKind::Begin,
         ("COMMIT" | "END", _) => SqlKind::Commit,
         ("ROLLBACK", _) if find(tokens, "to").is_some() => SqlKind::RollbackTo(last_word()),
         ("ROLLBACK" | "ABORT", _) => SqlKind::Rollback,
         ("SAVEPOINT", _) => SqlKind::Savepoint(last_word()),
-        ("PREPARE", Some(place)) => {
-            SqlKind::Prepare(tokens[1].clone(), Box::new(statement(&tokens[place + 1..])))
+        ("PREPARE", Some(place)) if 1 < tokens.len() => {
+            SqlKind::Prepare(tokens[1].clone(), Box::new(statement(&nested[place + 1..])))
         }
         ("EXECUTE", _) if 1 < tokens.len() => SqlKind::Execute(tokens[1].clone()),
-        ("INSERT" | "UPDATE" | "DELETE" | "MERGE" | "WITH" | "COPY" | "TRUNCATE" | "CALL", _) => (0..tokens
-            .len())
-            .find_map(|place| change(&tokens[place..]))
-            .map_or(SqlKind::Other, SqlKind::Write),
-        _ => SqlKind::Other,
+        _ => {
+            let writes = if verb == "DO" { writes_of_block(nested) } else { writes(nested) };
+            if writes.is_empty() { SqlKind::Other } else { SqlKind::Writes(writes) }
+        }
     };
     let table = find(tokens, "from").and_then(|place| tokens.get(place + 1));
     let label = match (&kind, table.filter(|name| name.starts_with(is_name_start))) {
-        (SqlKind::Write(change), _) => change.label.clone(),
+        (SqlKind::Writes(writes), _) => writes[0].change.label.clone(),
         (_, Some(table)) => format!("{verb} {table}"),
         (_, None) => verb,
     };
     Sql { kind, label, text: words.join(" ") }
+}
+
+/// The writes of a statement. The server counts only the rows of the main statement, and not those of its `WITH` clauses.
+fn writes(tokens: &[String]) -> Vec<Write> {
+    let mut clauses = Vec::new();
+    let mut main = tokens;
+    if tokens.first().is_some_and(|first| is_among(first, "WITH")) {
+        while let Some((name, body, rest)) = next_clause(main) {
+            clauses.push((name, body));
+            main = rest;
+        }
+    }
+    let plain = without_parentheses(main);
+    let passes_on_all_rows =
+        |name: &String| plain.contains(name) && !plain.iter().any(|it| is_among(it, FILTERS));
+    let of_clauses = clauses.into_iter().filter_map(|(name, body)| {
+        Some(Write { change: change(&without_parentheses(body))?, is_counted: passes_on_all_rows(name) })
+    });
+    of_clauses.chain(change(&plain).map(|change| Write { change, is_counted: true })).collect()
+}
+
+/// If these tokens begin with a clause such as `WITH name AS (…)`, its name, its body, and the tokens after it.
+fn next_clause(tokens: &[String]) -> Option<(&String, &[String], &[String])> {
+    let start = tokens.iter().position(|token| !is_among(token, "WITH RECURSIVE"))?;
+    let name = Some(&tokens[start])
+        .filter(|it| !is_among(it, "SELECT INSERT UPDATE DELETE MERGE VALUES TABLE ("))?;
+    let definition = &tokens[find(tokens, "as")?..];
+    let inside = &definition[find(definition, "(")? + 1..];
+    let mut depth = 1;
+    let end = inside.iter().position(|token| {
+        depth += i32::from(token == "(") - i32::from(token == ")");
+        depth == 0
+    })?;
+    Some((name, &inside[..end], &inside[end + 1..]))
+}
+
+/// The writes that a `DO` block contains. The server does not say which of them it reached.
+fn writes_of_block(tokens: &[String]) -> Vec<Write> {
+    let of_statement = |tokens: &[String]| {
+        let starts = (0..tokens.len()).filter(|at| *at == 0 || is_among(&tokens[at - 1], BEFORE_STATEMENTS));
+        let starts = starts.filter(|at| is_among(&tokens[*at], "INSERT UPDATE DELETE MERGE TRUNCATE CALL"));
+        Vec::from_iter(starts.filter_map(|at| change(&without_parentheses(&tokens[at..]))))
+    };
+    let changes = tokens.split(|token| token == ",").flat_map(of_statement);
+    changes.map(|change| Write { change, is_counted: false }).collect()
+}
+
+fn without_parentheses(tokens: &[String]) -> Vec<String> {
+    tokens.iter().filter(|token| !is_among(token, "( )")).cloned().collect()
 }
 
 /// The change that begins with the first of these tokens.
@@ -69,7 +133,7 @@ fn change(tokens: &[String]) -> Option<Change> {
         let place = place + usize::from(is(place, "only") || is(place, "table"));
         tokens.get(place).filter(|name| name.starts_with(is_name_start))
     };
-    let verb = tokens[0].to_ascii_uppercase();
+    let verb = tokens.first()?.to_ascii_uppercase();
     let (label, object, is_repeatable) = match verb.as_str() {
         "INSERT" | "MERGE" if is(1, "into") => {
             let table = name_at(2)?;
@@ -98,8 +162,9 @@ fn is_name_start(character: char) -> bool {
     character.is_alphabetic() || character == '_'
 }
 
-/// The keywords, the names without their quotes, and the signs `;`, `+` and `-`.
-fn tokens(mut rest: &str) -> Vec<String> {
+/// The keywords, the names without their quotes, and the signs `;`, `+`, `-`, `(` and `)`. Strings are left out, except for the
+/// body of a `DO` block if `reads_blocks`.
+fn tokens(mut rest: &str, reads_blocks: bool) -> Vec<String> {
     let mut tokens = Vec::new();
     while let Some(first) = rest.chars().next() {
         // The length of a token that has `opening` bytes before the text that `closing` ends.
@@ -114,7 +179,7 @@ fn tokens(mut rest: &str) -> Vec<String> {
                 let tag = until(1, "$");
                 until(tag, &rest[..tag])
             }
-            ';' | '+' | '-' => {
+            ';' | '+' | '-' | '(' | ')' => {
                 tokens.push(first.to_string());
                 1
             }
@@ -126,7 +191,25 @@ fn tokens(mut rest: &str) -> Vec<String> {
             }
             _ => first.len_utf8(),
         };
+        if reads_blocks && matches!(first, '\'' | '$') && awaits_body(&tokens) {
+            tokens.extend(tokens_of_body(&rest[..length]));
+        }
         rest = &rest[length..];
     }
     tokens
+}
+
+/// Whether these tokens end with `DO`, perhaps followed by the block's language.
+fn awaits_body(tokens: &[String]) -> bool {
+    let statement = tokens.rsplit(|token| token == ";").next().unwrap_or_default();
+    matches!(statement, [verb] | [verb, _, _] if is_among(verb, "DO"))
+}
+
+/// The tokens of a quoted block, with a comma for each semicolon, because the block is one statement.
+fn tokens_of_body(quoted: &str) -> Vec<String> {
+    let body = match quoted.strip_prefix('$').and_then(|rest| rest.split_once('$')) {
+        Some((tag, rest)) => rest.strip_suffix(&format!("${tag}$")).unwrap_or(rest),
+        None => quoted.trim_matches('\''),
+    };
+    tokens(body, false).into_iter().map(|token| if token == ";" { ",".to_owned() } else { token }).collect()
 }

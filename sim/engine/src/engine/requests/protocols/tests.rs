@@ -85,7 +85,7 @@ fn a_write_in_sql_is_named_by_its_verb_and_its_table() {
         ("UPDATE 'unfinished", None),
     ] {
         let [statement] = &statements(sql)[..] else { panic!("{sql} is one statement") };
-        let is_write = matches!(statement.kind, SqlKind::Write(_));
+        let is_write = matches!(statement.kind, SqlKind::Writes(_));
         assert_eq!(is_write.then_some(statement.label.as_str()), label, "{sql}");
     }
 }
@@ -111,6 +111,40 @@ fn postgresql_commits_a_write_with_its_query_or_with_its_transaction() {
     let mut session = Session::postgres();
     session.query("BEGIN; INSERT INTO a VALUES (1); SELECT 1 / 0", &["BEGIN", "INSERT 0 1", "!"], "E");
     assert_eq!(session.query("COMMIT", &["ROLLBACK"], "I").outcomes(), [Refused]);
+}
+
+#[test]
+fn a_statement_may_make_several_writes_of_which_its_tag_counts_one() {
+    use Outcome::*;
+    for (sql, tag, expected) in [
+        (
+            "WITH o AS (INSERT INTO orders VALUES (1)) UPDATE stock SET n = n - 1 WHERE 0 < n",
+            "UPDATE 0",
+            &[("INSERT INTO orders", Done), ("UPDATE stock SET n", NoEffect)][..],
+        ),
+        (
+            "WITH a(id) AS MATERIALIZED (SELECT (1)), d AS (DELETE FROM jobs RETURNING *) INSERT INTO old SELECT * FROM d",
+            "INSERT 0 0",
+            &[("DELETE FROM jobs", NoEffect), ("INSERT INTO old", NoEffect)],
+        ),
+        (
+            "WITH j AS (UPDATE jobs SET a = 1 RETURNING *) SELECT * FROM j",
+            "SELECT 0",
+            &[("UPDATE jobs SET a", NoEffect)],
+        ),
+        ("WITH j AS (SELECT call, truncate FROM t) SELECT * FROM j", "SELECT 1", &[]),
+        (
+            "DO $a$ BEGIN INSERT INTO a VALUES ('x;'); IF found THEN UPDATE b SET n = 1; END IF; END $a$",
+            "DO",
+            &[("INSERT INTO a", Done), ("UPDATE b SET n", Done)],
+        ),
+        ("DO LANGUAGE plpgsql 'BEGIN DELETE FROM a; END'", "DO", &[("DELETE FROM a", Done)]),
+        ("DO $$ BEGIN PERFORM 1 FROM a FOR UPDATE; RAISE NOTICE 'delete from a'; END $$", "DO", &[]),
+    ] {
+        let mut session = Session::postgres();
+        let writes = session.query(sql, &[tag], "I").writes.iter().map(|(label, it)| (label.as_str(), *it));
+        assert_eq!(Vec::from_iter(writes), expected, "{sql}");
+    }
 }
 
 #[test]
@@ -150,11 +184,64 @@ fn redis_carries_out_a_transaction_with_its_exec() {
 }
 
 #[test]
+fn a_reply_of_redis_means_what_its_command_makes_it_mean() {
+    use Outcome::*;
+    for (words, reply, expected) in [
+        ("EVAL redis.call('hset',KEYS[1],1,1) 1 a", "$-1", Some(("EVAL a", Done))),
+        ("EVAL redis.call(ARGV[1],KEYS[1]) 1 a incr", "$-1", Some(("EVAL a", Done))),
+        ("EVAL redis.call('get',KEYS[1]) 1 a", "$-1", None),
+        ("EVALSHA 00 1 a", "-NOSCRIPT No matching script.", Some(("EVAL a", Refused))),
+        (
+            "EVALSHA 00 1 a",
+            "-ERR value is not an integer script: 00, on @user_script:1.",
+            Some(("EVAL a", Possible)),
+        ),
+        ("GETSET a 1", "$-1", Some(("GETSET a", Done))),
+        ("SET a 1 GET", "_", Some(("SET a", Done))),
+        ("SET a 1 XX GET", "$-1", Some(("SET a", NoEffect))),
+        ("SET a 1 NX GET", "$-1", Some(("SET a", Done))),
+        ("SET a 1 NX GET", "$1\r\n2", Some(("SET a", NoEffect))),
+        ("SET a 1 NX", "$-1", Some(("SET a", NoEffect))),
+        ("DEL a", ":0", Some(("DEL a", NoEffect))),
+        ("HSET a b 1", ":0", Some(("HSET a", Done))),
+        ("ZPOPMIN a", "*0", Some(("ZPOPMIN a", NoEffect))),
+        ("BLMPOP 0 1 a LEFT", "*-1", Some(("BLMPOP a", NoEffect))),
+        ("XREADGROUP GROUP g c STREAMS a >", "*-1", Some(("XREADGROUP a", NoEffect))),
+        ("BITFIELD a GET u8 0", "*1\r\n:0", None),
+        ("SORT a", "*0", None),
+    ] {
+        let mut session = Session::of(b"*1\r\n");
+        session.send(&command(words)).reply(format!("{reply}\r\n").as_bytes());
+        assert_eq!(session.writes.first().map(|(label, it)| (label.as_str(), *it)), expected, "{words}");
+    }
+}
+
+#[test]
+fn each_command_that_redis_lists_as_a_write_is_one_unless_it_leaves_no_lasting_data() {
+    // The reply of Redis 7.0.15 to `ACL CAT write`.
+    let is_read = |name: &&str| {
+        let words = format!("{} a b STORE SET PERSIST", name.replace('|', " "));
+        Session::of(b"*1\r\n").send(&command(&words)).writes.is_empty()
+    };
+    let reads = Vec::from_iter(include_str!("redis_writes.txt").lines().filter(is_read));
+    assert_eq!(
+        reads.join(" "),
+        "function|delete function|flush function|load function|restore pfdebug psetex setex"
+    );
+}
+
+#[test]
 fn an_http_request_is_named_by_its_path_and_its_operation() {
     for (line, body, kind, writes) in [
         ("PUT /v1/orders/17/items?a=1", "", "PUT /v1/orders/#/items", true),
         ("GET /orders", "", "GET /orders", false),
         ("POST /orders/_search", "", "POST /orders/_search", false),
+        ("POST /check-out", "", "POST /check-out", true),
+        ("POST /check-stock", "", "POST /check-stock", false),
+        ("POST /messages/7/read", "", "POST /messages/#/read", true),
+        ("POST /carts/7/price", "", "POST /carts/#/price", false),
+        ("POST /rpc", r#"{"method":"getOrCreate"}"#, "POST /rpc getOrCreate", true),
+        ("POST /findByNameAndAge", "", "POST /findByNameAndAge", false),
         ("POST /payments", r#"{"method": "card"}"#, "POST /payments", true),
         ("POST /", r#"{"jsonrpc": "2.0", "method": "Bank.charge"}"#, "POST / Bank.charge", true),
         ("POST /rpc", r#"{"method":"getBalance"}"#, "POST /rpc getBalance", false),
