@@ -24,6 +24,9 @@ pub(crate) trait Hooks {
     /// A program has written to stdout or stderr. `stream` tells them apart.
     fn on_print(&self, kernel: &mut Kernel, stream: u64, bytes: &[u8]);
 
+    /// A program has written to the descriptor 2, wherever that leads.
+    fn on_stderr(&self, kernel: &mut Kernel, bytes: &[u8]);
+
     /// A program has written to the file with this id.
     fn on_file_write(&self, kernel: &mut Kernel, file: u64, path: &dyn Fn() -> Vec<u8>, bytes: &[u8]);
 

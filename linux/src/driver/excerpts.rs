@@ -1,7 +1,7 @@
 //! Sends the simulator the parts of a server's output that may report a programming mistake, such as a `KeyError` and its traceback.
 
 use crate::kernel::Kernel;
-use seaworthy_protocol::mistakes::{Excerpt, PHRASE_BYTES_MAX, contains_phrase};
+use seaworthy_protocol::mistakes::{Excerpt, PHRASE_BYTES_MAX, may_report_finding, may_report_mistake};
 use std::collections::VecDeque;
 
 /// At least this much output is sent before and after each phrase. Python prints a stack before its message, and the others after it.
@@ -9,6 +9,12 @@ const CONTEXT_BYTES: usize = 32 << 10;
 
 /// Only the sources that wrote most recently keep their context, because a script can start any number of processes.
 const SOURCES_MAX: usize = 64;
+
+/// A sanitizer begins a new write for its headline, so the marker is within this many bytes.
+const HEADLINE_BYTES: usize = 512;
+
+/// Stands for a process's stderr, wherever that leads.
+pub(super) const ANY_STDERR: u64 = u64::MAX;
 
 /// The most recent writer comes first.
 #[derive(Default)]
@@ -35,6 +41,22 @@ impl Excerpts {
         }
     }
 
+    /// The current process has written to something that is no log. It is followed from the first finding of a sanitizer on, if
+    /// `may_hold_findings` agrees.
+    pub(super) fn on_other_write(
+        &mut self,
+        kernel: &mut Kernel,
+        target: u64,
+        bytes: &[u8],
+        may_hold_findings: impl Fn() -> bool,
+    ) {
+        let is_followed = self.0.iter().any(|source| source.id == (kernel.pid() as u64, target));
+        if is_followed || may_report_finding(&bytes[..bytes.len().min(HEADLINE_BYTES)]) && may_hold_findings()
+        {
+            self.on_write(kernel, target, bytes);
+        }
+    }
+
     fn source(&mut self, id: (u64, u64)) -> &mut Source {
         let known = self.0.iter().position(|source| source.id == id).and_then(|at| self.0.remove(at));
         self.0.truncate(SOURCES_MAX - 1);
@@ -48,7 +70,7 @@ impl Source {
         // A phrase can be split between two writes.
         let unsearched = self.unsent.len().saturating_sub(PHRASE_BYTES_MAX);
         self.unsent.extend_from_slice(bytes);
-        if contains_phrase(&self.unsent[unsearched..]) {
+        if may_report_mistake(&self.unsent[unsearched..]) {
             self.bytes_due = CONTEXT_BYTES;
         } else if 0 < self.bytes_due {
             self.bytes_due = self.bytes_due.saturating_sub(bytes.len());

@@ -175,6 +175,12 @@ impl Hooks for Driver {
         certificates::on_logged(kernel, bytes);
     }
 
+    fn on_stderr(&self, kernel: &mut Kernel, bytes: &[u8]) {
+        if self.new_lines.borrow().is_some() {
+            self.excerpts.borrow_mut().on_other_write(kernel, excerpts::ANY_STDERR, bytes, || true);
+        }
+    }
+
     fn on_file_write(&self, kernel: &mut Kernel, file: u64, path: &dyn Fn() -> Vec<u8>, bytes: &[u8]) {
         let mut forbidden_lines = self.forbidden_lines.borrow_mut();
         if let Some(path) = forbidden_lines.path_of_log(file, path) {
@@ -190,6 +196,11 @@ impl Hooks for Driver {
                 self.excerpts.borrow_mut().on_write(kernel, file, bytes);
             }
             certificates::on_logged(kernel, bytes);
+        } else if self.new_lines.borrow().is_some() {
+            // With the option `log_path`, a sanitizer writes to a file whose name ends with the id of the process.
+            let pid = kernel.pid();
+            let is_of_sanitizer = || path().ends_with(format!(".{pid}").as_bytes());
+            self.excerpts.borrow_mut().on_other_write(kernel, file, bytes, is_of_sanitizer);
         }
     }
 

@@ -11,6 +11,7 @@ use crate::simulator::output::Ending;
 use crate::simulator::protocol::Start;
 use seaworthy_protocol::commands::services::{JOB_FINISHED, SuiteCommand};
 use seaworthy_protocol::commands::{CommandLine, Commands, READY, RestartPolicy};
+use seaworthy_protocol::host::machine::MachineChange;
 use seaworthy_protocol::process_end::FINISHED;
 use seaworthy_protocol::test_commands::TestOrder;
 use serde_json::json;
@@ -260,6 +261,12 @@ impl Node {
 
     fn end(&self, kernel: &mut Kernel, exit: Exit, place: &str) {
         let code = exit.shell_code();
+        if self.phase == Phase::Stopping
+            && self.stop_signal != libc::SIGTERM
+            && code == 128 + self.stop_signal
+        {
+            kernel.report(MachineChange::EndedByStopSignal);
+        }
         let text = self.shell.missing_command(kernel, exit).unwrap_or_else(|| kernel.output.last_lines());
         kernel.output.end(Ending::Exit { code, text: text + place });
     }

@@ -2,6 +2,9 @@
 //!
 //! A run that is not recorded sends no log to the simulator. So the host searches everything that a server prints for these words,
 //! and sends only the text around them. The simulator then decides what that text means.
+//!
+//! The markers belong to the form of a report, and find it whatever its message. The phrases tell a crash from other panics, and find
+//! one that a program logs in its own way.
 
 use serde::{Deserialize, Serialize};
 
@@ -85,14 +88,49 @@ pub const EXCEPTIONS: [&str; 19] = [
     "RangeError",
 ];
 
-/// No phrase in these lists is longer.
+/// The headline of Go's race detector.
+pub const DATA_RACE: &str = "WARNING: DATA RACE";
+
+/// The end of each sanitizer's name, in the headline and the summary of a finding.
+pub const SANITIZER: &str = "Sanitizer: ";
+
+/// What UndefinedBehaviorSanitizer prints between a place and its finding.
+pub const UNDEFINED_BEHAVIOR: &str = ": runtime error: ";
+
+/// The name of a failed assertion in Python, JavaScript and the JVM.
+pub const ASSERTION_ERROR: &str = "AssertionError";
+
+/// How Go programs announce a panic that they have caught, without the first letter, which may be a capital.
+pub const RECOVERIES: [&str; 4] =
+    ["ecovered from panic", "ecovered from a panic", "ecovered panic", "anic recovered"];
+
+const FINDING_MARKERS: [&str; 3] = [DATA_RACE, SANITIZER, UNDEFINED_BEHAVIOR];
+
+const PANIC_MARKERS: [&str; 8] = [
+    // Rust and Go.
+    "panicked at ",
+    "runtime/panic.go:",
+    // Assertions.
+    ASSERTION_ERROR,
+    "Assertion `",
+    "Assertion failed: ",
+    // Uncaught exceptions in Java's threads, and in Python's threads, worker processes and tasks.
+    "Exception in thread \"",
+    ", in _bootstrap",
+    " exception was never retrieved",
+];
+
+/// No phrase or marker is longer.
 pub const PHRASE_BYTES_MAX: usize = 64;
 
-const LISTS: [&[&str]; 3] = [&CRASH_MESSAGES, &AMBIGUOUS_MESSAGES, &EXCEPTIONS];
+const PHRASES: [&[&str]; 3] = [&CRASH_MESSAGES, &AMBIGUOUS_MESSAGES, &EXCEPTIONS];
+
+const LISTS: [&[&str]; 6] =
+    [PHRASES[0], PHRASES[1], PHRASES[2], &FINDING_MARKERS, &PANIC_MARKERS, &RECOVERIES];
 
 const SLOT_BITS: u32 = 14;
 
-/// Whether the first eight bytes of any phrase hash to this slot. It lets [`phrases_in`] skip almost every position of a text.
+/// Whether the first eight bytes of any phrase or marker hash to this slot. It lets a search skip almost every position of a text.
 static MAY_BEGIN_PHRASE: [bool; 1 << SLOT_BITS] = {
     let mut slots = [false; 1 << SLOT_BITS];
     let mut list = 0;
@@ -109,7 +147,7 @@ static MAY_BEGIN_PHRASE: [bool; 1 << SLOT_BITS] = {
     slots
 };
 
-/// A piece of one process's output, near one of the phrases.
+/// A piece of one process's output, near a phrase or a marker.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Excerpt {
     /// The id of the process, and the id of the stream or log file that it wrote to.
@@ -122,9 +160,24 @@ pub struct Excerpt {
 
 /// Every occurrence of a listed phrase in the text, with its position.
 pub fn phrases_in(text: &[u8]) -> impl Iterator<Item = (usize, &'static str)> {
+    search(text, &PHRASES)
+}
+
+/// Whether the text contains a phrase or a marker.
+pub fn may_report_mistake(text: &[u8]) -> bool {
+    search(text, &LISTS).next().is_some()
+}
+
+/// Whether the text contains a marker of a sanitizer or of Go's race detector.
+pub fn may_report_finding(text: &[u8]) -> bool {
+    search(text, &[&FINDING_MARKERS]).next().is_some()
+}
+
+fn search(text: &[u8], lists: &[&[&'static str]]) -> impl Iterator<Item = (usize, &'static str)> {
     let starts = text.array_windows().enumerate().filter(|(_, start)| MAY_BEGIN_PHRASE[slot_of(start)]);
-    starts.filter_map(|(at, _)| {
-        let phrase = LISTS.into_iter().flatten().find(|phrase| text[at..].starts_with(phrase.as_bytes()))?;
+    starts.filter_map(move |(at, _)| {
+        let phrase =
+            lists.iter().copied().flatten().find(|phrase| text[at..].starts_with(phrase.as_bytes()))?;
         Some((at, *phrase))
     })
 }

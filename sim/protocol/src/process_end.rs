@@ -28,6 +28,8 @@ pub struct ProcessEnd {
     pub text: String,
     /// What ends with the same cause have in common, in a line.
     pub place: String,
+    /// The program's own message, followed by the messages of its causes. Empty if it gave none.
+    pub reason: String,
     /// The file and the line at which it has ended, if they are known.
     pub source_line: Option<String>,
     /// The exit code, if the kernel reports one.

@@ -146,6 +146,9 @@ impl Request {
                 && kernel.reports_failures()
                 && let Ok(bytes) = buffers.end_of_first(kernel, count as usize, LastWrites::SIZE_MAX)
             {
+                if fd == libc::STDERR_FILENO {
+                    kernel.hooks.on_stderr(kernel, &bytes);
+                }
                 let now = kernel.clock.now();
                 kernel.process_mut().last_writes.add(now, bytes);
             }

@@ -224,6 +224,12 @@ impl Declaration {
         self.server.as_ref().is_some_and(|server| MACHINE_REVISION <= server.revision)
     }
 
+    /// How long this node may take to stop, if its role or the whole server says so.
+    pub(crate) fn stop_grace_period(&self, node: NodeId) -> Option<Span> {
+        let of_role = self.roles.deployment_of(node).stop_grace_period.map(Span::micros);
+        of_role.or(self.server.as_ref().and_then(|server| server.stop_grace_period))
+    }
+
     /// Whether the system is a system file that declares services.
     pub fn has_services(&self) -> bool {
         self.has_machine() && !self.roles.0.is_empty()

@@ -26,6 +26,9 @@ pub struct Deployment {
     /// The time limit of that command in microseconds, if the role states one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ready_timeout: Option<u64>,
+    /// The microseconds that its nodes may take to stop, if the role states that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub stop_grace_period: Option<u64>,
     /// Whether the role's nodes only count as started once their `post_start` commands have run.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_post_start: bool,
@@ -43,6 +46,7 @@ impl Deployment {
         after: Vec::new(),
         checks_readiness: false,
         ready_timeout: None,
+        stop_grace_period: None,
         has_post_start: false,
         is_job: false,
         address: None,

@@ -35,6 +35,8 @@ pub struct DeclaredServer {
     pub recovery_time: Option<Span>,
     /// The time within which the host of a client replies to a request that it has begun; `None` if that is not declared.
     pub client_timeout: Option<Span>,
+    /// How long a node may take to stop; `None` for the default.
+    pub stop_grace_period: Option<Span>,
     pub revision: u32,
     pub workloads: Vec<Workload>,
     pub max_value_size: u64,
@@ -77,6 +79,7 @@ impl Default for DeclaredServer {
             max_nodes_down: None,
             recovery_time: None,
             client_timeout: None,
+            stop_grace_period: None,
             revision: 1,
             workloads: Vec::new(),
             max_value_size: 60_000,

@@ -1,8 +1,8 @@
 //! Reads from the message of a panic, in any language, whether the program has meant it.
 
 use super::panic_signature::signature_of_text;
-use super::printed::is_crash;
 use super::printed::stack::place_of_panic;
+use super::printed::{is_crash, with_causes};
 use super::printed_cause::templates_of_text;
 use crate::base::log_template::{DualTemplates, template};
 use crate::base::short_text::printable;
@@ -30,6 +30,7 @@ pub(crate) impl ProcessEnd {
             signature,
             templates: None,
             source_line,
+            reason: text.clone(),
             text,
             place,
             code: None,
@@ -52,6 +53,7 @@ pub(crate) impl ProcessEnd {
             templates: None,
             place: common_words(message, place.as_deref()),
             source_line: place,
+            reason: with_causes(message, &Vec::from_iter(text.lines().skip(1))),
             text,
             code: None,
             former: None,

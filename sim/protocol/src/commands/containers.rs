@@ -37,6 +37,10 @@ pub struct Container {
     /// The signal that asks a node to stop. The default is the image's stop signal, or SIGTERM if it has none.
     #[schemars(length(min = 1), extend("examples" = ["SIGINT"]))]
     pub stop_signal: Option<String>,
+    /// How long a node may take to stop before it is killed. The default is 30 s.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String", extend("format" = "time", "examples" = ["2m"]))]
+    pub stop_grace_period: Option<u64>,
     /// The program and arguments that a node runs if there is no `start`. The arguments in `command` are appended. The default is
     /// the image's Entrypoint.
     #[schemars(extend("examples" = [["docker-entrypoint.sh"]]))]

@@ -31,7 +31,7 @@ pub struct Service {
     #[schemars(with = "String", extend("format" = "restart-policy", "examples" = ["on-failure:3"]))]
     pub restart: Option<RestartPolicy>,
     /// Whether a supervisor restarts the role's nodes after they exit. `true` is the same as `restart = "always"`. Setting this
-    /// key on a role also allows an uncaught exception or a panic during a fault, which the top-level `supervised` does not. The
+    /// key on a role also allows an uncaught exception or a panic that a fault explains, which the top-level `supervised` does not. The
     /// default is the top-level `supervised`.
     #[schemars(example = true)]
     pub supervised: Option<bool>,

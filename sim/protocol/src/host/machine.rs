@@ -130,6 +130,8 @@ pub enum MachineChange {
     FailedLookup,
     /// Each command of its role's `post_start` has succeeded.
     RanPostStart,
+    /// The node ends with the usual exit code for its stop signal, which is not SIGTERM.
+    EndedByStopSignal,
 }
 
 impl MachineChange {

@@ -150,6 +150,17 @@ fn the_timeout_of_a_health_check_is_kept() {
 }
 
 #[test]
+fn a_service_keeps_its_grace_period_or_gets_the_default_of_compose() {
+    require!(unix);
+    for (period, kept) in [(json!("2m0s"), "120s"), (json!(null), "10s"), (json!("0s"), "1ms")] {
+        let directory = TestDirectory::new();
+        convert(&directory, json!({"a": {"image": "a", "stop_grace_period": period}})).expect(0, "");
+        let file = std::fs::read_to_string(directory.path("seaworthy.toml")).unwrap();
+        assert!(file.contains(&format!("stop_grace_period = \"{kept}\"")));
+    }
+}
+
+#[test]
 fn a_secret_or_a_config_can_come_from_the_environment_or_the_file_itself() {
     require!(linux_host);
     let directory = TestDirectory::new();

@@ -34,6 +34,7 @@ mod late_answers;
 mod suspects;
 mod verdicts;
 mod test_commands;
+mod unexplained_failures;
 mod sdk_assertions;
 mod opaque_messages_and_stacks;
 mod message_kinds;

@@ -125,7 +125,9 @@ fn only_a_supervised_role_may_panic_and_only_during_a_fault() {
     require!(linux_host);
     let dies_of = |signal| {
         let again = "echo always true again >/proc/seaworthy; sleep 1000";
-        format!("start = '[ -e /data/ran ] || {{ : >/data/ran; sleep 3; kill -{signal} $$; }}; {again}'")
+        format!(
+            "start = '[ -e /data/ran ] || {{ : >/data/ran; sleep 3; echo fatal: timeout; kill -{signal} $$; }}; {again}'"
+        )
     };
     let (supervised, pause) = ("supervised = true", &[(2, r#""pause": 1"#)][..]);
     for (of_file, of_role, signal, actions, code) in [

@@ -363,7 +363,7 @@ rules! {
     NO_FAILED_CHILD = NoPanic, "no_panic.child",
         "No process on a running node crashes. A process may panic only after SIGTERM or a disk fault.";
     NO_SURVIVED_CRASH = NoPanic, "no_panic.survived_crash",
-        "No program logs a crash such as a nil dereference, even if it recovers and keeps running.";
+        "No program logs a crash such as a nil dereference, or a finding of a sanitizer, even if it recovers and keeps running.";
     NO_DEADLOCK = NoPanic, "no_panic.deadlock",
         "A program that tests itself never deadlocks: something can always wake it.";
 }
@@ -420,7 +420,7 @@ rules! {
     HALF_DONE_REQUEST = Property::SUSPECT, "suspect.half_done_request",
         "A request that fails makes either all or none of the writes that such a request makes when it succeeds.", or("stored data can stay inconsistent");
     LOGGED_EXCEPTION = Property::SUSPECT, "suspect.logged_exception",
-        "No program logs an exception that points to a mistake in its code, such as `KeyError`.", or("work can be dropped unnoticed");
+        "No program reports an exception that points to a mistake in its code, such as `KeyError`, or a panic or a failed assertion that no fault explains.", or("work can be dropped unnoticed");
     FAILED_STOP = Property::SUSPECT, "suspect.failed_stop",
         "After SIGTERM, a server soon exits without an error.", or("a routine restart can lose work");
     TWO_LEADERS_OF_TERM = Property::SUSPECT, "suspect.two_leaders",

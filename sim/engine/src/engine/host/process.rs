@@ -34,6 +34,10 @@ pub(crate) struct Process {
     pub(crate) shared_endpoints: BTreeSet<u64>,
     /// When one of its connections was last refused, reset or timed out, or it has looked up a node that does not run.
     pub(crate) connection_failed_at: Option<Time>,
+    /// When the other side last closed one of its connections.
+    pub(crate) connection_ended_at: Option<Time>,
+    /// Whether anything has arrived from another host.
+    pub(crate) has_peers: bool,
     /// Whether the process has changed a file or used the network.
     pub(crate) has_had_effect: bool,
     /// How many restarts in a row by its supervisor have led to it. Each other start is that of an operator.
@@ -45,6 +49,8 @@ pub(crate) struct Process {
     pub(crate) is_released_test: bool,
     /// Whether the process has received SIGTERM.
     pub(crate) is_stopping: bool,
+    /// Whether it ends with the usual exit code for a stop signal other than SIGTERM.
+    pub(crate) is_ended_by_stop_signal: bool,
     /// Whether a restart waits for its end.
     pub(crate) is_awaited: bool,
     /// The fault that waits for one of its system calls.

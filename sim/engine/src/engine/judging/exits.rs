@@ -1,8 +1,10 @@
 //! Whether a process of a server may end by itself.
 //!
 //! An excuse covers what its fault explains. SIGTERM and the faults of a disk explain an exit or a panic, a supervisor only an
-//! exit, and nothing explains a crash. If a role has a supervisor of its own, any fault explains a panic too.
+//! exit, and nothing explains a crash. If a role has a supervisor of its own, a fault of the network may explain a panic too.
+//! An end that these rules allow is still a suspect if the program blames something other than the fault.
 
+use super::circumstances::REACTION_TIME;
 use super::{Judge, Situation};
 use crate::base::excuse::Excuse;
 use crate::base::property::{About, Property, PropertyRule, Quoted, Violation, rule};
@@ -12,6 +14,7 @@ use crate::engine::host::process::Supervisor;
 use crate::engine::host::storage::DiskFailure;
 use crate::engine::host::{Host, Standing, position};
 use crate::engine::panic_signature::signature_of_threads;
+use crate::engine::printed::Reason;
 use crate::engine::printed::stack::place_of_panic;
 use crate::engine::report::excused_ends::{EndExcuse, ExcusedEnds};
 use crate::interface::host::HostId;
@@ -19,13 +22,6 @@ use crate::interface::process_end::{EndKind, ProcessEnd};
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::commands::RestartPolicy;
-use seaworthy_protocol::commands::services::Milestone;
-
-/// How long a fault of a disk explains an end once it is over. Docker gives a server as long to shut down.
-const REACTION_TIME: Span = Span::seconds(10);
-
-/// How long a fault explains an exception of a service once it is over. Libraries commonly wait so long for an answer.
-const EXCEPTION_TIME: Span = Span::seconds(30);
 
 /// Why an exit is no violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -85,11 +81,6 @@ fn explain<R: Replica>(run: &Situation<'_, R>, host: &Host<R>) -> Explanation {
     })
 }
 
-/// Whether one of its connections has failed so lately that this explains an end.
-pub(super) fn has_lost_connection<R: Replica>(run: &Situation<'_, R>, host: &Host<R>) -> bool {
-    host.process.connection_failed_at.is_some_and(|time| run.now <= time + REACTION_TIME)
-}
-
 fn is_forbidden_crash<R: Replica>(run: &Situation<'_, R>, end: &ProcessEnd) -> bool {
     end.kind == EndKind::Crash && !run.declaration.unchecked.names(rule::NO_CRASH_AFTER_FAULT)
 }
@@ -131,6 +122,25 @@ fn violation_by<R: Replica>(
         .with_signature((*end.signature).clone())
 }
 
+/// What a program blames for its end. The errors that it printed just before may say more than its last message.
+pub(super) fn reason_of(end: &ProcessEnd) -> Reason {
+    let earlier = end.templates.iter().flatten().rev();
+    Reason::read(earlier.fold(end.reason.clone(), |text, line| text + "\n" + line).trim_start())
+}
+
+/// What tells an end from others in the id of a suspect.
+pub(super) fn templates_of(end: &ProcessEnd) -> Vec<String> {
+    let mut templates = Vec::from_iter(end.code.map(|code| format!("exit code {code}")));
+    match &end.templates {
+        Some(of_panic) if end.kind != EndKind::Exit => {
+            templates.extend(of_panic.iter().chain(&end.signature.functions).cloned());
+        }
+        // What a server logged before its last line differs from run to run.
+        _ => templates.push(end.place.clone()),
+    }
+    templates
+}
+
 impl<R: Replica> Judge<R> {
     /// The program of a host has ended.
     pub(crate) fn on_exit(
@@ -139,15 +149,15 @@ impl<R: Replica> Judge<R> {
         id: HostId,
         end: &ProcessEnd,
     ) -> Result<Exit, Violation> {
-        let ProcessEnd { kind, place, .. } = end;
+        let kind = end.kind;
         let name = run.name_of(id);
         let violation = violation_by(run, end, None, id, &format!("{name} has ended"));
-        let Some(node) = id.node().filter(|_| *kind != EndKind::SetupError) else { return Err(violation) };
+        let Some(node) = id.node().filter(|_| kind != EndKind::SetupError) else { return Err(violation) };
         let (host, unchecked) = (&run.hosts[position(node)], &run.declaration.unchecked);
         let deployment = run.declaration.roles.deployment_of(node);
         let used_limit =
             deployment.restart.and_then(RestartPolicy::limit).filter(|limit| *limit <= host.process.restarts);
-        let is_explained_exception = used_limit.is_none() && self.explains_exception(run, node, end);
+        let is_explained_exception = used_limit.is_none() && self.may_explain_panic(run, node, end);
         // A node that cannot reach the cluster yet, or learns of its removal, may give up. The operator starts it again.
         let supervisor = match &run.declaration.server {
             _ if host.standing == Standing::Changing => {
@@ -159,7 +169,7 @@ impl<R: Replica> Judge<R> {
             }
             _ => None,
         };
-        let is_supervised = supervisor.is_some() && *kind == EndKind::Exit || is_explained_exception;
+        let is_supervised = supervisor.is_some() && kind == EndKind::Exit || is_explained_exception;
         let (exit, reason, excuse) = match (explain(run, host), supervisor) {
             (Explanation::Fault(fault), _) if is_forbidden_crash(run, end) => {
                 let what = format!("{name} has crashed {}", fault.words());
@@ -207,27 +217,46 @@ impl<R: Replica> Judge<R> {
             self.exits.supervised.insert(node, violation);
         }
         if let Some(reason) = reason {
-            self.exits.excused.count(reason, place, 1);
+            self.excuse_or_suspect(run, node, end, reason)?;
         }
         self.exits.excuse = self.exits.excuse.or(excuse);
         Ok(exit)
     }
 
     /// Whether this is a panic of a supervised role that has met a fault, or another service that is not there yet.
-    fn explains_exception(&mut self, run: &Situation<'_, R>, node: NodeId, end: &ProcessEnd) -> bool {
-        let roles = run.declaration.roles;
-        if end.kind != EndKind::Panic || roles.deployment_of(node).supervised != Some(true) {
-            return false;
-        }
-        let is_starting = |host: &Host<R>| {
-            host.id != node
-                && roles.deployment_of(host.id).checks_readiness
-                && 0 < host.incarnation
-                && host.milestone < Some(Milestone::Ready)
+    fn may_explain_panic(&mut self, run: &Situation<'_, R>, node: NodeId, end: &ProcessEnd) -> bool {
+        end.kind == EndKind::Panic
+            && run.declaration.roles.deployment_of(node).supervised == Some(true)
+            && self.circumstances(run, node).may_lack_peer
+    }
+
+    /// Counts an end that is no violation. It is a suspect instead if it is a panic, or an exit that reports a bug, and no fault
+    /// explains its message.
+    fn excuse_or_suspect(
+        &mut self,
+        run: &Situation<'_, R>,
+        node: NodeId,
+        end: &ProcessEnd,
+        excuse: EndExcuse,
+    ) -> Result<(), Violation> {
+        let unchecked = &run.declaration.unchecked;
+        let is_allowed_by_user = match excuse {
+            EndExcuse::FailedSync | EndExcuse::FullDisk => unchecked.names(rule::EXIT_FOLLOWS_FAULT),
+            _ => unchecked.names(rule::SUPERVISED_NODE_EXITS) || unchecked.names(rule::NODE_KEEPS_RUNNING),
         };
-        has_lost_connection(run, &run.hosts[position(node)])
-            || run.hosts.iter().any(is_starting)
-            || self.has_had_fault(run, EXCEPTION_TIME)
+        let reason = reason_of(end);
+        let reports_failure = match end.kind {
+            EndKind::Exit => end.code != Some(0) && reason.is_bug && excuse != EndExcuse::MembershipChange,
+            _ => end.kind == EndKind::Panic,
+        };
+        if !reports_failure || is_allowed_by_user || self.circumstances(run, node).excuse(&reason).is_some() {
+            self.exits.excused.count(excuse, &end.place, 1);
+            return Ok(());
+        }
+        self.logged_mistakes.note_judged_end(node, run.now, end);
+        let what = format!("{} ended for a reason that no fault explains", run.name_of(node.into()));
+        let suspect = violation_by(run, end, Some(rule::LOGGED_EXCEPTION), node.into(), &what);
+        self.suspect(run, suspect.with_templates(templates_of(end)))
     }
 
     /// A process has panicked or crashed, and its node goes on. A supervisor alone is no excuse for either.
@@ -237,17 +266,19 @@ impl<R: Replica> Judge<R> {
         id: HostId,
         end: &ProcessEnd,
     ) -> Result<(), Violation> {
-        match id.node().map(|node| explain(run, &run.hosts[position(node)])) {
-            Some(Explanation::Fault(fault)) if !is_forbidden_crash(run, end) => {
-                self.exits.excused.count(fault, &end.place, 1);
+        let is_allowed = run.declaration.unchecked.names(rule::NO_FAILED_CHILD);
+        let excuse = id.node().and_then(|node| match explain(run, &run.hosts[position(node)]) {
+            Explanation::Fault(fault) if !is_forbidden_crash(run, end) => Some((node, fault)),
+            _ => self.may_explain_panic(run, node, end).then_some((node, EndExcuse::ExceptionDuringFault)),
+        });
+        match excuse {
+            Some((_, excuse)) if is_allowed => {
+                self.exits.excused.count(excuse, &end.place, 1);
                 Ok(())
             }
-            _ if id.node().is_some_and(|node| self.explains_exception(run, node, end)) => {
-                self.exits.excused.count(EndExcuse::ExceptionDuringFault, &end.place, 1);
-                Ok(())
-            }
-            _ if run.declaration.unchecked.names(rule::NO_FAILED_CHILD) => Ok(()),
-            _ => Err(violation_by(
+            Some((node, excuse)) => self.excuse_or_suspect(run, node, end, excuse),
+            None if is_allowed => Ok(()),
+            None => Err(violation_by(
                 run,
                 end,
                 Some(rule::NO_FAILED_CHILD),

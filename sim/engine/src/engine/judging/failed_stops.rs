@@ -1,25 +1,30 @@
 //! Suspects a server that fails to shut down cleanly: after SIGTERM it exits with an error, panics, or has to be killed.
 
-use super::exits::has_lost_connection;
+use super::circumstances::REACTION_TIME;
+use super::exits::{reason_of, templates_of};
 use super::{Judge, Situation};
 use crate::base::property::{About, Quoted, Sentence, Violation, rule};
 use crate::base::time::Span;
 use crate::engine::host::Host;
 use crate::engine::report::excused_ends::EndExcuse;
+use crate::interface::custom_property::ActiveFault;
 use crate::interface::process_end::{EndKind, ProcessEnd};
 use crate::interface::replica::Replica;
-use seaworthy_protocol::commands::services::Milestone;
 
 /// Success, and 128 plus the number of a signal that asks a program to stop: SIGHUP, SIGINT, SIGQUIT or SIGTERM.
 const CLEAN_CODES: [i64; 5] = [0, 129, 130, 131, 143];
 
+/// The exit code for SIGABRT, which looks like a panic even if it is the stop signal.
+const ABORTED: i64 = 134;
+
+/// With a shorter grace period, the user means the node to be killed.
+const GRACE_PERIOD_MIN: Span = Span::seconds(1);
+
 /// Whether something other than the server's own code may have kept it from shutting down.
 fn is_hindered<R: Replica>(run: &Situation<'_, R>, host: &Host<R>) -> bool {
     let process = &host.process;
-    let is_starting = run.declaration.roles.deployment_of(host.id).checks_readiness
-        && host.milestone < Some(Milestone::Ready);
     let is_sync_pending = !process.syncs.is_empty();
-    is_starting || is_sync_pending || process.disk_fault.is_some() || host.disk.faults.is_damaged
+    run.is_starting(host.id) || is_sync_pending || process.disk_fault.is_some() || host.disk.faults.is_damaged
 }
 
 impl<R: Replica> Judge<R> {
@@ -30,12 +35,25 @@ impl<R: Replica> Judge<R> {
         host: &Host<R>,
         end: &ProcessEnd,
     ) -> Result<(), Violation> {
-        if end.kind == EndKind::Exit && end.code.is_none_or(|code| CLEAN_CODES.contains(&code)) {
+        let reason = reason_of(end);
+        let is_clean = match end.kind {
+            EndKind::Exit => {
+                host.process.is_ended_by_stop_signal
+                    || end.code.is_none_or(|code| CLEAN_CODES.contains(&code))
+            }
+            _ => host.process.is_ended_by_stop_signal && end.code == Some(ABORTED) && !reason.is_bug,
+        };
+        if is_clean {
             return Ok(());
         }
-        // A server that cannot hand its work to another service may rightly exit with an error.
-        let is_excused =
-            is_hindered(run, host) || end.kind == EndKind::Exit && has_lost_connection(run, host);
+        // A server that cannot hand its work to another service may rightly end with an error.
+        let circumstances = self.circumstances(run, host.id);
+        let is_explained =
+            circumstances.excuse(&reason).is_some() && self.is_disturbed(run, host, REACTION_TIME);
+        let is_plausible =
+            is_hindered(run, host) || end.kind == EndKind::Exit && circumstances.has_lost_connection;
+        // In `server | tee log`, the signal also ends the reader of the server's output.
+        let is_excused = reason.names_broken_pipe() || is_explained || is_plausible && !reason.is_bug;
         if is_excused || end.kind != EndKind::Exit {
             self.exits.excused.count(EndExcuse::Stop, &end.place, 1);
         }
@@ -46,15 +64,27 @@ impl<R: Replica> Judge<R> {
         // The rest is a stack or the end of the log, and the trace has both.
         let cause = end.text.lines().next().unwrap_or_default();
         let detail = format!("{name} failed to stop cleanly after SIGTERM: {cause}");
-        let mut templates = Vec::from_iter(end.code.map(|code| format!("exit code {code}")));
-        match &end.templates {
-            Some(of_panic) if end.kind != EndKind::Exit => {
-                templates.extend(of_panic.iter().chain(&end.signature.functions).cloned());
+        self.logged_mistakes.note_judged_end(host.id, run.now, end);
+        self.suspect_stop(run, host, detail.about(&[&Quoted(cause)]), templates_of(end))
+    }
+
+    /// Whether a fault within this time has hit the node itself, or the peers and links that it may depend on.
+    fn is_disturbed(&mut self, run: &Situation<'_, R>, host: &Host<R>, within: Span) -> bool {
+        let matters = |fault| match fault {
+            ActiveFault::SlowHost(node) | ActiveFault::SlowDisk(node) if node == host.id => true,
+            ActiveFault::Down(node)
+            | ActiveFault::Paused(node)
+            | ActiveFault::SlowHost(node)
+            | ActiveFault::SlowDisk(node) => node != host.id && host.process.has_peers,
+            ActiveFault::CutLink(..) | ActiveFault::LossyLink(..) | ActiveFault::SlowLink(..) => {
+                host.process.has_peers
             }
-            // What a server logged before its last line differs from run to run.
-            _ => templates.push(end.place.clone()),
-        }
-        self.suspect_stop(run, host, detail.about(&[&Quoted(cause)]), templates)
+            _ => false,
+        };
+        is_hindered(run, host)
+            || host.process.fault_times.was_paused_within(run.now, within)
+            || run.has_lost_connection(host.id)
+            || self.has_had_fault(run, within, matters)
     }
 
     /// A node is about to be killed, because it is still running this long after SIGTERM.
@@ -65,7 +95,7 @@ impl<R: Replica> Judge<R> {
         waited: Span,
     ) -> Result<(), Violation> {
         const TEMPLATE: &str = "still running at the deadline, and killed";
-        if is_hindered(run, host) || host.process.fault_times.was_paused_within(run.now, waited) {
+        if waited < GRACE_PERIOD_MIN || self.is_disturbed(run, host, waited) {
             self.exits.excused.count(EndExcuse::Stop, TEMPLATE, 1);
             return Ok(());
         }

@@ -1,4 +1,4 @@
-//! Follows the faults of a run for the properties of a user, and for supervised roles. Without these, nothing is followed.
+//! Follows the faults of a run for the properties of a user, and for the excuses of a server. Without these, nothing is followed.
 
 use super::{Judge, Situation};
 use crate::base::time::{Span, Time};
@@ -40,12 +40,18 @@ impl<R: Replica> Judge<R> {
         }
     }
 
-    /// Whether any host or link has had a fault within this time. A drift lasts for the whole run, and does not count.
-    pub(super) fn has_had_fault(&mut self, run: &Situation<'_, R>, within: Span) -> bool {
+    /// Whether any host or link has had a fault that `matters` within this time. A drift lasts for the whole run, and does not count.
+    pub(super) fn has_had_fault(
+        &mut self,
+        run: &Situation<'_, R>,
+        within: Span,
+        matters: impl Fn(ActiveFault) -> bool,
+    ) -> bool {
         self.find_faults(run, run.now);
         let Some(custom) = &mut self.custom else { return false };
         custom.faults.now = run.now;
-        let end = custom.faults.none_since(|fault| !matches!(fault, ActiveFault::ClockDrift(_)));
+        let end =
+            custom.faults.none_since(|fault| !matches!(fault, ActiveFault::ClockDrift(_)) && matters(fault));
         // After the repair, a node is only down by its own exit, which must not excuse the next one for good.
         let end = end.into_iter().chain(custom.faults.repaired_at).min();
         end.is_none_or(|end| Time::ZERO < end && run.now <= end + within)

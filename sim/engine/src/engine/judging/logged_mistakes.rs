@@ -1,16 +1,19 @@
-//! Judges the programming mistakes that a server logs and survives. A crash in Go, Rust or C is a violation. An exception such as
-//! `KeyError` is only a suspect, because correct programs sometimes catch and log one.
+//! Judges the programming mistakes that a server logs and survives. A sanitizer's finding or a crash in Go, Rust or C is a
+//! violation. An exception such as `KeyError` is only a suspect, because correct programs sometimes catch and log one. So is any other
+//! panic, unless a fault explains it.
 //!
 //! The verdict waits until the run ends. By then every stack is complete, and we know which mistakes have ended their processes and
 //! were judged as such. Any other failure of the run also keeps its id that way.
 
+use super::circumstances::Circumstances;
 use super::{Judge, Situation, Stop};
 use crate::base::log_template::template;
 use crate::base::property::{About, PropertyRule, Quoted, Violation, rule};
 use crate::base::short_text::{printable, without_colors};
 use crate::base::time::{Span, Time};
 use crate::engine::host::position;
-use crate::engine::printed::{Mistake, mistakes};
+use crate::engine::printed::{Mistake, MistakeKind, Reason, mistakes};
+use crate::engine::report::excused_ends::EndExcuse;
 use crate::interface::process_end::{EndKind, ProcessEnd, Signature};
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
@@ -33,7 +36,9 @@ pub(super) struct LoggedMistakes {
     unparsed: BTreeMap<(NodeId, u32, (u64, u64)), Output>,
     /// The first occurrence of each mistake, by its node and its templates.
     found: BTreeMap<(NodeId, Vec<String>), (Moment, Mistake)>,
-    /// The processes that have panicked or crashed.
+    /// The panics that a fault explains, each with its template.
+    excused: Vec<(EndExcuse, String)>,
+    /// The processes that have panicked or crashed, or whose exit is a suspect.
     ends: Vec<(NodeId, Time, ProcessEnd)>,
     /// Whether a crash became a suspect because the run had another violation.
     has_further_crash: bool,
@@ -50,8 +55,8 @@ pub(crate) struct Moment {
 #[derive(Default)]
 struct Output {
     text: String,
-    /// For each excerpt, where it ends in `text`, and when it arrived.
-    arrivals: Vec<(usize, Moment)>,
+    /// For each excerpt, where it ends in `text`, when it arrived, and what had happened to the process by then.
+    arrivals: Vec<(usize, Moment, Circumstances)>,
 }
 
 impl LoggedMistakes {
@@ -67,29 +72,54 @@ impl LoggedMistakes {
             }
         }
         for mistake in mistakes(&Vec::from_iter(lines.iter().map(String::as_str))) {
-            let arrival = output.arrivals.partition_point(|(end, _)| *end < ends[mistake.line]);
-            let (_, moment) = output.arrivals[arrival];
+            let arrival = output.arrivals.partition_point(|(end, ..)| *end < ends[mistake.line]);
+            let (_, moment, circumstances) = output.arrivals[arrival];
             let key = (node, templates_of(&mistake));
             let is_first = self.found.get(&key).is_none_or(|(known, _)| moment < *known);
-            if is_first && !self.has_ended_process(node, moment.at, &mistake) {
+            if self.has_ended_process(node, moment.at, &mistake) {
+                continue;
+            }
+            if mistake.kind == MistakeKind::Panic
+                && let Some(excuse) = circumstances.excuse(&Reason::read(&mistake.reason))
+            {
+                self.excused.push((excuse, key.1.concat()));
+            } else if is_first {
                 self.found.insert(key, (moment, mistake));
             }
         }
     }
 
     fn has_ended_process(&self, node: NodeId, logged_at: Time, mistake: &Mistake) -> bool {
+        let is_reason = |end: &ProcessEnd| match mistake.kind {
+            MistakeKind::Finding => false,
+            MistakeKind::Panic => {
+                end.reason.contains(&mistake.message)
+                    || mistake.site.as_ref().is_some_and(|site| end.source_line.as_ref() == Some(&site.place))
+            }
+            MistakeKind::Crash | MistakeKind::Exception => {
+                end.kind != EndKind::Exit && end.text.contains(mistake.phrase)
+            }
+        };
         self.ends.iter().any(|(ended, at, end)| {
             *ended == node
                 && (logged_at..=logged_at + SAME_EVENT).contains(at)
-                && (end.kind == EndKind::Crash || end.text.contains(mistake.phrase))
+                && (end.kind == EndKind::Crash || is_reason(end))
         })
     }
 
-    /// Every different mistake of the run, the earliest first.
-    fn all(&mut self) -> Vec<(Moment, NodeId, &Mistake)> {
+    /// Keeps the message with which a process ended from being reported a second time.
+    pub(super) fn note_judged_end(&mut self, node: NodeId, at: Time, end: &ProcessEnd) {
+        self.ends.push((node, at, end.clone()));
+    }
+
+    fn parse_rest(&mut self) {
         for ((node, ..), output) in std::mem::take(&mut self.unparsed) {
             self.parse(node, &output);
         }
+    }
+
+    /// Every different mistake of the run, the earliest first.
+    fn all(&self) -> Vec<(Moment, NodeId, &Mistake)> {
         let mut all = Vec::from_iter(self.found.iter().map(|((node, _), (moment, it))| (*moment, *node, it)));
         // Programs often report one mistake twice, once with its stack and once without.
         let with_site = Vec::from_iter(all.iter().copied().filter(|(.., mistake)| mistake.site.is_some()));
@@ -106,9 +136,17 @@ impl LoggedMistakes {
     }
 }
 
-/// What tells a mistake from others. The values in its message count only if nothing says where it happened.
+/// What tells a mistake from others. The values in its message count only if nothing says where it happened, or if it
+/// is a panic, because one helper function may panic for many callers.
 fn templates_of(mistake: &Mistake) -> Vec<String> {
     vec![match &mistake.site {
+        Some(site) if mistake.kind == MistakeKind::Panic => {
+            format!(
+                "{} (at {})",
+                printable(&template(&mistake.message), QUOTED_MAX),
+                printable(&site.origin, QUOTED_MAX)
+            )
+        }
         Some(site) => format!(
             "{} (at {})",
             mistake.phrase.trim_end_matches([':', ' ']),
@@ -121,18 +159,19 @@ fn templates_of(mistake: &Mistake) -> Vec<String> {
 impl<R: Replica> Judge<R> {
     /// A node's program has printed something near a phrase that may report a mistake.
     pub(crate) fn on_excerpt(&mut self, run: &Situation<'_, R>, node: NodeId, excerpt: Excerpt) {
+        let circumstances = self.circumstances(run, node);
         let logged = &mut self.logged_mistakes;
         let key = (node, run.hosts[position(node)].incarnation, excerpt.source);
         let mut output = logged.unparsed.remove(&key).unwrap_or_default();
         // A stack is usually printed in one go, so a pause is the safest place to cut.
-        let has_paused = output.arrivals.last().is_some_and(|(_, last)| last.at < run.now);
+        let has_paused = output.arrivals.last().is_some_and(|(_, last, _)| last.at < run.now);
         if excerpt.follows_gap
             || has_paused && output.text.ends_with('\n') && UNPARSED_BYTES_MAX < output.text.len()
         {
             logged.parse(node, &std::mem::take(&mut output));
         }
         output.text += &excerpt.text;
-        output.arrivals.push((output.text.len(), Moment { at: run.now, step: run.step }));
+        output.arrivals.push((output.text.len(), Moment { at: run.now, step: run.step }, circumstances));
         logged.unparsed.insert(key, output);
     }
 
@@ -144,7 +183,7 @@ impl<R: Replica> Judge<R> {
         end: &ProcessEnd,
     ) {
         if let Some(node) = node.filter(|_| end.kind != EndKind::Exit) {
-            self.logged_mistakes.ends.push((node, run.now, end.clone()));
+            self.logged_mistakes.note_judged_end(node, run.now, end);
         }
     }
 
@@ -156,23 +195,26 @@ impl<R: Replica> Judge<R> {
     ) -> (Stop, Option<Moment>) {
         let mut failed_at = None;
         let mut logged = std::mem::take(&mut self.logged_mistakes);
+        logged.parse_rest();
+        logged.excused.iter().for_each(|(excuse, place)| self.exits.excused.count(*excuse, place, 1));
         let own_failure =
             if let Stop::Violation(violation) = &stop { violation.detail.clone() } else { String::new() };
         for (moment, node, mistake) in logged.all() {
-            let is_allowed = mistake.is_crash() && run.declaration.unchecked.excuses(rule::NO_SURVIVED_CRASH);
+            let is_allowed =
+                mistake.is_certain() && run.declaration.unchecked.excuses(rule::NO_SURVIVED_CRASH);
             // Many crashes have the same message, so the place must agree too.
             let is_own_failure = own_failure.contains(&mistake.message)
                 && mistake.site.as_ref().is_none_or(|site| own_failure.contains(&site.place));
             if self.checkers.is_none() || is_allowed || is_own_failure {
                 continue;
             }
-            if mistake.is_crash() && matches!(stop, Stop::Ended | Stop::Cutoff(_)) {
+            if mistake.is_certain() && matches!(stop, Stop::Ended | Stop::Cutoff(_)) {
                 stop = violation_by(run, rule::NO_SURVIVED_CRASH, node, mistake).into();
                 failed_at = Some(moment);
                 continue;
             }
             // A run has only one violation. A further crash becomes a suspect, so that a known failure cannot hide it.
-            self.logged_mistakes.has_further_crash |= mistake.is_crash();
+            self.logged_mistakes.has_further_crash |= mistake.is_certain();
             let suspect = violation_by(run, rule::LOGGED_EXCEPTION, node, mistake);
             if let Err(violation) = self.suspect(&Situation { step: moment.step, ..*run }, suspect) {
                 return (violation.into(), Some(moment));
@@ -200,7 +242,12 @@ fn violation_by<R: Replica>(
             quoted += &format!("\n    {}", printable(&line.replace('\t', "  "), QUOTED_MAX));
         }
     }
-    let what = if mistake.is_crash() { "survived a crash" } else { "logged an exception" };
+    let what = match mistake.kind {
+        MistakeKind::Finding => "reported a bug in itself",
+        MistakeKind::Crash => "survived a crash",
+        MistakeKind::Exception => "logged an exception",
+        MistakeKind::Panic => "survived a panic",
+    };
     let detail = format!("{} {what}: {quoted}", run.name_of(node.into()));
     let templates = templates_of(mistake);
     let mut violation = rule

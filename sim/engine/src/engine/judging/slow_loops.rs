@@ -2,7 +2,7 @@
 //!
 //! After a failure that nothing explains, the run goes on for twice as long as the process had lived.
 
-use super::exits::{exit_loop, has_lost_connection, is_loop_excused};
+use super::exits::{exit_loop, is_loop_excused};
 use super::{Judge, Situation};
 use crate::base::property::Violation;
 use crate::base::time::{Span, Time};
@@ -26,7 +26,7 @@ impl<R: Replica> Judge<R> {
     /// The process of this host has ended with an error, and its supervisor starts it again.
     pub(super) fn note_failure(&mut self, run: &Situation<'_, R>, host: &Host<R>, exit: &Violation) {
         let (process, end_of_faults) = (&host.process, Time::ZERO + run.scenario.duration);
-        let has_met_fault = has_lost_connection(run, host);
+        let has_met_fault = run.has_lost_connection(host.id);
         if run.declaration.has_machine() && (end_of_faults <= process.started_at || !has_met_fault) {
             let failures = self.failures.get_or_default(host.id);
             failures.last_at = run.now;

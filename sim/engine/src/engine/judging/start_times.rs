@@ -1,6 +1,7 @@
 //! A service that needs minutes to start without faults needs them after a fault too, so they are added to the time to recover.
 
 use super::Situation;
+use crate::base::fault::FaultKind;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::host::Host;
@@ -22,7 +23,16 @@ impl<R: Replica> Situation<'_, R> {
             let longest = of_services.get_or_default(self.declaration.roles.of(host.id).name);
             *longest = length.max(*longest);
         }
-        Span(of_services.values().map(|length| length.0).sum())
+        Span(of_services.values().map(|length| length.0).sum()) + self.time_of_stops()
+    }
+
+    /// A node that was asked to stop may use all of its declared grace period before it starts again.
+    fn time_of_stops(&self) -> Span {
+        let periods = self.hosts.iter().filter_map(|host| self.declaration.stop_grace_period(host.id));
+        periods
+            .max()
+            .filter(|_| self.counts.faults.keys().any(|kind| *kind == FaultKind::Stop))
+            .unwrap_or(Span::ZERO)
     }
 
     /// When the last restarted node should have finished its start. A node that exits again and again must not postpone this forever.

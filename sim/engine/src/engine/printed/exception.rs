@@ -4,7 +4,7 @@ use super::frame::{indentation, is_at_frame, is_in_package};
 use super::stack::place_in_stack;
 use super::vocabulary::is_connection_error;
 use super::{javascript, jvm};
-use seaworthy_protocol::mistakes::EXCEPTIONS;
+use seaworthy_protocol::mistakes::{ASSERTION_ERROR, EXCEPTIONS};
 
 /// Causes and members that are nested more deeply are ignored.
 pub(super) const DEPTH_MAX: usize = 64;
@@ -72,6 +72,13 @@ impl<'a> Exception<'a> {
             return Some(self);
         }
         self.wrapped().find_map(Self::mistake)
+    }
+
+    /// The outermost failed assertion, among this exception and everything that it wraps.
+    pub(super) fn assertion(&self) -> Option<&Self> {
+        let is_assertion =
+            self.message.split([':', ' ']).next().is_some_and(|it| it.ends_with(ASSERTION_ERROR));
+        is_assertion.then_some(self).or_else(|| self.wrapped().find_map(Self::assertion))
     }
 
     /// A library may wrap the error of a connection in an exception of any type.

@@ -3,6 +3,7 @@
 use super::frame::{is_in_package, place_in};
 use super::{Form, Panic, Site};
 use seaworthy_protocol::mistakes::contains_phrase;
+use std::ops::Range;
 
 /// Parts of the messages with which the runtime reports a mistake.
 pub(super) const CRASHES: [&str; 13] = [
@@ -106,6 +107,42 @@ pub(super) fn stack_above<'a, 'b>(lines: &'b [&'a str]) -> &'b [&'a str] {
     &lines[lines.len() - 2 * frames..]
 }
 
+/// If the line `at` is the place of a call of `panic`, the positions of the whole stack, with its header.
+pub(super) fn stack_around_panic(lines: &[&str], at: usize) -> Option<Range<usize>> {
+    let function = lines[..at].last().filter(|_| is_place(lines[at]) && lines[at].contains(PANIC_FILE))?;
+    if !function.starts_with("panic(") && !function.starts_with("runtime.gopanic") {
+        return None;
+    }
+    let start = at + 1 - stack_above(&lines[..=at]).len();
+    let has_header = lines[..start].last().is_some_and(|line| begins_goroutine(line));
+    let frames_below = lines[at + 1..].chunks_exact(2).take_while(|frame| is_place(frame[1])).count();
+    Some(start - usize::from(has_header)..at + 1 + 2 * frames_below)
+}
+
+/// A line that reports a recovered panic, without the date and the client's address that `log` and `net/http` put before it.
+pub(super) fn without_header(line: &str) -> &str {
+    let of_server = line.split_once("http: panic serving ").and_then(|(_, rest)| rest.split_once(": "));
+    of_server.map(|(_, message)| message).or(last_log_line(line, &[]).map(|it| it.message)).unwrap_or(line)
+}
+
+/// Whether the line introduces one of the two accesses in a report of the race detector.
+pub(super) fn begins_access(line: &str) -> bool {
+    line.contains(" at 0x") && (line.contains(" by goroutine ") || line.contains(" by main goroutine"))
+}
+
+/// The site of the data race whose report is in these lines. Either access may come first, so the origin has both in a fixed order.
+pub(super) fn site_of_race(lines: &[&str]) -> Option<Site> {
+    let report = &lines[..lines.iter().position(|line| line.ends_with("==========")).unwrap_or(lines.len())];
+    let own_place = |stack: &[&str]| {
+        let frames = || stack.chunks_exact(2).map_while(|frame| Some((frame, place_in(frame[1])?)));
+        let own = frames().find(|(frame, _)| !is_library_call(frame[0]) && !is_in_package(frame[1]));
+        own.or_else(|| frames().next()).map(|(_, place)| place)
+    };
+    let mut places = Vec::from_iter(report.split(|line| begins_access(line)).filter_map(own_place));
+    places.sort();
+    Some(Site::new(places.first()?.clone(), places.join(" and "), report))
+}
+
 /// Where the panic with this stack began. `None` if it is no stack of a panic, because it then shows only who logged the error.
 pub(super) fn site(lines: &[&str]) -> Option<Site> {
     let places = (0..lines.len()).filter(|at| starts_with_place(lines[*at].trim_start()));
@@ -176,6 +213,8 @@ mod tests {
             ),
             ("logfmt", "assignment to entry in nil map at main.(*store).put+0x42"),
             ("panic", ""),
+            ("handler", "panic at main.main.func3+0x3b"),
+            ("race", "data race at main.go:10 and main.go:11"),
         ] {
             assert_eq!(SAMPLES.mistakes(sample), expected, "{sample}");
         }

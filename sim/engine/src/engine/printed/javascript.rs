@@ -88,6 +88,7 @@ mod tests {
             ("logged", "TypeError at price in app.js"),
             ("json", "TypeError at price in app.js"),
             ("wrapped", ""),
+            ("assertion", "panic at apply in app.js"),
         ] {
             assert_eq!(SAMPLES.mistakes(sample), expected, "{sample}");
         }

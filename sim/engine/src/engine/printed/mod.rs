@@ -2,8 +2,8 @@
 //! what a stack frame or an exception looks like.
 //!
 //! A log is a series of [`Record`]s: a line together with its stack and its causes. A [`Panic`] is a record in the form that a
-//! language runtime prints, an [`Exception`] also has the exceptions that it wraps, and a [`Mistake`] is a crash or an exception that
-//! points to a bug, wherever it appears in a log. Everything that is specific to one language lives in that language's file, and
+//! language runtime prints, an [`Exception`] also has the exceptions that it wraps, and a [`Mistake`] is any report that points to
+//! a bug, wherever it appears in a log. Everything that is specific to one language lives in that language's file, and
 //! `samples` holds the real output that the tests use.
 //!
 //! Users commit ids that are made from these results, so a change to how existing output is parsed needs an upgrade step.
@@ -18,6 +18,7 @@ mod test_tally;
 mod exception;
 mod mistake;
 mod quotes;
+mod reason;
 pub(crate) mod stack;
 pub(crate) mod frame;
 pub(crate) mod vocabulary;
@@ -30,8 +31,9 @@ pub(crate) mod javascript;
 pub(crate) mod native;
 
 pub(crate) use exception::Exception;
-pub(crate) use mistake::{Mistake, mistakes};
+pub(crate) use mistake::{Mistake, MistakeKind, mistakes};
 pub(crate) use panic::{is_crash, panics};
+pub(crate) use reason::{Reason, with_causes};
 pub(crate) use record::{Record, Weight, begins_record, causes_in, grouped};
 pub use record::{is_alarm, without_stacks};
 pub(crate) use test_tally::TestTally;
@@ -79,6 +81,11 @@ pub(crate) struct Site {
 }
 
 impl Site {
+    /// A site of which only the place is known.
+    fn at(place: String) -> Self {
+        Self::new(place.clone(), place, &[])
+    }
+
     fn new(place: String, origin: String, stack: &[&str]) -> Self {
         Self { place, origin, stack: stack.iter().map(ToString::to_string).collect() }
     }

@@ -53,7 +53,28 @@ pub(super) fn announces_ignored(line: &str) -> bool {
 /// Whether the next traceback has ended a thread or a task, but not the program. Java puts the thread's name in quotes.
 pub(super) fn announces_background_failure(line: &str) -> bool {
     line.strip_prefix("Exception in thread ").is_some_and(|name| !name.starts_with('"'))
-        || line.ends_with(" exception was never retrieved")
+        || announces_lost_task(line)
+}
+
+pub(super) fn announces_lost_task(line: &str) -> bool {
+    line.ends_with(" exception was never retrieved")
+}
+
+/// Whether this is the line between such an announcement and its traceback.
+pub(super) fn describes_task(line: &str) -> bool {
+    line.starts_with("future: <")
+}
+
+/// Whether a stack reaches up to the start of a thread or of a `multiprocessing` worker, so that nothing caught its exception.
+pub(super) fn has_ended_thread(stack: &[&str]) -> bool {
+    stack
+        .first()
+        .is_some_and(|frame| frame.ends_with(", in _bootstrap_inner") || frame.ends_with(", in _bootstrap"))
+}
+
+/// Whether an exception with this message is how Python ends a thread or a task on request.
+pub(super) fn asks_to_stop(message: &str) -> bool {
+    ["KeyboardInterrupt", "SystemExit", "CancelledError"].iter().any(|name| message.contains(name))
 }
 
 /// Whether this is one of the warnings that the interpreter prints while it cleans up.

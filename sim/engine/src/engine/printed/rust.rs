@@ -28,7 +28,7 @@ const CONSEQUENCES: [&str; 5] =
 /// Part of the path of every file in the standard library.
 pub(super) const STANDARD_LIBRARY: &str = "/rustc/";
 
-const PANICKED_AT: &str = " panicked at ";
+pub(super) const PANICKED_AT: &str = " panicked at ";
 
 pub(super) fn panic<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>> {
     let message = rest.first().filter(|_| first.starts_with("thread '") && first.contains(PANICKED_AT))?;
@@ -42,6 +42,15 @@ pub(crate) fn is_consequence(message: &str) -> bool {
 /// Whether the message of a panic is on the next line.
 pub(super) fn announces_message(line: &str) -> bool {
     line.ends_with(':') && line.contains(PANICKED_AT)
+}
+
+/// The message of a panic that is on the same line as its place, as old compilers and some logging hooks print it.
+pub(super) fn message_in_line(line: &str) -> Option<&str> {
+    let (_, rest) = line.split_once(PANICKED_AT.trim_start())?;
+    match rest.strip_prefix('\'') {
+        Some(quoted) => Some(quoted.rsplit_once("', ")?.0),
+        None => Some(rest.split_once(": ")?.1),
+    }
 }
 
 /// Whether this is one of the unindented lines that the runtime prints after a panic's message.
@@ -89,7 +98,7 @@ pub(super) fn site(line: &str) -> Option<Site> {
     let (_, rest) = line.split_once("panicked at ").or(line.split_once("location"))?;
     let mut words = rest.split(['=', ' ', '"', '\\']);
     let place = words.find(|word| word.contains(".rs:")).and_then(place_in)?;
-    Some(Site::new(place.clone(), place, &[]))
+    Some(Site::at(place))
 }
 
 /// Whether a message with this phrase begins with other words, as in `range end index 5 out of range for slice of length 3`.
@@ -118,7 +127,7 @@ mod tests {
         for (sample, expected) in [
             ("none", "called `Option::unwrap()` on a `None` value at main.rs:1"),
             ("backtrace", "called `Option::unwrap()` on a `None` value at main.rs:1"),
-            ("other", ""),
+            ("other", "panic at main.rs:7"),
         ] {
             assert_eq!(SAMPLES.mistakes(sample), expected, "{sample}");
         }

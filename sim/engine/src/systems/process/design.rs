@@ -65,6 +65,7 @@ pub struct ServerJson {
     max_nodes_down: Option<NonZeroU64>,
     recovery_time: Option<u64>,
     client_timeout: Option<u64>,
+    stop_grace_period: Option<u64>,
     pub(super) revision: Option<u32>,
     #[serde(default, deserialize_with = "super::workloads::deserialize")]
     pub(super) workloads: Vec<Workload>,
@@ -101,6 +102,7 @@ impl ServerJson {
             max_nodes_down: self.max_nodes_down.map(NonZeroU64::get),
             recovery_time: self.recovery_time.map(|micros| Span(micros.saturating_mul(1_000))),
             client_timeout: self.client_timeout.map(|micros| Span(micros.saturating_mul(1_000))),
+            stop_grace_period: self.stop_grace_period.map(|micros| Span(micros.saturating_mul(1_000))),
             has_checkpoints: self.copies.unwrap_or(false),
             has_shared_extents: self.shared_extents.unwrap_or(false),
             has_costly_operations: self.costly_operations.unwrap_or(false),

@@ -124,6 +124,7 @@ fn inheriting(own: Container, whole: Container) -> Container {
         user: own.user.or(whole.user),
         working_dir: own.working_dir.or(whole.working_dir),
         stop_signal: own.stop_signal.or(whole.stop_signal),
+        stop_grace_period: own.stop_grace_period.or(whole.stop_grace_period),
         command: own.command.or(whole.command.filter(|_| own.entrypoint.is_none())),
         entrypoint: own.entrypoint.or(whole.entrypoint),
         init: own.init.or(whole.init),

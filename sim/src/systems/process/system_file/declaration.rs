@@ -77,6 +77,9 @@ fn server(keys: &Keys) -> Value {
     if let Some(timeout) = host.client_timeout {
         server["client_timeout"] = timeout.into();
     }
+    if let Some(period) = host.container.stop_grace_period {
+        server["stop_grace_period"] = period.into();
+    }
     if !host.settings.is_empty() {
         server["varied_variables"] = json!(host.settings);
         server["overridden_variables"] = json!(overridden_settings::places(host));

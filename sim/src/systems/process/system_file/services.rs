@@ -53,6 +53,7 @@ fn deployment(host: &Commands, role: &Role) -> Deployment {
         after: service.after.clone().into_iter().collect(),
         checks_readiness: host.ready_of(Some(role)).is_some(),
         ready_timeout: service.ready_timeout,
+        stop_grace_period: role.container.stop_grace_period,
         has_post_start: !service.post_start.is_empty(),
         is_job: service.job,
         address: service.address,

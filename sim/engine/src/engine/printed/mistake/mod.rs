@@ -1,5 +1,9 @@
-//! Finds the programming mistakes that a program has reported in its log: crashes that it recovered from, and exceptions such as
-//! `KeyError` that it caught.
+//! Finds the programming mistakes that a program has reported in its log: crashes and panics that it survived, exceptions
+//! such as `KeyError` that it caught, and the findings of sanitizers.
+//!
+//! This file finds the messages that always stand for a mistake, however a program logs them. `forms` finds all other reports.
+
+mod forms;
 
 use super::exception::{Exception, mistake_name, own_place};
 use super::frame::{function_in, indentation, is_at_frame, place_in};
@@ -7,7 +11,9 @@ use super::quotes::{Content, Quote, content_after, field_before, quotes, reports
 use super::vocabulary::is_connection_error;
 use super::{Site, go, javascript, native, python, rust, traceback};
 use crate::base::log_template::{Level, LogLine, is_among};
-use seaworthy_protocol::mistakes::{AMBIGUOUS_MESSAGES, EXCEPTIONS, contains_phrase, phrases_in};
+use seaworthy_protocol::mistakes::{
+    AMBIGUOUS_MESSAGES, ASSERTION_ERROR, EXCEPTIONS, contains_phrase, phrases_in,
+};
 
 /// A message inside a field inside a message is followed to this depth.
 const NESTING_MAX: usize = 3;
@@ -22,23 +28,56 @@ const KEYWORDS: &str = "new raise except catch instanceof throws";
 pub(crate) struct Mistake {
     /// The position of its first line.
     pub(crate) line: usize,
-    /// The name of the exception, or the fixed part of the crash's message.
+    pub(crate) kind: MistakeKind,
+    /// The name of the exception, the fixed part of the crash's message, or the name of the form.
     pub(crate) phrase: &'static str,
     pub(crate) message: String,
     /// `None` if the program printed neither a stack nor a place.
     pub(crate) site: Option<Site>,
+    /// For a [`MistakeKind::Panic`], its message and those of its causes.
+    pub(crate) reason: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MistakeKind {
+    /// A sanitizer or Go's race detector has proved a bug.
+    Finding,
+    /// A Go, Rust or C runtime has reported something that no program does on purpose.
+    Crash,
+    /// An exception such as `KeyError`.
+    Exception,
+    /// Any other panic, failed assertion or uncaught exception. A fault may explain it.
+    Panic,
 }
 
 impl Mistake {
-    /// Whether a Go, Rust or C runtime reported it. Otherwise it is an exception.
-    pub(crate) fn is_crash(&self) -> bool {
-        !EXCEPTIONS.contains(&self.phrase)
+    fn of_phrase(line: usize, phrase: &'static str, message: String, site: Option<Site>) -> Self {
+        let kind = if EXCEPTIONS.contains(&phrase) { MistakeKind::Exception } else { MistakeKind::Crash };
+        Self { line, kind, phrase, message, site, reason: String::new() }
+    }
+
+    /// Whether no correct program reports it.
+    pub(crate) fn is_certain(&self) -> bool {
+        matches!(self.kind, MistakeKind::Finding | MistakeKind::Crash)
+    }
+
+    /// Whether this report, which was found by its form, is about a mistake that was found by its phrase.
+    fn repeats(&self, other: &Self) -> bool {
+        let places = self.site.as_ref().zip(other.site.as_ref());
+        self.line == other.line
+            || self.message.contains(other.phrase) && other.site.is_none()
+            || places.is_some_and(|(one, other)| one.place == other.place)
+                && (other.is_certain() || !self.is_certain())
     }
 }
 
 /// The mistakes in these lines, none of which is blank.
 pub(crate) fn mistakes(lines: &[&str]) -> Vec<Mistake> {
-    Search { lines, nesting: 0, floor: 0 }.all()
+    let mut found = Search { lines, nesting: 0, floor: 0 }.all();
+    let mut of_forms = forms::reports(lines, 0);
+    of_forms.retain(|report| !found.iter().any(|known| report.repeats(known)));
+    found.append(&mut of_forms);
+    found
 }
 
 struct Search<'a> {
@@ -88,7 +127,7 @@ impl Search<'_> {
                 let words = words.unwrap_or_else(|| line.to_owned());
                 let start = words.find(phrase).filter(|_| site.is_some() && !rust::may_follow_values(phrase));
                 let message = words[start.unwrap_or(0)..].trim().to_owned();
-                return Some(Mistake { line: at, phrase, message, site });
+                return Some(Mistake::of_phrase(at, phrase, message, site));
             }
         }
         None
@@ -151,7 +190,7 @@ impl Search<'_> {
             let words = own_words(line, offset, phrase)?;
             // A field with nothing but the name would give every such exception the same id.
             let message = if words.trim().ends_with(phrase) && !words.contains(' ') { line } else { &words };
-            Some(Mistake { line: at, phrase, message: message.trim().to_owned(), site: site.take() })
+            Some(Mistake::of_phrase(at, phrase, message.trim().to_owned(), site.take()))
         })
     }
 }
@@ -190,7 +229,7 @@ fn exception_with_stack<'a>(lines: &[&'a str]) -> Option<(Exception<'a>, usize)>
 fn mistake_in(exception: &Exception<'_>, line: usize) -> Option<Mistake> {
     let mistake = exception.mistake()?;
     let site = site_of_stack(exception.stack_of(mistake));
-    Some(Mistake { line, phrase: mistake_name(mistake.message)?, message: mistake.message.to_owned(), site })
+    Some(Mistake::of_phrase(line, mistake_name(mistake.message)?, mistake.message.to_owned(), site))
 }
 
 /// The innermost frame of the program's own code in an exception's stack. Python also prints the statement that failed.
@@ -239,7 +278,7 @@ fn own_words(line: &str, offset: usize, phrase: &str) -> Option<String> {
 fn is_stated(text: &str, offset: usize, phrase: &str, level: Option<Level>) -> bool {
     // Data that looks like a crash often includes this word.
     let before = text[..offset].trim_end_matches("panic: ");
-    let is_exception = EXCEPTIONS.contains(&phrase);
+    let is_exception = EXCEPTIONS.contains(&phrase) || phrase == ASSERTION_ERROR;
     let last_word = before.split_whitespace().next_back().unwrap_or_default();
     if is_exception && (!is_whole_name(text, offset, phrase) || is_among(last_word, KEYWORDS)) {
         return false;

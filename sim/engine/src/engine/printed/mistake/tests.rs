@@ -134,3 +134,83 @@ fn output_that_is_cut_off_anywhere_is_parsed_without_a_panic() {
     let endless = format!("a.Wrapper\n\tat a.B.f(B.java:1)\n{}", "Caused by: a.Wrapper\n".repeat(20_000));
     assert_eq!(mistakes_in(&endless), "");
 }
+
+#[test]
+fn a_panic_or_a_finding_counts_by_its_form_whatever_its_message() {
+    let stack = "goroutine 1 [running]:\npanic({0x1})\n\t/go/src/runtime/panic.go:9 +0x2\nmain.get(0x1)\n\t/a/a.go:7 +0x4";
+    let traceback = |outermost: &str, message: &str| {
+        format!(
+            "Traceback (most recent call last):\n  File \"/usr/lib/python3.11/a.py\", line 1, in {outermost}\n    run()\n  \
+             File \"/a/a.py\", line 3, in get\n    check()\n{message}"
+        )
+    };
+    let in_python = "panic at get in a.py | check()";
+    for (log, expected) in [
+        ("thread 'tokio-runtime-worker' panicked at src/a.rs:3:5:\nno", "panic at src/a.rs:3"),
+        ("thread 'a' panicked at 'no', src/a.rs:3:5", "panic at src/a.rs:3"),
+        ("ERROR app: panicked at src/a.rs:3:5: no", "panic at src/a.rs:3"),
+        (r#"{"level":"ERROR","message":"panicked at src/a.rs:3:5:\nno"}"#, "panic at src/a.rs:3"),
+        (&format!("{stack}\nrecovered: no"), "panic at main.get+0x4"),
+        (&format!("recovered from panic: no\n{stack}"), "panic at main.get+0x4"),
+        (&format!(r#"{{"level":"error","error":"no","stack":{stack:?}}}"#), "panic at main.get+0x4"),
+        ("2030/01/02 10:11:12 recovered from panic: no", "panic"),
+        (r#"level=error msg="panic recovered" error="no""#, "panic"),
+        (&traceback("handle", "AssertionError"), in_python),
+        (&traceback("_bootstrap_inner", "RuntimeError: no"), in_python),
+        (
+            &format!("Task exception was never retrieved\nfuture: <Task>\n{}", traceback("f", "ValueError")),
+            in_python,
+        ),
+        ("ERROR job 3 failed: AssertionError('no')", "panic"),
+        (
+            "Exception in thread \"a\" java.lang.IllegalStateException\n\tat a.B.f(B.java:1)",
+            "panic at f in B.java",
+        ),
+        (
+            "a.Wrapper\n\tat a.B.g(B.java:2)\nCaused by: java.lang.AssertionError\n\tat a.B.f(B.java:1)",
+            "panic at f in B.java",
+        ),
+        ("Assertion failed: a == b (a.c: f: 3)", "panic"),
+        ("[worker] /src/a.cpp:3:5: runtime error: load of value 7", "undefined behavior at a.cpp:3"),
+        (
+            "==7==WARNING: MemorySanitizer: use-of-uninitialized-value\n    #0 0x1 in f /a/a.c:3:5",
+            "sanitizer finding at a.c:3",
+        ),
+        ("SUMMARY: ThreadSanitizer: data race /a/a.c:4 in add", "sanitizer finding at a.c:4"),
+    ] {
+        assert_eq!(mistakes_in(log), expected, "{log}");
+    }
+    for log in [
+        &traceback("handle", "ValueError: no"),
+        &traceback("_bootstrap", "KeyboardInterrupt"),
+        "thread 'a' panicked at src/a.rs:3:5:\ncalled `Result::unwrap()` on an `Err` value: PoisonError { .. }",
+        "goroutine 1 [running]:\nruntime.Goexit()\n\t/go/src/runtime/panic.go:9 +0x2\nmain.get(0x1)\n\t/a/a.go:7 +0x4",
+        "INFO the panic handler is installed",
+        "INFO panic recovered: 0",
+        "the market panicked at noon",
+        "WARNING: DATA RACE detection is off",
+        "built with ThreadSanitizer: no",
+        "WARNING: HtmlSanitizer: removed a tag",
+        "rules.lua:3:5: runtime error: unknown variable",
+        "loading the handler for AssertionError",
+        "PANIC:  could not write to file \"pg_wal/xlogtemp.7\": No space left on device",
+    ] {
+        assert_eq!(mistakes_in(log), "", "{log}");
+    }
+}
+
+#[test]
+fn data_that_has_the_form_of_a_report_does_not_count() {
+    for data in [
+        "panicked at src/a.rs:3:5: no",
+        "recovered from panic: no",
+        "AssertionError: no",
+        "a.c:3:5: runtime error: load of value 7",
+        "==7==ERROR: LeakSanitizer: detected memory leaks",
+        "WARNING: DATA RACE",
+    ] {
+        for line in ECHOES {
+            assert_eq!(mistakes_in(&line.replace("{}", data)), "", "{line}, {data}");
+        }
+    }
+}

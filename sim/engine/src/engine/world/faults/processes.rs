@@ -17,7 +17,7 @@ use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The time from SIGTERM to a kill: the default of Kubernetes.
+/// The time from SIGTERM to a kill, unless the system declares another: the default of Kubernetes.
 const STOP_TIME: Span = Span::seconds(30);
 
 /// The most losses that the trace names for one power loss.
@@ -138,8 +138,12 @@ impl<R: Replica> World<'_, R> {
         self.observers.touch(id);
         self.tell(id.into(), HostEvent::Terminate);
         let deadline = ServerEvent::StopDeadline { node, incarnation };
-        self.queue.schedule(self.now + STOP_TIME, deadline.into());
+        self.queue.schedule(self.now + self.stop_time(id), deadline.into());
         true
+    }
+
+    fn stop_time(&self, node: NodeId) -> Span {
+        self.declaration.stop_grace_period(node).unwrap_or(STOP_TIME)
     }
 
     pub(crate) fn on_stop_deadline(&mut self, node: usize, incarnation: u32) -> Result<(), Stop> {
@@ -147,9 +151,10 @@ impl<R: Replica> World<'_, R> {
         if host.replica.is_none() || host.incarnation != incarnation {
             return Ok(());
         }
+        let waited = self.stop_time(host.id);
         let (judge, run) = self.judge();
-        judge.on_stop_deadline(&run, &run.hosts[node], STOP_TIME)?;
-        self.end_process(node, Ending::KilledAfterSigterm(STOP_TIME))
+        judge.on_stop_deadline(&run, &run.hosts[node], waited)?;
+        self.end_process(node, Ending::KilledAfterSigterm(waited))
     }
 
     /// A program has ended by itself.

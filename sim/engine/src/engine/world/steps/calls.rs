@@ -206,8 +206,11 @@ impl<R: Replica> World<'_, R> {
             Some(node) if !self.is_up(node) => return,
             Some(node) => {
                 let process = &mut self.hosts[position(node)].process;
-                if matches!(event, HostEvent::Failed { .. }) {
-                    process.connection_failed_at = Some(self.now);
+                match event {
+                    HostEvent::Failed { .. } => process.connection_failed_at = Some(self.now),
+                    HostEvent::Ended { .. } => process.connection_ended_at = Some(self.now),
+                    HostEvent::Connected { .. } | HostEvent::Received { .. } => process.has_peers = true,
+                    _ => {}
                 }
                 &mut process.inbox
             }

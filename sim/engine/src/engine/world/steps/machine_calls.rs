@@ -58,6 +58,7 @@ impl<R: Replica> World<'_, R> {
                     (process.connection_failed_at, process.has_had_effect) = (Some(self.now), true);
                 }
             }
+            MachineChange::EndedByStopSignal => self.hosts[node()?].process.is_ended_by_stop_signal = true,
             MachineChange::MetFullDisk => {
                 if let Some(node) = host.node() {
                     self.hosts[position(node)].meet_full_disk();

@@ -6,7 +6,7 @@ use crate::base::short_text::{printable, without_colors};
 use crate::engine::panic_kind::{ProcessEndExt, common_words};
 use crate::engine::panic_signature::{innermost, signature_of, signature_of_text};
 use crate::engine::printed::stack::{EARLIER_LINES, place_of_panic};
-use crate::engine::printed::without_ignored_exceptions;
+use crate::engine::printed::{Reason, without_ignored_exceptions};
 use crate::engine::printed_cause::{templates_of_abort, templates_of_exit};
 use crate::interface::host::Call;
 use crate::interface::process_end::{EndKind, Frame, ProcessEnd, ProcessReport, Signature};
@@ -174,6 +174,7 @@ impl ExitJson {
                 place: format!("exit code #: {}", common_words(last, None))
                     .trim_end_matches([':', ' '])
                     .to_owned(),
+                reason: last.to_owned(),
                 // The log before an exit names places that have nothing to do with it.
                 source_line: place_of_panic(last),
                 code: Some(self.code),
@@ -207,6 +208,9 @@ impl FailureJson {
             (_, Some(panic)) => Some(panic.templates.clone()),
             (FailureKind::Abort, None) => Some(templates_of_abort(&printed)),
         };
+        // The last line before a bare abort may be about something else.
+        let of_abort = || lines.last().filter(|line| Reason::read(line).is_bug).map(ToString::to_string);
+        let reason = panic.as_ref().map(|panic| panic.reason.clone()).or_else(of_abort).unwrap_or_default();
         let (kind, text, place) = match (how, panic) {
             (FailureKind::Exit, None) => return None,
             (FailureKind::Exit, Some(panic)) => {
@@ -234,6 +238,7 @@ impl FailureJson {
             kind,
             text,
             place,
+            reason,
             source_line,
             code: Some(self.code),
             signature: Box::new(signature),

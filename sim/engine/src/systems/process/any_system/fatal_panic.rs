@@ -21,6 +21,8 @@ pub(super) struct FatalPanic {
     /// The panic's message and location, followed by its stack.
     pub(super) text: String,
     pub(super) place: String,
+    /// Its message, followed by those of its causes.
+    pub(super) reason: String,
     pub(super) source_line: Option<String>,
     pub(super) signature: Signature,
     pub(super) templates: DualTemplates,
@@ -43,6 +45,7 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
             kind: EndKind::Crash,
             text,
             place,
+            reason: (*line).to_owned(),
             source_line: None,
             signature: signature_of_text(line),
             templates: templates_of_text(line),
@@ -82,12 +85,19 @@ pub(super) fn fatal_panic(writes: &[String], code: i64) -> Option<FatalPanic> {
         kind,
         text,
         place,
+        reason: reason_of(&panic, &lines),
         signature: panic.signature(),
         templates: panic.templates(&lines),
         source_line: panic.place,
         is_exception,
         is_of_sanitizer,
     })
+}
+
+/// Python prints the causes of an exception above it, and other languages below. `lines` are those in which it was found.
+fn reason_of(panic: &printed::Panic<'_>, lines: &[&str]) -> String {
+    let chain = printed::last_traceback(lines).filter(|_| panic.form == Form::Python);
+    printed::with_causes(panic.message, chain.map_or(panic.rest, |(_, range)| &lines[range]))
 }
 
 /// Whether the runtime has printed it, and has then ended the process.

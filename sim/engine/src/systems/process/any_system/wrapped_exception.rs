@@ -4,7 +4,7 @@
 use super::fatal_panic::{FatalPanic, fatal_panic, is_uncaught};
 use crate::engine::panic_kind::common_words;
 use crate::engine::printed::stack::place_in_stack;
-use crate::engine::printed::{Exception, Form, Panic, last_traceback, panics, python};
+use crate::engine::printed::{Exception, Form, Panic, last_traceback, panics, python, with_causes};
 use crate::interface::process_end::EndKind;
 
 /// The exception that a process printed last, with the lines that it takes.
@@ -71,6 +71,7 @@ impl LastException<'_> {
             kind,
             text: self.lines.iter().fold(panic.text(), |text, line| text + "\n" + line),
             place: common_words(panic.message, panic.place.as_deref()),
+            reason: with_causes(inner.message, self.lines),
             signature: panic.signature(),
             templates: panic.templates(&[]),
             source_line: panic.place,

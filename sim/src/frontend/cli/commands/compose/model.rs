@@ -31,6 +31,7 @@ pub(super) struct Service {
     pub(super) user: Option<String>,
     pub(super) working_dir: Option<String>,
     pub(super) stop_signal: Option<String>,
+    pub(super) stop_grace_period: Option<String>,
     pub(super) init: Option<bool>,
     pub(super) hostname: Option<String>,
     pub(super) container_name: Option<String>,

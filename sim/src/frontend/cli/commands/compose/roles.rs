@@ -17,6 +17,9 @@ const HOST_VARIABLES: [&str; 3] =
 /// While PostgreSQL's image prepares a database, a temporary server answers on the Unix socket. A kill then leaves it half made.
 const POSTGRESQL_CHECK: [&str; 3] = ["pg_isready", "-h", "127.0.0.1"];
 
+/// How long Compose waits for a service to stop, unless the service says otherwise.
+const STOP_GRACE_PERIOD: &str = "10s";
+
 /// Converts a service into its role's TOML table. `folder` is the system file's folder.
 pub(super) fn role(
     project: &Project,
@@ -57,6 +60,7 @@ pub(super) fn role(
         ("user", text(&service.user)),
         ("working_dir", text(&service.working_dir)),
         ("stop_signal", text(&service.stop_signal)),
+        ("stop_grace_period", stop_grace_period(name, service, remarks).filter(|_| suite.is_none())),
         ("init", (service.init == Some(true)).then(|| "true".into())),
         ("hostname", text(&service.hostname)),
         ("aliases", (!aliases.is_empty()).then(|| texts(aliases))),
@@ -203,17 +207,28 @@ fn ready(name: &str, service: &Service, remarks: &mut Remarks) -> Option<Vec<Str
 /// A time of zero stands for the default.
 fn ready_timeout(name: &str, service: &Service, remarks: &mut Remarks) -> Option<String> {
     let text = service.healthcheck.timeout.as_deref()?;
-    let Ok(time) = text.parse::<Span>() else {
-        remarks.refuse(name, format!("`healthcheck.timeout`: {text:?} is not a duration"));
-        return None;
-    };
+    let time = duration(name, "healthcheck.timeout", text, remarks)?;
+    (Span::ZERO < time).then(|| duration_text(time))
+}
+
+/// A system file takes no time of zero, and none above an hour.
+fn stop_grace_period(name: &str, service: &Service, remarks: &mut Remarks) -> Option<String> {
+    let text = service.stop_grace_period.as_deref().unwrap_or(STOP_GRACE_PERIOD);
+    let time = duration(name, "stop_grace_period", text, remarks)?;
+    Some(duration_text(time.clamp(Span::millis(1), Span::seconds(3_600))))
+}
+
+fn duration(name: &str, key: &str, text: &str, remarks: &mut Remarks) -> Option<Span> {
+    text.parse().inspect_err(|_| remarks.refuse(name, format!("`{key}`: {text:?} is not a duration"))).ok()
+}
+
+fn duration_text(time: Span) -> String {
     let milliseconds = time.0.div_ceil(Span::millis(1).0);
-    let text = if milliseconds.is_multiple_of(1_000) {
-        format!("{}s", milliseconds / 1_000)
+    if milliseconds.is_multiple_of(1_000) {
+        quoted(&format!("{}s", milliseconds / 1_000))
     } else {
-        format!("{milliseconds}ms")
-    };
-    (0 < milliseconds).then(|| quoted(&text))
+        quoted(&format!("{milliseconds}ms"))
+    }
 }
 
 /// Whether the service runs the official PostgreSQL image, which has no health check of its own, as a server on the

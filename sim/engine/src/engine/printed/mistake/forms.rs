@@ -1,0 +1,222 @@
+//! Recognizes a panic, a failed assertion or a sanitizer's finding by the form in which it is printed, whatever its message.
+
+use super::{Mistake, MistakeKind, NESTING_MAX, inner_texts, own_words, site_of_stack};
+use crate::engine::printed::exception::Exception;
+use crate::engine::printed::frame::{is_at_frame, place_in};
+use crate::engine::printed::quotes::{Content, content_after, quotes, reports_catching};
+use crate::engine::printed::reason::with_causes;
+use crate::engine::printed::{Site, go, is_crash, jvm, native, python, rust, traceback};
+use seaworthy_protocol::mistakes::{ASSERTION_ERROR, DATA_RACE, RECOVERIES, SANITIZER, UNDEFINED_BEHAVIOR};
+
+/// The most lines of one message, such as that of an assertion which shows both of its values.
+const MESSAGE_LINES_MAX: usize = 20;
+
+/// The most lines between a sanitizer's headline and its stack, or between a task's description and its traceback.
+const HEADER_LINES_MAX: usize = 4;
+
+/// The reports in these lines, which are inside `nesting` fields.
+pub(super) fn reports(lines: &[&str], nesting: usize) -> Vec<Mistake> {
+    let mut found = Vec::<Mistake>::new();
+    let mut at = 0;
+    while at < lines.len() {
+        if let Some((exception, length)) = traceback::read(&lines[at..]) {
+            found.extend(of_python(&exception, lines, at, length));
+            at += length;
+            continue;
+        }
+        let has_finding = || found.iter().any(|it| it.kind == MistakeKind::Finding);
+        let forms = [data_race, sanitizer_finding, undefined_behavior, rust_panic, go_panic, exception];
+        let report = in_fields(lines[at], nesting)
+            .or_else(|| forms.iter().find_map(|form| form(lines, at)))
+            .or_else(|| summary_of_finding(lines[at]).filter(|_| !has_finding()))
+            .or_else(|| failed_assertion(lines[at]))
+            .or_else(|| recovery_without_stack(lines, at));
+        found.extend(report.map(|report| Mistake { line: at, ..report }));
+        at += 1;
+    }
+    found
+}
+
+fn finding(phrase: &'static str, message: &str, site: Option<Site>) -> Mistake {
+    let message = message.trim().to_owned();
+    Mistake { line: 0, kind: MistakeKind::Finding, phrase, message, site, reason: String::new() }
+}
+
+fn panic(message: &str, reason: String, site: Option<Site>) -> Mistake {
+    Mistake { kind: MistakeKind::Panic, reason, ..finding("panic", message, site) }
+}
+
+/// Go and Rust report a crash as a panic too.
+fn panic_or_crash(message: &str, reason: String, site: Site) -> Mistake {
+    let kind = if is_crash(message) { MistakeKind::Crash } else { MistakeKind::Panic };
+    Mistake { kind, ..panic(message, reason, Some(site)) }
+}
+
+/// Whether the text at `offset` is neither in quotes nor announced as someone's data. That is enough if a stack follows.
+fn is_plain(line: &str, offset: usize) -> bool {
+    !quotes(line).iter().any(|quote| quote.range.contains(&offset))
+        && content_after(&line[..offset]) != Content::Data
+}
+
+/// A report in one field of a structured line. Other fields may hold its message or its cause.
+fn in_fields(line: &str, nesting: usize) -> Option<Mistake> {
+    if NESTING_MAX <= nesting || !line.contains("\\n") {
+        return None;
+    }
+    let mut report = inner_texts(line).into_iter().find_map(|text| {
+        let lines = Vec::from_iter(text.lines().map(str::trim_end).filter(|line| !line.is_empty()));
+        reports(&lines, nesting + 1).into_iter().next()
+    })?;
+    let fields =
+        quotes(line).into_iter().filter(|it| matches!(it.content, Content::Error | Content::Message));
+    let others =
+        Vec::from_iter(fields.map(|it| it.text(line)).filter(|text| !text.contains('\n'))).join(": ");
+    if report.message.is_empty() {
+        report.message.clone_from(&others);
+    }
+    report.reason = format!("{}\n{others}", report.reason).trim_start().to_owned();
+    Some(report)
+}
+
+fn data_race(lines: &[&str], at: usize) -> Option<Mistake> {
+    let rest = &lines[at + 1..];
+    let is_race = lines[at].ends_with(DATA_RACE) && rest.first().is_some_and(|line| go::begins_access(line));
+    is_race.then(|| finding("data race", "data race", go::site_of_race(rest)))
+}
+
+/// `==7==ERROR: LeakSanitizer: detected memory leaks`, or `WARNING: ThreadSanitizer: data race (pid=7)`.
+fn sanitizer_finding(lines: &[&str], at: usize) -> Option<Mistake> {
+    let line = lines[at];
+    let (before, _) = line.split_once(SANITIZER)?;
+    let label = before.trim_end_matches(char::is_alphabetic);
+    let start = label.strip_suffix("ERROR: ").or(label.strip_suffix("WARNING: "))?;
+    let rest = &lines[at + 1..];
+    let has_stack = rest.iter().take(HEADER_LINES_MAX).any(|line| line.contains("#0 "));
+    let before_process =
+        start.strip_suffix("==").and_then(|it| it.trim_end_matches(char::is_numeric).strip_suffix("=="));
+    let has_process = before_process.is_some() || line.contains(" (pid=");
+    let start = before_process.unwrap_or(start);
+    let is_own = has_stack && is_plain(line, start.len())
+        || has_process && own_words(line, start.len(), &before[start.len()..]).is_some();
+    let message = native::without_details(&line[label.len()..]);
+    is_own.then(|| finding("sanitizer finding", message, native::site_of_finding(rest)))
+}
+
+/// The last line of a finding, which is all that remains if the rest went elsewhere.
+fn summary_of_finding(line: &str) -> Option<Mistake> {
+    let message = line.strip_prefix("SUMMARY: ")?;
+    let (name, _) = message.split_once(SANITIZER)?;
+    (!name.contains(' ')).then(|| finding("sanitizer finding", message, place_in(message).map(Site::at)))
+}
+
+/// `a.c:9:10: runtime error: index 4 out of bounds`
+fn undefined_behavior(lines: &[&str], at: usize) -> Option<Mistake> {
+    let line = lines[at];
+    let (before, _) = line.split_once(UNDEFINED_BEHAVIOR)?;
+    let position = before.rsplit([' ', '"', '\'', '=']).next().filter(|it| native::is_position(it))?;
+    let words = own_words(line, before.len() - position.len(), position)?;
+    let (_, message) = words.split_once(position)?;
+    let place =
+        place_in(position).unwrap_or_else(|| position.rsplit('/').next().unwrap_or(position).to_owned());
+    Some(finding("undefined behavior", message.trim_start_matches(':'), Some(Site::at(place))))
+}
+
+fn rust_panic(lines: &[&str], at: usize) -> Option<Mistake> {
+    let line = lines[at];
+    let offset = line.find(rust::PANICKED_AT.trim_start())?;
+    let site = rust::site(&line[offset..])?;
+    let is_whole_line = line.ends_with(':') && is_plain(line, offset);
+    let words = match line.starts_with("thread '") || is_whole_line {
+        true => line.to_owned(),
+        false => own_words(line, offset, rust::PANICKED_AT.trim_start())?,
+    };
+    let mut below = lines[at + 1..].iter().copied();
+    let message = match rust::message_in_line(&words) {
+        Some(message) => message,
+        None => below.next().filter(|_| is_whole_line || line.starts_with("thread '")).unwrap_or(&words),
+    };
+    // `assert_eq!` prints its values on lines of their own.
+    let details = below.take(MESSAGE_LINES_MAX).take_while(|line| line.starts_with(' '));
+    let reason = details.fold(message.to_owned(), |text, line| text + line);
+    (!rust::is_consequence(message)).then(|| panic_or_crash(message, reason, site))
+}
+
+/// The stack of a recovered panic contains the call of `panic`. The program prints its message above or below that stack.
+fn go_panic(lines: &[&str], at: usize) -> Option<Mistake> {
+    let stack = go::stack_around_panic(lines, at)?;
+    let above = stack.start.checked_sub(1).map(|position| lines[position]);
+    let neighbors = || above.into_iter().chain(lines.get(stack.end).copied());
+    let message = neighbors().find(|line| reports_catching(line)).or(neighbors().next()).unwrap_or_default();
+    let site = go::site(&lines[stack.clone()])?;
+    Some(panic_or_crash(go::without_header(message), go::without_header(message).to_owned(), site))
+}
+
+/// `recovered from panic: …`. Gin prints the message on the next line.
+fn recovery_without_stack(lines: &[&str], at: usize) -> Option<Mistake> {
+    let line = lines[at];
+    let (offset, phrase) = RECOVERIES.into_iter().find_map(|phrase| Some((line.find(phrase)?, phrase)))?;
+    let after = &line[offset + phrase.len()..];
+    let is_field = after.starts_with('"') && quotes(line).iter().any(|it| it.content == Content::Error);
+    let start = line[..offset].strip_suffix(char::is_alphabetic)?.len();
+    let is_own = own_words(line, start, &line[start..offset + phrase.len()]).is_some();
+    if !is_own || !after.starts_with(':') && !is_field {
+        return None;
+    }
+    let below = &lines[at + 1..];
+    let has_stack =
+        (0..below.len().min(MESSAGE_LINES_MAX)).any(|it| go::stack_around_panic(below, it).is_some());
+    let message = match below.first().filter(|_| after == ":") {
+        Some(next) => next,
+        None => go::without_header(line),
+    };
+    let says_what = after == ":" || after.contains(char::is_alphabetic);
+    (says_what && !has_stack).then(|| panic(message, message.to_owned(), None))
+}
+
+/// A traceback of a failed assertion, or of any exception that ended a thread, a task or a worker process.
+fn of_python(exception: &Exception<'_>, lines: &[&str], at: usize, length: usize) -> Option<Mistake> {
+    let above = &lines[at.saturating_sub(HEADER_LINES_MAX)..at];
+    let has_ended_task =
+        above.iter().rev().take_while(|it| !it.starts_with(' ')).any(|it| python::announces_lost_task(it));
+    let is_uncaught = has_ended_task || python::has_ended_thread(&exception.stack);
+    let report = of_exception(exception, is_uncaught, &lines[at..at + length])?;
+    Some(Mistake { line: at, ..report })
+}
+
+/// `lines` are those of the exception, with its causes.
+fn of_exception(outer: &Exception<'_>, is_uncaught: bool, lines: &[&str]) -> Option<Mistake> {
+    let inner = outer.assertion().or(is_uncaught.then(|| outer.first_member().unwrap_or(outer)))?;
+    let site = site_of_stack(outer.stack_of(inner));
+    let is_reported = outer.mistake().is_some() || python::asks_to_stop(inner.message);
+    (!is_reported).then(|| panic(inner.message, with_causes(inner.message, lines), site))
+}
+
+/// An exception that ended a Java thread, or an `AssertionError` in any language, with or without its stack.
+fn exception(lines: &[&str], at: usize) -> Option<Mistake> {
+    let line = lines[at];
+    let rest = &lines[at + 1..];
+    if let Some(uncaught) = jvm::uncaught_exception(line, rest) {
+        let (exception, length) = Exception::below(uncaught.message, &lines[at..]);
+        return of_exception(&exception, true, &lines[at..at + length]);
+    }
+    let offset = line.find(ASSERTION_ERROR)?;
+    let after = &line[offset + ASSERTION_ERROR.len()..];
+    // Node.js shows the values that differ between the message and the stack.
+    let gap = if after.starts_with(" [ERR_ASSERTION]") { MESSAGE_LINES_MAX } else { 1 };
+    let frames = rest.iter().take(gap).position(|line| is_at_frame(line)).map_or(&[][..], |it| &rest[it..]);
+    let stack = &frames[..frames.iter().take_while(|line| is_at_frame(line)).count()];
+    let message = match !stack.is_empty() && is_plain(line, offset) {
+        true => line[offset..].to_owned(),
+        false => own_words(line, offset, ASSERTION_ERROR).filter(|_| !python::describes_task(line))?,
+    };
+    Some(panic(&message, message.clone(), site_of_stack(stack)))
+}
+
+/// The C library's message, from a process that has caught its own abort, or that of `console.assert`.
+fn failed_assertion(line: &str) -> Option<Mistake> {
+    let assertion = native::failed_assertion(line, &[])?;
+    let offset = line.len() - assertion.message.len();
+    let is_own =
+        offset == 0 || assertion.place.is_some() && is_plain(line, offset) && line.ends_with("failed.");
+    is_own.then(|| panic(assertion.message, assertion.message.to_owned(), assertion.place.map(Site::at)))
+}
