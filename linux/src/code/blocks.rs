@@ -22,7 +22,7 @@ impl Code<'_> {
             Some(table) => Vec::from_iter(
                 self.own_go_functions(table, &mut Dependencies::new(dependencies), &mut Omissions::default())
                     .into_iter()
-                    .map(|function| function.range),
+                    .map(|own| own.function.range),
             ),
             None => self.native_functions(),
         };

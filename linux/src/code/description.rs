@@ -3,14 +3,15 @@
 use super::debug_files::borrowed;
 use super::declarations::{Declaration, Declarations};
 use super::dependencies::Dependencies;
-use super::go::{GoFunction, GoRow};
-use super::lines::{is_generated, is_own_source, is_standard_source};
+use super::go::GoRow;
+use super::lines::{is_own_source, is_standard_source};
 use super::omissions::Omissions;
+use super::own_go::OwnFunction;
 use super::{Code, Section, demangle, signature};
 use crate::memory::Address;
 use elf::abi::STT_FUNC;
 use seaworthy_protocol::blocks::{BlockCode, Function, Omission, ProgramCode};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 use std::sync::Arc;
@@ -61,7 +62,7 @@ impl Code<'_> {
             Some(table) => {
                 let functions =
                     self.own_go_functions(table, &mut description.dependencies, &mut description.omissions);
-                description.add_go(self, &functions, &table.standard_folder());
+                description.add_go(self, &functions);
             }
             None => description.add_native(self, path),
         }
@@ -205,50 +206,62 @@ impl Description {
         lines
     }
 
-    /// The tables do not name an inlined function in a way that lasts between versions of Go. But its lines tell it.
-    fn add_go(&mut self, code: &Code<'_>, functions: &[GoFunction<'_>], standard_folder: &str) {
-        let mut owners = BTreeMap::new();
-        let mut folders = BTreeSet::new();
-        let mut described = Vec::new();
-        for function in functions {
-            let rows = Vec::from_iter(function.rows());
-            let Some(first) = rows.iter().find(|row| !row.is_inlined) else { continue };
+    fn add_go(&mut self, code: &Code<'_>, functions: &[OwnFunction<'_>]) {
+        // Before Go 1.20, only its name connects an inlined copy with the function itself.
+        let mut start_lines = BTreeMap::new();
+        for OwnFunction { function, .. } in functions.iter().filter(|it| it.is_own) {
+            let Some(first) = function.rows().find(|row| row.call.is_none()) else { continue };
             let name = function.name().unwrap_or_default();
-            let bytes = function.range.end - function.range.start;
-            let number = self.function(first.file, Identity::FirstLine(first.line), name, first.line, bytes);
-            for row in rows.iter().filter(|row| !row.is_inlined && row.file == first.file) {
-                owners.entry((row.file, row.line)).or_insert(number);
-            }
-            folders.extend(Path::new(first.file).parent());
-            described.push((function, number, first.file, rows));
+            let line = function.start_line().unwrap_or(first.line);
+            self.function(first.file, Identity::FirstLine(line), name, line, 0);
+            start_lines.insert(name, line);
         }
-        // A package whose functions are all inlined has none in the table, so it is recognized by a folder above it.
-        let is_own_file = |file: &str| {
-            let mut parents = Path::new(file).ancestors().skip(1);
-            let is_in_own_folder = parents.next().is_some_and(|folder| folders.contains(folder));
-            let may_be_below =
-                !file.contains('@') && (standard_folder.is_empty() || !file.starts_with(standard_folder));
-            // The folder of a requested dependency may be a vendored one.
-            is_in_own_folder && !is_generated(file)
-                || is_own_source(file) && may_be_below && parents.any(|folder| folders.contains(folder))
-        };
-        for (function, number, own_file, rows) in described {
+        for own in functions {
+            let function = &own.function;
+            let rows = Vec::from_iter(function.rows());
             let blocks = code.blocks_in(&function.range);
             self.note_if_undivided(code, &function.range, &blocks, function.name().unwrap_or_default());
             for block in blocks {
-                let later = &rows[rows.partition_point(|row| row.range.end <= block.start)..];
-                let line_of =
-                    |&GoRow { file, line, is_inlined, .. }: &GoRow<'_>| match owners.get(&(file, line)) {
-                        _ if !is_inlined && file == own_file => Some((number, line)),
-                        Some(owner) => Some((*owner, line)),
-                        None => is_own_file(file)
-                            .then(|| (self.function(file, Identity::Name(String::new()), "", line, 0), line)),
-                    };
-                let lines =
-                    later.iter().take_while(|row| row.range.start < block.end).filter_map(line_of).collect();
+                let lines = self.go_lines_of(&block, own, &rows, &start_lines);
                 self.add_block(code, &block, lines);
             }
         }
+    }
+
+    /// Like [`lines_of`](Self::lines_of), for a block of the function that has these `rows`.
+    fn go_lines_of(
+        &mut self,
+        block: &Range<Address>,
+        own: &OwnFunction<'_>,
+        rows: &[GoRow<'_>],
+        start_lines: &BTreeMap<&str, u32>,
+    ) -> Vec<(u32, u32)> {
+        let rows_from = |address| rows[rows.partition_point(|row| row.range.end <= address)..].iter();
+        let own_file = rows.iter().find(|row| row.call.is_none()).map(|row| row.file);
+        let mut lines = Vec::new();
+        for innermost in rows_from(block.start).take_while(|row| row.range.start < block.end) {
+            let bytes = innermost.range.end.min(block.end) - innermost.range.start.max(block.start);
+            let callers = std::iter::successors(Some(innermost), |row| {
+                rows_from(own.calls.get(&row.call?)?.0.caller).next()
+            });
+            for row in callers.take(own.calls.len() + 1) {
+                let (name, start_line) = match row.call.map(|number| own.calls.get(&number)) {
+                    Some(Some((call, true))) => (call.name, call.start_line),
+                    None if own.is_own && Some(row.file) == own_file => {
+                        (own.function.name().unwrap_or_default(), own.function.start_line())
+                    }
+                    // A `//line` directive can put a part of a function into another file.
+                    None if own.is_own && is_own_source(row.file) => ("", None),
+                    _ => continue,
+                };
+                let start_line = start_line.or_else(|| start_lines.get(name).copied());
+                let identity =
+                    start_line.map_or_else(|| Identity::Name(name.to_owned()), Identity::FirstLine);
+                let number = self.function(row.file, identity, name, start_line.unwrap_or(row.line), bytes);
+                lines.push((number, row.line));
+            }
+        }
+        lines
     }
 
     /// Adds so many bytes to a function. Returns its number.

@@ -18,8 +18,16 @@ const FILES: usize = 4;
 const LINES: usize = 5;
 const TABLE_COUNT: usize = 6;
 const UNIT: usize = 7;
+/// Since Go 1.20.
+const START_LINE: usize = 8;
 /// Among the further tables of a function, this one has -1 for the instructions that are not inlined.
 const INLINING: usize = 2;
+/// Among the further data of a function, this is the list of its inlined calls.
+const INLINED_CALLS: usize = 3;
+/// The words of the module's description among which each version of Go has the address of that data.
+const DATA_WORDS: Range<usize> = 32..48;
+/// So many functions with inlined calls show which of these words it is.
+const SAMPLE_SIZE: usize = 20;
 
 /// The first parts of the paths in the standard library, and of the functions that the compiler generates.
 const STANDARD: &str = "archive bufio bytes cmp compress container context crypto database debug embed encoding errors \
@@ -27,6 +35,7 @@ const STANDARD: &str = "archive bufio bytes cmp compress container context crypt
     slices sort strconv strings sync syscall text time type unicode unique vendor weak";
 
 pub(super) struct GoTable<'a> {
+    address: Address,
     version: u8,
     /// The addresses of the functions count from here.
     base: Address,
@@ -52,8 +61,24 @@ pub(super) struct GoRow<'a> {
     pub(super) range: Range<Address>,
     pub(super) file: &'a str,
     pub(super) line: u32,
-    /// Whether the line belongs to another function.
-    pub(super) is_inlined: bool,
+    /// The number of the [`InlinedCall`] to whose function the line belongs.
+    pub(super) call: Option<usize>,
+}
+
+/// The part of a program that has the further data of its functions.
+#[derive(Clone, Copy)]
+pub(super) struct FunctionData<'a> {
+    address: Address,
+    bytes: &'a [u8],
+}
+
+/// A copy of a function within another.
+pub(super) struct InlinedCall<'a> {
+    pub(super) name: &'a str,
+    /// The line of its `func`, since Go 1.20.
+    pub(super) start_line: Option<u32>,
+    /// An instruction that has the line of the call.
+    pub(super) caller: Address,
 }
 
 impl<'a> GoTable<'a> {
@@ -61,8 +86,9 @@ impl<'a> GoTable<'a> {
         code.section(".go.buildinfo")?;
         // A linker for C can merge the table of a position-independent program into the last of these.
         let names = [".gopclntab", ".data.rel.ro.gopclntab", ".data.rel.ro"];
-        let (_, section) = names.into_iter().find_map(|name| code.section(name))?;
-        let bytes = &section[memchr::memmem::find(section, &SIGNATURE)?.checked_sub(1)?..];
+        let (address, section) = names.into_iter().find_map(|name| code.section(name))?;
+        let start = memchr::memmem::find(section, &SIGNATURE)?.checked_sub(1)?;
+        let bytes = &section[start..];
         let (base, first) = match (bytes[0], number(bytes, 8, 3)?) {
             (GO_1_16, _) => (0, 3),
             // Since Go 1.26, only the description of the module has the base.
@@ -73,7 +99,30 @@ impl<'a> GoTable<'a> {
         let part = |index: usize| bytes.get(number(bytes, 8, first + index)? as usize..);
         let (names, units, files, values, functions) = (part(0)?, part(1)?, part(2)?, part(3)?, part(4)?);
         let count = (number(bytes, 8, 1)? as usize).min(functions.len());
-        Some(Self { version: bytes[0], base, count, names, units, files, values, functions })
+        let address = address + start as u64;
+        Some(Self { address, version: bytes[0], base, count, names, units, files, values, functions })
+    }
+
+    /// Finds the lists of inlined calls. `None` if this version of Go keeps them in an unknown place.
+    pub(super) fn function_data(&self, code: &Code<'a>) -> Option<FunctionData<'a>> {
+        if self.version == GO_1_16 {
+            return code.section(".rodata").map(|(address, bytes)| FunctionData { address, bytes });
+        }
+        let sample = self.all_functions().filter(|function| function.inlined_numbers().next().is_some());
+        let sample = Vec::from_iter(sample.take(SAMPLE_SIZE));
+        // The description of the module begins with the address of this table.
+        let pointer = self.address.to_le_bytes();
+        let sections = [".go.module", ".noptrdata"].into_iter().filter_map(|name| code.section(name));
+        let modules = sections
+            .flat_map(|(_, bytes)| memchr::memmem::find_iter(bytes, &pointer).map(move |at| &bytes[at..]));
+        let addresses = modules.flat_map(|module| DATA_WORDS.filter_map(move |word| number(module, 8, word)));
+        let mut candidates =
+            addresses.filter_map(|address| Some(FunctionData { address, bytes: code.data_from(address)? }));
+        candidates.find(|data| {
+            sample
+                .iter()
+                .all(|it| it.inlined_numbers().all(|number| it.inlined_call(*data, number).is_some()))
+        })
     }
 
     /// The last function that begins at an address or before it.
@@ -143,7 +192,39 @@ impl<'a> GoFunction<'a> {
             let range = start..file.0.min(line.0).min(call.0);
             start = range.end;
             let file = self.file(file.1.try_into().ok()?)?;
-            Some(GoRow { range, file, line: line.1.try_into().ok()?, is_inlined: 0 <= call.1 })
+            Some(GoRow { range, file, line: line.1.try_into().ok()?, call: call.1.try_into().ok() })
+        })
+    }
+
+    /// The line of its `func`, since Go 1.20.
+    pub(super) fn start_line(&self) -> Option<u32> {
+        self.field(START_LINE).filter(|_| self.table.version == GO_1_20).map(|line| line as u32)
+    }
+
+    /// The numbers of the inlined calls that have instructions. One may come several times.
+    pub(super) fn inlined_numbers(&self) -> impl Iterator<Item = usize> {
+        self.inlining().filter_map(|(_, call)| call.try_into().ok())
+    }
+
+    /// `None` unless `data` has a valid entry for this call.
+    pub(super) fn inlined_call(&self, data: FunctionData<'_>, index: usize) -> Option<InlinedCall<'a>> {
+        let first = self.first_table() + self.field(TABLE_COUNT)?;
+        let list = match self.table.version {
+            // These are aligned pointers rather than offsets.
+            GO_1_16 => {
+                number(self.fields, 8, first.div_ceil(2) + INLINED_CALLS)?.checked_sub(data.address)? as usize
+            }
+            _ => self.field(first + INLINED_CALLS)?,
+        };
+        // The number of fields in an entry, and the one with the name. The caller follows that.
+        let (size, name) = if self.table.version == GO_1_20 { (4, 1) } else { (5, 3) };
+        let field = |field: usize| number(data.bytes.get(list..)?, 4, index * size + field);
+        let name_offset = field(name)? as usize;
+        let follows_name = self.table.names.get(name_offset.checked_sub(1)?) == Some(&0);
+        Some(InlinedCall {
+            name: text(self.table.names, name_offset).filter(|_| follows_name)?,
+            start_line: field(name + 2).filter(|_| self.table.version == GO_1_20).map(|line| line as u32),
+            caller: Some(self.range.start + field(name + 1)?).filter(|caller| self.range.contains(caller))?,
         })
     }
 
@@ -153,11 +234,15 @@ impl<'a> GoFunction<'a> {
     }
 
     fn inlining(&self) -> impl Iterator<Item = (Range<Address>, i64)> {
-        let tables = UNIT + if self.table.version == GO_1_20 { 3 } else { 2 };
         (Some(INLINING) < self.field(TABLE_COUNT))
-            .then(|| self.values(tables + INLINING))
+            .then(|| self.values(self.first_table() + INLINING))
             .into_iter()
             .flatten()
+    }
+
+    /// The number of the field that points to the first further table.
+    fn first_table(&self) -> usize {
+        UNIT + if self.table.version == GO_1_20 { 3 } else { 2 }
     }
 
     fn field(&self, index: usize) -> Option<usize> {
@@ -189,7 +274,7 @@ fn value_at(
     table.peek().map(|(range, value)| (range.end, *value))
 }
 
-fn is_standard(function: &str) -> bool {
+pub(super) fn is_standard(function: &str) -> bool {
     let path = function.split(['[', '(', ':']).next().unwrap_or_default();
     // Some functions in assembly have no package.
     let package = path.split_once('/').or_else(|| path.split_once('.'));

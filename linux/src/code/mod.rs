@@ -79,6 +79,15 @@ impl<'a> Code<'a> {
         })
     }
 
+    /// The bytes from an address to the end of its segment.
+    fn data_from(&self, address: Address) -> Option<&'a [u8]> {
+        self.file.segments()?.iter().filter(|segment| segment.p_type == PT_LOAD).find_map(|segment| {
+            let distance =
+                address.checked_sub(segment.p_vaddr).filter(|distance| *distance < segment.p_filesz)?;
+            self.file.segment_data(&segment).ok()?.get(distance as usize..)
+        })
+    }
+
     /// The number of bytes of the file that a start maps, in whole pages.
     pub(crate) fn loaded_length(&self) -> u64 {
         let loaded = self.file.segments().into_iter().flatten().filter(|segment| segment.p_type == PT_LOAD);

@@ -189,6 +189,44 @@ fn a_go_program_that_is_built_by_file_includes_the_packages_of_its_module() {
 }
 
 #[test]
+fn an_ordinary_go_build_lists_the_functions_that_were_inlined() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let main = r#"package main
+        import ("os"; "strings"; "example.com/kv/store")
+        type Log struct{ name string; size int }
+        func (log Log) Flush() { println(log.name) }
+        var flusher interface{ Flush() } = Log{"log", 1}
+        func greet() { println("up") }
+        func warn() { println("down") }
+        func repair() { warn() }
+        func main() {
+            greet()
+            flusher.Flush()
+            if strings.HasPrefix(os.Args[0], "never") {
+                greet()
+                repair()
+                store.Recover()
+            }
+        }"#;
+    let files = [
+        ("go.mod", "module example.com/kv\ngo 1.16\n"),
+        ("main.go", main),
+        ("store/store.go", "package store\nfunc Recover() { println() }\n"),
+    ];
+    for options in ["", "-trimpath -ldflags=-s"] {
+        let Some(directory) = built(&files, &format!("go build {options} -o server .")) else { return };
+        let program = &sweep(&directory, "--seeds 1 --coverage")["code"]["programs"][0];
+        let mut unreached = names(&program["unreached"]);
+        unreached.sort_unstable();
+        assert_eq!(unreached, ["example.com/kv/store.Recover", "main.repair", "main.warn"], "{options}");
+        assert_eq!(program["functions"]["reached"], 3, "{options}");
+    }
+}
+
+#[test]
 fn the_report_names_the_code_that_it_leaves_out() {
     require!(linux_host);
     let files = [
