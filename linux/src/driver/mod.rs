@@ -9,6 +9,7 @@ mod node;
 mod post_start;
 mod watches;
 mod test_commands;
+mod test_folder;
 mod assertions;
 mod forbidden_lines;
 mod new_lines;

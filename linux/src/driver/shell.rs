@@ -117,6 +117,7 @@ impl Shell {
         given.extend(variables([
             ("ANTITHESIS_OUTPUT_DIR", crate::io::SDK_FOLDER.to_owned()),
             ("ANTITHESIS_SDK_LOCAL_OUTPUT", format!("{}/sdk.jsonl", crate::io::SDK_FOLDER)),
+            ("ANTITHESIS_STOP_FAULTS", crate::io::STOP_FAULTS_PATH.to_owned()),
         ]));
         Self { given, ..shell }
     }

@@ -1,16 +1,14 @@
 //! Finds the test commands of a node, and runs those that the simulator asks for.
 
 use super::shell::{Job, Shell, Variables};
-use crate::io::{self, DriverPipe, EntryKind, Stdio};
+use super::test_folder::TestFolder;
+use crate::io::{DriverPipe, Stdio};
 use crate::kernel::Kernel;
 use crate::simulator::output::Ending;
-use seaworthy_protocol::commands::{CommandLine, Commands, NAME_RULE, is_name};
+use seaworthy_protocol::commands::{CommandLine, Commands};
 use seaworthy_protocol::host::Call;
-use seaworthy_protocol::test_commands::{SUITE, SUITE_OUTPUT_BYTES_MAX, TestKind, TestOrder, TestReport};
+use seaworthy_protocol::test_commands::{SUITE, SUITE_OUTPUT_BYTES_MAX, TestOrder, TestReport};
 use std::time::Duration;
-
-/// Where an image has its templates.
-const USUAL_FOLDER: &str = "/opt/antithesis/test/v1";
 
 /// The end of a command's output in which the simulator looks for the cause of its failure.
 const OUTPUT_BYTES_MAX: usize = 16 << 10;
@@ -36,17 +34,9 @@ struct RunningCommand {
     job: Job,
     pipe: DriverPipe,
     last_output: Vec<u8>,
-    output_bytes_max: usize,
-    /// Only its output shows whether a suite that passes has run any test.
     is_suite: bool,
     /// A command that has ended can leave processes, which still print.
     has_ended: bool,
-}
-
-#[derive(Default)]
-struct Listing {
-    commands: Vec<String>,
-    ignored: Vec<String>,
 }
 
 impl TestCommands {
@@ -57,18 +47,17 @@ impl TestCommands {
         shell: &Shell,
         suite: Option<CommandLine>,
     ) -> Self {
-        let (folder, mut listing) = match Listing::of_role(kernel, commands, role, shell) {
-            Ok(found) => found.unzip(),
+        let (folder, mut names) = match TestFolder::of_role(kernel, commands, role, shell) {
+            Ok(Some(TestFolder { path, commands })) => (Some(path), commands),
+            Ok(None) => (None, Vec::new()),
             Err(mistake) => {
-                kernel.output.end(Ending::Error(mistake));
+                report(kernel, TestReport::InvalidFolder { mistake });
                 return Self::default();
             }
         };
-        if suite.is_some() {
-            listing.get_or_insert_default().commands.push(SUITE.to_owned());
-        }
-        if let Some(Listing { commands, ignored }) = listing {
-            report(kernel, TestReport::Found { commands, ignored });
+        names.extend(suite.is_some().then(|| SUITE.to_owned()));
+        if !names.is_empty() {
+            report(kernel, TestReport::Found { commands: names });
         }
         Self { folder, suite, ..Self::default() }
     }
@@ -80,24 +69,19 @@ impl TestCommands {
     fn obey(&mut self, kernel: &mut Kernel, shell: &Shell, order: TestOrder) {
         match order {
             TestOrder::Start { id, command } => {
-                let (line, output_bytes_max) = match (&self.suite, &self.folder) {
-                    (Some(line), _) if command == SUITE => (line.clone(), SUITE_OUTPUT_BYTES_MAX),
-                    (_, Some(folder)) => {
-                        (CommandLine::Arguments(vec![format!("{folder}/{command}")]), OUTPUT_BYTES_MAX)
-                    }
+                let line = match (&self.suite, &self.folder) {
+                    (Some(line), _) if command == SUITE => line.clone(),
+                    (_, Some(folder)) => CommandLine::Arguments(vec![format!("{folder}/{command}")]),
                     _ => unreachable!("the node has reported the command"),
                 };
                 let pipe = DriverPipe::new(kernel);
                 let stdio = [Stdio::Null, Stdio::Pipe(pipe.clone()), Stdio::Pipe(pipe.clone())];
-                let variables =
-                    Variables::from([("ANTITHESIS_STOP_FAULTS".into(), io::STOP_FAULTS_PATH.into())]);
-                let job = shell.run_line(kernel, &line, variables, stdio);
+                let job = shell.run_line(kernel, &line, Variables::new(), stdio);
                 self.running.push(RunningCommand {
                     id,
                     job,
                     pipe,
                     last_output: Vec::new(),
-                    output_bytes_max,
                     is_suite: command == SUITE,
                     has_ended: false,
                 });
@@ -131,70 +115,21 @@ impl RunningCommand {
         let printed = self.pipe.take(kernel);
         kernel.output.print(&printed);
         self.last_output.extend(printed);
-        self.last_output.drain(..self.last_output.len().saturating_sub(self.output_bytes_max));
+        self.last_output.drain(..self.last_output.len().saturating_sub(SUITE_OUTPUT_BYTES_MAX));
         let Some(exit) = self.job.exit(kernel).filter(|_| !self.has_ended) else { return };
         self.has_ended = true;
         if self.last_output.last().is_some_and(|byte| *byte != b'\n') {
             kernel.output.print(b"\n");
         }
-        let (code, text) = (exit.shell_code(), String::from_utf8_lossy(&self.last_output));
+        let code = exit.shell_code();
+        let bytes_max = if code == 0 || self.is_suite { SUITE_OUTPUT_BYTES_MAX } else { OUTPUT_BYTES_MAX };
+        let text =
+            String::from_utf8_lossy(&self.last_output[self.last_output.len().saturating_sub(bytes_max)..]);
         let output = match text.trim().split_once('\n') {
-            _ if code == 0 && !self.is_suite => "",
-            Some((_, whole_lines)) if self.last_output.len() == self.output_bytes_max => whole_lines,
+            Some((_, whole_lines)) if bytes_max <= self.last_output.len() => whole_lines,
             _ => text.trim(),
         };
         report(kernel, TestReport::Ended { id: self.id, code, output: output.to_owned() });
-    }
-}
-
-impl Listing {
-    /// The folder of a role with its files; `None` if it has no commands.
-    fn of_role(
-        kernel: &mut Kernel,
-        commands: &Commands,
-        role: &str,
-        shell: &Shell,
-    ) -> Result<Option<(String, Self)>, String> {
-        let container = commands.container_of(role);
-        let role = commands.roles.iter().find(|it| it.name == role);
-        let named = role.and_then(|role| role.tests.as_deref()).or(commands.tests.as_deref());
-        let has_default = (container.root.is_some() || container.mounts.is_some())
-            && !commands.roles.iter().any(|role| role.service.has_suite());
-        let folder = match named {
-            None if has_default => USUAL_FOLDER.to_owned(),
-            None | Some("") => return Ok(None),
-            Some(path) => shell.absolute(path),
-        };
-        let mut listing = Self::default();
-        listing.add(kernel, &folder, "")?;
-        match named {
-            _ if !listing.commands.is_empty() => Ok(Some((folder, listing))),
-            None => Ok(None),
-            Some(_) if io::list_folder(kernel, &folder).is_none() => {
-                Err(format!("`tests` names {folder}, which is no folder"))
-            }
-            Some(_) => Err(format!("`tests` names {folder}, which has no command: {}", TestKind::rule())),
-        }
-    }
-
-    /// `template` is empty, or ends with a slash.
-    fn add(&mut self, kernel: &mut Kernel, folder: &str, template: &str) -> Result<(), String> {
-        for (file, kind) in io::list_folder(kernel, &format!("{folder}/{template}")).unwrap_or_default() {
-            let name = format!("{template}{file}");
-            match (kind, TestKind::of_file(&file)) {
-                _ if file.starts_with("helper_") || file.starts_with('.') || file == "__pycache__" => {}
-                (EntryKind::Folder, _) if template.is_empty() => {
-                    self.add(kernel, folder, &format!("{name}/"))?
-                }
-                (EntryKind::Folder, _) | (EntryKind::Other, None) => {}
-                (EntryKind::Program, Some(_)) if is_name(&name) => self.commands.push(name),
-                (EntryKind::Program, Some(_)) => {
-                    return Err(format!("the test command {name:?} needs another name: {NAME_RULE}"));
-                }
-                (EntryKind::Program, None) | (EntryKind::Other, Some(_)) => self.ignored.push(name),
-            }
-        }
-        Ok(())
     }
 }
 

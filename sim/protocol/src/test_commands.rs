@@ -8,8 +8,15 @@ use serde::{Deserialize, Serialize};
 /// The name of the command that the key `suite` gives. It belongs to each template.
 pub const SUITE: &str = "suite";
 
-/// How much of the end of a suite's output a host reports. A suite may name a failed test long before it ends.
+/// How much of the end of the output a host reports for a suite, or for a command that exits with 0. A test runner may
+/// name a failed test long before it ends.
 pub const SUITE_OUTPUT_BYTES_MAX: usize = 256 << 10;
+
+/// Whether a host has certainly reported all of a suite's output. It drops the line that its limit cuts, so output that was shortened can
+/// be well below that limit.
+pub fn is_whole_output(output: &str) -> bool {
+    output.len() < SUITE_OUTPUT_BYTES_MAX / 2
+}
 
 /// When a command runs, and beside which others. The start of its file's name says so.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,10 +111,11 @@ pub enum TestOrder {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum TestReport {
-    /// In the first step of each start of a node that has commands. `ignored` are the files that lack either a kind or the
-    /// permission to execute.
-    Found { commands: Vec<String>, ignored: Vec<String> },
-    /// The exit code is that which a shell would give. `output` has the last lines of a suite, or of a command that has failed.
+    /// In the first step of each start of a node that has commands.
+    Found { commands: Vec<String> },
+    /// In place of that, if the user must first correct the folder of commands.
+    InvalidFolder { mistake: String },
+    /// The exit code is that which a shell would give. `output` has the command's last lines.
     Ended { id: u64, code: i32, output: String },
     /// A process of a command has crashed. The text names its program and the signal.
     Crashed { id: u64, text: String },

@@ -176,7 +176,7 @@ impl Simulator {
         let RunRequest { scenario, seed, needs_cause, .. } = request;
         let random = request.random.unwrap_or_else(|| Randomness::seeded(seed));
         let noted = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), seed));
-        let (report, recording) = self.run_knowing_one_shots(scenario, &random, settings);
+        let (report, recording) = self.run_doubting_recovery(scenario, &random, settings);
         let report = self.with_suite_controls(scenario, &random, settings.declaration, report);
         drop(noted);
         let report = RunReport { seed, system: self.system.name.clone(), ..report };

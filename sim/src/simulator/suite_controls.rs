@@ -1,7 +1,7 @@
 //! Makes the [control runs](crate::base::suite_control) for a suite that has failed after the faults.
 
 use super::Simulator;
-use super::second_run::Interrupted;
+use super::second_run::{Interrupted, first_or_second};
 use crate::base::declaration::Declaration;
 use crate::base::randomness::Randomness;
 use crate::base::suite_control::{SuiteControl, SuiteControls, SuiteCourse};
@@ -9,6 +9,7 @@ use crate::base::time::Span;
 use crate::engine::judging::judge_with_controls;
 use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
+use crate::engine::trace::Recording;
 use crate::engine::world::Options;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Purpose;
@@ -25,6 +26,39 @@ impl Simulator {
     /// Disables the control runs, for a caller that only wants to know whether variants of a failed run fail too.
     pub(crate) fn without_suite_controls(&self) -> Self {
         Self { makes_suite_controls: false, ..self.clone() }
+    }
+
+    /// Makes a run. If its suite fails and then passes, and control runs cannot excuse that, it is repeated to report the failure.
+    pub(super) fn run_doubting_recovery(
+        &self,
+        scenario: &Scenario,
+        random: &Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        let run = || self.run_knowing_one_shots(scenario, random, settings);
+        if !settings.declaration.has_services() {
+            return run();
+        }
+        let is_refuted = |first: &RunReport| {
+            let doubt = first.reached.suite_course.as_ref().and_then(|course| course.doubt);
+            let Some(doubt) = doubt.filter(|_| first.violation.is_none() && first.cutoff.is_none()) else {
+                return Ok(false);
+            };
+            let course = |control| self.run_control(scenario, random, settings.declaration, first, control);
+            if let Some(late_start) = doubt.late_start {
+                let late = course(late_start)?;
+                if late.control.is_some() || late.doubt.is_some_and(|doubt| doubt.late_start.is_some()) {
+                    return Ok(true);
+                }
+            }
+            Ok(course(doubt.without_faults)?.failure_without_faults.is_some())
+        };
+        let without_excuse = || {
+            let declaration =
+                Declaration { suite_control: Some(SuiteControl::NoExcuse), ..settings.declaration.clone() };
+            self.run_knowing_one_shots(scenario, random, Settings { declaration: &declaration, ..settings })
+        };
+        first_or_second(run, is_refuted, without_excuse)
     }
 
     /// `report` is that of the run of `scenario` with `random`.
@@ -61,33 +95,44 @@ impl Simulator {
         declaration: &Declaration,
         (failed, without_faults): (&RunReport, SuiteControl),
     ) -> Result<SuiteControls, Interrupted> {
-        let run = |scenario: &Scenario, control: SuiteControl| -> Result<SuiteCourse, Interrupted> {
-            let declaration = Declaration { suite_control: Some(control), ..declaration.clone() };
-            let options =
-                Options { max_steps: STEPS_FACTOR * failed.steps + MORE_STEPS, ..Options::default() };
-            let settings = Settings { options, ..Settings::of(&declaration) };
-            let (report, _) = self.run_knowing_one_shots(scenario, random, settings);
-            if report.is_interrupted() {
-                return Err(Box::new(report));
-            }
-            Ok(report.reached.suite_course.as_deref().cloned().unwrap_or_default())
-        };
-        let with_same_times = scenario.with_waits_resolved(&failed.reached.ended_waits);
-        let without_faults = run(&with_same_times.without_faults(&[Purpose::Load]), without_faults)?;
+        let run = |control| self.run_control(scenario, random, declaration, failed, control);
+        let without_faults = run(without_faults)?;
         // A suite that hangs has had ten minutes already.
         let has_hung = failed.evidence().rule.is_some();
-        if has_hung || without_faults.failure_without_faults.is_some() {
+        let has_passed = failed.reached.suite_course.as_ref().is_some_and(|course| course.doubt.is_some());
+        if has_hung || has_passed || without_faults.failure_without_faults.is_some() {
             return Ok(SuiteControls { without_faults, longer_wait: SuiteCourse::default() });
         }
         let wait = LONGER_WAIT.max(scenario.liveness.within * WAIT_FACTOR);
-        let mut longer_wait = run(scenario, SuiteControl::LongerWait { wait, watch_from: None })?;
+        let mut longer_wait = run(SuiteControl::LongerWait { wait, watch_from: None })?;
         if longer_wait.recovery.is_some() {
-            let watched =
-                run(scenario, SuiteControl::LongerWait { wait, watch_from: longer_wait.last_failure })?;
+            let watched = run(SuiteControl::LongerWait { wait, watch_from: longer_wait.last_failure })?;
             if watched.recovery.is_some() {
                 longer_wait = watched;
             }
         }
         Ok(SuiteControls { without_faults, longer_wait })
+    }
+
+    /// Makes one control run for the run that has this `report`.
+    fn run_control(
+        &self,
+        scenario: &Scenario,
+        random: &Randomness,
+        declaration: &Declaration,
+        report: &RunReport,
+        control: SuiteControl,
+    ) -> Result<SuiteCourse, Interrupted> {
+        let calm = matches!(control, SuiteControl::WithoutFaults { .. }).then(|| {
+            scenario.with_waits_resolved(&report.reached.ended_waits).without_faults(&[Purpose::Load])
+        });
+        let declaration = Declaration { suite_control: Some(control), ..declaration.clone() };
+        let options = Options { max_steps: STEPS_FACTOR * report.steps + MORE_STEPS, ..Options::default() };
+        let settings = Settings { options, ..Settings::of(&declaration) };
+        let (report, _) = self.run_knowing_one_shots(calm.as_ref().unwrap_or(scenario), random, settings);
+        if report.is_interrupted() {
+            return Err(Box::new(report));
+        }
+        Ok(report.reached.suite_course.as_deref().cloned().unwrap_or_default())
     }
 }

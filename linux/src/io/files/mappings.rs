@@ -9,6 +9,7 @@ use crate::kernel::Kernel;
 use crate::memory::MappedFile;
 use crate::outcome::{Errno, Result};
 use rangemap::RangeSet;
+use seaworthy_protocol::host::machine::MachineChange;
 use std::collections::BTreeMap;
 use std::rc::{Rc, Weak};
 
@@ -53,7 +54,7 @@ pub(in crate::io) fn map(
     Ok(file)
 }
 
-/// Reports the pages that have been written through mappings, as if by `write`.
+/// Reports the pages that have been written through mappings, as one change.
 pub(in crate::io) fn report_mapped_writes(kernel: &mut Kernel) -> Result<()> {
     if kernel.io.mappings.0.is_empty() {
         return Ok(());
@@ -62,23 +63,33 @@ pub(in crate::io) fn report_mapped_writes(kernel: &mut Kernel) -> Result<()> {
     for (file, offset) in kernel.memory.take_written_pages() {
         written.entry(file.inode).or_default().insert(offset..offset + BLOCK);
     }
-    for (id, pages) in written {
-        let Some((inode, _)) = kernel.io.mappings.0.get(&id) else { continue };
-        let inode = Rc::clone(inode);
-        let mut content = inode.content()?.borrow_mut();
-        let size = content.size();
-        inode.touch(kernel);
-        for bytes in
-            pages.into_iter().map(|bytes| bytes.start..bytes.end.min(size)).filter(|bytes| !bytes.is_empty())
-        {
-            content.mark_written(&bytes);
-            check_data_limit(kernel, &inode)?;
-            report_bytes(kernel, &inode, &content, bytes)?;
-        }
+    let with_inode = |(id, pages)| Some((Rc::clone(&kernel.io.mappings.0.get(&id)?.0), pages));
+    let mut files = Vec::from_iter(written.into_iter().filter_map(with_inode));
+    // A power loss can tear a write to the node's own disk. A shared volume may outlive that, so it must have all its pages by then.
+    files.sort_by_key(|(inode, _)| !inode.volume.is_shared.get());
+    if !files.is_empty() {
+        kernel.report(MachineChange::StartOfStores);
+        let result = files.into_iter().try_for_each(|(inode, pages)| report_pages(kernel, &inode, pages));
+        kernel.report(MachineChange::EndOfStores);
+        result?;
     }
     kernel.io.mappings.0.retain(|_, (_, users)| {
         users.retain(|user| user.strong_count() > 0);
         !users.is_empty()
     });
+    Ok(())
+}
+
+fn report_pages(kernel: &mut Kernel, inode: &Inode, pages: RangeSet<u64>) -> Result<()> {
+    let mut content = inode.content()?.borrow_mut();
+    let size = content.size();
+    inode.touch(kernel);
+    for bytes in
+        pages.into_iter().map(|bytes| bytes.start..bytes.end.min(size)).filter(|bytes| !bytes.is_empty())
+    {
+        content.mark_written(&bytes);
+        check_data_limit(kernel, inode)?;
+        report_bytes(kernel, inode, &content, bytes)?;
+    }
     Ok(())
 }

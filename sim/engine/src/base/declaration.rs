@@ -16,6 +16,7 @@ use crate::base::time::Span;
 use crate::base::workloads::{Kind, KindExt, Workload};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::NodeId;
+use std::sync::{Arc, OnceLock};
 
 /// The least time for which a server may lag at the end. Shrinking must not make a loss out of a delay.
 pub(crate) const FINAL_READS_TIME_LIMIT: Span = Span::seconds(60);
@@ -65,6 +66,8 @@ pub struct Declaration {
     pub calm_services: CalmServices,
     pub calm_ends: CalmEnds,
     pub known_suite_controls: KnownSuiteControls,
+    /// A mistake in a folder of test commands, which only a node that starts can find. Clones share it.
+    pub mistake_in_tests: Arc<OnceLock<String>>,
     /// `None` unless this is a control run for a failed suite.
     pub suite_control: Option<SuiteControl>,
     /// Whether a supervisor may skip starts that cannot succeed. The caller must then repeat a run whose report `doubts_skipped_starts`.
@@ -90,6 +93,7 @@ impl Declaration {
             calm_services: CalmServices::default(),
             calm_ends: CalmEnds::default(),
             known_suite_controls: KnownSuiteControls::default(),
+            mistake_in_tests: Arc::default(),
             suite_control: None,
             may_skip_starts: false,
             unchecked: Unchecked { by_system: capabilities.unchecked, ..Unchecked::default() },

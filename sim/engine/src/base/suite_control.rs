@@ -1,4 +1,4 @@
-//! Before a failed suite blames the application, two control runs ask whether the faults matter, and whether more time would help.
+//! Before a failed suite blames the application, control runs ask whether the faults matter, and whether more time would help.
 
 use super::service::CalmFindings;
 use super::time::{Span, Time};
@@ -10,6 +10,18 @@ pub enum SuiteControl {
     WithoutFaults { executions: u32, until: Time },
     /// The suite is retried for the time `wait`: seldom at first, and often once `watch_from` has passed since the faults.
     LongerWait { wait: Span, watch_from: Option<Span> },
+    /// The suite waits so long before its first attempt, and then makes at least so many.
+    LateStart { wait: Span, attempts: u32 },
+    /// This is no control run, but the run itself, after control runs have refuted its [`DoubtedRecovery`].
+    NoExcuse,
+}
+
+/// The suite has failed and then passed, but not each failure met a broken connection. These control runs must pass to excuse that.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct DoubtedRecovery {
+    pub without_faults: SuiteControl,
+    /// It shows whether time alone heals the application. `None` if a service had yet to replace a broken connection at each failure.
+    pub late_start: Option<SuiteControl>,
 }
 
 /// What the suite of one run did, as far as control runs need it. The spans count from the end of the faults.
@@ -23,6 +35,7 @@ pub struct SuiteCourse {
     pub last_failure: Option<Span>,
     /// When the passes began that ended the attempts.
     pub recovery: Option<Span>,
+    pub doubt: Option<DoubtedRecovery>,
 }
 
 /// What the control runs for one failure have shown.

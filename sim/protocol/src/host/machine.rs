@@ -132,6 +132,11 @@ pub enum MachineChange {
     RanPostStart,
     /// The node ends with the usual exit code for its stop signal, which is not SIGTERM.
     EndedByStopSignal,
+    /// The writes up to the next [`EndOfStores`](Self::EndOfStores) are pages that programs have changed through shared mappings. The
+    /// order of those stores is unknown, so no fault may come between the writes.
+    StartOfStores,
+    /// See [`StartOfStores`](Self::StartOfStores).
+    EndOfStores,
 }
 
 impl MachineChange {

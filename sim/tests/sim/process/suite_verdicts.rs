@@ -108,12 +108,11 @@ fn the_name_server_leads_the_suite_to_each_replica() {
 }
 
 #[test]
-fn dead_connections_are_excused_and_a_lasting_error_is_not() {
+fn a_lasting_error_is_reported_with_its_rate() {
     if is_left_to_gate() {
         return;
     }
     require!(linux_host);
-    after_outage("[ $later != 2 -a $later != 4 ]").expect(SWEEP, 0, &["2 failures were excused as recovery"]);
     let broken_worker = after_outage("[ $((later % 4)) != 0 ]");
     broken_worker.expect(SWEEP, 1, &["fails 1 in 4 after them"]);
     let report = broken_worker.0.run("replay").stdout;

@@ -65,8 +65,8 @@ fn a_suite_gets_further_attempts_and_must_end() {
         |then: &str| format!("echo >>/data/runs; runs=$(wc -l </data/runs); [ $runs -le 4 ] || {then}");
     with_suite(&after_four(&format!("{{ [ $runs -ge 9 ] && {ASK}; }}"))).scenario(&OUTAGE).expect(
         "sweep x.json --seeds 1",
-        0,
-        &["in 1 of 1 run;", "4 failures were excused as recovery"],
+        3,
+        &["also fails without any fault once it has run 4 times"],
     );
     with_suite("read now </dev/tcp/10.0.0.1/7000").scenario(&OUTAGE).expect(
         "sweep x.json --seeds 1 --inject forgets",

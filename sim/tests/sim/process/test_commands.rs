@@ -260,14 +260,85 @@ fn a_driver_may_wait_for_one_that_has_not_run() {
 fn a_sweep_says_that_a_process_of_a_command_has_crashed() {
     require!(linux_host);
     let crash = "perl -e 'unpack \"p\", pack \"Q\", 8' || exit $CODE";
-    for (code, exit) in [("0", 0), ("7", 1)] {
+    for (code, verdict) in [("0", "suspect.crash_in_test"), ("7", "exits with 7")] {
         let suite = Suite::new(STORE, &[("serial_driver_a", &crash.replace("$CODE", code))]);
         suite.scenario(&[(10, "serial_driver_a")]).expect(
-            "sweep x.json --seeds 1",
-            exit,
-            &["perl was killed by SIGSEGV"],
+            "sweep x.json --seeds 1 --fail-on-suspects",
+            1,
+            &["perl was killed by SIGSEGV", verdict],
         );
     }
+}
+
+#[test]
+fn a_file_that_is_meant_as_a_command_must_be_able_to_run() {
+    require!(linux_host);
+    let with_files = |files: &[(&str, u32)]| {
+        let commands =
+            Vec::from_iter(files.iter().map(|(name, _)| (*name, "false")).chain([("a/anytime_x", "true")]));
+        let suite = Suite::new(STORE, &commands);
+        for (name, mode) in files {
+            fs::set_permissions(suite.0.path(&format!("tests/{name}")), fs::Permissions::from_mode(*mode))
+                .unwrap();
+        }
+        suite
+    };
+    for (name, mode, fix) in [
+        ("a/eventually_y", 0o644, "chmod +x"),
+        ("a/finally_y.py", 0o644, "chmod +x"),
+        ("a/paralel_driver_y", 0o755, "Rename it"),
+        ("b/Eventually-y.sh", 0o755, "Rename it"),
+        ("check_total", 0o755, "Rename it"),
+        ("a/checks/eventually_y", 0o755, "Move it"),
+    ] {
+        with_files(&[(name, mode)]).expect("sweep windows --seeds 1", 2, &[&format!("tests/{name}"), fix]);
+    }
+    let programs = [
+        "a/helper_y",
+        "a/README",
+        "a/notes.md",
+        "a/anytime_x~",
+        "a/anytime_x.orig",
+        "a/__pycache__/first_y",
+        "bin/tool",
+    ];
+    let others = ["a/first_names.txt", "a/anytime_x.py", "a/client.py", "a/.anytime_x.swp", "a/data/first_y"];
+    let files = Vec::from_iter(
+        programs.map(|name| (name, 0o755)).into_iter().chain(others.map(|name| (name, 0o644))),
+    );
+    with_files(&files).expect("process check", 0, &["ok a/anytime_x"]);
+}
+
+#[test]
+fn the_default_folder_runs_beside_a_suite() {
+    require!(linux_host);
+    let keys =
+        "count = 1\nsuite = 'true'\nmounts = [{ target = '/opt/antithesis/test/v1/t', source = 'tests' }]";
+    let suite = Suite::new(&STORE.replace("tests = \"tests\"", keys), &[("eventually_a", "false")]);
+    suite.expect("process check", 1, &["FAILED t/eventually_a"]);
+}
+
+#[test]
+fn a_killed_command_excuses_a_later_failure_only_if_it_may_have_left_work() {
+    require!(linux_host);
+    for (endless, code, text) in
+        [("anytime_watch", 1, "exits with 1"), ("parallel_driver_work", 0, "which was ignored")]
+    {
+        let suite =
+            Suite::new(STORE, &[("parallel_driver_once", "mkdir /data/once"), (endless, "sleep 9999")]);
+        suite.scenario(&[(10, "parallel_driver_once"), (11, endless), (12, r#"{"kill": [1]}"#)]);
+        suite.expect("sweep x.json --seeds 1", code, &[text]);
+    }
+}
+
+#[test]
+fn a_main_process_can_stop_the_faults() {
+    require!(linux_host);
+    let file = STORE.replace("touch /data/setup;", "$ANTITHESIS_STOP_FAULTS 10;");
+    let kill = r#"{"kill": [1]}"#;
+    Suite::new(&file, &[("serial_driver_a", "read -t 1 now </dev/tcp/10.0.0.1/7000")])
+        .scenario(&[(12, kill), (13, "serial_driver_a"), (25, kill)])
+        .expect("sweep x.json --seeds 1", 0, &[]);
 }
 
 #[test]
@@ -277,7 +348,6 @@ fn the_first_check_tries_each_command_of_each_template() {
         ("a/first_x", "touch /data/a"),
         ("a/singleton_driver_x", "[ -e /data/a ]"),
         ("a/finally_x", "echo early; echo it is wrong >&2; exit 3"),
-        ("a/paralel_driver_x", "false"),
         ("a/helper_x", "false"),
         ("b/anytime_x", "[ ! -e /data/a ]"),
         ("c/eventually_x", "true"),
@@ -287,7 +357,6 @@ fn the_first_check_tries_each_command_of_each_template() {
         "early | it is wrong",
         "ok a/first_x ok a/singleton_driver_x ok b/anytime_x",
         "FAILED c/eventually_x: it never runs",
-        "were ignored: `a/paralel_driver_x`. Give",
     ];
     Suite::new(STORE, &commands).expect("process check", 1, &parts);
     Suite::new(STORE, &[]).expect("process check", 1, &["tests, which is no folder"]);

@@ -427,6 +427,8 @@ rules! {
         "A term has at most one leader. This rule applies to systems that do not declare one leader per term.", or(OTHER_ENTRIES);
     REPEATED_WORK = Property::SUSPECT, "suspect.repeated_work",
         "When a run ends, no node is still sending or writing the same data again and again.", or("a node may never catch up");
+    CRASH_IN_TEST = Property::SUSPECT, "suspect.crash_in_test",
+        "No process of a test command crashes, even if the command exits with 0.", or("a check can pass without checking anything");
 }
 
 /// Whether a text is the name of a rule for suspects, or has the form of an id.

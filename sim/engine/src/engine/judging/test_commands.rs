@@ -1,14 +1,16 @@
 //! The verdicts of test commands: one that fails is an assertion of its own name, and one that hangs is a standstill.
 
 use super::{Judge, Situation};
-use crate::base::log_template::DualTemplates;
+use crate::base::log_template::{DualTemplates, template};
 use crate::base::property::{About, Quoted, Violation, rule};
 use crate::base::short_text::{first_items, printable, without_colors};
 use crate::base::time::Span;
+use crate::engine::printed::TestTally;
 use crate::engine::printed_cause::{failed_tests, templates_of_exit, templates_of_failed_tests};
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::test_commands::{SUITE, SUITE_OUTPUT_BYTES_MAX, TestKind};
+use seaworthy_protocol::test_commands::{SUITE, SUITE_OUTPUT_BYTES_MAX, TestKind, is_whole_output};
+use std::fmt;
 
 /// The end of the output of a command that a violation quotes.
 const QUOTED_BYTES_MAX: usize = 400;
@@ -28,17 +30,69 @@ pub(crate) struct TestChecks {
     pub(crate) has_run_check: Option<bool>,
 }
 
-/// The attempts of a suite after the faults, the last of which has failed.
+/// Why a command that has ended by itself has failed.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum TestFailure {
+    Exit(i32),
+    /// It exits with 0, but a test runner has reported a failure.
+    Reported,
+    /// The suite exits with 0, but does less than before the faults.
+    Short(Shortfall),
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Shortfall {
+    /// So many further tests are skipped, or have no result at all.
+    Skipped(u64),
+    Absent(u64),
+    /// The runner shows no skips, but this kind of request is missing.
+    Request(String),
+}
+
+impl TestFailure {
+    pub(crate) fn of(code: i32, tally: TestTally) -> Option<Self> {
+        if code == 0 { (0 < tally.failed).then_some(Self::Reported) } else { Some(Self::Exit(code)) }
+    }
+}
+
+impl fmt::Display for TestFailure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let tests = |count: u64| {
+            format!("{count} {} that passed before the faults", if count == 1 { "test" } else { "tests" })
+        };
+        match self {
+            Self::Exit(code) => write!(f, "exits with {code}"),
+            Self::Reported => write!(f, "reports a failed test, although it exits with 0"),
+            Self::Short(Shortfall::Skipped(count)) => write!(f, "skips {}", tests(*count)),
+            Self::Short(Shortfall::Absent(count)) => write!(f, "gives no result for {}", tests(*count)),
+            Self::Short(Shortfall::Request(kind)) => write!(
+                f,
+                "seems to skip a test (run it with -v to see which), because it no longer makes the request `{}`",
+                printable(kind, NAME_CHARACTERS_MAX)
+            ),
+        }
+    }
+}
+
+/// The attempts of a suite after the faults, some of which have failed.
 pub(crate) struct FailedAttempts {
     pub(crate) count: u32,
     pub(crate) failures: u32,
     /// The replicas that took part in a failure, and in no pass since.
     pub(crate) replicas: Vec<NodeId>,
+    /// Whether the suite has passed often enough in the end.
+    pub(crate) has_passed: bool,
 }
 
 impl FailedAttempts {
     fn text(&self, name_of: &dyn Fn(NodeId) -> String) -> String {
         let Self { count, failures, .. } = *self;
+        if self.has_passed {
+            return format!(
+                "failed {failures} of {count} attempts after them. It passed in the end, but neither a broken connection nor the time \
+                 to recover explains the failure"
+            );
+        }
         if failures == count {
             return format!("failed {count} times after them");
         }
@@ -61,30 +115,47 @@ impl<R: Replica> Judge<R> {
         run: &Situation<'_, R>,
         node: NodeId,
         command: String,
-        (code, output): (i32, &str),
+        (failure, output): (Option<&TestFailure>, &str),
         crash: Option<&str>,
     ) -> Result<(), Violation> {
-        self.on_assertion(run, node.into(), command, (code != 0).then_some("")).map_err(|violation| {
+        let Some(failure) = failure else { return self.on_assertion(run, node.into(), command, None) };
+        self.on_assertion(run, node.into(), command, Some("")).map_err(|violation| {
             let crash = crash.map_or_else(String::new, |text| format!(", where {text}"));
             let name = run.name_of(node.into());
             Violation {
-                detail: format!("the test command exits with {code} on {name}{crash}{}", quoted(output)),
+                detail: format!("the test command {failure} on {name}{crash}{}", quoted(output)),
                 ..with_output_of_command(violation, output)
             }
         })
     }
 
-    /// The suite still fails when the time to recover is over.
+    /// A process of a command has crashed, but the command has not failed the run.
+    pub(crate) fn on_crash_in_test(
+        &mut self,
+        run: &Situation<'_, R>,
+        node: NodeId,
+        command: &str,
+        crash: &str,
+    ) -> Result<(), Violation> {
+        if run.declaration.unchecked.has_custom(command) {
+            return Ok(());
+        }
+        let detail = format!("in the test command `{command}`, {crash}");
+        let violation = rule::CRASH_IN_TEST.violation(node, detail.about(&[&Quoted(crash)]));
+        self.suspect(run, violation.with_templates(vec![command.to_owned(), template(crash)]))
+    }
+
+    /// The suite still fails when the time to recover is over, or nothing excuses its earlier failures.
     pub(crate) fn on_failed_suite(
         &mut self,
         run: &Situation<'_, R>,
         node: NodeId,
         attempts: &FailedAttempts,
-        (code, output): (i32, &str),
+        (failure, output): (&TestFailure, &str),
     ) -> Result<(), Violation> {
         self.on_assertion(run, node.into(), SUITE.to_owned(), Some("")).map_err(|violation| {
             let detail = format!(
-                "the suite passed before the faults, and {}. It exits with {code} on {}{}",
+                "the suite passed before the faults, and {}. It {failure} on {}{}",
                 attempts.text(&|node| run.name_of(node.into())),
                 run.name_of(node.into()),
                 failures_of_suite(output)
@@ -93,8 +164,8 @@ impl<R: Replica> Judge<R> {
         })
     }
 
-    /// Why a run is undecided whose suite has failed without a fault. `end` is its exit code, or else its time limit.
-    pub(crate) fn failed_trial(is_first: bool, end: Result<i32, Span>, output: &str) -> String {
+    /// Why a run is undecided whose suite has failed without a fault. `end` is its failure, or else its time limit.
+    pub(crate) fn failed_trial(is_first: bool, end: Result<&TestFailure, Span>, output: &str) -> String {
         let what = match is_first {
             true => "the suite fails without any fault, so it cannot judge the application",
             false => {
@@ -106,7 +177,7 @@ impl<R: Replica> Judge<R> {
 
     /// Explains why a run is undecided when its suite failed after the faults, but the fault-free control run also
     /// failed, in this `execution`.
-    pub(crate) fn failed_control(execution: u32, end: Result<i32, Span>, output: &str) -> String {
+    pub(crate) fn failed_control(execution: u32, end: Result<&TestFailure, Span>, output: &str) -> String {
         format!(
             "the suite fails after the faults, but it also fails without any fault once it has run {} times, so it cannot judge the \
              application. Let it clean up first, or fix the flaky test. It {}{}",
@@ -156,8 +227,8 @@ fn with_output_of_suite(violation: Violation, output: &str) -> Violation {
     })
 }
 
-fn end_of_suite(end: Result<i32, Span>) -> String {
-    end.map_or_else(|limit| format!("did not finish within {limit}"), |code| format!("exits with {code}"))
+fn end_of_suite(end: Result<&TestFailure, Span>) -> String {
+    end.map_or_else(|limit| format!("did not finish within {limit}"), TestFailure::to_string)
 }
 
 /// The end of a sentence about a suite that has printed this.
@@ -172,8 +243,7 @@ fn failures_of_suite(output: &str) -> String {
             first_items(&tests, NAMES_CHARACTERS_MAX, "result.json")
         ),
     };
-    // The host drops the line that its limit cuts, so output that was shortened can be well below that limit.
-    if output.len() < SUITE_OUTPUT_BYTES_MAX / 2 {
+    if is_whole_output(output) {
         return text;
     }
     format!(

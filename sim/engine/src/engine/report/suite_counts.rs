@@ -151,10 +151,10 @@ impl SuiteCounts {
             let tests = grouped(self.most_skipped_tests);
             add(
                 format!(
-                    "the suite skipped {tests} of its tests after the faults{}",
+                    "the suite skipped {tests} of its tests before and after the faults{}",
                     in_runs(self.partly_skipped)
                 ),
-                "Run `replay --trace` to see its output, and check that no test skips itself because a service is unreachable.",
+                "Run `replay --trace` to see which, and check that they are meant to be skipped.",
             );
         }
         if let Some(load) = load.filter(|_| 0 < verdicts.succeeded) {
@@ -167,7 +167,7 @@ impl SuiteCounts {
                     in_runs(self.recoveries),
                     counted(self.excused_failures, "failure was", "failures were")
                 ),
-                "A pool with dead connections does this. If no request may fail once the health checks pass, check that with an `eventually_` command.",
+                "Either a fault had broken a connection, or the application only needed time. If no request may fail once the health checks pass, check that with an `eventually_` command.",
             );
         }
         for (service, count) in &self.unreached_replicas {

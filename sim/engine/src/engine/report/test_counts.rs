@@ -5,7 +5,7 @@ use super::not_judged::Gap;
 use super::suite_counts::{SuiteCounts, counted};
 use crate::base::service::Tries;
 use crate::base::short_text::{first_items, grouped, printable};
-use seaworthy_protocol::test_commands::{SUITE, TestKind};
+use seaworthy_protocol::test_commands::SUITE;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -44,8 +44,6 @@ pub struct TestCounts {
     /// Whether a program has checked an assertion after the `first_` of a template without drivers.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) has_main_process_checked: bool,
-    /// The files in the test folder that were ignored, because their name has no kind or they aren't executable.
-    pub(crate) ignored_files: BTreeSet<String>,
     /// The commands that have ended by themselves, without `first_`.
     pub(crate) ended: u64,
     /// The commands that have run during or after a fault.
@@ -56,9 +54,6 @@ pub struct TestCounts {
     /// The last commands that a run should have begun.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) due_checks: BTreeSet<String>,
-    /// For each command with a process that has crashed, a sentence about one such crash.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) crashes: BTreeMap<String, String>,
     pub(crate) are_on_all_nodes: bool,
 }
 
@@ -68,13 +63,8 @@ impl TestCounts {
             .commands
             .iter()
             .for_each(|(name, tries)| self.commands.entry(name.clone()).or_default().add(*tries));
-        self.ignored_files.extend(other.ignored_files.iter().cloned());
         self.failed_or_ignored.extend(other.failed_or_ignored.iter().cloned());
         self.due_checks.extend(other.due_checks.iter().cloned());
-        for (command, text) in &other.crashes {
-            let known = self.crashes.entry(command.clone()).or_insert_with(|| text.clone());
-            *known = text.min(known).clone();
-        }
         self.suite_as_load.add(other.suite_as_load);
         self.suite_after_faults.add(other.suite_after_faults);
         self.suite.add(&other.suite);
@@ -161,12 +151,6 @@ impl TestCounts {
                 "No fault or test command could start in these runs. Replay one with --trace to see which node is not ready.",
             );
         }
-        for (command, text) in &self.crashes {
-            add(
-                format!("in `{}`, {}", printable(command, 100), printable(text, 300)),
-                "Only a command's exit code counts, so make it fail when one of its processes crashes. Use --trace to see the stack.",
-            );
-        }
         gaps.extend(self.never_passed(|_| true));
         gaps.extend(self.never_started(|_| true));
         gaps.extend(self.gaps_of_kills());
@@ -204,20 +188,13 @@ impl TestCounts {
 
     /// The gaps that come from the test folders themselves, which more runs can't close.
     pub fn gaps_of_folders(&self) -> impl Iterator<Item = Gap> {
-        let ignored = names(self.ignored_files.iter()).map(|names| Gap {
-            what: format!("these files in the test folder were ignored: {names}"),
-            remedy: format!(
-                "Give each of them the prefix helper_, or make it a command: {}.",
-                TestKind::rule()
-            ),
-        });
         let spared = self.are_on_all_nodes.then(|| Gap {
             what: "no node is ever killed".into(),
             remedy:
                 "Every node runs test commands. Keep them in one role, and set `tests = \"\"` in the others."
                     .into(),
         });
-        ignored.into_iter().chain(spared)
+        spared.into_iter()
     }
 }
 

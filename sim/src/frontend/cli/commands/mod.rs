@@ -69,7 +69,7 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
     }
     output::set_raft(simulator.system().shows_raft_state());
     let mut output = Output::stdout();
-    match arguments.command {
+    let result = match arguments.command {
         Command::Run(arguments) => run::run(simulator, &arguments, &mut output),
         Command::Sweep(arguments) => sweep::sweep(simulator, &tested, &arguments, further, &mut output),
         Command::Merge(arguments) => merge::merge(simulator, &arguments, &mut output),
@@ -106,7 +106,13 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
         Command::Completions(arguments) => {
             completions::completions(simulator.system(), arguments.shell, &mut output)
         }
-    }
+    };
+    simulator
+        .system()
+        .declaration
+        .mistake_in_tests
+        .get()
+        .map_or(result, |text| Err(Error::Input(text.clone())))
 }
 
 /// Refuses the file that the command would write, before any work is done.

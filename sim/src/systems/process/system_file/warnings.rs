@@ -16,7 +16,7 @@ use std::ops::Range;
 
 /// The variables that a host gives to each command, and those that a shell sets itself.
 pub(super) const OF_ALL: &str = "IDS IPS BUGS PATH PWD HOME USER HOSTNAME TZ LSAN_OPTIONS ANTITHESIS_OUTPUT_DIR ANTITHESIS_SDK_LOCAL_OUTPUT \
-                      IFS PPID OLDPWD OPTIND OPTARG LINENO RANDOM SECONDS UID REPLY _";
+                      ANTITHESIS_STOP_FAULTS IFS PPID OLDPWD OPTIND OPTARG LINENO RANDOM SECONDS UID REPLY _";
 
 /// A command of the file.
 struct Command<'a> {

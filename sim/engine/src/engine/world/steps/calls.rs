@@ -1,6 +1,7 @@
 //! The part of the world that only a server has: it passes events to the programs, and carries out their calls.
 
 use super::client_hosts::ClientHost;
+use super::mapped_stores::{Stores, keep_first_effects};
 use super::{Stop, World};
 use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
@@ -205,6 +206,7 @@ impl<R: Replica> World<'_, R> {
         let inbox = match host.node() {
             Some(node) if !self.is_up(node) => return,
             Some(node) => {
+                self.show_event_to_tests(node, &event);
                 let process = &mut self.hosts[position(node)].process;
                 match event {
                     HostEvent::Failed { .. } => process.connection_failed_at = Some(self.now),
@@ -324,8 +326,7 @@ impl<R: Replica> World<'_, R> {
             calls.iter().any(|call| has_effect(call) && !matches!(call, Call::Report(_)));
         let crashes = self.hosts[node].crash_mid_step && 0 < count;
         if crashes {
-            let mut left = self.random.below(Stream::Disk(id), count + 1);
-            calls.retain(|call| !has_effect(call) || left.checked_sub(1).map(|rest| left = rest).is_some());
+            keep_first_effects(&mut calls, self.random.below(Stream::Disk(id), count + 1), has_effect);
         }
         let is_interrupted = calls.contains(&Call::Machine { change: MachineChange::MadeAwaitedCall });
         self.announce_sends(id, &calls);
@@ -353,7 +354,10 @@ impl<R: Replica> World<'_, R> {
             return Err(mistake(host, "a server has calls, and neither writes nor messages".into()));
         }
         let (mut calls, mut whole_length) = (calls.into_iter(), None);
+        let mut next_stores = Stores::Outside;
         while let Some(call) = calls.next() {
+            let stores = next_stores;
+            next_stores = stores.after(&call);
             // Only a recorded run has all lines of the log.
             if !matches!(call, Call::Print { .. } | Call::Fingerprint { .. } | Call::PartOfWrite { .. }) {
                 self.show_work(host, &call);
@@ -401,8 +405,9 @@ impl<R: Replica> World<'_, R> {
                 | Call::SyncData { .. }
                 | Call::Install => {
                     let next = calls.as_slice().iter().find(|next| !matches!(next, Call::Machine { .. }));
-                    self.file_call(host, call, whole_length.take(), next)?
+                    self.file_call(host, call, whole_length.take(), next, stores)?
                 }
+                Call::Machine { change: MachineChange::EndOfStores } => self.end_stores(host, stores)?,
                 Call::Machine { change } => self.machine_call(host, change).map(|()| Flow::GoesOn)?,
                 Call::Listen { .. }
                 | Call::StopListening { .. }

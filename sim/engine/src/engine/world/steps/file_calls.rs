@@ -1,6 +1,7 @@
 //! Carries out the calls on files, and interrupts them with the faults of a disk.
 
 use super::calls::{Flow, mistake};
+use super::mapped_stores::Stores;
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::randomness::Stream;
@@ -32,6 +33,7 @@ impl<R: Replica> World<'_, R> {
         call: Call,
         mut whole_length: Option<u64>,
         next: Option<&Call>,
+        stores: Stores,
     ) -> Result<Flow, Stop> {
         let (mut call, bytes) = match call {
             Call::SyncData { file, id, offset, length } => {
@@ -53,13 +55,15 @@ impl<R: Replica> World<'_, R> {
             |files: &ServerFiles| matches!(call, Call::Sync { file, .. } if files.has_grown(file));
         let fault = self
             .count_down(node, file, before.iter().chain(later), follows_growth, |files| path(&call, files));
-        if self.stop_at(node, before)? == Flow::ProcessEnded {
+        if !stores.is_partial() && self.stop_at(node, before)? == Flow::ProcessEnded {
             return Ok(Flow::ProcessEnded);
         }
         if let Call::Write { data, offset, .. } = &mut call {
             self.observers.trace.note_bytes(data);
             let faults = self.hosts[node].disk.faults;
-            if faults.waits_for(CrashPoint::MidAppend) || faults.waits_for(CrashPoint::MidSegment) {
+            let is_interrupted =
+                faults.waits_for(CrashPoint::MidAppend) || faults.waits_for(CrashPoint::MidSegment);
+            if is_interrupted && stores == Stores::Outside {
                 whole_length.get_or_insert(data.len() as u64);
                 data.truncate(interrupted_length(*offset, data.len()));
             }
@@ -101,7 +105,18 @@ impl<R: Replica> World<'_, R> {
         if let Some(tear) = tear {
             return self.tear_write(node, tear).map(|()| Flow::ProcessEnded);
         }
-        self.stop_at(node, later)
+        if stores == Stores::Outside { self.stop_at(node, later) } else { Ok(Flow::GoesOn) }
+    }
+
+    /// Carries out a fault that has waited for the end of these stores.
+    pub(super) fn end_stores(&mut self, host: HostId, stores: Stores) -> Result<Flow, Stop> {
+        use CrashPoint::{AfterAppend, BeforeAppend, MidAppend, MidSegment};
+        match (host.node(), stores) {
+            (Some(id), Stores::Within { is_on_disk: true }) => {
+                self.stop_at(position(id), &[BeforeAppend, MidAppend, MidSegment, AfterAppend])
+            }
+            _ => Ok(Flow::GoesOn),
+        }
     }
 
     /// When a sync of this file ends that begins now.

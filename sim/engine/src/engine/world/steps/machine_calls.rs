@@ -74,6 +74,8 @@ impl<R: Replica> World<'_, R> {
             }
             // Its fault follows the whole step.
             MachineChange::MadeAwaitedCall => {}
+            // They only affect the calls between them.
+            MachineChange::StartOfStores | MachineChange::EndOfStores => {}
             _ => unreachable!("the lint demands an arm for each variant"),
         }
         Ok(())

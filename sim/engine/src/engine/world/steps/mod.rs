@@ -18,6 +18,7 @@ pub(super) mod calls;
 mod packets;
 mod requests;
 mod file_calls;
+mod mapped_stores;
 mod machine_calls;
 mod operator_results;
 mod client_hosts;

@@ -33,6 +33,7 @@ impl<R: Replica> World<'_, R> {
             self.observers.trace.note_bytes(data);
         }
         if let Some(node) = host.node() {
+            self.show_call_to_tests(node, &call);
             let is_datagram = matches!(call, Call::Datagram { to, .. } if to.node().is_some());
             self.note_for_survey(node, |_| SurveyEventKind::SocketCall { is_datagram });
             if matches!(call, Call::Listen { .. }) {

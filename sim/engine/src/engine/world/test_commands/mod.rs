@@ -5,6 +5,8 @@ mod time_limits;
 mod suite;
 mod attempts;
 mod replicas;
+mod trials;
+mod dead_connections;
 
 use super::{Phase, Stop, World};
 use crate::base::fault::FaultKind;
@@ -14,14 +16,16 @@ use crate::base::short_text::{is_name, printable};
 use crate::base::time::{Span, Time};
 use crate::engine::event::ServerEvent;
 use crate::engine::host::{Standing, position};
-use crate::engine::judging::{Judge, TestChecks};
+use crate::engine::judging::{Judge, TestChecks, TestFailure};
+use crate::engine::printed::TestTally;
 use crate::engine::report::{Cutoff, TestCounts};
 use crate::engine::trace::{TestEvent, TraceEvent};
-use crate::interface::host::HostEvent;
+use crate::interface::host::{Call, HostEvent};
 use crate::interface::replica::Replica;
 use crate::scenarios::Scenario;
 use crate::scenarios::scalar::Target;
 use crate::scenarios::survey_event::SurveyEventKind;
+use dead_connections::DeadConnections;
 use queue::{Queue, Running, Start};
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::commands::services::Milestone;
@@ -45,6 +49,7 @@ pub(crate) struct Tests {
     pub(super) last_start: Time,
     repetition: Repetition,
     suite: SuiteRuns,
+    connections: DeadConnections,
     /// A node that asks to stop the faults, and for how long.
     quiet_requests: Vec<(NodeId, Span)>,
     quiet_until: Time,
@@ -149,6 +154,22 @@ impl<R: Replica> World<'_, R> {
         }
     }
 
+    /// A node's program makes a call on a socket.
+    pub(crate) fn show_call_to_tests(&mut self, node: NodeId, call: &Call) {
+        if self.tests().stage != Stage::Unused {
+            self.show_call_to_connections(node, call);
+            self.tests().suite.on_call(node, call);
+        }
+    }
+
+    /// A node's program is about to get an event.
+    pub(crate) fn show_event_to_tests(&mut self, node: NodeId, event: &HostEvent) {
+        if self.tests().stage != Stage::Unused {
+            self.show_event_to_connections(node, event);
+            self.tests().suite.on_event(node, event);
+        }
+    }
+
     pub(crate) fn request_test(&mut self, command: &str, node: Option<Target>) {
         self.tests().requests.push((command.to_owned(), node));
         self.wake_tests();
@@ -163,10 +184,9 @@ impl<R: Replica> World<'_, R> {
 
     pub(crate) fn on_test_report(&mut self, node: NodeId, report: TestReport) -> Result<(), Stop> {
         match report {
-            TestReport::Found { commands, ignored } => {
+            TestReport::Found { commands } => {
                 self.note_for_survey(node, |_| SurveyEventKind::TestCommands(commands.clone()));
                 let tests = self.tests();
-                tests.counts.ignored_files.extend(ignored);
                 tests.found.retain(|it| it.node != node);
                 for command in commands {
                     let kind = TestKind::of(&command).filter(|_| is_name(&command));
@@ -175,11 +195,15 @@ impl<R: Replica> World<'_, R> {
                     tests.found.push(Start { command, kind, node });
                 }
             }
+            TestReport::InvalidFolder { mistake } => {
+                let mistake = printable(&mistake, 1_000);
+                self.declaration.mistake_in_tests.get_or_init(|| mistake.clone());
+                return Err(self.undecided(mistake));
+            }
             TestReport::Ended { id, code, output } => self.on_test_end(node, id, code, &output)?,
             TestReport::Crashed { id, text } => {
                 let (tests, text) = (self.tests(), printable(&text, 300));
                 if let Some(running) = tests.queue.running.iter_mut().find(|it| it.id == id) {
-                    tests.counts.crashes.entry(running.start.command.clone()).or_insert_with(|| text.clone());
                     running.crash.get_or_insert(text);
                 }
             }
@@ -212,35 +236,65 @@ impl<R: Replica> World<'_, R> {
         let has_met_fault = self.has_had_fault();
         self.tests().counts.after_fault += u64::from(has_met_fault);
         let code = (!ended.is_killed).then_some(code);
-        self.note_test_in_logs(kind == TestKind::Suite && code == Some(0) && !has_met_fault, output);
+        let tally = if kind == TestKind::Suite {
+            TestTally::in_output(output)
+        } else {
+            TestTally::of_last_tries(output)
+        };
+        let failure = code.and_then(|code| TestFailure::of(code, tally));
+        let is_calm_pass = kind == TestKind::Suite && code.is_some() && failure.is_none() && !has_met_fault;
+        let is_quoted = kind == TestKind::Suite || code.is_none() || failure.is_some();
+        self.note_test_in_logs(is_calm_pass, if is_quoted { output } else { "" });
         self.note_host(node, |_| TraceEvent::Test(TestEvent::Ended { id, command: command.clone(), code }));
         if kind == TestKind::Suite {
             self.note_for_survey(node, |_| SurveyEventKind::TestEnded);
-            return self.on_suite_end(&ended, code, output);
+            return self.on_suite_end(&ended, failure, tally, output);
         }
-        let Running { start, missed_limit, crash, .. } = ended;
-        if let Some(limit) = missed_limit {
+        if let Some(limit) = ended.missed_limit {
             let violation = Judge::overdue_test(&self.judge().1, node, (&command, kind), limit, output);
             return Err(match self.declaration.unchecked.excuses(rule::CHECKS_END) && !kind.meets_faults() {
                 true => self.undecided(violation.detail),
                 false => violation.into(),
             });
         }
-        let Some(code) = code else { return Ok(()) };
+        if ended.is_killed { Ok(()) } else { self.on_command_exit(ended, failure, output) }
+    }
+
+    /// A command other than the suite has ended by itself.
+    fn on_command_exit(
+        &mut self,
+        ended: Running,
+        mut failure: Option<TestFailure>,
+        output: &str,
+    ) -> Result<(), Stop> {
+        let Running { start, crash, began_at, .. } = ended;
+        let Start { command, kind, node } = start.clone();
+        // A driver may run ordinary tests as load, and exit with 0 because it expects the faults to fail them.
+        failure.take_if(|it| {
+            *it == TestFailure::Reported && kind.meets_faults() && self.was_disturbed_since(began_at)
+        });
         let tests = self.tests();
         tests.repetition.on_end(start);
-        if code != 0 && tests.repetition.has_begun() && tests.queue.has_lost_command {
+        if failure.is_some() && tests.repetition.has_begun() && tests.queue.may_have_left_work_for(&command) {
             tests.repetition.is_excused = true;
-            *tests.counts.excused_failures.entry(command).or_default() += 1;
-            return Ok(());
+            *tests.counts.excused_failures.entry(command.clone()).or_default() += 1;
+        } else {
+            self.note_for_survey(node, |_| SurveyEventKind::TestEnded);
+            let counts = &mut self.tests().counts;
+            counts.ended += u64::from(kind != TestKind::First);
+            counts.commands.entry(command.clone()).or_default().succeeded += u64::from(failure.is_none());
+            counts.failed_or_ignored.extend(failure.is_some().then(|| command.clone()));
+            let (judge, run) = self.judge();
+            judge.on_test_end(&run, node, command.clone(), (failure.as_ref(), output), crash.as_deref())?;
         }
-        self.note_for_survey(node, |_| SurveyEventKind::TestEnded);
-        let counts = &mut self.tests().counts;
-        counts.ended += u64::from(kind != TestKind::First);
-        counts.commands.entry(command.clone()).or_default().succeeded += u64::from(code == 0);
-        counts.failed_or_ignored.extend((code != 0).then(|| command.clone()));
         let (judge, run) = self.judge();
-        Ok(judge.on_test_end(&run, node, command, (code, output), crash.as_deref())?)
+        Ok(crash.map_or(Ok(()), |crash| judge.on_crash_in_test(&run, node, &command, &crash))?)
+    }
+
+    fn was_disturbed_since(&mut self, time: Time) -> bool {
+        let (judge, run) = self.judge();
+        time < judge.undisturbed_since(&run) && self.has_had_fault()
+            || self.tests().connections.were_met_since(time)
     }
 
     /// A program has checked an assertion. If no command of the run drives, a main process does, and this stands for a command.
@@ -328,6 +382,7 @@ impl<R: Replica> World<'_, R> {
     fn order_start(&mut self, id: u64, Start { command, node, kind }: Start) {
         self.counts.has_started_test |= kind != TestKind::First || self.tests().queue.template_has_load;
         self.tests().last_start = self.now;
+        self.tests().queue.running.last_mut().expect("the command has just begun").began_at = self.now;
         if self.tests().queue.running.len() == 1 {
             self.servers().requests.begin_round();
         }

@@ -1,6 +1,6 @@
 //! The rules of the kinds of test commands. A start waits here until they allow it, so no scenario can break them.
 
-use crate::base::time::Span;
+use crate::base::time::{Span, Time};
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::test_commands::TestKind;
 
@@ -18,6 +18,7 @@ pub(super) struct Start {
 pub(super) struct Running {
     pub(super) id: u64,
     pub(super) start: Start,
+    pub(super) began_at: Time,
     pub(super) is_killed: bool,
     /// The time limit at which it was killed, if it had to end by itself.
     pub(super) missed_limit: Option<Span>,
@@ -31,8 +32,8 @@ pub(super) struct Queue {
     pub(super) running: Vec<Running>,
     /// The kind of each command that has begun. Its position is the id.
     begun: Vec<TestKind>,
-    /// Whether a command has not ended by itself.
-    pub(super) has_lost_command: bool,
+    /// The commands that have not ended by themselves.
+    lost: Vec<Start>,
     /// Whether a lost command has prevented a `finally_` from starting.
     pub(super) has_skipped_finally: bool,
     pub(super) template_has_first: bool,
@@ -75,7 +76,7 @@ impl Queue {
         is_up: &dyn Fn(NodeId) -> bool,
     ) -> Option<(u64, Start)> {
         let mut waiting = std::mem::take(&mut self.waiting);
-        self.has_skipped_finally |= self.has_lost_command
+        self.has_skipped_finally |= !self.lost.is_empty()
             && !self.has_begun_last()
             && waiting.iter().any(|start| start.kind == TestKind::Finally);
         waiting.retain(|start| !self.rules_out(start.kind));
@@ -111,7 +112,14 @@ impl Queue {
     pub(super) fn begin(&mut self, start: Start) -> u64 {
         let id = self.begun.len() as u64;
         self.begun.push(start.kind);
-        self.running.push(Running { id, start, is_killed: false, missed_limit: None, crash: None });
+        self.running.push(Running {
+            id,
+            start,
+            began_at: Time::ZERO,
+            is_killed: false,
+            missed_limit: None,
+            crash: None,
+        });
         id
     }
 
@@ -126,9 +134,14 @@ impl Queue {
                 TestKind::ParallelDriver | TestKind::SerialDriver => {
                     self.has_begun(TestKind::SingletonDriver)
                 }
-                TestKind::Finally => self.has_lost_command,
+                TestKind::Finally => !self.lost.is_empty(),
                 TestKind::Anytime | TestKind::Eventually | TestKind::Suite => false,
             }
+    }
+
+    /// Whether a lost command may have left work half done on which this one trips. Beside drivers, an `anytime_` command only checks.
+    pub(super) fn may_have_left_work_for(&self, command: &str) -> bool {
+        self.lost.iter().any(|it| it.kind.is_driver() || !self.template_has_driver || it.command == command)
     }
 
     pub(super) fn is_eventually_next(&self) -> bool {
@@ -142,7 +155,8 @@ impl Queue {
             .retain(|start| start.kind.is_last() || start.kind == TestKind::Suite && 0 < self.suite_trials);
         let mut killed = Vec::new();
         for running in self.running.iter_mut().filter(|it| !it.is_killed && may_kill(it.start.kind)) {
-            (running.is_killed, self.has_lost_command) = (true, true);
+            running.is_killed = true;
+            self.lost.push(running.start.clone());
             killed.push((running.start.node, running.id));
         }
         killed
@@ -157,7 +171,7 @@ impl Queue {
             } else if 0 < self.suite_trials {
                 self.waiting.insert(0, start);
             } else {
-                self.has_lost_command = true;
+                self.lost.push(start);
             }
         }
     }

@@ -1,25 +1,26 @@
 //! An ordinary test suite, which expects each request to succeed. `docs/suites.md` is the guide.
 //!
-//! Its first start in a run is a trial without faults. Each later start is load, whose exit code is only counted. Last, when the
+//! Its first start in a run is a trial without faults. Each later start is load, whose result is only counted. Last, when the
 //! application has recovered, the suite must pass, and [`Attempts`] decides how often.
 
 use super::attempts::{Attempts, Pace};
 use super::queue::Running;
 use super::replicas::Replicas;
+use super::trials::Trials;
 use super::{Stop, World};
 use crate::base::node_sets::{members, only};
 use crate::base::property::rule;
 use crate::base::randomness::Stream;
-use crate::base::suite_control::{SuiteControl, SuiteCourse};
+use crate::base::suite_control::{DoubtedRecovery, SuiteControl, SuiteCourse};
 use crate::base::time::{Span, Time};
 use crate::engine::connections::packet::Packet;
-use crate::engine::judging::{FailedAttempts, Judge};
+use crate::engine::judging::{FailedAttempts, Judge, Shortfall, TestFailure};
 use crate::engine::printed::TestTally;
 use crate::engine::report::EmptyPass;
-use crate::interface::host::{HostEvent, HostId};
+use crate::interface::host::{Call, HostEvent, HostId};
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::test_commands::{SUITE, TestKind};
+use seaworthy_protocol::test_commands::{SUITE, TestKind, is_whole_output};
 
 /// A suite that trips over its own data fails only at its second run, which must not look like the effect of a fault.
 pub(super) const TRIALS: u32 = 2;
@@ -45,7 +46,34 @@ pub(super) struct SuiteRuns {
     attempts: Option<Attempts>,
     /// The number and the start of the execution that first failed after the faults.
     first_failure: Option<(u32, Time)>,
+    trials: Trials,
+    /// Whether a process crashed in a trial, in which case the tests mean it to.
+    expects_crash: bool,
+    /// Whether a service had yet to replace a broken connection when the suite last started.
+    lacked_connection: bool,
+    /// The first failed attempt that met no broken connection, with its output.
+    unexplained: Option<(TestFailure, String)>,
+    /// Whether one of those attempts began although no service lacked a connection.
+    needs_time: bool,
     pub(super) course: SuiteCourse,
+}
+
+impl SuiteRuns {
+    pub(super) fn on_call(&mut self, node: NodeId, call: &Call) {
+        if let Call::Send { stream, data } = call
+            && self.node == Some(node)
+        {
+            self.trials.on_send(*stream, data);
+        }
+    }
+
+    pub(super) fn on_event(&mut self, node: NodeId, event: &HostEvent) {
+        if let HostEvent::Received { stream, data } = event
+            && self.node == Some(node)
+        {
+            self.trials.on_receive(*stream, data);
+        }
+    }
 }
 
 impl<R: Replica> World<'_, R> {
@@ -56,7 +84,10 @@ impl<R: Replica> World<'_, R> {
             self.tests().suite.replicas = Replicas::of(nodes);
         }
         let now = self.now;
+        let lacks_connection = self.lacks_connection(node);
         let suite = &mut self.tests().suite;
+        suite.lacked_connection = lacks_connection;
+        suite.trials.on_begin();
         suite.node = Some(node);
         suite.began_at = now;
         suite.has_sent = false;
@@ -124,8 +155,12 @@ impl<R: Replica> World<'_, R> {
         let has_replicas = 1 < self.tests().suite.replicas.most();
         let is_thorough = (has_failed_as_load || has_replicas) && self.has_had_fault() && self.is_thorough();
         let passes = if is_thorough && has_failed_as_load { THOROUGH_PASSES } else { 1 };
+        let attempts = match self.declaration.suite_control {
+            Some(SuiteControl::LateStart { wait, attempts }) => Attempts::begin(now + wait, attempts),
+            _ => Attempts::begin(now, passes),
+        };
         let suite = &mut self.tests().suite;
-        suite.attempts = Some(Attempts::begin(now, passes));
+        suite.attempts = Some(attempts);
         if is_thorough {
             suite.replicas.doubt_all();
         }
@@ -136,36 +171,41 @@ impl<R: Replica> World<'_, R> {
         !self.scenario.samples_thorough_runs() || self.random.below(Stream::Swarm, THOROUGH_ODDS) == 0
     }
 
-    /// `code` is `None` if the suite was killed.
     pub(super) fn on_suite_end(
         &mut self,
         ended: &Running,
-        code: Option<i32>,
+        mut failure: Option<TestFailure>,
+        tally: TestTally,
         output: &str,
     ) -> Result<(), Stop> {
+        let node = ended.start.node;
         let tests = self.tests();
-        let has_passed = code == Some(0);
-        tests.counts.commands.entry(SUITE.to_owned()).or_default().succeeded += u64::from(has_passed);
-        tests.suite.replicas.on_end(has_passed, tests.suite.attempts.is_some());
-        if 0 < tests.queue.suite_trials {
-            return self.on_trial_end(ended, code, output);
-        }
         let attempts = tests.suite.attempts;
-        let end = code.map(Ok).or(ended.missed_limit.map(Err));
+        if failure.is_none() && !ended.is_killed && attempts.is_some() {
+            failure = tests.suite.trials.shortfall(tally, is_whole_output(output)).map(TestFailure::Short);
+        }
+        let has_passed = failure.is_none() && !ended.is_killed;
+        tests.counts.commands.entry(SUITE.to_owned()).or_default().succeeded += u64::from(has_passed);
+        tests.suite.replicas.on_end(has_passed, attempts.is_some());
+        if 0 < tests.queue.suite_trials {
+            return self.on_trial_end(ended, failure, tally, output);
+        }
+        if let Some(crash) = ended.crash.as_ref().filter(|_| !tests.suite.expects_crash) {
+            let (judge, run) = self.judge();
+            judge.on_crash_in_test(&run, node, SUITE, crash)?;
+        }
         if let Some(SuiteControl::WithoutFaults { .. }) = self.declaration.suite_control
-            && let Some(end) = end.filter(|_| !has_passed)
+            && let Some(end) = failure.as_ref().map(Ok).or(ended.missed_limit.map(Err))
         {
             let suite = &mut self.tests().suite;
             let reason = Judge::<R>::failed_control(suite.executions, end, output);
             suite.course.failure_without_faults = Some(reason.clone());
             return Err(self.undecided(reason));
         }
-        match (attempts, ended.missed_limit, code) {
-            (Some(_), Some(limit), _) => Err(self.on_overdue_attempt(ended.start.node, limit, output)),
-            (Some(attempts), None, Some(0)) => self.on_passed_attempt(attempts, ended.start.node, output),
-            (Some(attempts), None, Some(code)) => {
-                self.on_failed_attempt(attempts, ended.start.node, code, output)
-            }
+        match (attempts, ended.missed_limit, failure) {
+            (Some(_), Some(limit), _) => Err(self.on_overdue_attempt(node, limit, output)),
+            (Some(attempts), None, None) if has_passed => self.on_passed_attempt(attempts, node, tally),
+            (Some(attempts), None, Some(failure)) => self.on_failed_attempt(attempts, node, &failure, output),
             _ => {
                 self.tests().counts.suite_as_load.count(has_passed);
                 Ok(())
@@ -173,14 +213,22 @@ impl<R: Replica> World<'_, R> {
         }
     }
 
-    fn on_trial_end(&mut self, ended: &Running, code: Option<i32>, output: &str) -> Result<(), Stop> {
+    fn on_trial_end(
+        &mut self,
+        ended: &Running,
+        failure: Option<TestFailure>,
+        tally: TestTally,
+        output: &str,
+    ) -> Result<(), Stop> {
         let now = self.now;
         let tests = self.tests();
-        if code != Some(0) {
+        if failure.is_some() || ended.is_killed {
             let is_first = tests.queue.suite_trials == TRIALS;
-            let end = code.ok_or(ended.missed_limit.unwrap_or_default());
+            let end = failure.as_ref().ok_or(ended.missed_limit.unwrap_or_default());
             return Err(self.undecided(Judge::<R>::failed_trial(is_first, end, output)));
         }
+        tests.suite.trials.on_trial_end(tally);
+        tests.suite.expects_crash |= ended.crash.is_some();
         tests.queue.suite_trials -= 1;
         match tests.queue.suite_trials {
             0 => tests.suite.usual_length = Some(now - tests.suite.began_at),
@@ -200,8 +248,12 @@ impl<R: Replica> World<'_, R> {
         violation.into()
     }
 
-    fn on_passed_attempt(&mut self, mut attempts: Attempts, node: NodeId, output: &str) -> Result<(), Stop> {
-        let tally = TestTally::in_output(output);
+    fn on_passed_attempt(
+        &mut self,
+        mut attempts: Attempts,
+        node: NodeId,
+        tally: TestTally,
+    ) -> Result<(), Stop> {
         let empty_pass = self.why_pass_is_empty(node, tally);
         let control = self.declaration.suite_control;
         let needs_streak = !self.declaration.unchecked.names(rule::SUITE_KEEPS_PASSING);
@@ -226,6 +278,10 @@ impl<R: Replica> World<'_, R> {
         if goes_on {
             return Ok(());
         }
+        if needs_streak {
+            self.doubt_recovery(attempts, node)?;
+        }
+        let tests = self.tests();
         if let Some(why) = empty_pass {
             tests.counts.suite.count_empty_pass(why);
             return Ok(());
@@ -236,10 +292,40 @@ impl<R: Replica> World<'_, R> {
             attempts.streak,
             attempts.failures,
             tally,
-            suite.replicas.partly_verified(),
+            tests.suite.replicas.partly_verified(),
         );
         let (judge, run) = self.judge();
         Ok(judge.on_assertion(&run, node.into(), SUITE.to_owned(), None)?)
+    }
+
+    /// The suite has passed in the end. Unless broken connections explain its failures, control runs must decide on them.
+    fn doubt_recovery(&mut self, attempts: Attempts, node: NodeId) -> Result<(), Stop> {
+        let is_blamed = self.declaration.suite_control == Some(SuiteControl::NoExcuse);
+        let tests = self.tests();
+        let suite = &mut tests.suite;
+        let Some(((failure, output), (_, until))) = suite.unexplained.take().zip(suite.first_failure) else {
+            return Ok(());
+        };
+        let without_faults = SuiteControl::WithoutFaults { executions: suite.executions, until };
+        // Twice the time that the application seemed to need leaves room for chance.
+        let wait = (suite.began_at - attempts.began_at) * 2;
+        let late_start =
+            suite.needs_time.then_some(SuiteControl::LateStart { wait, attempts: attempts.count });
+        suite.course.doubt = Some(DoubtedRecovery { without_faults, late_start });
+        if !is_blamed {
+            return Ok(());
+        }
+        suite.course.control = Some(without_faults);
+        tests.counts.ended += 1;
+        tests.counts.suite_after_faults.count(false);
+        let failed = FailedAttempts {
+            count: attempts.count,
+            failures: attempts.failures,
+            replicas: Vec::new(),
+            has_passed: true,
+        };
+        let (judge, run) = self.judge();
+        Ok(judge.on_failed_suite(&run, node, &failed, (&failure, &output))?)
     }
 
     /// `None` if the execution that has just passed has tested the application.
@@ -256,7 +342,7 @@ impl<R: Replica> World<'_, R> {
         &mut self,
         mut attempts: Attempts,
         node: NodeId,
-        code: i32,
+        failure: &TestFailure,
         output: &str,
     ) -> Result<(), Stop> {
         let now = self.now;
@@ -269,6 +355,12 @@ impl<R: Replica> World<'_, R> {
         let tests = self.tests();
         let suite = &mut tests.suite;
         suite.attempts = Some(attempts);
+        // Missing requests are weak evidence, and count only if they never come again.
+        let is_weak = matches!(failure, TestFailure::Short(Shortfall::Request(_)));
+        if !is_weak && !tests.connections.were_met_since(suite.began_at) {
+            suite.unexplained.get_or_insert_with(|| (failure.clone(), output.to_owned()));
+            suite.needs_time |= !suite.lacked_connection;
+        }
         suite.course.recovery = None;
         suite.course.last_failure = Some(suite.began_at.max(end_of_faults) - end_of_faults);
         let first_failure = *suite.first_failure.get_or_insert((suite.executions, suite.began_at));
@@ -283,9 +375,14 @@ impl<R: Replica> World<'_, R> {
         tests.counts.ended += 1;
         tests.counts.suite_after_faults.count(false);
         let replicas = members(suite.replicas.doubted()).collect();
-        let failed = FailedAttempts { count: attempts.count, failures: attempts.failures, replicas };
+        let failed = FailedAttempts {
+            count: attempts.count,
+            failures: attempts.failures,
+            replicas,
+            has_passed: false,
+        };
         let (judge, run) = self.judge();
-        Ok(judge.on_failed_suite(&run, node, &failed, (code, output))?)
+        Ok(judge.on_failed_suite(&run, node, &failed, (failure, output))?)
     }
 
     /// Until when attempts that began at this time may fail, and how soon the last one is retried.
