@@ -354,10 +354,9 @@ impl<R: Replica> World<'_, R> {
             return Err(mistake(host, "a server has calls, and neither writes nor messages".into()));
         }
         let (mut calls, mut whole_length) = (calls.into_iter(), None);
-        let mut next_stores = Stores::Outside;
+        let mut position_in_stores = Stores::Outside;
         while let Some(call) = calls.next() {
-            let stores = next_stores;
-            next_stores = stores.after(&call);
+            let stores = position_in_stores.pass(&call);
             // Only a recorded run has all lines of the log.
             if !matches!(call, Call::Print { .. } | Call::Fingerprint { .. } | Call::PartOfWrite { .. }) {
                 self.show_work(host, &call);

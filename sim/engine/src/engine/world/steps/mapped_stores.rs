@@ -19,8 +19,12 @@ pub(super) enum Stores {
 }
 
 impl Stores {
-    #[must_use]
-    pub(super) fn after(self, call: &Call) -> Self {
+    /// Moves past a call, and returns the position before it.
+    pub(super) fn pass(&mut self, call: &Call) -> Self {
+        std::mem::replace(self, self.after(call))
+    }
+
+    fn after(self, call: &Call) -> Self {
         match (self, call) {
             (_, Call::Machine { change: MachineChange::StartOfStores }) => Self::AtStart,
             (Self::Outside, _) | (_, Call::Machine { change: MachineChange::EndOfStores }) => Self::Outside,
