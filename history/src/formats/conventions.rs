@@ -34,8 +34,6 @@ pub(crate) struct Observed {
     pub(crate) may_be_of_jepsen: bool,
     /// Whether a read returned nil, and its record does not say that it found nothing.
     pub(crate) has_nil_reads: bool,
-    /// Whether the recorder has a field for it, and so needs no nil for a read whose answer is not known.
-    pub(crate) states_result_of_reads: bool,
     /// Whether a key or a value was a text of digits, or a whole number with `.0`.
     pub(crate) has_digit_texts: bool,
     /// Whether a key or a value in a table had spaces around it.
@@ -363,7 +361,7 @@ fn hides_transaction(value: &Data<'_>, function: Function, kind: EventKind) -> b
 fn is_constraining_answer(event: &Event<'_>) -> bool {
     match event.function {
         _ if event.kind != EventKind::Ok => false,
-        _ if event.position.is_some() => true,
+        _ if event.position.is_some() || event.is_previous_value => true,
         Function::Write | Function::Append | Function::Delete | Function::Enqueue => false,
         Function::HashSet | Function::HashDelete => false,
         Function::Add | Function::Remove => matches!(event.value, Some(Data::Boolean(_))),

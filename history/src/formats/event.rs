@@ -20,6 +20,8 @@ pub struct Event<'a> {
     pub value: Option<Data<'a>>,
     /// Whether a read of nil stands for an answer that is not known, as in the files of Knossos.
     pub is_nil_unknown: bool,
+    /// Whether `value` is what a write, a delete or a failed compare-and-set found in its register.
+    pub is_previous_value: bool,
     /// When the event happened. If there are no times, the order of the events is used instead.
     pub time: Option<u64>,
     /// See [`Operation::position`](crate::Operation::position).
@@ -39,6 +41,7 @@ impl Event<'_> {
             key: None,
             value: None,
             is_nil_unknown: true,
+            is_previous_value: false,
             time: None,
             position: None,
             places: Places::default(),

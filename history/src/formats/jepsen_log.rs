@@ -151,17 +151,7 @@ fn event(
         value: value_at as u32,
         ..Places::default()
     };
-    let mut event = Event {
-        process,
-        kind,
-        function,
-        key: None,
-        value,
-        is_nil_unknown: true,
-        time: None,
-        position: None,
-        places,
-    };
+    let mut event = Event { process, kind, function, value, places, ..Event::blank() };
     visit(&mut event)?;
     Ok(has_error || kind.is_without_answer())
 }

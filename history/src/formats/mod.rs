@@ -200,11 +200,9 @@ impl<R: Read> Events<R> {
     pub(crate) fn observed(&self) -> Observed {
         let mut observed = self.conventions.observed.clone();
         observed.names = self.sources[0].reader.records.names.clone();
-        observed.states_result_of_reads = true;
         for Source { reader: Reader { syntax, records, .. }, .. } in &self.sources {
             observed.has_spaces |= matches!(syntax, Syntax::Table(table) if table.has_spaces);
             observed.names.absorb(&records.names);
-            observed.states_result_of_reads &= records.states_result_of_reads();
             if self.conventions.writes_nil && observed.written_nil_cell.is_none() {
                 observed.written_nil_cell.clone_from(&records.nil_cell);
             }

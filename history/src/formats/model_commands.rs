@@ -10,7 +10,7 @@ use crate::models::{
     RegisterCommand, Set, SetAnswer, SetCommand, SharedAnswer, SharedLists, Transaction, TransactionAnswer,
     Transactions,
 };
-use crate::{Model, Value};
+use crate::{Model, Outcome, Value};
 
 /// A model whose operations can be read from files.
 pub trait Recorded: Model {
@@ -29,6 +29,15 @@ pub trait Recorded: Model {
     /// # Errors
     /// If the command cannot have such an answer.
     fn answer(command: &Self::Command, event: &Event<'_>) -> Result<Option<Self::Answer>, Mistake>;
+
+    /// The operation that is equivalent to `command`, given that it [found this value](Event::is_previous_value). `None` if
+    /// the value adds nothing to its answer.
+    fn with_previous(
+        _command: &Self::Command,
+        _previous: Value,
+    ) -> Option<(Self::Command, Outcome<Self::Answer>)> {
+        None
+    }
 }
 
 impl Recorded for Register {
@@ -65,6 +74,7 @@ impl Recorded for Register {
                 Ok(Some(RegisterAnswer::Value(value(event)?)))
             }
             (RegisterCommand::CompareAndSet(expected, new), Function::CompareAndSet, value) => match value {
+                _ if event.is_previous_value => Ok(Some(RegisterAnswer::Differs)),
                 // Some clients return whether they have swapped, and the value that they found.
                 Some(Data::List(items))
                     if items
@@ -86,6 +96,25 @@ impl Recorded for Register {
             (RegisterCommand::Write(_), Function::Write | Function::Delete, _)
             | (RegisterCommand::Append(_), Function::Append, _) => Ok(Some(RegisterAnswer::Ok)),
             _ => Err(other_command(event)),
+        }
+    }
+
+    /// A value that is also an argument may only repeat it.
+    fn with_previous(
+        command: &RegisterCommand,
+        previous: Value,
+    ) -> Option<(RegisterCommand, Outcome<RegisterAnswer>)> {
+        match command {
+            RegisterCommand::Write(new) if *new != previous => {
+                Some((RegisterCommand::CompareAndSet(previous, new.clone()), Outcome::Ok(RegisterAnswer::Ok)))
+            }
+            RegisterCommand::CompareAndSet(expected, new) if [expected, new].contains(&&previous) => {
+                Some((command.clone(), Outcome::Failed))
+            }
+            RegisterCommand::CompareAndSet(..) => {
+                Some((RegisterCommand::Read, Outcome::Ok(RegisterAnswer::Value(previous))))
+            }
+            _ => None,
         }
     }
 }
@@ -246,7 +275,10 @@ impl Recorded for Transactions {
         let access = |(function, key, value): AccessParts| match function {
             Function::Read => Ok(Access::Read(key.to_any_value())),
             Function::Write => Ok(Access::Write(key.to_any_value(), value.to_any_value())),
-            _ => Err(mixed_transactions(event)),
+            _ => {
+                let help = "if all transactions append to lists, use `--model list-append`; a mix with writes is not supported";
+                Err(Mistake::new(event.places.value, "the model `transactions` has no appends", help))
+            }
         };
         accesses(event)?.into_iter().map(access).collect()
     }
@@ -267,7 +299,15 @@ impl Recorded for Lists {
         let access = |(function, key, value): AccessParts| match function {
             Function::Read => Ok(ListAccess::Read(key.to_any_value())),
             Function::Append => Ok(ListAccess::Append(key.to_any_value(), value.to_any_value())),
-            _ => Err(mixed_transactions(event)),
+            _ => {
+                let help = "isolation levels and `list-append` need appends; `--model transactions` checks reads and writes for \
+                            strict serializability";
+                Err(Mistake::new(
+                    event.places.value,
+                    "this transaction writes a value instead of appending it",
+                    help,
+                ))
+            }
         };
         match event.function {
             Function::Transaction => accesses(event)?.into_iter().map(access).collect(),
@@ -405,6 +445,11 @@ impl<M: Recorded> Recorded for Keyed<M> {
         require_key(&command.key, event)?;
         M::answer(&command.command, event)
     }
+
+    fn with_previous(keyed: &Self::Command, previous: Value) -> Option<(Self::Command, Outcome<M::Answer>)> {
+        let (command, outcome) = M::with_previous(&keyed.command, previous)?;
+        Some((KeyedCommand { key: keyed.key.clone(), command }, outcome))
+    }
 }
 
 #[inline(always)]
@@ -461,11 +506,6 @@ pub(super) fn no_flag(subject: &str, event: &Event<'_>) -> Mistake {
 fn refused_with_ok(event: &Event<'_>) -> Mistake {
     let help = "end it with `fail` if it had no effect";
     Mistake::new(event.places.value, "the operation ends with `ok`, but answers false", help)
-}
-
-fn mixed_transactions(event: &Event<'_>) -> Mistake {
-    let help = "the transactions of a history either write registers, or append to lists: see `--model`";
-    Mistake::new(event.places.value, "a mix of writes and appends is not supported", help)
 }
 
 /// A read without an answer fits every state, so a field with a wrong name would hide all violations.

@@ -77,6 +77,10 @@ impl KnownField {
         1 < self.values.len() && SCOPES.split(' ').any(|scope| scope == name)
     }
 
+    pub(crate) fn is_named_like_outcome(&self) -> bool {
+        suggests_error(self.own_name()) || suggests_outcome(self.own_name())
+    }
+
     /// The roles in which its values could say that an operation did not succeed.
     pub(crate) fn outcome_roles(&self) -> &'static [Role] {
         let values = || self.values.iter().filter(|value| !value.word().is_empty());

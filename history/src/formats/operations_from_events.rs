@@ -6,7 +6,7 @@ use super::origins::Origins;
 use super::parsed_value::Data;
 use super::same_time::order_by_lines;
 use super::{EventSource, Events, Recorded};
-use crate::{Operation, Outcome, Recorder};
+use crate::{Operation, Outcome, Recorder, Value};
 use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
 use std::io::Read;
@@ -78,6 +78,10 @@ pub(crate) trait Interpreter {
     fn reads_lists(&self) -> bool;
     fn command_of(&self, event: &Event<'_>) -> Result<Self::Command, Mistake>;
     fn answer_of(&self, command: &Self::Command, event: &Event<'_>) -> Result<Option<Self::Answer>, Mistake>;
+
+    fn with_previous(&self, _: &Self::Command, _: Value) -> Option<(Self::Command, Outcome<Self::Answer>)> {
+        None
+    }
 }
 
 /// The [`Interpreter`] of a model whose type says all.
@@ -106,6 +110,14 @@ impl<M: Recorded> Interpreter for Static<M> {
     #[inline(always)]
     fn answer_of(&self, command: &M::Command, event: &Event<'_>) -> Result<Option<M::Answer>, Mistake> {
         M::answer(command, event)
+    }
+
+    fn with_previous(
+        &self,
+        command: &M::Command,
+        previous: Value,
+    ) -> Option<(M::Command, Outcome<M::Answer>)> {
+        M::with_previous(command, previous)
     }
 }
 
@@ -221,6 +233,14 @@ fn end<M: Interpreter>(
     };
     let operation = recorder.end_at(process, outcome, event.time).expect("it is open");
     operation.position = event.position;
+    if event.is_previous_value
+        && event.kind == EventKind::Ok
+        && let Some(previous) = &event.value
+        && let Some((command, outcome)) = model.with_previous(&operation.command, previous.to_any_value())
+    {
+        operation.command = command;
+        operation.outcome = outcome;
+    }
     Ok(())
 }
 

@@ -24,6 +24,8 @@ pub(super) struct Findings {
     pub(super) cycle: Vec<CycleStep>,
     /// The number of the judged operations that ended with `ok`.
     pub(super) answered: usize,
+    /// See [`FileReport::why_unchecked`](super::FileReport::why_unchecked).
+    pub(super) why_unchecked: Option<String>,
     /// Why a pass may say little, each as a clause.
     pub(super) warnings: Vec<String>,
 }
@@ -84,23 +86,29 @@ impl<C, A> Recording<'_, C, A> {
             }
         };
         let passes = matches!(verdict, ReportedVerdict::Linearizable) && 0 < findings.answered;
-        findings.warnings.extend(Workload::ALL.iter().filter_map(|&workload| {
+        findings.why_unchecked = Workload::ALL.iter().find_map(|&workload| {
             let name = workload.name();
-            if !rules.workloads.contains(&workload) {
-                let has_operations = workloads.contains(&Some(workload));
-                has_operations
+            if rules.workloads.contains(&workload) {
+                (!checker.was_tested(workload))
+                    .then(|| format!("no answer tested the workload `{name}`, so any system would pass"))
+            } else {
+                (workloads.contains(&Some(workload)))
                     .then(|| format!("it has operations that are not judged without `--workload {name}`"))
-            } else if passes && !checker.was_tested(workload) {
-                Some(format!("no answer tested the workload `{name}`, so any system would pass"))
-            } else if passes && workload == Workload::Lock && self.times.is_none() {
+            }
+        });
+        findings.warnings.extend(rules.workloads.iter().filter_map(|&workload| {
+            let name = workload.name();
+            if !passes || !checker.was_tested(workload) {
+                None
+            } else if workload == Workload::Lock && self.times.is_none() {
                 Some(format!(
                     "without times that have a unit, as with `--unit {}`, a grant during a lease goes unnoticed",
                     shell_quoted("*=ms")
                 ))
-            } else if passes && workload == Workload::Log && self.receives_without_subscribe() {
+            } else if workload == Workload::Log && self.receives_without_subscribe() {
                 Some("a process has a `receive` but no `subscribe`, so its gaps and repetitions go unnoticed".to_owned())
             } else {
-                (passes && self.can_settle && rules.needs_settle(workload) && !self.reads_after_settle(workload)).then(|| {
+                (self.can_settle && rules.needs_settle(workload) && !self.reads_after_settle(workload)).then(|| {
                     format!("without a `settle` and a read after it, a loss at the end of the workload `{name}` goes unnoticed")
                 })
             }

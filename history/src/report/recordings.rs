@@ -13,7 +13,7 @@ use crate::models::{
     SharedLists,
 };
 use crate::workloads::{Answer, Command, Workload};
-use crate::{Budget, Value};
+use crate::{Budget, Outcome, Value};
 
 /// The model by which a file without commands is read; `None` if only commands can state the operations.
 pub(super) fn model_of(rules: &Rules) -> Option<FileModel> {
@@ -94,6 +94,14 @@ impl Interpreter for WithoutAppends {
     ) -> Result<Option<RegisterAnswer>, Mistake> {
         let answer = Keyed::<Register>::answer(command, event)?;
         Ok(answer.filter(|answer| *answer != RegisterAnswer::Ok || event.function == Function::CompareAndSet))
+    }
+
+    fn with_previous(
+        &self,
+        command: &Self::Command,
+        previous: Value,
+    ) -> Option<(Self::Command, Outcome<RegisterAnswer>)> {
+        Keyed::<Register>::with_previous(command, previous)
     }
 }
 

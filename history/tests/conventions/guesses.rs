@@ -90,26 +90,25 @@ fn flags_reach_fields_at_any_depth() {
     let file = r#"{"log": [
         {"a": {"who": 1, "b": {"does": "put", "what": 1}}, "span": {"from": 1, "to": 2}},
         {"a": {"who": 1, "b": {"does": "get", "what": 2}}, "span": {"from": 3, "to": 4}}]}"#;
-    let mut options = with_columns(&[
+    let options = with_columns(&[
         (Role::Process, "a.who"),
         (Role::Function, "a.b.does"),
         (Role::Value, "a.b.what"),
         (Role::Start, "span.from"),
         (Role::End, "span.to"),
     ]);
-    options.is_strict = true;
     assert!(result_with(file.as_bytes(), &options).starts_with("violation register"));
 }
 
 #[test]
 fn a_column_that_matches_no_field_keeps_the_doubt() {
     let file = "op,value,start,end,acked\nput,a,1,2,false\nget,a,3,4,true\n";
-    let mut options = with_columns(&[(Role::Outcome, "akced")]);
-    let report = read(file, &options).0.unwrap();
-    assert_eq!(report.warnings, ["`--column outcome=akced` matches no field"]);
+    // A file without errors has no field for them.
+    let report = read(file, &with_columns(&[(Role::Error, "akced")])).0.unwrap();
+    assert_eq!(report.warnings, ["`--column error=akced` matches no field"]);
     assert!(report.rests_on_guess && report.dependences[0].flag == "--column outcome=acked");
     assert_eq!(report.dependences[0].confirmation, "--column ignored=acked");
-    options.is_strict = true;
+    let options = with_columns(&[(Role::Outcome, "akced")]);
     assert!(matches!(read(file, &options).0, Err(FileError::UnmatchedColumn(Role::Outcome, _))));
     assert_eq!(result_with(file.as_bytes(), &with_columns(&[(Role::Ignored, "acked")])), "ok register");
 }
@@ -198,6 +197,56 @@ fn the_mistake_of_a_missing_field_is_on_the_line_of_its_map() {
 fn a_written_value_as_an_output_is_no_word_for_an_outcome() {
     let file = "op,input,output,start,end\nput,b,a,3,4\nput,a,,1,2\nput,c,b,5,6\nget,,c,7,8\n";
     assert_eq!(result(file), "ok register");
+}
+
+#[test]
+fn a_value_that_an_update_reports_is_judged() {
+    let start =
+        "op,value,expected,output,ok,start,end\nput,a,,,true,1,2\nput,b,,,true,3,4\nget,,,b,true,5,6\n";
+    for update in ["cas,c,z,FOUND,false", "put,c,,FOUND,true", "delete,,,FOUND,true"] {
+        for (found, expected) in [("a", "violation register"), ("b", "ok register")] {
+            let file = format!("{start}{},7,8\n", update.replace("FOUND", found));
+            assert_eq!(result(&file), expected, "{file}");
+            let numbers = file.replace(",a,", ",7,").replace(",b,", ",8,");
+            let is_doubted = update.starts_with("cas") && found == "a";
+            assert_eq!(
+                result(&numbers),
+                if is_doubted { "ok register --failed-cas compared" } else { "ok register" }
+            );
+        }
+    }
+    let events = |found: &str| {
+        let writes =
+            "process,type,op,value,output\n1,invoke,put,a,\n1,ok,put,,\n1,invoke,put,b,\n1,ok,put,,\n";
+        result(format!("{writes}2,invoke,cas,z c,\n2,fail,cas,,{found}\n"))
+    };
+    assert_eq!(["a", "b"].map(events), ["violation register", "ok register"]);
+}
+
+#[test]
+fn an_extra_field_in_a_file_of_jepsen_has_no_role() {
+    let file = |extra: &str, answer: u8| {
+        format!(
+            "{{:index 0, :type :invoke, :process 0, :f :write, :value 0}}
+             {{:index 1, :type :ok, :process 0, :f :write, :value 0, {extra}}}
+             {{:index 2, :type :invoke, :process 0, :f :read, :value nil}}
+             {{:index 3, :type :ok, :process 0, :f :read, :value {answer}, :retries 1}}"
+        )
+    };
+    for extra in [":retries 0", ":cached false", ":attempt 3"] {
+        assert_eq!(result(file(extra, 0)), "ok register", "{extra}");
+    }
+    assert_eq!(result(file(":retries 2", 0).replace(":index", ":n")), "ok register");
+}
+
+#[test]
+fn a_flag_beside_the_outcome_is_a_remark() {
+    let file = "op,value,start,end,outcome,retries\nput,a,1,2,ok,0\nget,a,3,4,ok,1\n";
+    assert_eq!(result(file), "ok register");
+    assert_ne!(
+        result(file.replace("retries", "has_error").replace(",0", ",true").replace("ok,1", "ok,false")),
+        "ok register"
+    );
 }
 
 #[test]

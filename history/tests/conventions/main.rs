@@ -106,12 +106,12 @@ fn a_verdict_that_depends_on_the_initial_value_names_the_flag() {
 #[test]
 fn a_read_of_nil_hides_no_lost_write() {
     let read = ["read", "nil", "nil"];
-    assert_in_each_format("violation set --nil-read unknown", &[["add", "1", "1"], read]);
+    assert_in_each_format("violation set", &[["add", "1", "1"], read]);
     let lost = [["txn", "[[:w 1 2]]", "[[:w 1 2]]"], ["txn", "[[:r 1 nil]]", "[[:r 1 nil]]"]];
-    assert_in_each_format("violation transactions --nil-read unknown", &lost);
+    assert_in_each_format("violation transactions", &lost);
     let [edn, json, log, table] = in_each_format(&[["write", "1", "1"], read]);
     assert_eq!([edn, log].map(result), ["ok register --nil-read absent"; 2]);
-    assert_eq!([json, table].map(result), ["violation register --nil-read unknown"; 2]);
+    assert_eq!([json, table].map(result), ["violation register"; 2]);
     assert_in_each_format("ok register", &[read, ["write", "1", "1"], ["read", "nil", "1"]]);
 }
 
@@ -312,10 +312,10 @@ fn the_files_of_one_run_of_jepsen_have_the_verdict_of_their_lines() {
             "{:process :nemesis, :type :info, :f :start}\n".to_owned()
                 + &with(&edn, |_, time| format!(":time {time}")),
         ] {
-            assert_eq!(result(file), format!("{verdict} register --order time"));
+            assert_eq!(result(file), format!("{verdict} register"));
         }
         let joined = result(with(&json, |index, time| format!(r#""index":{}, "time":{time}"#, index % 4)));
-        assert!(!joined.starts_with(verdict) && joined.ends_with("--order lines"), "{joined}");
+        assert_eq!(joined, if verdict == "ok" { "violation register --order lines" } else { "ok register" });
     }
 }
 
@@ -357,5 +357,5 @@ fn a_number_for_each_operation_is_not_taken_for_its_key() {
         format!("process,type,f,value,trace\n1,invoke,w,1,a\n1,ok,w,,a\n1,invoke,r,,b\n1,ok,r,{read},b\n")
     };
     assert_eq!(result(table("1")), "ok register");
-    assert_eq!(result(table("")), "violation register --column key=trace --nil-read unknown");
+    assert_eq!(result(table("")), "violation register --column key=trace");
 }

@@ -25,8 +25,7 @@ const LAYOUTS_PER_HISTORY: usize = 10;
 const JOINED_LAYOUTS_PER_HISTORY: usize = 2;
 
 /// Whether the file is linearizable; `None` if that is undecided.
-fn strict_verdict(file: &str, mut options: FileOptions) -> Result<Option<bool>, String> {
-    options.is_strict = true;
+fn verdict_of(file: &str, mut options: FileOptions) -> Result<Option<bool>, String> {
     // A short history may have no use for a field of its layout.
     options
         .reading
@@ -78,7 +77,7 @@ fn no_layout_gets_a_wrong_verdict() {
         let expected = history.is_linearizable();
         for _ in 0..LAYOUTS_PER_HISTORY {
             let file = Layout::new(random).write(&history);
-            match strict_verdict(&file, FileOptions::default()) {
+            match verdict_of(&file, FileOptions::default()) {
                 Ok(Some(verdict)) if verdict != expected => {
                     wrong.push(format!("seed {seed}: {verdict}\n{file}"))
                 }
@@ -116,7 +115,6 @@ fn a_flag_that_confirms_a_guess_keeps_the_verdict() {
             let mut layout = Layout::new(random);
             layout.returns_values = number % 2 == 0;
             let (file, mut options) = (layout.write(&history), FileOptions::default());
-            options.is_strict = true;
             let Ok(mut result) = check(&file, &options) else { continue };
             let (expected, mut given) = (passes(&result), Vec::new());
             loop {
@@ -153,8 +151,9 @@ fn a_flag_that_confirms_a_guess_keeps_the_verdict() {
 
 #[test]
 fn the_joined_files_of_the_clients_get_no_wrong_verdict() {
-    let (mut wrong, mut right, mut options) = (Vec::new(), 0, FileOptions::default());
-    options.is_strict = true;
+    let mut wrong = Vec::new();
+    let mut right = 0;
+    let options = FileOptions::default();
     for seed in seeds() {
         let random = &mut Random(seed);
         let history = RandomHistory::new(random);
@@ -188,7 +187,7 @@ fn flags_describe_each_layout() {
             let layout = Layout::new(random);
             let (file, mut options) = (layout.write(&history), layout.options());
             options.is_initial_unknown = true;
-            let verdict = strict_verdict(&file, options);
+            let verdict = verdict_of(&file, options);
             let is_right =
                 verdict == Ok(Some(expected)) || (verdict == Ok(Some(true)) && layout.hides_failures());
             wrong.extend((!is_right).then(|| format!("seed {seed}: {verdict:?}\n{file}")));
@@ -205,6 +204,6 @@ fn unknown_first_values_give_the_verdict_of_the_best_ones() {
         let history = RandomHistory::new(&mut Random(seed));
         let file = Layout::plain().write(&history);
         let expected = history.is_linearizable_from_some_values();
-        assert_eq!(strict_verdict(&file, options.clone()), Ok(Some(expected)), "seed {seed}\n{file}");
+        assert_eq!(verdict_of(&file, options.clone()), Ok(Some(expected)), "seed {seed}\n{file}");
     }
 }

@@ -31,7 +31,14 @@ fn summary(report: &FileReport) -> String {
         _ => "undecided".to_owned(),
     };
     let dependences = report.dependences.iter().map(ToString::to_string);
-    Vec::from_iter([verdict].into_iter().chain(report.warnings.clone()).chain(dependences)).join("\n")
+    Vec::from_iter(
+        [verdict]
+            .into_iter()
+            .chain(report.why_unchecked.clone())
+            .chain(report.warnings.clone())
+            .chain(dependences),
+    )
+    .join("\n")
 }
 
 fn judged(file: &str, workload: Workload) -> String {
@@ -146,8 +153,12 @@ fn a_pass_that_says_little_has_a_warning() {
         ok
         no answer tested the workload `counter`, so any system would pass
         without a `settle` and a read after it, a loss at the end of the workload `log` goes unnoticed
-        it has operations that are not judged without `--workload queue`
     ");
+    let report = checked(lines(&EACH_COMMAND[10..16], false), Rules::new([Workload::Log])).unwrap();
+    assert_eq!(
+        report.why_unchecked.unwrap(),
+        "it has operations that are not judged without `--workload queue`"
+    );
     let queue = [
         (r#"{"type": "put", "value": 7}"#, "null"),
         (r#"{"type": "take"}"#, "7"),

@@ -5,6 +5,7 @@ mod clock;
 mod outcome;
 mod written_texts;
 mod values;
+mod previous_values;
 mod commands;
 
 pub(super) use parts::Record;
@@ -243,7 +244,9 @@ impl RecordReader {
             Meaning::Return if has_returned => self.outcome_by_output(record, function),
             meaning => meaning,
         };
-        self.note_unchecked(record, function, meaning);
+        if has_returned && let Some(previous) = self.previous_value(record, function, meaning) {
+            return Ok((EventKind::Ok, (Some(previous), Role::Expected)));
+        }
         let kind = match (meaning, function) {
             (Meaning::Return | Meaning::Refused, _) if !has_returned => EventKind::Info,
             (Meaning::Absent, Function::Read | Function::Dequeue | Function::HashGet | Function::Delete) => {
@@ -403,6 +406,7 @@ fn fill<'a>(
 ) -> Result<(), Mistake> {
     // These parts say that a read found nothing.
     event.is_nil_unknown = !matches!(value, Role::Found | Role::Kind);
+    event.is_previous_value = value == Role::Expected;
     let [process, kind, function, key, value, time] =
         [Role::Process, Role::Kind, Role::Function, Role::Key, value, time].map(|role| record.at(role));
     (event.value, event.places) = (data, Places { process, kind, function, key, value, time });

@@ -2,6 +2,7 @@
 
 use super::RecordReader;
 use super::parts::{Part, Record};
+use super::values::is_echo;
 use crate::formats::Format;
 use crate::formats::conventions::Doubt;
 use crate::formats::event::{EventKind, Function, unknown_kind};
@@ -196,11 +197,6 @@ impl RecordReader {
         self.is_failed_timeout_unknown.map_or(usual.into(), chosen)
     }
 
-    /// See [`Observed::states_result_of_reads`](crate::formats::Observed::states_result_of_reads).
-    pub(in crate::formats) fn states_result_of_reads(&self) -> bool {
-        self.names.has_met(Role::Found) || self.habits.success_fields[Function::Read as usize].is_some()
-    }
-
     /// If other operations of its kind say that they succeeded, one that says nothing may not have: Go leaves out `false`.
     fn unstated_outcome(&mut self, function: Function, has_returned: bool) -> Meaning {
         let Some(field) = self.habits.success_fields[function as usize] else { return Meaning::Return };
@@ -213,6 +209,13 @@ impl RecordReader {
     }
 
     fn doubt_refusal(&mut self, record: &Record<'_>, label: &Part<'_>, function: Function) {
+        // A compare-and-set that reports the value that it found has certainly been answered.
+        if function == Function::CompareAndSet
+            && self.written.contains(&record.word(Role::Output))
+            && !is_echo(record)
+        {
+            return;
+        }
         let is_bare = record
             .labels
             .iter()

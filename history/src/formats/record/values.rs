@@ -23,7 +23,7 @@ fn is_write(function: Function) -> bool {
 }
 
 /// Whether the output of a record repeats its argument.
-fn is_echo(record: &Record<'_>) -> bool {
+pub(super) fn is_echo(record: &Record<'_>) -> bool {
     let output = record.get(Role::Output).filter(|output| **output != Data::Nil);
     output.is_some() && [Role::Value, Role::Input].iter().any(|role| record.get(*role) == output)
 }
@@ -188,27 +188,6 @@ impl RecordReader {
             self.doubt_word(field, &word, EventKind::Ok);
             Meaning::Return
         })
-    }
-
-    /// Notes a field that may say what a write or a delete has found. The model of a register has no such answer.
-    pub(super) fn note_unchecked(&mut self, record: &Record<'_>, function: Function, meaning: Meaning) {
-        let filled =
-            |role| record.part(role).filter(|part| part.data.is_filled() && !part.data.is_placeholder());
-        let output = filled(Role::Output).filter(|_| !is_echo(record));
-        let part = match (function, meaning) {
-            (Function::Write, Meaning::Return | Meaning::Ok) => filled(Role::Expected)
-                .or(output.filter(|output| matches!(output.data, Data::Integer(2..200 | 600..)))),
-            (Function::Delete, Meaning::Return | Meaning::Ok) => output
-                .or(record.part(Role::Found))
-                .or(record.part(Role::Output).filter(|output| output.data == Data::Integer(0))),
-            (Function::Delete, Meaning::Absent) => {
-                record.labels.iter().find(|label| Meaning::of_status(&label.data.word()) == Some(meaning))
-            }
-            _ => None,
-        };
-        if let Some(part) = part {
-            self.doubt(Doubt::Unchecked { field: self.names.name(part.field).to_owned(), function });
-        }
     }
 
     /// The argument of an operation. It is taken out of the record.

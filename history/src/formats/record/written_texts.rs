@@ -1,4 +1,4 @@
-//! The texts that operations have written. As an output, such a text is a value, and no word for an outcome.
+//! The texts and positive numbers that operations have written. As an output, such a text is a value, and no word for an outcome.
 
 use crate::formats::parsed_value::Data;
 use rustc_hash::{FxBuildHasher, FxHashSet};
@@ -15,7 +15,7 @@ impl WrittenTexts {
     /// Adds a text, or those of a compare-and-set.
     pub(super) fn add(&mut self, argument: &Data<'_>) {
         match argument {
-            Data::Text(_) if self.0.len() < TEXTS_MAX => {
+            Data::Text(_) | Data::Integer(1..) if self.0.len() < TEXTS_MAX => {
                 _ = self.0.insert(FxBuildHasher.hash_one(argument.word()))
             }
             Data::List(pair) if pair.len() == 2 => pair.iter().for_each(|value| self.add(value)),

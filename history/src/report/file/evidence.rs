@@ -23,6 +23,8 @@ pub(super) struct Evidence {
     has_other_changes: bool,
     /// Whether some answer differs from that of a system that stores nothing.
     shows_state: bool,
+    /// Whether an operation removes a value, so that an empty answer can be evidence too.
+    has_removals: bool,
     /// The earliest end of an answered operation, and the latest start of any.
     first_end: Option<u64>,
     last_start: u64,
@@ -47,6 +49,8 @@ impl Evidence {
             EventKind::Invoke => {
                 self.last_start = time.max(self.last_start);
                 self.has_other_changes |= !matches!(event.function, Function::Read | Function::Write);
+                self.has_removals |=
+                    matches!(event.function, Function::Delete | Function::Remove | Function::HashDelete);
                 self.has_values |= matches!(event.function, Function::Add | Function::Acquire);
                 let key = event.key.as_ref().map(Data::to_any_value);
                 event.visit_values(false, &mut |data, usage| {
@@ -59,7 +63,8 @@ impl Evidence {
             EventKind::Ok => {
                 self.answers += 1;
                 self.first_end = Some(self.first_end.map_or(time, |first| first.min(time)));
-                self.shows_state |= event.position.is_some() || self.is_about_state(event);
+                self.shows_state |=
+                    event.position.is_some() || event.is_previous_value || self.is_about_state(event);
             }
             EventKind::Fail | EventKind::Info => {}
         }
@@ -94,16 +99,26 @@ impl Evidence {
         self.first_end.is_some_and(|end| end < self.last_start)
     }
 
-    /// The warning that the pass says little or nothing. The shortest histories, which only try a format, get none.
+    /// Why a pass says nothing. A single answer only tries out a format.
+    pub(super) fn why_unchecked(&self) -> Option<&'static str> {
+        if self.first_write.is_some() && !self.has_values {
+            Some(
+                "no written value was recorded, so any system would pass; record the values, or name their field with \
+                 --column value=NAME",
+            )
+        } else if 1 < self.answers && !self.shows_state && !self.has_removals {
+            Some(
+                "no read returned a written value, so a system that stores nothing would pass; read the keys that you write",
+            )
+        } else {
+            None
+        }
+    }
+
+    /// The warning that a pass could not have shown a stale read.
     pub(super) fn weakness(&self) -> Option<String> {
         let only_value = self.first_write.as_ref().filter(|_| self.repeats_write && !self.has_other_changes);
-        Some(if self.first_write.is_some() && !self.has_values {
-            "no written value was recorded, so any system would pass; record the values, or name their field with \
-             --column value=NAME"
-                .to_owned()
-        } else if 1 < self.answers && !self.shows_state {
-            "no read returned a written value, so a system that stores nothing would pass".to_owned()
-        } else if let Some((_, value)) = only_value {
+        Some(if let Some((_, value)) = only_value {
             let value = shortened(&value.to_string(), SHOWN_MAX);
             format!(
                 "all writes have the value {value}, so a stale read would pass; write each value only once"

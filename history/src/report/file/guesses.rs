@@ -49,12 +49,18 @@ pub(super) fn guesses(pass: &Pass, options: &FileOptions, are_times_open: bool) 
         return Vec::new();
     };
     let mut guesses = Guesses { pass, options, is_linearizable, found: Vec::new() };
-    pass.observed.doubts.iter().for_each(|doubt| guesses.of_doubt(doubt));
-    guesses.of_ignored_outcomes();
-    guesses.of_columns(are_times_open);
-    guesses.of_key_parts();
+    // Jepsen's format fixes the role of each field, the outcomes and the order of the events.
+    let is_layout_open = !pass.observed.is_of_jepsen;
+    let are_times_open = are_times_open && is_layout_open;
+    let doubts = pass.observed.doubts.iter().filter(|doubt| is_layout_open || **doubt == Doubt::FailedCas);
+    doubts.for_each(|doubt| guesses.of_doubt(doubt));
+    if is_layout_open {
+        guesses.of_ignored_outcomes();
+        guesses.of_columns(are_times_open);
+        guesses.of_key_parts();
+    }
     guesses.of_initial_value(workload);
-    guesses.of_values(workload);
+    guesses.of_values();
     guesses.of_words();
     if (are_times_open && pass.observed.has_unsorted_times)
         || pass.origins.as_ref().is_some_and(|origins| origins.is_joined)
@@ -191,6 +197,10 @@ impl<'a> Guesses<'a> {
             if is_flag && may_be_swapped && self.is_open(Role::Swapped) {
                 self.add_ignored(field, Role::Swapped);
             }
+            // Beside a field for the outcome, a flag such as `cached` is a remark.
+            if is_flag && observed.names.name_of(Role::Outcome).is_some() && !field.is_named_like_outcome() {
+                continue;
+            }
             for role in field.outcome_roles() {
                 // An error alone makes the outcome unknown, which no history fails by.
                 let failure = (*role == Role::Error && self.is_linearizable)
@@ -210,7 +220,12 @@ impl<'a> Guesses<'a> {
                 _ if !self.is_open(role) => continue,
                 Role::Key => !observed.has_keys,
                 Role::Time => observed.last_time.is_none() && are_times_open,
-                Role::Output => is_register && survey.first_read.as_ref().is_none_or(is_blank),
+                // A recorder may leave 0 in the field of the argument, but not if it has Jepsen's fields.
+                Role::Output => {
+                    is_register
+                        && !survey.has_filled_read
+                        && !(observed.may_be_of_jepsen && survey.first_read.is_some())
+                }
                 _ => false,
             };
             let is_linearizable = self.is_linearizable;
@@ -234,6 +249,7 @@ impl<'a> Guesses<'a> {
     fn of_initial_value(&mut self, workload: Workload) {
         let Pass { initial, survey, .. } = self.pass;
         let convention = match workload {
+            _ if self.is_linearizable => return,
             _ if self.options.initial.is_some() || self.options.is_initial_unknown => return,
             // Workloads have no other initial values.
             _ if self.options.rules.is_some() => return,
@@ -245,13 +261,11 @@ impl<'a> Guesses<'a> {
             _ => return,
         };
         let first = survey.early_values().next().filter(|first| !survey.is_composed(first));
-        let mut others = match self.is_linearizable {
-            true => vec![Value::Nil],
-            false if workload == Workload::Counter => survey.first_read.iter().cloned().collect(),
-            false => {
-                let blank = survey.early_values().find(|value| is_blank(value));
-                blank.into_iter().chain(first).cloned().chain(survey.has_appends.then(|| "".into())).collect()
-            }
+        let mut others: Vec<Value> = if workload == Workload::Counter {
+            survey.first_read.iter().cloned().collect()
+        } else {
+            let blank = survey.early_values().find(|value| is_blank(value));
+            blank.into_iter().chain(first).cloned().chain(survey.has_appends.then(|| "".into())).collect()
         };
         others.dedup();
         others.retain(|other| other != initial && !other.is_list() && other.text().len() <= INITIAL_MAX);
@@ -260,30 +274,17 @@ impl<'a> Guesses<'a> {
             self.add(convention, Choice::Initial(other), confirmation.clone());
         }
         let is_register = workload == Workload::Standard(StandardModel::Register);
-        if is_register
-            && !self.is_linearizable
-            && (first.is_some() || survey.has_appends || survey.is_partial())
-        {
+        if is_register && (first.is_some() || survey.has_appends || survey.is_partial()) {
             self.add(convention, Choice::UnknownInitial, confirmation).is_one_way = true;
         }
     }
 
-    fn of_values(&mut self, workload: Workload) {
+    fn of_values(&mut self) {
         let (observed, reading) = (&self.pass.observed, &self.options.reading);
         let is_unknown = self.pass.is_nil_unknown(self.options);
-        // For Elle, nil is the empty list.
-        let is_nil_open =
-            observed.has_nil_reads && reading.is_nil_unknown.is_none() && workload != Workload::ListAppend;
-        if is_nil_open
-            && is_unknown == self.is_linearizable
-            && (is_unknown || !observed.states_result_of_reads)
-        {
-            let convention = match is_unknown {
-                true => "a read of nil counts as one whose answer is not known",
-                false => "a read of nil found no value",
-            };
-            self.add(convention, Choice::IsNilUnknown(!is_unknown), Choice::IsNilUnknown(is_unknown))
-                .is_one_way = true;
+        if is_unknown && self.is_linearizable && observed.has_nil_reads && reading.is_nil_unknown.is_none() {
+            let convention = "a read of nil counts as one whose answer is not known";
+            self.add(convention, Choice::IsNilUnknown(false), Choice::IsNilUnknown(true)).is_one_way = true;
         }
         if observed.has_digit_texts && !reading.are_digits_text && !self.pass.survey.has_appends {
             self.add_convention("a string of digits counts as that number", Convention::DigitsAreNumbers);
@@ -342,7 +343,9 @@ impl<'a> Guesses<'a> {
     fn of_order(&mut self) {
         let Pass { observed, uses_times, format, .. } = self.pass;
         let convention = match (uses_times, observed.has_unsorted_times) {
-            (true, true) if *format == Format::Edn || observed.may_be_of_jepsen => {
+            (true, true)
+                if !self.is_linearizable && (*format == Format::Edn || observed.may_be_of_jepsen) =>
+            {
                 "the times order the events"
             }
             (true, false) if observed.has_equal_times && self.is_linearizable => {

@@ -10,6 +10,7 @@ mod quotations;
 pub(super) mod dependence;
 pub(super) mod several_files;
 
+use super::by_rules::Findings;
 use super::{Detail, Report, ReportedVerdict, Rules, ShownOperation, Workload};
 use crate::formats::{
     Doubt, Events, Format, Function, Observed, Origins, Place, Quotation, ReadError, ReadOptions, Role,
@@ -31,9 +32,6 @@ pub const KEPT_MAX: usize = 4_000_000;
 /// The most bytes of a pipe that are kept, so that it can be read again.
 const PIPE_MAX: u64 = 16 << 20;
 
-/// A longer history is checked again with other guesses only if [`FileOptions::is_strict`]: that multiplies the time.
-const RECHECKED_MAX: usize = 200_000;
-
 /// A function that checks the commands of a store whose model isn't in this crate. Its last argument is
 /// [`in_memory_max`](super::CheckOptions::in_memory_max).
 pub type CheckCommands = fn(&mut Events<Box<dyn Read>>, Budget, usize) -> Result<Report, ReadError>;
@@ -53,8 +51,6 @@ pub struct FileOptions {
     pub is_initial_unknown: bool,
     /// The conventions that the user has confirmed, which therefore don't count as guesses.
     pub confirmed: Vec<Convention>,
-    /// Whether to reject a column name that matches no field, and to try alternative guesses even for a long history.
-    pub is_strict: bool,
     /// The work that a search may do.
     pub budget: Budget,
     /// Whether all operations are kept in memory, however many they are.
@@ -100,6 +96,8 @@ pub struct FileReport {
     pub answered: usize,
     /// Whether any answer could have been wrong. If not, every system would pass, as happens when all reads time out.
     pub is_constraining: bool,
+    /// Why the history's pass says nothing about the system, or about one of its workloads.
+    pub why_unchecked: Option<String>,
     /// Each role in which a column or field was read, with its name.
     pub fields: Vec<(Role, String)>,
     /// The names of the other columns and fields.
@@ -144,7 +142,7 @@ pub enum FileError {
         name = shell_quoted(.0)
     )]
     KeyUnclear(String),
-    /// No field has the name that the user gave for this role, and [`FileOptions::is_strict`] is set.
+    /// No field has the name that the user gave for this role.
     #[error("{}", unmatched_column(*.0, .1))]
     UnmatchedColumn(Role, String),
     /// [`FileOptions::is_initial_unknown`] is set, but the file isn't a history of registers.
@@ -210,27 +208,28 @@ fn judge(
     given: &FileOptions,
 ) -> Result<FileReport, FileError> {
     let settled = Settled::new(open, can_be_opened_again, given, Detail::Counterexample)?;
-    let is_read_again =
-        can_be_opened_again && (given.is_strict || settled.pass.report.operations <= RECHECKED_MAX);
     let (dependences, is_complete) =
-        Trials::new(is_read_again.then_some(&mut *open), &settled, given).run()?;
+        Trials::new(can_be_opened_again.then_some(&mut *open), &settled, given).run()?;
     let Settled { mut pass, options, unmatched, .. } = settled;
     let findings = pass.findings.take();
     let untried = "too many guesses to try them in all combinations; name the fields that do not matter with --column \
                    ignored=NAME";
-    let guesses = signs_of_misreading(&pass, &options)
+    let guesses = signs_of_misreading(&pass)
         .filter(|_| dependences.is_empty())
         .or((!is_complete).then(|| untried.to_owned()));
     let rests_on_guess = !dependences.is_empty() || guesses.is_some();
-    // Rules have a warning of their own for each workload.
+    // Rules have a reason of their own for each workload.
     let is_constraining = findings.is_some()
         || pass.observed.has_constraining_answers
         || (pass.observed.has_nil_reads && !pass.is_nil_unknown(&options));
-    let weakness = pass
-        .survey
-        .evidence
-        .weakness()
-        .filter(|_| is_constraining && pass.workload.is_some() && pass.is_linearizable() == Some(true));
+    let why_unchecked = why_unchecked(&pass, findings.as_ref(), is_constraining);
+    let weakness = match pass.is_linearizable() {
+        Some(true) if why_unchecked.is_none() && pass.workload.is_some() => pass.survey.evidence.weakness(),
+        Some(false) if dependences.is_empty() && !options.is_initial_unknown => {
+            pass.survey.other_spelling(&pass.initial)
+        }
+        _ => None,
+    };
     let of_files = pass.origins.iter().flat_map(Origins::warnings);
     let warnings = unmatched.iter().map(|(role, name)| unmatched_column(*role, name));
     let warnings = warnings.chain(guesses).chain(unchecked_fields(&pass)).chain(weakness).chain(of_files);
@@ -262,6 +261,7 @@ fn judge(
         report,
         answered: findings.map_or(answered, |findings| findings.answered),
         is_constraining,
+        why_unchecked,
         fields: names.roles().map(|(role, name)| (role, name.to_owned())).collect(),
         ignored_fields: names.unused().map(str::to_owned).collect(),
         rests_on_guess,
@@ -273,6 +273,18 @@ fn judge(
         cut_offs: origins.map(|origins| origins.cut_offs).unwrap_or_default(),
         extent,
     })
+}
+
+/// See [`FileReport::why_unchecked`].
+fn why_unchecked(pass: &Pass, findings: Option<&Findings>, is_constraining: bool) -> Option<String> {
+    if pass.is_linearizable() != Some(true) {
+        return None;
+    }
+    if !is_constraining {
+        return Some("no read was answered, so any system would pass; record some reads".to_owned());
+    }
+    let of_rules = findings.and_then(|findings| findings.why_unchecked.clone());
+    of_rules.or_else(|| pass.workload.and(pass.survey.evidence.why_unchecked()).map(str::to_owned))
 }
 
 /// The indices of the operations of a counterexample. The names of their processes tell them by their places, and lose these here.
@@ -295,7 +307,7 @@ fn unmatched_column(role: Role, name: &str) -> String {
 }
 
 /// The warning that the recorder may have caused the verdict in a way that no flag undoes.
-fn signs_of_misreading(pass: &Pass, options: &FileOptions) -> Option<String> {
+fn signs_of_misreading(pass: &Pass) -> Option<String> {
     let is_linearizable = pass.is_linearizable()?;
     for doubt in pass.observed.doubts.iter().filter(|_| !pass.observed.is_of_jepsen) {
         if let Doubt::NoTime(field) = doubt {
@@ -305,11 +317,8 @@ fn signs_of_misreading(pass: &Pass, options: &FileOptions) -> Option<String> {
             ));
         }
     }
-    if !is_linearizable {
-        return pass.survey.other_spelling(&pass.initial).filter(|_| !options.is_initial_unknown);
-    }
     pass.observed.doubts.iter().find_map(|doubt| match doubt {
-        Doubt::Units([(start, _), (end, _)]) if pass.uses_times => Some(format!(
+        Doubt::Units([(start, _), (end, _)]) if is_linearizable && pass.uses_times => Some(format!(
             "the ends in {end:?} are hundreds of times as large as the starts in {start:?}; take both from one clock, or \
              name their units with --unit"
         )),
@@ -322,7 +331,7 @@ fn unchecked_fields(pass: &Pass) -> impl Iterator<Item = String> {
     let doubts = pass.observed.doubts.iter().filter(|_| pass.is_linearizable() == Some(true));
     doubts.filter_map(|doubt| match doubt {
         Doubt::Unchecked { field, function } => Some(format!(
-            "the field {field:?} of a {} is not checked; if it holds the previous value, record a `cas`",
+            "the field {field:?} of the operation `{}` is not checked",
             Function::NAMES[*function as usize][0]
         )),
         _ => None,

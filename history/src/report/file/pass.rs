@@ -1,7 +1,7 @@
 //! Reads a history and checks it: once, or as often as it takes to learn how it must be read.
 
 use super::survey::{Survey, Surveyed};
-use super::{FileError, FileOptions, KEPT_MAX, Open, RECHECKED_MAX};
+use super::{FileError, FileOptions, KEPT_MAX, Open};
 use crate::formats::{Format, Function, Observed, Origins, ReadOptions, Role, ValueMeaning, means_no_value};
 use crate::report::by_rules::{Findings, Judgement};
 use crate::report::long_history::Reading;
@@ -11,6 +11,9 @@ use crate::report::unknown_initial::check_with_unknown_initial;
 use crate::report::{CheckOptions, Detail, Report, ReportedVerdict, StandardModel, Workload};
 use crate::workloads;
 use crate::{CycleStep, Value};
+
+/// The most operations that a [`Survey`] remembers.
+const SURVEYED_MAX: usize = 200_000;
 
 /// The reading that gives a history its verdict.
 pub(super) struct Settled {
@@ -56,7 +59,7 @@ impl Settled {
             Vec::from_iter(pass.observed.names.unmatched().filter(|_| 0 < pass.report.operations).cloned());
         // The same flags may serve for several files, of which only some have a field that is to be ignored.
         let unmatched = Vec::from_iter(unmatched.into_iter().filter(|(role, _)| *role != Role::Ignored));
-        if let Some((role, name)) = unmatched.first().filter(|_| options.is_strict) {
+        if let Some((role, name)) = unmatched.iter().find(|(role, _)| !is_occasional(*role)) {
             return Err(FileError::UnmatchedColumn(*role, name.clone()));
         }
         let written_words = pass.observed.words.written.clone();
@@ -90,6 +93,12 @@ impl Settled {
         pass.observed.words.written = written_words;
         Ok(Self { pass, options, unmatched, are_times_open })
     }
+}
+
+/// Whether only some records have a field with this role, so that a whole file may lack it.
+fn is_occasional(role: Role) -> bool {
+    use Role::{Error, Expected, Failed, Found, New, Swapped, Unknown};
+    matches!(role, Error | Failed | Unknown | Found | Expected | New | Swapped)
 }
 
 /// Whether each read returns a value that one write has written.
@@ -136,7 +145,7 @@ impl Pass {
             (Some(rules), _) => {
                 let workload = model_of(rules).filter(|_| !has_commands);
                 if let Some(workload) = workload {
-                    survey = Survey::new(RECHECKED_MAX, reads_single_values(workload), Value::Nil);
+                    survey = Survey::new(SURVEYED_MAX, reads_single_values(workload), Value::Nil);
                 }
                 let judgement =
                     judge_events(&mut Surveyed(&mut events, &mut survey), workload, rules, options.budget);
@@ -151,7 +160,7 @@ impl Pass {
             (None, None) => {
                 let workload = options.workload.unwrap_or_else(|| Workload::recognise(&events));
                 let reading = Reading { budget: options.budget, in_memory_max, kept_max, detail };
-                survey = Survey::new(RECHECKED_MAX, reads_single_values(workload), initial.clone());
+                survey = Survey::new(SURVEYED_MAX, reads_single_values(workload), initial.clone());
                 let events = &mut Surveyed(&mut events, &mut survey);
                 let report = match workload {
                     Workload::Standard(StandardModel::Register) if options.is_initial_unknown => {

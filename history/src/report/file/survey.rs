@@ -22,6 +22,8 @@ pub(super) struct Survey {
     has_values: bool,
     /// The first value that a read returned, other than nil.
     pub(super) first_read: Option<Value>,
+    /// Whether a read returned anything but nil, 0 or an empty string.
+    pub(super) has_filled_read: bool,
     pub(super) has_appends: bool,
     pub(super) has_cas: bool,
     /// Whether two operations have the same key.
@@ -104,8 +106,11 @@ impl Survey {
         let (key, time) = (*key, event.time.unwrap_or(self.events as u64));
         self.has_appends |= event.function == Function::Append;
         self.has_cas |= event.function == Function::CompareAndSet;
-        if self.first_read.is_none() {
-            self.first_read = answer_of_read(event, false).and_then(|answer| answer.to_value());
+        if !self.has_filled_read
+            && let Some(answer) = answer_of_read(event, false).and_then(|answer| answer.to_value())
+        {
+            self.has_filled_read = !is_blank(&answer);
+            self.first_read.get_or_insert(answer);
         }
         if self.has_values {
             event.visit_values(false, &mut |data, usage| {

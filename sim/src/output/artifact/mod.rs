@@ -68,7 +68,7 @@ pub(crate) const RESULT: &str = "result.json";
 /// The runs of suspects have a subfolder, so that they are not taken for failures.
 pub(crate) const SUSPECTS: &str = "suspects";
 const HISTORY: &str = "history.jsonl";
-const TRACE: &str = "trace.jsonl.zst";
+pub(crate) const TRACE: &str = "trace.jsonl.zst";
 const REPRO: &str = "repro.txt";
 
 /// Why a run could not be saved or read.

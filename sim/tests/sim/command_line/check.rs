@@ -67,14 +67,13 @@ fn each_file_has_a_verdict_and_the_most_severe_one_is_the_exit_code() {
           process 1  "x": write "b"                  ├───────┤
           process 3  "x": read "a"                                   ├───────┤
 
-        EMPTY all/cut.edn: 1 operation without an answer, so nothing was checked
+        UNCHECKED all/cut.edn: 1 operation without an answer, so nothing was checked
           read as process=process type=type operation=f; ignored nothing
         warning: all/cut.edn:2: the last event is cut off and was left out
-        EMPTY all/empty.log: no operations
-        ok all/good.jsonl: 1 operation (set)
+        UNCHECKED all/empty.log: no operations
+        UNCHECKED all/good.jsonl: 1 operation (set); no read was answered, so any system would pass; record some reads
           read as process=process type=type operation=f value=value; ignored nothing
-        warning: all/good.jsonl: no read was answered, so any system would pass
-        1 VIOLATION: 5 histories: 1 ok, 1 not linearizable, 1 unreadable, 2 empty; 1 other file skipped
+        1 VIOLATION: 5 histories: 1 not linearizable, 1 unreadable, 3 unchecked; 1 other file skipped
         error[E0301]: unknown operation: its workload is not supported
          --> all/broken.csv:2:6
           |
@@ -85,7 +84,7 @@ fn each_file_has_a_verdict_and_the_most_severe_one_is_the_exit_code() {
         skipped all/notes/README.md: not a history in a known format
     "#);
     for (file, code) in
-        [("bad.csv", 1), ("broken.csv", 2), ("cut.edn", 4), ("empty.log", 4), ("good.jsonl", 0)]
+        [("bad.csv", 1), ("broken.csv", 2), ("cut.edn", 4), ("empty.log", 4), ("good.jsonl", 4)]
     {
         let output = seaworthy(folder.path().join("all")).args(["check", file]).output().unwrap();
         assert_eq!(output.status.code(), Some(code), "{file}");
@@ -121,8 +120,8 @@ fn a_workload_is_judged_by_its_rules_and_options() {
     assert_eq!(report["violation"]["rule"], "log.lost");
     assert_eq!(report["violation"]["operations"][1]["line"], 3);
     for (flags, code) in [
-        ("--workload log --allow trims", 0),
-        ("--workload log --without log.lost", 0),
+        ("--workload log --allow trims", 4),
+        ("--workload log --without log.lost", 4),
         ("--workload log --allow stale_reads", 2),
         ("--workload log --model set", 2),
         ("--allow trims", 2),
@@ -133,27 +132,37 @@ fn a_workload_is_judged_by_its_rules_and_options() {
 }
 
 #[test]
-fn a_skipped_file_is_named() {
-    let folder = tempfile::tempdir().unwrap();
-    for (name, text) in
-        [("a.csv", "1,invoke,read\n1,ok,read,\n"), ("b.csv", "client,event\n"), ("c.md", "Notes\n")]
-    {
-        fs::write(folder.path().join(name), text).unwrap();
+fn a_skipped_file_leaves_the_result_undecided_if_it_is_named_like_a_history() {
+    let directory = TestDirectory::new();
+    fs::create_dir(directory.path("all")).unwrap();
+    fs::write(directory.path("all/good.csv"), VIOLATION.replace("x,a,60", "x,b,60")).unwrap();
+    for (names, code) in [
+        (&["b.csv", "run.edn.xz", "run.json.bz2", "history.json", "histories.tar.gz", "run.jsonl.1"][..], 3),
+        (&["notes.md", "history.html", "server.log", "settings.json", "logs.zip"], 0),
+    ] {
+        for name in names {
+            let path = directory.path(&format!("all/{name}"));
+            fs::write(&path, "client,event\n").unwrap();
+            for flags in ["--separate", "--join", "--format json"] {
+                let result = directory.run(&format!("check all {flags}")).expect(code, name);
+                assert_eq!(
+                    result.stdout.to_lowercase().contains("undecided"),
+                    code == 3,
+                    "{}",
+                    result.stdout
+                );
+            }
+            fs::remove_file(path).unwrap();
+        }
     }
-    let text = as_text(&seaworthy(folder.path()).args(["check", "."]).output().unwrap());
-    insta::assert_snapshot!(text, @r#"
-        exit 0
-        ok ./a.csv: 1 operation (register)
-          read as process=process type=type operation=operation value=value; ignored nothing
-        ok: 1 history: 1 ok; 2 other files skipped
-        warning: ./b.csv is not a history in a known format and was skipped
-        skipped ./c.md: not a history in a known format
-    "#);
+    fs::write(directory.path("all/writes.csv"), "1,invoke,write,a\n1,ok,write,\n").unwrap();
+    directory.run("check all").expect(4, "UNCHECKED: 2 histories: 1 ok, 1 unchecked");
+    directory.run("check all --format json").expect(4, r#""verdict":"unchecked""#);
 }
 
 /// The files in `saved-files`, each with its exit code and a part of its output.
 const SAVED_FILES: [(&str, i32, &str); 43] = [
-    ("edn-initial.edn", 1, "`--initial 0` would make it pass"),
+    ("edn-initial.edn", 3, "`--initial 0` would make it pass"),
     ("txn-nil.edn", 1, "read 4 nil of process 1 is impossible"),
     ("set-nil.csv", 1, "read [] of process 1 is impossible"),
     ("no-header.csv", 2, "write a header"),
@@ -161,9 +170,9 @@ const SAVED_FILES: [(&str, i32, &str); 43] = [
     ("key-ignored.csv", 0, "3 operations (register)"),
     ("own-field.jsonl", 1, "read 1 of process 1 is impossible"),
     ("nothing-answered.edn", 4, "nothing was checked"),
-    ("text-for-number.edn", 0, "`--digits text` would make it fail"),
+    ("text-for-number.edn", 3, "`--digits text` would make it fail"),
     ("lock-digits.csv", 2, "a lock has no such answer"),
-    ("initial-hint.txt", 1, "`--initial 0` would make it pass"),
+    ("initial-hint.txt", 3, "`--initial 0` would make it pass"),
     ("log-lines.log", 0, "2 operations (register)"),
     ("store-folder", 0, "1 history: 1 ok; 1 other file skipped"),
     ("list-append.edn", 0, "strictly serializable"),
@@ -176,26 +185,26 @@ const SAVED_FILES: [(&str, i32, &str); 43] = [
     ("iso-time.csv", 1, "read 1 of process 1 is impossible"),
     ("line-before-header.csv", 1, "read 1 of process 1 is impossible"),
     ("table-form.tsv", 1, "read 1 of process 1 is impossible"),
-    ("csv-cells.csv", 0, "1 operation (register)"),
+    ("csv-cells.csv", 4, "1 operation (register)"),
     ("wrong-cause.csv", 2, "line 2 is not valid UTF-8; save the file as UTF-8"),
     ("event-size.jsonl.zst", 2, "32 MiB"),
-    ("workflow-command.csv", 1, "a ::error::forged"),
-    ("failed-cas.txt", 0, "2 operations (register)"),
-    ("nemesis-vector.edn", 0, "1 operation (register)"),
+    ("workflow-command.csv", 3, "a ::error::forged"),
+    ("failed-cas.txt", 4, "2 operations (register)"),
+    ("nemesis-vector.edn", 4, "1 operation (register)"),
     ("edn-syntax.edn", 0, "2 operations (register)"),
     ("csv-quoting.csv", 1, "\"k\": read 2"),
-    ("nil-read.edn", 0, "`--nil-read absent` would make it fail"),
-    ("outcome-ignored.csv", 1, "in the field \"success\""),
+    ("nil-read.edn", 3, "`--nil-read absent` would make it fail"),
+    ("outcome-ignored.csv", 3, "in the field \"success\""),
     ("folder-hides", 1, "2 histories: 1 ok, 1 not linearizable"),
     ("error-text-lines.txt", 0, "3 operations (register)"),
-    ("nothing-constrains.edn", 0, "any system would pass"),
-    ("same-time.csv", 0, "`--same-time lines` would make it fail"),
+    ("nothing-constrains.edn", 4, "any system would pass"),
+    ("same-time.csv", 3, "`--same-time lines` would make it fail"),
     ("log-without-operations.log", 4, "no operations"),
     ("unconnected-explanation.edn", 1, "\n  T2 is append \"x\" 1"),
     ("returned-values.jsonl", 0, "6 operations (register)\n"),
     ("swapped-word.csv", 2, "--value true=ok or --value false=ok"),
     ("time-minus-one.jsonl", 0, "2 operations (register)\n"),
-    ("no-values.csv", 0, "no written value was recorded"),
+    ("no-values.csv", 4, "no written value was recorded"),
 ];
 
 #[test]
@@ -219,16 +228,16 @@ fn files_as_people_save_them_have_the_right_result() {
 fn each_flag_changes_the_verdict_that_depends_on_it() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/saved-files");
     let cases = [
-        ("edn-initial.edn --initial 0", 0),
-        ("edn-initial.edn --value nil=0", 0),
+        ("edn-initial.edn --initial 0", 4),
+        ("edn-initial.edn --value nil=0", 4),
         ("nil-read.edn --nil-read absent", 1),
-        ("txn-nil.edn --nil-read unknown", 0),
+        ("txn-nil.edn --nil-read unknown", 4),
         ("text-for-number.edn --digits text", 1),
-        ("time-ignored.csv --order lines", 0),
+        ("time-ignored.csv --order lines", 4),
         ("key-ignored.csv --column key=", 1),
         ("failed-cas.txt --failed-cas compared", 1),
         ("outcome-ignored.csv --outcome info=false", 0),
-        ("outcome-ignored.csv --operation write=get", 0),
+        ("outcome-ignored.csv --operation write=get", 4),
         ("same-time.csv --same-time lines", 1),
         ("counter.edn --model set", 2),
         ("swapped-word.csv --value true=ok", 0),
@@ -268,7 +277,7 @@ fn no_name_begins_a_workflow_command_or_controls_the_terminal() {
         fs::write(folder.path().join(format!("\n::error::\u{1b}[2J.{ending}")), text).unwrap();
     }
     let text = as_text(&seaworthy(folder.path()).args(["check", "."]).output().unwrap());
-    assert!(text.contains("1 not linearizable, 1 unreadable; 1 other file skipped"), "{text}");
+    assert!(text.contains("1 undecided, 1 unreadable; 1 other file skipped"), "{text}");
     assert!(
         text.lines().all(|line| !line.trim_start().starts_with("::") && !line.contains(char::is_control)),
         "{text}"
@@ -427,27 +436,32 @@ fn recorded_histories_have_the_known_verdicts() {
     let check = |arguments: &[&str]| {
         seaworthy(&folder).args(["check", "--format", "json"]).args(arguments).output().unwrap()
     };
-    // The later verdict about a file counts.
+    // Knossos is given the first value of these registers too. The later verdict about a file counts.
     let outputs = [check(&["."]), check(&["knossos/multi-register", "--initial", "0"])];
     let lines = String::from_utf8(outputs.map(|output| output.stdout).concat()).unwrap();
-    let verdicts: BTreeMap<String, bool> = lines
+    let verdicts: BTreeMap<String, Value> = lines
         .lines()
         .map(|line| {
             let report: Value = serde_json::from_str(line).unwrap();
             let file = report["file"].as_str().unwrap().trim_start_matches("./").to_owned();
-            assert_ne!(report["verdict"], "undecided", "{file}");
-            (file, report["verdict"] != "violation")
+            (file, report)
         })
         .collect();
     let porcupine = fs::read_to_string(folder.join("porcupine/VERDICTS.csv")).unwrap();
     for line in porcupine.lines().filter(|line| line.starts_with("jepsen/") || line.starts_with("kv/")) {
         let (file, verdict) = line.split_once(',').unwrap();
-        assert_eq!(verdicts[&format!("porcupine/{file}")].to_string(), verdict, "{file}");
+        let expected = if verdict == "true" { "ok" } else { "violation" };
+        assert_eq!(verdicts[&format!("porcupine/{file}")]["verdict"], expected, "{file}");
     }
     let knossos: Vec<_> = verdicts.iter().filter(|(file, _)| file.starts_with("knossos/")).collect();
-    assert!(knossos.iter().any(|(_, is_linearizable)| !**is_linearizable));
-    for (file, is_linearizable) in knossos {
-        assert_eq!(*is_linearizable, file.contains("/good/"), "{file}");
+    assert!(knossos.iter().any(|(file, _)| file.contains("/bad/")));
+    for (file, report) in knossos {
+        let expected = match file.contains("/good/") {
+            true if report["answered"] == 0 => "unchecked",
+            true => "ok",
+            false => "violation",
+        };
+        assert_eq!(report["verdict"], expected, "{file}");
     }
 }
 

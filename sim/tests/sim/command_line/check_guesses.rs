@@ -1,4 +1,4 @@
-//! `seaworthy check` says when a verdict rests on a guess, and `--strict` then gives none.
+//! `seaworthy check` gives no verdict that rests on a guess.
 
 use crate::program::seaworthy;
 use serde_json::{Value, json};
@@ -20,14 +20,13 @@ fn check_as_json(arguments: &str) -> Value {
 
 #[test]
 fn a_guess_is_named_in_the_line_of_the_verdict_and_in_json() {
-    insta::assert_snapshot!(check("guess-passes.csv --column outcome=akced").1, @r#"
-        ok guess-passes.csv: 2 operations (register); this rests on a guess
+    insta::assert_snapshot!(check("guess-passes.csv").1, @r#"
+        UNDECIDED guess-passes.csv: 2 operations (register); its pass rests on a guess
           read as process=client operation=op value=value key=key start=start end=end; ignored acked
-        warning: guess-passes.csv: "acked" is ignored; `--column outcome=acked` would make it fail
-        warning: guess-passes.csv: `--column outcome=akced` matches no field
+        warning: guess-passes.csv: "acked" is ignored; `--column outcome=acked` would make it fail, and `--column ignored=acked` confirms the guess
     "#);
     let report = check_as_json("guess-passes.csv");
-    assert_eq!((&report["verdict"], &report["rests_on_guess"]), (&json!("ok"), &json!(true)));
+    assert_eq!((&report["verdict"], &report["rests_on_guess"]), (&json!("undecided"), &json!(true)));
     assert_eq!(
         (&report["fields"]["process"], &report["ignored_fields"]),
         (&json!(["client"]), &json!(["acked"]))
@@ -42,30 +41,31 @@ fn a_guess_is_named_in_the_line_of_the_verdict_and_in_json() {
 }
 
 #[test]
-fn strict_leaves_a_history_undecided_until_its_guesses_are_confirmed() {
-    for file in [
-        "guess-passes.csv",
-        "two-doubts-cas-and-result.jsonl",
-        "old-values.csv",
-        "lost-write-in-a-log.log",
-        "word-for-nil.csv",
-        "failed-timeout.csv",
-        "text-for-number.edn",
-        "same-time.csv",
+fn a_history_is_undecided_until_its_guesses_are_confirmed() {
+    // Each file has its exit codes with the guess corrected, and confirmed. The other reading may need a guess of its own.
+    for (file, corrected, confirmed) in [
+        ("guess-passes.csv", 3, 0),
+        ("two-doubts-cas-and-result.jsonl", 0, 1),
+        ("old-values.csv", 0, 1),
+        ("lost-write-in-a-log.log", 1, 4),
+        ("word-for-nil.csv", 3, 0),
+        ("failed-timeout.csv", 1, 0),
+        ("text-for-number.edn", 1, 0),
+        ("same-time.csv", 1, 0),
     ] {
-        let (usual, mut arguments) = (check(file).0, format!("{file} --strict"));
+        let mut arguments = file.to_owned();
         let report = check_as_json(&arguments);
         assert_eq!((check(&arguments).0, &report["verdict"]), (3, &json!("undecided")), "{file}");
         for guess in report["guesses"].as_array().unwrap() {
-            assert_eq!(check(&format!("{file} {}", guess["flags"].as_str().unwrap())).0, 1 - usual, "{file}");
+            assert_eq!(check(&format!("{file} {}", guess["flags"].as_str().unwrap())).0, corrected, "{file}");
             arguments += &format!(" {}", guess["confirming_flags"].as_str().unwrap());
         }
-        assert_eq!(check(&arguments).0, usual, "{arguments}");
+        assert_eq!(check(&arguments).0, confirmed, "{arguments}");
     }
 }
 
 #[test]
-fn strict_decides_a_file_that_leaves_no_doubt_or_is_described() {
+fn a_file_that_leaves_no_doubt_or_is_described_is_decided() {
     for (arguments, code) in [
         ("fail-overruled.csv", 1),
         ("hint-hides-lost-write.jsonl", 1),
@@ -74,14 +74,14 @@ fn strict_decides_a_file_that_leaves_no_doubt_or_is_described() {
         ("old-values.csv --unknown-initial", 0),
         ("guess-passes.csv --column outcome=akced", 2),
     ] {
-        let (actual, text) = check(&format!("{arguments} --strict"));
+        let (actual, text) = check(arguments);
         assert!(actual == code && !text.contains("warning"), "{arguments}\n{text}");
     }
 }
 
 #[test]
 fn the_files_of_one_run_get_no_ok_until_they_are_joined_or_said_to_be_separate() {
-    insta::assert_snapshot!(check("file-per-client --strict --quiet").1, @r"
+    insta::assert_snapshot!(check("file-per-client --quiet").1, @r"
         UNDECIDED file-per-client/client-1.json: 3 operations (register); its pass may rest on a guess
         warning: file-per-client/client-1.json: it is checked alone, but seems to be from the same run as file-per-client/client-2.json; `--join` might make it fail, and `--separate` confirms the guess
         UNDECIDED file-per-client/client-2.json: 2 operations (register); its pass may rest on a guess
@@ -89,10 +89,10 @@ fn the_files_of_one_run_get_no_ok_until_they_are_joined_or_said_to_be_separate()
         2 UNDECIDED: 2 histories: 2 undecided
     ");
     for (flags, code, has_warning) in [
-        ("", 0, true),
+        ("", 3, true),
         ("--strict", 3, true),
-        ("--strict --separate", 0, false),
-        ("--strict --join", 1, false),
+        ("--separate", 0, false),
+        ("--join", 1, false),
         ("--join --order lines", 2, false),
     ] {
         let (actual, text) = check(&format!("file-per-client {flags}"));

@@ -91,8 +91,8 @@ fn paths_and_files_stay_text_and_suggested_commands_work() {
         (r#"merge "$TEXT.bad""#, 2),
         (r#"sweep "$TEXT.json" --seeds 2"#, 1),
         (r#"sweep "$TEXT.json" --seeds 2 --format junit"#, 1),
-        (r#"check "$TEXT.jsonl" --html page.html"#, 1),
-        (r#"check "$TEXT.jsonl" --format json"#, 1),
+        (r#"check "$TEXT.jsonl" --html page.html"#, 3),
+        (r#"check "$TEXT.jsonl" --initial nil --format json"#, 1),
     ] {
         run(&format!("seaworthy {arguments}")).expect(code, "");
     }

@@ -64,9 +64,9 @@ pub(crate) struct CheckArguments {
     /// Assume that every register already held some value before the recording began
     #[arg(long, conflicts_with = "initial", help_heading = CHECKS)]
     unknown_initial: bool,
-    /// Report "undecided" if the verdict depends on a guess about how to read the file. Also fail if a --column matches no field
+    /// Report "undecided" if the verdict depends on a guess about how to read the file. This is the default
     #[arg(long, help_heading = CHECKS)]
-    pub(crate) strict: bool,
+    strict: bool,
     /// Check the files as one history, for example if each client wrote its own file
     #[arg(long, help_heading = READING)]
     pub(crate) join: bool,
@@ -231,7 +231,6 @@ impl CheckArguments {
         });
         options.initial = self.initial.as_deref().and_then(|value| Data::of_word(value).to_value());
         options.is_initial_unknown = self.unknown_initial;
-        options.is_strict = self.strict;
         options.budget.steps = self.steps.get();
         options.in_memory = self.in_memory;
         Ok(options)

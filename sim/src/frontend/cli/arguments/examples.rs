@@ -106,7 +106,7 @@ fn of_any_system(command: &str) -> &'static [Example] {
         "check" => &[
             ("check history.csv", ""),
             ("check history.csv --column key=account --outcome fail=busy", ""),
-            ("check histories/ --strict --format json", ""),
+            ("check histories/ --format json", ""),
             ("check client-1.csv client-2.csv --join", ""),
             ("check history.edn --html history.html", ""),
             ("check history.edn --isolation snapshot_isolation", ""),

@@ -63,10 +63,7 @@ fn check_each(
         for (file, result) in files.iter().zip(results) {
             match result.transpose() {
                 Some(result) => report(arguments, &file.name(), result, &mut tally, output)?,
-                None => {
-                    tally.others += 1;
-                    name_skipped(file);
-                }
+                None => skip(arguments, file, &mut tally, output)?,
             }
         }
     }
@@ -87,7 +84,9 @@ fn check_together(
             "events from several files can only be ordered by time: leave out `--order lines`".into(),
         ));
     }
-    let (mut parts, mut paths) = (Vec::new(), BTreeSet::new());
+    let mut tally = Tally::default();
+    let mut parts = Vec::new();
+    let mut paths = BTreeSet::new();
     // A file that is named twice would repeat its operations.
     for file in files.iter().filter(|file| paths.insert(file.canonical_path())) {
         let is_other = |reader| {
@@ -97,7 +96,7 @@ fn check_together(
         if file.is_beside_history
             || (file.is_in_folder && file.can_be_read_again() && file.open().is_ok_and(is_other))
         {
-            name_skipped(file);
+            skip(arguments, file, &mut tally, output)?;
             continue;
         }
         let mut part = NamedFile::new(file.name(), || file.open());
@@ -113,9 +112,7 @@ fn check_together(
         file: name.clone(),
         parts: parts.into_iter().map(|part| part.name).collect(),
         result,
-        is_strict: arguments.strict,
     });
-    let mut tally = Tally::default();
     report(arguments, &name, result, &mut tally, output)?;
     Ok(tally)
 }
@@ -182,12 +179,7 @@ fn checked(options: &FileOptions, file: &InputFile) -> Result<Option<CheckedHist
         Some(|events, budget, in_memory_max| check_while_reading(&Store, events, budget, in_memory_max));
     match check_file(&mut file.opener(), file.can_be_read_again(), &options) {
         Err(FileError::Read(error)) if file.is_in_folder && is_other_file(&options, file, &error) => Ok(None),
-        result => Ok(Some(CheckedHistory {
-            file: file.name(),
-            parts: Vec::new(),
-            result: result?,
-            is_strict: options.is_strict,
-        })),
+        result => Ok(Some(CheckedHistory { file: file.name(), parts: Vec::new(), result: result? })),
     }
 }
 
@@ -196,31 +188,34 @@ impl From<&Tally> for Exit {
         Self::most_severe([
             (tally.unreadable > 0, Self::BadInput),
             (tally.violations > 0, Self::Failed),
-            (tally.undecided > 0, Self::Undecided),
-            (tally.ok == 0, Self::NothingRan),
+            (tally.undecided + tally.skipped_histories > 0, Self::Undecided),
+            (tally.unchecked > 0 || tally.ok == 0, Self::NothingRan),
         ])
     }
 }
 
-/// Names a skipped file, with a warning if it may be meant as a history. It is no error: a folder can also have other tables.
-fn name_skipped(file: &InputFile) {
+/// Counts and names a file in a folder that is not checked.
+fn skip(
+    arguments: &CheckArguments,
+    file: &InputFile,
+    tally: &mut Tally,
+    output: &mut Output,
+) -> Result<(), Error> {
     let name = file.name();
-    let lower_case = name.to_ascii_lowercase();
-    let uncompressed = lower_case.trim_end_matches(".gz").trim_end_matches(".zst");
     if file.is_beside_history {
+        tally.others += 1;
         note(format_args!("skipped {name}: another file contains this run's history"));
-    } else if [".csv", ".tsv", ".edn", ".jsonl", ".ndjson"]
-        .iter()
-        .any(|extension| uncompressed.ends_with(extension))
-    {
-        stderr_line!(
-            "{}warning:{:#} {name} is not a history in a known format and was skipped",
-            output::UNSURE,
-            output::UNSURE
-        );
+    } else if file.is_named_like_history() {
+        tally.skipped_histories += 1;
+        match arguments.format {
+            CheckFormat::Human => check_output::skipped_history(output, &name)?,
+            CheckFormat::Json => check_output::skipped_history_as_json(output, &name)?,
+        }
     } else {
+        tally.others += 1;
         note(format_args!("skipped {name}: not a history in a known format"));
     }
+    Ok(())
 }
 
 /// Prints why a file could not be checked.

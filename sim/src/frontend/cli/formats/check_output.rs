@@ -12,6 +12,7 @@ use seaworthy_history::report::{
 use seaworthy_history::safe_text::shell_quoted;
 use seaworthy_history::workloads::Rule;
 use serde::Serialize;
+use serde_json::json;
 use std::collections::BTreeMap;
 use std::io;
 
@@ -33,8 +34,6 @@ pub(crate) struct CheckedHistory {
     /// The names of the files, if several are joined.
     pub(crate) parts: Vec<String>,
     pub(crate) result: FileReport,
-    /// Whether a verdict that rests on a guess is undecided.
-    pub(crate) is_strict: bool,
 }
 
 /// The verdict about a history, with its name in JSON.
@@ -44,15 +43,16 @@ pub(crate) enum HistoryVerdict {
     Ok,
     Violation,
     Undecided,
-    /// No operation was answered, so nothing was checked.
-    Empty,
+    /// Any system would have passed.
+    Unchecked,
 }
 
 impl CheckedHistory {
     pub(crate) fn verdict(&self) -> HistoryVerdict {
         match self.result.report.verdict {
-            _ if self.result.answered == 0 => HistoryVerdict::Empty,
-            _ if self.is_strict && self.result.rests_on_guess => HistoryVerdict::Undecided,
+            _ if self.result.answered == 0 => HistoryVerdict::Unchecked,
+            _ if self.result.rests_on_guess => HistoryVerdict::Undecided,
+            _ if self.result.why_unchecked.is_some() => HistoryVerdict::Unchecked,
             ReportedVerdict::Linearizable => HistoryVerdict::Ok,
             ReportedVerdict::NotLinearizable(_) => HistoryVerdict::Violation,
             ReportedVerdict::Undecided(_) | ReportedVerdict::NeedsWholeHistory => HistoryVerdict::Undecided,
@@ -93,9 +93,6 @@ impl CheckedHistory {
     /// What was assumed about the file and may matter.
     fn assumptions(&self) -> Vec<String> {
         let extent = match self.verdict() {
-            HistoryVerdict::Ok if !self.result.is_constraining => {
-                Some("no read was answered, so any system would pass")
-            }
             HistoryVerdict::Undecided
                 if self.result.rules.is_none()
                     && self.result.workload == Some(Workload::Counter)
@@ -107,8 +104,7 @@ impl CheckedHistory {
             }
             _ => None,
         };
-        let dependence = |dependence: &Dependence| match self.is_strict && !dependence.confirmation.is_empty()
-        {
+        let dependence = |dependence: &Dependence| match !dependence.confirmation.is_empty() {
             true => format!("{dependence}, and `{}` confirms the guess", dependence.confirmation),
             false => dependence.to_string(),
         };
@@ -154,27 +150,26 @@ fn verdict(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
     if !history.parts.is_empty() {
         operations += &format!(" in {}", counted(history.parts.len() as u64, "file"));
     }
-    let guess = match history.result.rests_on_guess {
-        true => format!("; {UNSURE}this {}{UNSURE:#}", history.guess()),
-        false => String::new(),
-    };
     match &report.verdict {
         _ if report.operations == 0 => {
-            output.line(format_args!("{UNSURE}EMPTY{UNSURE:#} {file}: no operations"))
+            output.line(format_args!("{UNSURE}UNCHECKED{UNSURE:#} {file}: no operations"))
         }
         _ if history.result.answered == 0 => output.line(format_args!(
-            "{UNSURE}EMPTY{UNSURE:#} {file}: {operations} without an answer, so nothing was checked"
+            "{UNSURE}UNCHECKED{UNSURE:#} {file}: {operations} without an answer, so nothing was checked"
         )),
-        verdict if history.is_strict && history.result.rests_on_guess => {
+        verdict if history.result.rests_on_guess => {
             let result = if matches!(verdict, ReportedVerdict::Linearizable) { "pass" } else { "violation" };
             output.line(format_args!(
                 "{UNSURE}UNDECIDED{UNSURE:#} {file}: {operations} {FAINT}({model}){FAINT:#}; its {result} {}",
                 history.guess()
             ))
         }
-        ReportedVerdict::Linearizable => {
-            output.line(format_args!("{GOOD}ok{GOOD:#} {file}: {operations} {FAINT}({model}){FAINT:#}{guess}"))
-        }
+        ReportedVerdict::Linearizable => match &history.result.why_unchecked {
+            Some(why) => output.line(format_args!(
+                "{UNSURE}UNCHECKED{UNSURE:#} {file}: {operations} {FAINT}({model}){FAINT:#}; {why}"
+            )),
+            None => output.line(format_args!("{GOOD}ok{GOOD:#} {file}: {operations} {FAINT}({model}){FAINT:#}")),
+        },
         ReportedVerdict::Undecided(_) if rules.is_some() => output.line(format_args!(
             "{UNSURE}UNDECIDED{UNSURE:#} {file}: {operations} {FAINT}({model}){FAINT:#}; it would need more --steps, or unique elements in each list"
         )),
@@ -189,7 +184,7 @@ fn verdict(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
         )),
         ReportedVerdict::NotLinearizable(counterexample) => {
             output.line(format_args!(
-                "{BAD}VIOLATION{BAD:#} {file}: {harm} after {} of {operations} {FAINT}({}){FAINT:#}{guess}",
+                "{BAD}VIOLATION{BAD:#} {file}: {harm} after {} of {operations} {FAINT}({}){FAINT:#}",
                 grouped(counterexample.started as u64),
                 rules.as_deref().unwrap_or(history.model())
             ))
@@ -250,16 +245,30 @@ fn violation(
     output.line("")
 }
 
+/// Prints the verdict about a file in a folder that has the name of a history, but no known format.
+pub(crate) fn skipped_history(output: &mut Output, file: &str) -> io::Result<()> {
+    output.line(format_args!(
+        "{UNSURE}UNDECIDED{UNSURE:#} {file}: it looks like a history, but its format is unknown; unpack it, name its fields with \
+         --column, or move it out of the folder"
+    ))
+}
+
+pub(crate) fn skipped_history_as_json(output: &mut Output, file: &str) -> io::Result<()> {
+    let verdict = HistoryVerdict::Undecided;
+    output.json(&json!({"type": "skipped_history", "schema_version": SCHEMA_VERSION, "file": file, "verdict": verdict}))
+}
+
 /// Prints the verdict about several files.
 pub(crate) fn summary(output: &mut Output, tally: &Tally, has_rules: bool) -> io::Result<()> {
-    let Tally { ok, violations, undecided, unreadable, empty, others } = *tally;
-    let histories = counted(ok + violations + undecided + unreadable + empty, "history");
+    let Tally { ok, violations, undecided, unreadable, unchecked, skipped_histories, others } = *tally;
+    let undecided = undecided + skipped_histories;
+    let histories = counted(ok + violations + undecided + unreadable + unchecked, "history");
     let (style, word) = match () {
         () if 1 < violations => (BAD, format!("{} VIOLATIONS", grouped(violations))),
         () if 0 < violations => (BAD, "1 VIOLATION".to_owned()),
         () if 0 < unreadable => (BAD, format!("{} UNREADABLE", grouped(unreadable))),
         () if 0 < undecided => (UNSURE, format!("{} UNDECIDED", grouped(undecided))),
-        () if ok == 0 => (UNSURE, "NOTHING CHECKED".to_owned()),
+        () if 0 < unchecked || ok == 0 => (UNSURE, "UNCHECKED".to_owned()),
         () => (GOOD, "ok".to_owned()),
     };
     let counts = [
@@ -267,7 +276,7 @@ pub(crate) fn summary(output: &mut Output, tally: &Tally, has_rules: bool) -> io
         (violations, if has_rules { "with an anomaly" } else { "not linearizable" }),
         (undecided, "undecided"),
         (unreadable, "unreadable"),
-        (empty, "empty"),
+        (unchecked, "unchecked"),
     ];
     let counts: Vec<String> = counts
         .iter()
@@ -300,6 +309,8 @@ pub(crate) struct HistoryRecord<'a> {
     /// The conventions on which the verdict depends, each as a sentence.
     assumptions: Vec<String>,
     rests_on_guess: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    why_unchecked: Option<&'a str>,
     /// The guesses that decide the verdict, or may do so.
     guesses: Vec<GuessRecord<'a>>,
     /// For each role of `--column` the fields that were read in it.
@@ -391,6 +402,7 @@ impl<'a> HistoryRecord<'a> {
             answered: *answered,
             assumptions: history.assumptions(),
             rests_on_guess: result.rests_on_guess,
+            why_unchecked: result.why_unchecked.as_deref(),
             guesses: guesses.collect(),
             fields,
             ignored_fields: &result.ignored_fields,
@@ -418,7 +430,9 @@ pub(crate) struct Tally {
     pub(crate) undecided: u64,
     /// Files with a mistake, and those that cannot be read.
     pub(crate) unreadable: u64,
-    pub(crate) empty: u64,
+    pub(crate) unchecked: u64,
+    /// Files in a folder that have the name of a history, but no known format.
+    pub(crate) skipped_histories: u64,
     /// Files in a folder that are no histories.
     pub(crate) others: u64,
 }
@@ -429,7 +443,7 @@ impl Tally {
             HistoryVerdict::Ok => &mut self.ok,
             HistoryVerdict::Violation => &mut self.violations,
             HistoryVerdict::Undecided => &mut self.undecided,
-            HistoryVerdict::Empty => &mut self.empty,
+            HistoryVerdict::Unchecked => &mut self.unchecked,
         } += 1;
     }
 }

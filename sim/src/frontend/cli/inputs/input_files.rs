@@ -4,6 +4,7 @@ use crate::base::safe_text::portable_path;
 use crate::base::shared_sort::tree_of;
 use crate::base::short_text::printable_character;
 use crate::frontend::cli::Error;
+use crate::output::artifact::{RESULT, TRACE};
 use flate2::read::MultiGzDecoder;
 use std::collections::BTreeSet;
 use std::fs::{self, File};
@@ -109,6 +110,31 @@ impl InputFile {
     /// A path that is the same for every name of the file, or `None` for standard input.
     pub(crate) fn canonical_path(&self) -> Option<PathBuf> {
         self.path.as_ref().map(|path| fs::canonicalize(path).unwrap_or_else(|_| path.clone()))
+    }
+
+    /// Whether the name suggests a history, as `run.csv.xz` and `history.json` do, but not `history.html` or `server.log`.
+    pub(crate) fn is_named_like_history(&self) -> bool {
+        const RECORDS: [&str; 5] = ["csv", "tsv", "edn", "jsonl", "ndjson"];
+        const TEXTS: [&str; 3] = ["json", "txt", "log"];
+        const ARCHIVES: [&str; 13] =
+            ["gz", "zst", "xz", "bz2", "lz4", "lzma", "br", "zip", "7z", "tar", "tgz", "txz", "rar"];
+        let Some(path) = &self.path else { return false };
+        let name = path.file_name().unwrap_or_default().to_string_lossy().to_ascii_lowercase();
+        if name.starts_with('.') || name == TRACE && path.with_file_name(RESULT).exists() {
+            return false;
+        }
+        // A rotated file ends in a number.
+        let is_wrapper = |part: &&str| ARCHIVES.contains(part) || part.parse::<u32>().is_ok();
+        let extension = name.split('.').skip(1).filter(|part| !is_wrapper(part)).last();
+        let is_called_history = name.contains("histor") || name.starts_with("jepsen.");
+        let is_unopened = ARCHIVES[2..].iter().any(|archive| name.rsplit('.').next() == Some(archive));
+        match extension {
+            Some(extension) if RECORDS.contains(&extension) => true,
+            Some(extension) => {
+                TEXTS.contains(&extension) && (is_called_history || is_unopened && extension == "json")
+            }
+            None => is_called_history,
+        }
     }
 
     /// Whether this is a regular file, rather than standard input or another pipe.
