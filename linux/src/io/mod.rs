@@ -217,12 +217,12 @@ pub(crate) fn locate_inputs(kernel: &mut Kernel, commands: &Commands) -> Result<
     Ok(())
 }
 
-/// Adds to the output of a recorded run what the host has asked the real machine in this step.
+/// Adds to the output what the host has asked the real machine in this step.
 fn report_lookups(kernel: &mut Kernel) {
     for lookup in std::mem::take(&mut kernel.io.real_files.unreported) {
         if let Lookup::SystemFile(path) | Lookup::Listing(path) | Lookup::Content(path) = &lookup {
             kernel.output.record("inputs", &kernel.io.real_files.absolute(path.as_ref()));
         }
-        kernel.output.record("lookups", &lookup);
+        kernel.output.push_uncounted("lookups", &lookup);
     }
 }

@@ -3,10 +3,12 @@
 //! - `whole` makes each file or folder appear complete or not at all, so a full disk or a kill never blocks the retry.
 //! - `stamp` recognizes an output that Seaworthy wrote and nobody has edited, which is the only kind that it may replace.
 //! - `privacy` keeps outputs from being more public than the inputs.
+//! - `tested` identifies the files of the system under test, so that a result is never reported for another build.
 
 mod whole;
 mod stamp;
 mod privacy;
+pub(crate) mod tested;
 
 pub(crate) use privacy::{Readers, note_input, note_private_input, private_part};
 pub(crate) use stamp::{CHECKSUM_KEY, OutputKind};

@@ -12,6 +12,7 @@ use crate::base::fault::FaultKind;
 use crate::base::nearest_name::nearest;
 use crate::base::program::program;
 use crate::base::property::{Property, PropertyRule};
+use crate::files::tested::ProgramFiles;
 use crate::interface::custom_property::When;
 use crate::interface::replica::InjectedBug;
 use serde::{Deserialize, Serialize};
@@ -47,6 +48,8 @@ pub struct SystemDescription {
     /// Protocols and the servers of system files have one, if the description comes from their simulator.
     pub(crate) surveyor: Option<Arc<Surveyor>>,
     pub(crate) images: BTreeSet<UsedImage>,
+    /// The real files of its program, and of the old version if it has one. Empty if the system is linked into this program.
+    pub(crate) files: Vec<Arc<ProgramFiles>>,
 }
 
 /// The image of a role, or of a system file without roles.
@@ -61,6 +64,18 @@ pub(crate) struct UsedImage {
 }
 
 impl SystemDescription {
+    /// The real files that have changed since one of the system's runs first used them.
+    pub(crate) fn changed_files(&self) -> Vec<String> {
+        self.files.iter().flat_map(|files| files.changed()).collect()
+    }
+
+    /// Like [`changed_files`](Self::changed_files), after two runs that should be equal have differed. Any new name in a listed folder
+    /// can explain that, and counts as changed from now on.
+    pub(crate) fn blame_files(&self) -> Vec<String> {
+        self.files.iter().for_each(|files| files.blame_listings());
+        self.changed_files()
+    }
+
     /// Whether a real file belongs to one of the system's unpacked images.
     #[cfg(feature = "process")]
     pub(crate) fn has_in_image(&self, path: &std::path::Path) -> bool {
@@ -106,6 +121,7 @@ impl SystemDescription {
             saves_found_bugs: true,
             surveyor: None,
             images: BTreeSet::new(),
+            files: Vec::new(),
         }
     }
 

@@ -1,5 +1,5 @@
-//! The one way to the files of the real machine, or to those of a pack in their place. It notes each lookup, so that a saved failure
-//! knows all that it depends on.
+//! The one way to the files of the real machine, or to those of a pack in their place. It notes each lookup, so that a sweep and a
+//! saved failure know all that they depend on.
 
 use super::inode::Name;
 use crate::outcome::{Errno, Result, Stop, unsupported};

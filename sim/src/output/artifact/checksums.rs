@@ -1,6 +1,6 @@
 //! The checksums of a saved failure's files, which show whether the user has edited one.
 
-use super::inputs::hash;
+use crate::files::tested::hash;
 use crate::files::write_draft;
 use std::collections::BTreeMap;
 use std::fs;

@@ -5,13 +5,13 @@ use crate::base::shared_sort::tree_of;
 use crate::base::short_text::printable;
 use crate::base::version::Version;
 use crate::engine::trace::{PlacedStall, Recording};
-use seaworthy_protocol::inputs::{Entry, Lookup, names_in, real_path};
+use crate::files::tested::hash;
+use seaworthy_protocol::inputs::{Entry, Lookup, real_path};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
-use std::io::{self, Read};
+use std::io;
 use std::path::Path;
-use xxhash_rust::xxh3::Xxh3;
 
 pub(super) const INPUTS: &str = "inputs.json";
 
@@ -204,22 +204,6 @@ fn beside(file: &str, path: &str) -> String {
     real_path(Path::new(file).parent().unwrap_or(Path::new("/")), Path::new(path))
         .to_string_lossy()
         .into_owned()
-}
-
-pub(crate) fn hash(path: &Path) -> io::Result<String> {
-    let (mut hasher, metadata) = (Xxh3::new(), path.metadata()?);
-    if metadata.is_dir() {
-        for name in names_in(path) {
-            hasher.update(name.as_encoded_bytes());
-            hasher.update(b"/");
-        }
-    } else if metadata.is_file() {
-        let (mut file, mut buffer) = (File::open(path)?.take(metadata.len()), vec![0; 64 << 10]);
-        while let count @ 1.. = file.read(&mut buffer)? {
-            hasher.update(&buffer[..count]);
-        }
-    }
-    Ok(format!("{:016x}", hasher.digest()))
 }
 
 fn listed<'a>(what: &str, paths: impl Iterator<Item = &'a String>) -> Option<String> {

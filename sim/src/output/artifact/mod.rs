@@ -26,8 +26,6 @@ mod record;
 mod platform;
 
 pub(crate) use fuzz_input::FuzzInput;
-#[cfg(feature = "system-cli")]
-pub(crate) use inputs::hash as hash_of_input;
 pub(crate) use json_lines_reader::JsonLines;
 pub(crate) use read::Artifact;
 pub(crate) use read::find_artifact;

@@ -8,6 +8,7 @@ use crate::base::property::{Property, PropertyRule, rule};
 use crate::base::ruled_out_faults::RuledOutFaults;
 use crate::base::workloads::promises;
 use crate::engine::report::{FoundViolation, RunReport, Verdict};
+use crate::files::tested::TestedProgram;
 use crate::scenarios::{SystemDescription, UsedImage};
 use crate::search::generators::SituationTable;
 use seaworthy_history::workloads::Rule;
@@ -38,6 +39,10 @@ pub(crate) struct Checks {
     pub(crate) is_raft: bool,
     /// What the commands begin with that repeat the runs.
     pub(crate) program: String,
+    /// What a shard has tested. Empty in the shards of releases up to 0.1.7.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) programs: Vec<TestedProgram>,
+    /// The files that the page shows.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) files: BTreeSet<TestedFile>,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
@@ -47,7 +52,7 @@ pub(crate) struct Checks {
 /// A program, a library or a setting of the system.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct TestedFile {
-    /// The path starts with `./` if the file is under the current folder, so that shards can use different checkouts.
+    /// The path starts with `./` if the file is under the system file's folder, so that shards can use different checkouts.
     pub(crate) path: String,
     pub(crate) bytes: u64,
     pub(crate) hash: String,
@@ -75,6 +80,7 @@ impl Checks {
             situations: None,
             is_raft,
             program,
+            programs: Vec::new(),
             files: BTreeSet::new(),
             images: system.images.clone(),
         }

@@ -2,12 +2,11 @@
 //! explained, and the commands to examine it are listed.
 
 use super::{
-    Failure, Outcome, Panic, Source, catch_panic, compare_with_controls, difference, replay_command,
-    verify_command,
+    Failure, Outcome, Panic, Source, catch_panic, changed_files_text, compare_with_controls, difference,
+    replay_command, verify_command,
 };
 use crate::base::program::{program, test_command};
 use crate::base::safe_text::path_argument;
-use crate::base::short_text::printable;
 use crate::engine::report::{RunReport, headline, run_identity};
 use crate::engine::run::ProcessUse;
 use crate::engine::trace::{Recording, RecordingLimit};
@@ -324,56 +323,17 @@ fn not_deterministic(
                 "the run is too long to compare its traces: give it a shorter duration".into()
             }
             Some(difference) => difference.to_string(),
-            None => match newest_input(&other) {
-                Some(path) => format!(
-                    "two more runs had identical traces, so a real file may have changed. The newest one that they read is {}",
-                    printable(path, 300)
-                ),
-                None => {
-                    "the traces of two recorded runs are identical: the difference is not in the trace".into()
-                }
-            },
+            None => {
+                "the traces of two recorded runs are identical: the difference is not in the trace".into()
+            }
         }
     };
-    lines.push(simulator.first_difference(&scenario, seed).unwrap_or_else(|| {
+    let changed = simulator.system().blame_files();
+    let change = (!changed.is_empty()).then(|| format!("{} between the runs", changed_files_text(&changed)));
+    lines.push(change.or_else(|| simulator.first_difference(&scenario, seed)).unwrap_or_else(|| {
         catch_panic(compare).unwrap_or_else(|panic| format!("a recorded run panicked: {panic}"))
     }));
     let repeat = test_command(seed).unwrap_or_else(|| verify_command(source.argument(), seed));
     lines.push(format!("Repeat:  {repeat}"));
     lines
-}
-
-/// An installation of any package can change one, such as `/etc/ld.so.cache`.
-fn newest_input(recording: &Recording) -> Option<&String> {
-    recording.inputs.iter().max_by_key(|path| Path::new(path).metadata().and_then(|it| it.modified()).ok())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::engine::report::Verdict;
-    use seaworthy_engine::testing::sample;
-    use std::time::{Duration, UNIX_EPOCH};
-
-    #[test]
-    fn a_difference_that_does_not_return_points_to_the_newest_input() {
-        let folder = tempfile::tempdir().unwrap();
-        let paths = [("a", 1), ("b", 3), ("c", 2)].map(|(name, seconds)| {
-            let path = folder.path().join(name);
-            std::fs::File::create(&path)
-                .unwrap()
-                .set_modified(UNIX_EPOCH + Duration::from_secs(seconds))
-                .unwrap();
-            path.to_string_lossy().into_owned()
-        });
-        let expected = format!("The newest one that they read is {}\n", paths[1]);
-        let simulator = Simulator::new(Default::default(), move |_, _, _| {
-            let recording = Recording { inputs: paths.clone().into(), ..Recording::default() };
-            (sample(0, Verdict::Ok), recording)
-        });
-        let [first, second] = [1, 2].map(|fingerprint| RunReport { fingerprint, ..sample(0, Verdict::Ok) });
-        let source = Source::fixed("x", crate::internal::built_in::generate("swarm", 1));
-        let text = not_deterministic(&simulator, &source, &first, &second).join("\n");
-        assert!(text.contains(&expected), "{text}");
-    }
 }

@@ -3,6 +3,7 @@
 use super::checks::Checks;
 use super::features::SweepFeatures;
 use super::summary::UNDECIDED_KEPT;
+use super::tested_files::{image_differences, program_differences};
 use super::{Failure, Plan, PlannedBatch, ScenarioFigures, ShardResult, Summary};
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
@@ -19,7 +20,7 @@ const MISSING_NAMED: usize = 50;
 /// slowest shard.
 ///
 /// # Errors
-/// Returns a message for each result that is a duplicate or belongs to another sweep, and one that lists any missing
+/// Returns a message for each result that is a duplicate or belongs to another sweep or system, and one that lists any missing
 /// shards.
 pub(crate) fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<String>> {
     let shards = one_of_each(results)?;
@@ -53,6 +54,7 @@ pub(crate) fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary
         whole.reached.add(&summary.reached);
         whole.interrupted |= summary.interrupted;
         whole.stopped_undecided |= summary.stopped_undecided;
+        whole.changed_files.extend(summary.changed_files.iter().cloned());
         whole.explanations.extend(summary.explanations.clone());
         whole.steps_of_missed_expectations.extend(&summary.steps_of_missed_expectations);
         for (id, cause) in &summary.known_causes {
@@ -156,6 +158,7 @@ fn one_of_each(results: &[(String, ShardResult)]) -> Result<Vec<&ShardResult>, V
             problems.push(format!("shard {} appears twice: in {earlier} and in {file}", result.shard));
         }
     }
+    problems.extend(different_systems(&Vec::from_iter(found.iter().map(|(_, shard)| *shard))));
     let of = reference.shard.of.get();
     let mut missing = (1..=of).filter(|number| !found.contains_key(number));
     let mut named: Vec<String> =
@@ -171,6 +174,36 @@ fn one_of_each(results: &[(String, ShardResult)]) -> Result<Vec<&ShardResult>, V
     } else {
         Err(problems)
     }
+}
+
+/// A message for each result that contradicts an earlier one about the system. Shards may have read different files, so agreeing with
+/// the first one is not enough.
+fn different_systems(shards: &[(&String, &ShardResult)]) -> Vec<String> {
+    let mut problems = Vec::new();
+    let mut accepted: Vec<(&String, &Checks)> = Vec::new();
+    let mut all_files = Vec::new();
+    for (file, result) in shards {
+        let Some(checks) = &result.summary.checks else { continue };
+        let contradiction = |(other, earlier): &(&String, &Checks)| {
+            let mut phrases = program_differences(&earlier.programs, &checks.programs);
+            phrases.extend(image_differences(&earlier.images, &checks.images));
+            (!phrases.is_empty())
+                .then(|| format!("{file} tested a different system than {other}: {}", phrases.join("; ")))
+        };
+        // Comparing all pairs would be slow for thousands of shards.
+        let compared =
+            if program_differences(&all_files, &checks.programs).is_empty() { 1 } else { usize::MAX };
+        if let Some(problem) = accepted.iter().take(compared).find_map(contradiction) {
+            problems.push(problem);
+            continue;
+        }
+        if accepted.is_empty() {
+            all_files.clone_from(&checks.programs);
+        }
+        all_files.iter_mut().zip(&checks.programs).for_each(|(all, own)| all.add(own));
+        accepted.push((file, checks));
+    }
+    problems
 }
 
 fn difference(one: &ShardResult, other: &ShardResult) -> Option<String> {

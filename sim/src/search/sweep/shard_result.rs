@@ -156,7 +156,8 @@ impl ShardResult {
             all.add(tally);
             planned = planned.saturating_add(seeds);
         }
-        let may_have_stopped = summary.interrupted || 0 < all.failed() + all.cutoffs;
+        let may_have_stopped =
+            summary.interrupted || !summary.changed_files.is_empty() || 0 < all.failed() + all.cutoffs;
         // An earlier version may have had another plan.
         let has_plan = summary.planned == planned || 0 < summary.runs_of_earlier_versions();
         let follows_plan = has_plan && (all.runs == summary.planned || may_have_stopped);

@@ -60,6 +60,9 @@ pub(crate) struct Summary {
     /// Whether the sweep stopped early because all its runs were undecided for the same reason.
     #[serde(default)]
     pub(super) stopped_undecided: bool,
+    /// The system's files whose change has stopped the sweep. All counted runs ended before it.
+    #[serde(default)]
+    pub(crate) changed_files: BTreeSet<String>,
     #[serde(default)]
     pub(crate) known_causes: BTreeMap<String, KnownCause>,
     /// The steps of the runs that missed an expectation, by their fingerprints.
@@ -223,6 +226,7 @@ impl Summary {
             skipped_scenarios: BTreeMap::new(),
             scenarios_beyond_runs: 0,
             stopped_undecided: false,
+            changed_files: BTreeSet::new(),
             known_causes: BTreeMap::new(),
             explanations: BTreeMap::new(),
             steps_of_missed_expectations: BTreeMap::new(),

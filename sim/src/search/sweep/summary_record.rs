@@ -6,7 +6,7 @@ use crate::base::counted_faults::injected_faults;
 use crate::engine::report::{Conclusion, Fingerprint, Gap, Reached};
 use crate::search::protocol_coverage::Coverage;
 use serde::{Serialize, Serializer};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Serialize)]
 struct SummaryRecord<'a> {
@@ -45,6 +45,8 @@ struct SummaryRecord<'a> {
     scenarios_beyond_runs: Option<u64>,
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     stopped_undecided: bool,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    changed_files: &'a BTreeSet<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     known: Option<u64>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -78,6 +80,7 @@ impl Serialize for Summary {
             skipped_scenarios: &self.skipped_scenarios,
             scenarios_beyond_runs: Some(self.scenarios_beyond_runs).filter(|count| 0 < *count),
             stopped_undecided: self.stopped_undecided,
+            changed_files: &self.changed_files,
             known: (!self.known_causes.is_empty()).then(|| self.tally.known()),
             known_causes: &self.known_causes,
         };

@@ -1,57 +1,90 @@
-//! The programs that a sweep of a system file has tested.
+//! The programs that a sweep has tested, and how they differ from those of another sweep.
 
-use super::{Batch, Summary, TestedFile, catch_panic};
-use crate::engine::world::Options;
-use crate::output::artifact::hash_of_input;
-use crate::simulator::RunRequest;
-use crate::simulator::Simulator;
-use std::fs;
+use super::{Summary, TestedFile};
+use crate::base::short_text::{first_items, printable};
+use crate::files::tested::{Differences, FileState, ProgramFiles, TestedProgram};
+use crate::scenarios::{SystemDescription, UsedImage};
+use std::collections::BTreeSet;
 use std::path::Path;
 
-/// By then, the nodes and their clients have usually started.
-const STEPS: u64 = 3_000;
+/// Roughly the most characters of a list of names.
+const NAMES_WIDTH: usize = 400;
+
+/// The system's program, followed by its old version if it has one.
+pub(crate) fn tested_programs(system: &SystemDescription) -> Vec<TestedProgram> {
+    if system.files.is_empty() {
+        return vec![TestedProgram::linked()];
+    }
+    system.files.iter().map(|files| files.tested()).collect()
+}
+
+/// A phrase for each way in which the `later` programs differ, such as `changed files: server`.
+pub(crate) fn program_differences(earlier: &[TestedProgram], later: &[TestedProgram]) -> Vec<String> {
+    let mut phrases = Vec::new();
+    if earlier.len() != later.len() {
+        phrases.push("only one has --upgrade-from".to_owned());
+    }
+    for ((earlier, later), version) in earlier.iter().zip(later).zip(["", " of the old version"]) {
+        let Differences { changed, missing, new, word } = earlier.differences_of(later);
+        for (what, names) in [("changed", changed), ("missing", missing), ("new", new)] {
+            phrases.extend(named_list(&format!("{what} files{version}"), names.iter()));
+        }
+        if let Some(words) = word {
+            let [before, now] = words.map(|word| printable(&word, NAMES_WIDTH));
+            phrases.push(format!("the command{version} has {now:?} instead of {before:?}"));
+        }
+    }
+    phrases
+}
+
+pub(crate) fn image_differences(
+    earlier: &BTreeSet<UsedImage>,
+    later: &BTreeSet<UsedImage>,
+) -> Option<String> {
+    named_list("changed images", later.difference(earlier).map(|image| &image.name))
+}
+
+/// Such as `new scenarios: a.json, b.json`; `None` without any name.
+pub(crate) fn named_list<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Option<String> {
+    let names = Vec::from_iter(names.map(|name| printable(name, NAMES_WIDTH)));
+    (!names.is_empty()).then(|| format!("{what}: {}", first_items(&names, NAMES_WIDTH, "")))
+}
 
 impl Summary {
-    pub(crate) fn note_tested_files(&mut self, simulator: &Simulator, batches: &[Batch]) {
-        if let Some(checks) = &mut self.checks {
-            checks.files.extend(
-                files_read_at_start(simulator, batches).iter().filter_map(|path| TestedFile::at(path)),
-            );
+    /// Completes the summary for a shard's result or a page.
+    pub(crate) fn note_tested_files(&mut self, system: &SystemDescription) {
+        let Some(checks) = &mut self.checks else { return };
+        checks.programs = tested_programs(system);
+        for (files, program) in system.files.iter().zip(&checks.programs) {
+            let opened = program.files.iter().filter_map(|(name, state)| match state {
+                FileState::File(Some(hash)) => TestedFile::shown(&files.path_of(name), name, hash),
+                _ => None,
+            });
+            checks.files.extend(opened);
+            checks.files.extend(system_file(files, program).filter(|_| system.is_file()));
         }
     }
 }
 
-/// The real files and folders that a system file's programs read. Only a recorded run reports them, so this repeats the beginning of one.
-pub(crate) fn files_read_at_start(simulator: &Simulator, batches: &[Batch]) -> Vec<String> {
-    if !simulator.system().declaration.has_machine() {
-        return Vec::new();
-    }
-    let firsts = batches
-        .iter()
-        .filter(|batch| !batch.seeds.is_empty())
-        .map(|batch| (batch.source.scenario(batch.seeds.at(0)), batch.seeds.at(0)));
-    let with_most =
-        firsts.min_by_key(|(scenario, _)| (!scenario.has_old_version(), scenario.workload.is_none()));
-    let Some((scenario, seed)) = with_most else { return Vec::new() };
-    let options = Options { max_steps: STEPS, ..Options::default() };
-    let request = || RunRequest::new(&scenario, seed).with_options(options).recorded_in_any_process();
-    let recorded = catch_panic(|| simulator.execute(request()));
-    recorded.iter().flat_map(|(_, recording)| &recording.inputs).cloned().collect()
+fn system_file(files: &ProgramFiles, program: &TestedProgram) -> Option<TestedFile> {
+    let part = program.parts.first()?;
+    let name = Path::new(&part.name).file_name()?.to_str()?;
+    TestedFile::shown(&files.path_of(name), name, part.hash.as_ref()?)
 }
 
 impl TestedFile {
-    /// A file that a run has read; `None` unless it is executable or below the current folder.
-    fn at(path: &str) -> Option<Self> {
-        let path = Path::new(path);
-        let metadata = path.metadata().ok().filter(fs::Metadata::is_file)?;
+    /// `None` unless the file is executable or belongs to the project.
+    fn shown(path: &Path, name: &str, hash: &str) -> Option<Self> {
+        let metadata = path.metadata().ok()?;
         #[cfg(unix)]
         let is_executable = std::os::unix::fs::MetadataExt::mode(&metadata) & 0o111 != 0;
         #[cfg(not(unix))]
         let is_executable = false;
-        let shown = match path.strip_prefix(fs::canonicalize(".").ok()?) {
-            Ok(relative) => format!("./{}", relative.display()),
-            Err(_) => is_executable.then(|| path.display().to_string())?,
+        let shown = if Path::new(name).is_relative() {
+            format!("./{name}")
+        } else {
+            is_executable.then(|| name.to_owned())?
         };
-        Some(Self { path: shown, bytes: metadata.len(), hash: hash_of_input(path).ok()? })
+        Some(Self { path: shown, bytes: metadata.len(), hash: hash.to_owned() })
     }
 }

@@ -4,7 +4,17 @@ use super::known_runs::id_of_withdrawn_failure;
 use super::summary::UNDECIDED_KEPT;
 use super::{Summary, UndecidedRun};
 use crate::base::log_template::template;
+use crate::base::short_text::{first_items, printable};
 use crate::engine::report::RunReport;
+
+/// Roughly the most characters of a list of files.
+const FILES_WIDTH: usize = 300;
+
+/// Such as `server.py changed`.
+pub(crate) fn changed_files_text<'a>(files: impl IntoIterator<Item = &'a String>) -> String {
+    let names = Vec::from_iter(files.into_iter().map(|name| printable(name, FILES_WIDTH)));
+    format!("{} changed", first_items(&names, FILES_WIDTH, ""))
+}
 
 impl Summary {
     /// Why a run is undecided, unless it has only reached a limit.
@@ -28,8 +38,12 @@ impl Summary {
         self.stopped_undecided
     }
 
-    /// The sentence that says so, if it has.
+    /// The sentence that says why the sweep stopped early, unless that was for failures or time.
     pub(crate) fn early_stop(&self) -> Option<String> {
+        if !self.changed_files.is_empty() {
+            let files = changed_files_text(&self.changed_files);
+            return Some(format!("{files} during the sweep; undo that and pass --resume, or start again"));
+        }
         let sweep = if self.shard.is_none() && UNDECIDED_KEPT < self.tally.runs as usize {
             "a shard"
         } else {

@@ -22,6 +22,7 @@ use crate::base::version::Version;
 use crate::engine::report::{FoundViolation, RunReport, Verdict};
 use crate::engine::run::{ProcessUse, Settings};
 use crate::engine::trace::Recording;
+use crate::files::tested::{self, ProgramFiles, RealTime};
 use crate::interface::replica::InjectedBug;
 use crate::scenarios::{Diagnostics, Scenario, SystemDescription};
 use crate::simulator::{CodeObserver, Simulator};
@@ -42,7 +43,9 @@ use seaworthy_engine::systems::process::{
     workloads,
 };
 pub(crate) use seaworthy_engine::systems::process::{connection, debugger};
+use seaworthy_protocol::inputs::Lookup;
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -96,8 +99,11 @@ impl ProcessSystem {
     /// # Errors
     /// Fails if the process doesn't give a valid answer.
     pub fn start(command: &str, timeout: Duration) -> Result<Self, StartError> {
-        Self::start_named(command, command, timeout)
-            .map_err(|Violation { detail, .. }| StartError { command: command.to_owned(), detail })
+        let start = tested::now();
+        let mut system = Self::start_named(command, command, timeout)
+            .map_err(|Violation { detail, .. }| StartError { command: command.to_owned(), detail })?;
+        system.description.files = vec![Arc::new(ProgramFiles::of_command(command, start))];
+        Ok(system)
     }
 
     /// Like `start`, but messages show `name` instead of the command.
@@ -131,6 +137,7 @@ impl ProcessSystem {
         let (mut description, kind) = Self::describe(&both);
         description.declaration.design.upgrades = true;
         description.images = &self.description.images | &old.description.images;
+        description.files = [&self.description.files[..], &old.description.files].concat();
         Ok(Self { description, kind, old: Some(Arc::new(old)), ..self })
     }
 
@@ -348,6 +355,19 @@ impl ProcessSystem {
         result
     }
 
+    /// A pack answers all lookups itself.
+    fn note_lookups(&self, lookups: &BTreeSet<(Version, Lookup)>, start: RealTime) {
+        if self.file.as_ref().is_some_and(|file| file.packed.is_some()) || lookups.is_empty() {
+            return;
+        }
+        for (files, version) in self.description.files.iter().zip([Version::New, Version::Old]) {
+            let own = Vec::from_iter(
+                lookups.iter().filter(|(other, _)| *other == version).map(|(_, lookup)| lookup),
+            );
+            files.note_run(&own, start, |path| self.description.has_in_image(path));
+        }
+    }
+
     fn run_on(
         &self,
         connection: &Rc<RefCell<Connection>>,
@@ -356,6 +376,7 @@ impl ProcessSystem {
         settings: Settings<'_>,
     ) -> (RunReport, Recording) {
         connection.borrow_mut().meter = self.file.is_some().then(TimeMeter::begin);
+        let start = tested::now();
         let (mut report, mut recording) = self.kind.run(connection, scenario, random, settings);
         let mut connection = connection.borrow_mut();
         if let Some(meter) = &connection.meter {
@@ -364,6 +385,7 @@ impl ProcessSystem {
         }
         let inputs = connection.inputs.iter().map(std::path::Path::new);
         inputs.filter(|path| !self.description.has_in_image(path)).for_each(crate::files::note_input);
+        self.note_lookups(&connection.lookups, start);
         recording.inputs = std::mem::take(&mut connection.inputs);
         recording.lookups = std::mem::take(&mut connection.lookups);
         recording.stalls = std::mem::take(&mut connection.stalls);

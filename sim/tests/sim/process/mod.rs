@@ -53,6 +53,7 @@ mod services;
 mod settings;
 mod restart_policies;
 mod resume;
+mod tested_files;
 mod shared_volumes;
 mod shared_mappings;
 mod situations;

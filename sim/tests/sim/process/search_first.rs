@@ -39,7 +39,9 @@ fn only_the_first_recording_repeats_the_shared_start() {
 #[test]
 fn the_check_of_determinism_needs_one_further_start_and_can_fail() {
     require!(linux_host);
-    let directory = system("unsupported_faults = ['crash', 'kill']\nstart = 'cp input /data; sleep 1'");
+    // A sweep would notice a change of a file that the server opens.
+    let directory =
+        system("unsupported_faults = ['crash', 'kill']\nstart = 'stat -c %s input >/data/size; sleep 1'");
     write_scenario(&directory, SHARED);
     let sweep = |hook| directory.shell(&format!("{} sweep x.json --seeds 2", with_hook(&directory, hook)));
     sweep("echo >input; echo >>starts").expect(0, "ok: 2 runs");

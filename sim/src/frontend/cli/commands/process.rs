@@ -8,6 +8,7 @@ use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, UNSURE};
 use crate::frontend::cli::{Error, Exit, Output, find_source};
 use crate::output::artifact::shell_quoted;
+use crate::search::sweep::changed_files_text;
 use crate::simulator::Simulator;
 use crate::systems::process::conformance::{self, CheckResult};
 use crate::systems::process::system_file::SystemFile;
@@ -162,10 +163,16 @@ fn compare_each(
     samples: &[Vec<Exchange>],
     compare: fn(&ProcessSystem, &[Exchange]) -> Result<(), DeterminismFailure>,
 ) -> Result<(), Error> {
-    system.programs().zip(samples).try_for_each(|(program, sample)| {
+    let compared = system.programs().zip(samples).try_for_each(|(program, sample)| {
         compare(program, sample).map_err(|failure| match system.naming(program, failure) {
             DeterminismFailure::Differs(text) => Error::NotDeterministic(text),
             DeterminismFailure::NoOutput(text) => Error::ProcessFailed(text),
         })
+    });
+    compared.map_err(|error| match &system.simulator().system().blame_files()[..] {
+        [] => error,
+        files => {
+            Error::Input(format!("{} while the system was running; try again", changed_files_text(files)))
+        }
     })
 }

@@ -88,8 +88,8 @@ pub(crate) fn sweep(
         }
     }
     length_notice::about_seeds(arguments).into_iter().for_each(note);
-    let setup = Setup::of(simulator, tested, budget, planned_runs.to_plan(), &known);
-    let mut keeper = ProgressKeeper::new(file, setup, (simulator, tested), &batches, arguments.resume);
+    let setup = Setup::of(simulator, budget, planned_runs.to_plan(), &known);
+    let mut keeper = ProgressKeeper::new(file, setup, simulator, &batches, arguments.resume);
     let stored = saved.map(|saved| keeper.accept(saved, arguments.shard)).transpose()?;
     let unused = stored.as_ref().map(|stored| stored.summary.without_used_seeds(&batches));
     let unused = unused.as_ref().unwrap_or(&batches);
@@ -144,7 +144,13 @@ fn report(
     }
     output.flush()?;
     let mut added = Vec::new();
-    failures.explain(&mut summary, |run| added.extend(complete(run, &arguments.outcome.out)));
+    // Further runs would test the changed files.
+    let is_unchanged = summary.changed_files.is_empty();
+    failures.explain(&mut summary, |run| {
+        if is_unchanged {
+            added.extend(complete(run, &arguments.outcome.out));
+        }
+    });
     if reporter.explains_causes() && !is_quiet() {
         print(output, added)?;
     }
@@ -156,7 +162,7 @@ fn report(
         cpu_time_output::print_as_note(&summary.cpu_seconds);
     }
     if arguments.html.is_some() || arguments.shard.is_some() {
-        summary.note_tested_files(simulator, batches);
+        summary.note_tested_files(simulator.system());
     }
     summary.note_situation_table(simulator.system(), batches);
     summary.set_features(observation.finish());

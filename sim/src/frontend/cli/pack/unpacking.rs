@@ -85,6 +85,7 @@ impl Unpacked {
             fs::write(&inputs, serde_json::to_vec(&system.inputs)?)?;
             io::Result::Ok(PackedFile {
                 text: system.text,
+                pack: path.to_string_lossy().into_owned(),
                 path: system.path,
                 inputs,
                 secrets: system.secrets,

@@ -28,6 +28,7 @@ use crate::base::invalid_field::InvalidField;
 use crate::base::safe_text::Shell;
 use crate::base::time::Time;
 use crate::engine::report::FoundViolation;
+use crate::files::tested::ProgramFiles;
 use crate::scenarios::{Diagnostics, Problem};
 use document::Document;
 use seaworthy_protocol::commands::{COMMANDS_VARIABLE, Commands, HELLO_VARIABLE, TRACE_VARIABLE};
@@ -76,6 +77,8 @@ pub(crate) struct SystemFile {
 #[derive(Clone, Debug)]
 pub(crate) struct PackedFile {
     pub(crate) text: String,
+    /// The path of the pack.
+    pub(crate) pack: String,
     /// The file's original path.
     pub(crate) path: PathBuf,
     /// See [`Commands::packed_inputs`].
@@ -121,8 +124,18 @@ impl SystemFile {
             && (!value.contains(char::is_whitespace) || Path::new(value).is_file())
     }
 
+    fn real_files(&self, content: &Content) -> ProgramFiles {
+        if let Some(packed) = &self.packed {
+            return ProgramFiles::of_file(&packed.pack, &content.commands.folder);
+        }
+        let files = ProgramFiles::of_file(&self.path, &content.commands.folder);
+        content.secrets.iter().for_each(|secrets| files.note_file(&secrets.path));
+        files
+    }
+
     pub(crate) fn start(&self) -> Result<ProcessSystem, FileError> {
         let content = Content::read(&self.path, self.packed.as_ref())?;
+        let files = Arc::new(self.real_files(&content));
         // Windows cannot even start a host to ask it.
         if cfg!(not(unix)) {
             return Err(FileError::NoHost { path: self.path.clone(), detail: rejection_of_platform() });
@@ -152,6 +165,7 @@ impl SystemFile {
             FileError::NoHost { path: self.path.clone(), detail }
         })?;
         system.description.images = containers::used_images(&content.commands);
+        system.description.files = vec![files];
         let warnings = content.warnings.into_iter().map(|warning| warning.with_code(WARNING_CODE));
         let warnings = Diagnostics::warnings_of_other_file(&self.path, &content.text, warnings);
         let code_observer = content
@@ -219,7 +233,7 @@ pub(crate) fn images_and_secrets(
 
 impl Content {
     fn read(name: &str, packed: Option<&PackedFile>) -> Result<Self, Diagnostics> {
-        if let Some(PackedFile { text, path, inputs, secrets }) = packed {
+        if let Some(PackedFile { text, path, inputs, secrets, .. }) = packed {
             let content = Document::parse(text, path).and_then(|mut document| {
                 document.keys.host.packed_inputs = Some(inputs.clone());
                 // A pack never reads a real file.

@@ -109,7 +109,7 @@ impl LiveOutput {
 
     /// Removes the progress bar. Says so if its lines have shown runs that `summary` does not count.
     pub(super) fn finish(self, summary: &Summary) {
-        // Only undecided runs can end a sweep before a failure that was announced.
+        // Only undecided runs or a changed file can end a sweep before a failure that was announced.
         if summary.early_stop().is_some() {
             for failure in self
                 .announced

@@ -128,6 +128,11 @@ impl<'a> RunningSweep<'a> {
             |counted: &CountedRuns<'a>| counted.to_stored(self.branching.as_ref(), started.elapsed());
         let mut written = Ok(());
         limits.sweep(self, self.planned_runs - self.earlier_runs, threads(arguments.jobs), &mut |run| {
+            self.blame_files_for(&run.outcome);
+            // The run has ended, so it has read the same files as all earlier ones unless they differ now.
+            if self.note_changed_files(&mut counted.summary) {
+                return ControlFlow::Break(());
+            }
             // The report counts a run that follows a gap, but a resumed sweep must make the runs in their order.
             if run.number != counted.summary.tally.runs || run.may_be_cut_short {
                 keeper.save_last(Ending::Stopped, &|| stored(counted));
@@ -167,7 +172,7 @@ impl<'a> RunningSweep<'a> {
             );
         }
         save_suspects(suspects, self.simulator, summary, out);
-        if !is_interrupted() {
+        if self.can_repeat() {
             observation.make_calm_runs(Some(summary.tally.runs).filter(|made| *made < total));
         }
         summary.hash_in_order();
@@ -202,13 +207,35 @@ impl<'a> RunningSweep<'a> {
     fn check_further_process(
         &self,
         further: &mut FurtherProcesses,
-        counted: &CountedRuns<'_>,
+        counted: &mut CountedRuns<'_>,
         has_ended: bool,
     ) -> Result<(), Error> {
-        let has_failure = !counted.failures.is_empty() || is_interrupted();
+        let has_failure =
+            !counted.failures.is_empty() || is_interrupted() || !counted.summary.changed_files.is_empty();
         let checked = further.check_if_due(self.simulator, &counted.summary, has_failure, has_ended);
+        if checked.is_err() {
+            counted.summary.changed_files.extend(self.simulator.system().blame_files());
+        }
         // A signal may end the further process too.
-        if is_interrupted() { Ok(()) } else { checked }
+        if is_interrupted() || !counted.summary.changed_files.is_empty() { Ok(()) } else { checked }
+    }
+
+    /// Before the system is called nondeterministic, the real files get the blame if they can.
+    fn blame_files_for(&self, outcome: &Outcome) {
+        if matches!(outcome, Outcome::Differed { .. }) {
+            self.simulator.system().blame_files();
+        }
+    }
+
+    /// Returns whether any of the system's files has changed.
+    fn note_changed_files(&self, summary: &mut Summary) -> bool {
+        summary.changed_files.extend(self.simulator.system().changed_files());
+        !summary.changed_files.is_empty()
+    }
+
+    /// Whether a run that is made now says anything about an earlier one.
+    fn can_repeat(&self) -> bool {
+        !is_interrupted() && self.simulator.system().changed_files().is_empty()
     }
 
     fn save_known_examples(&self, summary: &mut Summary) {
@@ -227,22 +254,22 @@ impl<'a> RunningSweep<'a> {
 
 impl<'a> Repetitions<'a> for RunningSweep<'a> {
     fn repeat(&self, source: Cow<'a, Source>, seed: u64) -> Option<ExaminedRun<'a>> {
-        if is_interrupted() {
+        if !self.can_repeat() {
             return None;
         }
         let outcome = self.outcome(&source, seed, &|scenario, seed| self.observed_run(scenario, seed).0);
-        (!is_interrupted()).then(|| ExaminedRun::unrecorded(self.simulator, (source, seed), outcome))
+        self.can_repeat().then(|| ExaminedRun::unrecorded(self.simulator, (source, seed), outcome))
     }
 
     /// The saved run includes its stderr. A signal may have ended the process too, so we don't trust a repetition after one.
     fn record(&self, run: &ExaminedRun<'a>) -> Option<ExaminedRun<'a>> {
-        if is_interrupted() {
+        if !self.can_repeat() {
             return None;
         }
         let mut again = repeated(run, ProcessUse::Any);
         let has_differed = matches!(again.outcome, Outcome::Finished(_))
             && (again.outcome != run.outcome || again.recording.is_none());
-        if is_interrupted() || has_differed {
+        if has_differed || !self.can_repeat() {
             return None;
         }
         save(&mut again, &self.arguments.outcome.out);
@@ -382,8 +409,10 @@ impl<'a> RunningSweep<'a> {
                 ProcessUse::KeptOutputs { seed, fingerprint: report.fingerprint }
             };
             let repeated = repeated(&run, process_use);
+            self.blame_files_for(&repeated.outcome);
             // The failure was found before SIGTERM, which may have ended the process of its repetition.
-            if repeated.recording.is_some() || !interrupt::is_terminated() {
+            let is_whole = repeated.recording.is_some() || !interrupt::is_terminated();
+            if is_whole && self.simulator.system().changed_files().is_empty() {
                 run = repeated;
             }
         }

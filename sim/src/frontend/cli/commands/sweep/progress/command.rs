@@ -8,7 +8,6 @@ use crate::simulator::Simulator;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::time::SystemTime;
 use xxhash_rust::xxh3::xxh3_64;
 
 /// The most characters of an option in a message.
@@ -16,10 +15,6 @@ const OPTION_MAX: usize = 200;
 
 /// How the command line selects the system under test.
 pub(crate) struct TestedSystem {
-    /// The values of `--system` and `--upgrade-from`. Empty if the system is linked into this program.
-    pub(super) arguments: Vec<String>,
-    /// A moment before the system's first process started.
-    pub(super) selected_at: SystemTime,
     options: Vec<(&'static str, String)>,
 }
 
@@ -49,7 +44,7 @@ impl TestedSystem {
             ("--upgrade-from", old.iter().map(|old| format!("--upgrade-from {old}")).collect()),
             ("--without", arguments.without.as_options().trim().to_owned()),
         ];
-        Self { arguments: new.into_iter().chain(old).collect(), selected_at: SystemTime::now(), options }
+        Self { options }
     }
 }
 

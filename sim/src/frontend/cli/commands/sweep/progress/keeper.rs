@@ -1,7 +1,6 @@
 //! Decides when a sweep saves its progress, whether it may continue saved progress, and what happens to the progress that an earlier
 //! sweep of the same command has left.
 
-use super::command::TestedSystem;
 use super::file::{ProgressFile, SavedSweep, extent};
 use super::setup::Setup;
 use crate::frontend::cli::Error;
@@ -9,7 +8,7 @@ use crate::frontend::cli::commands::sweep::counted_runs::{PassedRun, StoredRuns}
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
-use crate::search::sweep::{Batch, Outcome, Shard, run_seed, shares_state, source_in};
+use crate::search::sweep::{Batch, Outcome, Shard, run_seed, shares_state, source_in, tested_programs};
 use crate::simulator::Simulator;
 use std::num::NonZeroU64;
 use std::time::{Duration, Instant};
@@ -33,13 +32,12 @@ pub(crate) struct ProgressKeeper<'a> {
     file: ProgressFile,
     setup: Setup,
     simulator: &'a Simulator,
-    tested: &'a TestedSystem,
     batches: &'a [Batch],
     /// Whether the command has `--resume`, which keeps the progress of a complete sweep too.
     keeps_result: bool,
     next_save: Instant,
     runs_per_save: Option<NonZeroU64>,
-    /// Whether this process has locked the file and found the system's files.
+    /// Whether this process has locked the file.
     is_prepared: bool,
     content: Content,
     has_warned: bool,
@@ -70,7 +68,7 @@ impl<'a> ProgressKeeper<'a> {
     pub(crate) fn new(
         file: ProgressFile,
         setup: Setup,
-        (simulator, tested): (&'a Simulator, &'a TestedSystem),
+        simulator: &'a Simulator,
         batches: &'a [Batch],
         keeps_result: bool,
     ) -> Self {
@@ -78,7 +76,6 @@ impl<'a> ProgressKeeper<'a> {
             file,
             setup,
             simulator,
-            tested,
             batches,
             keeps_result,
             next_save: Instant::now() + INTERVAL_MIN,
@@ -91,11 +88,15 @@ impl<'a> ProgressKeeper<'a> {
     }
 
     fn changes_since(&self, saved: &SavedSweep) -> Vec<String> {
-        self.setup.changes_since(&saved.setup, saved.other_version.is_some(), self.tested)
+        self.setup.changes_since(&saved.setup, saved.other_version.is_some(), self.simulator.system())
     }
 
     /// Returns the runs to continue from, unless the setup has changed since they were saved.
     pub(crate) fn accept(&mut self, saved: SavedSweep, shard: Option<Shard>) -> Result<StoredRuns, Error> {
+        let system = self.simulator.system();
+        for (files, program) in system.files.iter().zip(saved.setup.saved_programs(system)) {
+            files.include(&program);
+        }
         self.refuse_changes(&self.changes_since(&saved))?;
         let SavedSweep { other_version, setup, mut runs } = saved;
         self.content = Content::Own(runs.summary.runs());
@@ -107,7 +108,7 @@ impl<'a> ProgressKeeper<'a> {
         note(format_args!(
             "Seaworthy {version} saved this progress; its results are kept, and further runs use other seeds"
         ));
-        if self.tested.arguments.is_empty() {
+        if system.files.is_empty() {
             stderr_line!(
                 "{UNSURE}warning:{UNSURE:#} the system is part of this program, so Seaworthy cannot tell whether it has \
                  changed since version {version} tested it. If it has, leave out --resume."
@@ -142,8 +143,12 @@ impl<'a> ProgressKeeper<'a> {
         self.file.dead_end("its runs do not belong to this sweep")
     }
 
-    /// Repeats one earlier run. That notices what no hash does, such as another environment or a file that we didn't find.
+    /// Repeats one earlier run. That notices what no hash does, such as another environment, or a file that a command reads.
     fn change_in(&self, PassedRun { argument, seed, fingerprint }: &PassedRun) -> Option<String> {
+        // The hashes cover all that a system file's programs read, and any new log in a folder that they list would change the run.
+        if self.simulator.system().is_file() {
+            return None;
+        }
         // The runs of such a system may differ in any case, and its executable has been compared.
         let source = source_in(self.batches, argument).filter(|_| !shares_state(self.simulator))?;
         let outcome = run_seed(&source, *seed, None, &|scenario, seed| self.simulator.run(scenario, seed));
@@ -235,6 +240,7 @@ impl<'a> ProgressKeeper<'a> {
         }
         let mut written = Ok(());
         if !matches!(self.content, Content::Ahead(earlier) if count < earlier) {
+            self.setup.programs = tested_programs(self.simulator.system());
             let saved = SavedSweep { other_version: None, setup: self.setup.clone(), runs };
             written = self.file.write(&saved, self.ending == Some(Ending::Complete));
             if written.is_ok() {
@@ -250,7 +256,6 @@ impl<'a> ProgressKeeper<'a> {
         if self.content == Content::Nothing {
             self.protect_earlier_progress(own)?;
         }
-        self.setup.files.complete(self.simulator, self.tested, self.batches);
         self.is_prepared = true;
         Ok(())
     }
@@ -261,7 +266,9 @@ impl<'a> ProgressKeeper<'a> {
             let firsts = saved.runs.first_passed.as_ref().zip(own.first_passed.as_ref());
             // After an upgrade, the same system may begin with another run.
             let has_upgrade = saved.other_version.is_some() || saved.runs.summary.has_earlier_versions();
-            (has_upgrade || firsts.is_none_or(|(theirs, ours)| theirs == ours))
+            (has_upgrade
+                || self.simulator.system().is_file()
+                || firsts.is_none_or(|(theirs, ours)| theirs == ours))
                 && self.changes_since(saved).is_empty()
         };
         match (self.file.read(), self.file.header()) {

@@ -8,7 +8,7 @@ mod keeper;
 mod file;
 mod command;
 mod setup;
-mod system_files;
+mod old_files;
 
 pub(crate) use command::TestedSystem;
 pub(crate) use file::PROGRESS_FOLDER;

@@ -1,19 +1,17 @@
 //! Everything besides its command that a sweep's runs depend on. If any of it changes, the earlier runs say nothing about the system
 //! that is tested now.
 
-use super::command::TestedSystem;
-use super::system_files::FileHashes;
-use crate::base::short_text::{first_items, printable};
+use super::old_files::OldFiles;
 use crate::base::time::Span;
+use crate::files::tested::TestedProgram;
 use crate::frontend::cli::arguments::SweepArguments;
-use crate::scenarios::UsedImage;
-use crate::search::sweep::{KnownFile, PlannedBatch};
+use crate::scenarios::{SystemDescription, UsedImage};
+use crate::search::sweep::{
+    KnownFile, PlannedBatch, image_differences, named_list, program_differences, tested_programs,
+};
 use crate::simulator::Simulator;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
-
-/// Roughly the most characters of a list of names.
-const NAMES_WIDTH: usize = 400;
 
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Setup {
@@ -21,8 +19,11 @@ pub(crate) struct Setup {
     pub(super) batches: Vec<PlannedBatch>,
     known_ids: BTreeSet<String>,
     images: BTreeSet<UsedImage>,
-    /// Incomplete until the first save, because finding all the files takes a run.
-    pub(super) files: FileHashes,
+    /// Empty until the first save, because each run can add files.
+    #[serde(default)]
+    pub(super) programs: Vec<TestedProgram>,
+    #[serde(default, skip_serializing, rename = "files")]
+    old_files: Option<OldFiles>,
 }
 
 /// The limits with which a sweep first started. They decide its default seeds, which must stay the same when it is resumed.
@@ -42,7 +43,6 @@ impl Budget {
 impl Setup {
     pub(crate) fn of(
         simulator: &Simulator,
-        tested: &TestedSystem,
         budget: Budget,
         batches: Vec<PlannedBatch>,
         known: &KnownFile,
@@ -53,8 +53,14 @@ impl Setup {
             batches,
             known_ids: known.ids().cloned().collect(),
             images,
-            files: FileHashes::of_system_files(tested),
+            programs: Vec::new(),
+            old_files: None,
         }
+    }
+
+    /// The programs that the saved runs have tested.
+    pub(super) fn saved_programs(&self, system: &SystemDescription) -> Vec<TestedProgram> {
+        self.old_files.clone().map_or_else(|| self.programs.clone(), |files| files.into_programs(system))
     }
 
     /// A line for each way in which this setup and the present files differ from the `earlier` ones.
@@ -62,20 +68,16 @@ impl Setup {
         &self,
         earlier: &Self,
         is_upgrade: bool,
-        tested: &TestedSystem,
+        system: &SystemDescription,
     ) -> Vec<String> {
-        let files = earlier.files.compare(tested, is_upgrade);
-        let mut lines = Vec::new();
-        lines.extend(line("changed files", files.changed.iter()));
-        lines.extend(line("missing files", files.missing.iter()));
-        lines
-            .extend(line("changed images", self.images.difference(&earlier.images).map(|image| &image.name)));
+        let mut lines = changes_of_programs(earlier.saved_programs(system), is_upgrade, system);
+        lines.extend(image_differences(&earlier.images, &self.images));
         // Each version has its own bundled scenarios and generators, and may hash the same file differently.
         if !is_upgrade {
             lines.extend(self.changes_of_scenarios(earlier));
         }
-        lines.extend(line("new known causes", self.known_ids.difference(&earlier.known_ids)));
-        lines.extend(line("removed known causes", earlier.known_ids.difference(&self.known_ids)));
+        lines.extend(named_list("new known causes", self.known_ids.difference(&earlier.known_ids)));
+        lines.extend(named_list("removed known causes", earlier.known_ids.difference(&self.known_ids)));
         lines
     }
 
@@ -86,12 +88,12 @@ impl Setup {
         let differing =
             self.batches.iter().filter(|batch| !earlier.batches.contains(batch)).map(|batch| &batch.argument);
         let mut lines = Vec::new();
-        lines.extend(line(
+        lines.extend(named_list(
             "scenarios with other content or seeds",
             differing.filter(|name| before.contains(*name)),
         ));
-        lines.extend(line("new scenarios", now.difference(&before)));
-        lines.extend(line("removed scenarios", before.difference(&now)));
+        lines.extend(named_list("new scenarios", now.difference(&before)));
+        lines.extend(named_list("removed scenarios", before.difference(&now)));
         if lines.is_empty() && self.batches != earlier.batches {
             lines.push("the scenarios are in another order".to_owned());
         }
@@ -99,8 +101,22 @@ impl Setup {
     }
 }
 
-/// Such as `new scenarios: a.json, b.json`; `None` without any name.
-fn line<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Option<String> {
-    let names = Vec::from_iter(names.map(|name| printable(name, NAMES_WIDTH)));
-    (!names.is_empty()).then(|| format!("{what}: {}", first_items(&names, NAMES_WIDTH, "")))
+fn changes_of_programs(
+    mut saved: Vec<TestedProgram>,
+    is_upgrade: bool,
+    system: &SystemDescription,
+) -> Vec<String> {
+    let mut present = tested_programs(system);
+    for ((files, saved), present) in system.files.iter().zip(&saved).zip(&mut present) {
+        *present = files.counterpart_of(saved);
+    }
+    // An upgrade always changes the running executable, which a `--system` command may name too.
+    if is_upgrade {
+        let own = TestedProgram::hash_of_executable();
+        for (saved, present) in saved.iter_mut().zip(&present) {
+            let parts = saved.parts.iter_mut().zip(&present.parts);
+            parts.filter(|(_, part)| part.hash == own).for_each(|(saved, part)| saved.clone_from(part));
+        }
+    }
+    program_differences(&saved, &present)
 }

@@ -1,0 +1,228 @@
+//! The real files that one program has used so far. Each is hashed once, and again only if its [`Stamp`] changes.
+
+use super::command::{Word, words_and_modules};
+use super::state::{FileState, RealTime, Stamp, hash};
+use super::stored::{Part, TestedProgram};
+use seaworthy_protocol::inputs::{Lookup, names_in, real_path};
+use std::collections::{BTreeMap, BTreeSet};
+use std::ffi::OsString;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::{Mutex, MutexGuard};
+
+/// Installing any package changes this file. The libraries that it lists are inputs of their own.
+const LINKER_CACHE: &str = "/etc/ld.so.cache";
+
+/// Python's bytecode records when its source was modified, so it differs between checkouts.
+const BYTECODE_FOLDER: &str = "__pycache__";
+
+pub(crate) struct ProgramFiles {
+    /// Where relative names start.
+    folder: PathBuf,
+    /// A part that may turn out to be a log has its stamp.
+    parts: Vec<(Part, Option<Stamp>)>,
+    /// Whether the files in `seen` are only those of `parts`.
+    is_command: bool,
+    seen: Mutex<Seen>,
+}
+
+#[derive(Default)]
+struct Seen {
+    files: BTreeMap<String, SeenFile>,
+    /// Most runs repeat the lookups of earlier ones.
+    lookups: BTreeSet<Lookup>,
+    /// The names in each listed folder. Most are no part of the system, but a new one can still make two runs differ.
+    listings: BTreeMap<PathBuf, BTreeSet<OsString>>,
+    /// A file stays in here even if it gets its content back.
+    changed: BTreeSet<String>,
+}
+
+struct SeenFile {
+    path: PathBuf,
+    state: FileState,
+    stamp: Option<Stamp>,
+}
+
+impl ProgramFiles {
+    /// For a system file or a pack. Seaworthy reads that only once, so a later edit cannot affect the runs.
+    pub(crate) fn of_file(name: &str, folder: &Path) -> Self {
+        let part = Part { name: name.to_owned(), hash: hash(Path::new(name)).ok() };
+        Self {
+            folder: folder.to_owned(),
+            parts: vec![(part, None)],
+            is_command: false,
+            seen: Mutex::default(),
+        }
+    }
+
+    /// For a command whose first process was started at `start`, and has answered. It may have built its program meanwhile.
+    pub(crate) fn of_command(command: &str, start: RealTime) -> Self {
+        let folder = fs::canonicalize(".").unwrap_or_default();
+        let mut files = Self { folder, parts: Vec::new(), is_command: true, seen: Mutex::default() };
+        for word in words_and_modules(command) {
+            let part = match word {
+                Word::Text(name) => (Part { name, hash: None }, None),
+                Word::Data(path) => {
+                    let stamp = Stamp::at(&path);
+                    let hash = hash(&path).ok().filter(|_| !start.precedes(stamp));
+                    (Part { name: path.display().to_string(), hash }, stamp)
+                }
+                Word::Code(path) => {
+                    let name = files.name_of(&fs::canonicalize(&path).unwrap_or(path));
+                    let state = files.note(&mut files.seen(), name.clone(), true, None);
+                    let hash = if let FileState::File(hash) = state { hash } else { None };
+                    (Part { name, hash }, None)
+                }
+            };
+            files.parts.push(part);
+        }
+        files
+    }
+
+    /// Notes the lookups of a run that began at `start`. Images are compared by their ids, so their files are left out.
+    pub(crate) fn note_run(&self, lookups: &[&Lookup], start: RealTime, is_in_image: impl Fn(&Path) -> bool) {
+        let mut seen = self.seen();
+        let mut listed = BTreeSet::new();
+        for lookup in lookups {
+            if let Lookup::Listing(path) = lookup {
+                listed.insert(Path::new(path));
+            }
+        }
+        for &lookup in lookups {
+            let (Lookup::Entry(text) | Lookup::Listing(text) | Lookup::Content(text)) = lookup else {
+                continue;
+            };
+            if seen.lookups.contains(lookup) {
+                continue;
+            }
+            seen.lookups.insert(lookup.clone());
+            let path = Path::new(text);
+            let real = real_path(&self.folder, path);
+            if matches!(lookup, Lookup::Listing(_)) {
+                seen.listings.insert(real.clone(), names_in(&real).into_iter().collect());
+            }
+            if self.folder.starts_with(&real) || path == LINKER_CACHE || is_in_image(path) {
+                continue;
+            }
+            let name = self.name_of(path);
+            let is_own = Path::new(&name).is_relative();
+            let is_listed = path.parent().is_some_and(|folder| listed.contains(folder));
+            let (name, with_hash) = match lookup {
+                Lookup::Content(_) => {
+                    (source_of_bytecode(path).map_or(name, |source| self.name_of(&source)), true)
+                }
+                _ if path.iter().any(|part| part == BYTECODE_FOLDER) => continue,
+                // Results and logs appear in the current folder, and other packages in the machine's own folders.
+                Lookup::Listing(_) => {
+                    (name, is_own && !fs::canonicalize(".").is_ok_and(|it| it.starts_with(&real)))
+                }
+                // A listing looks at all its entries, whether the program uses them or not.
+                _ if is_listed && real.symlink_metadata().is_ok_and(|it| !(is_own && it.is_symlink())) => {
+                    continue;
+                }
+                _ => (name, false),
+            };
+            self.note(&mut seen, name, with_hash, Some(start));
+        }
+    }
+
+    /// Notes a file that Seaworthy itself has read for the program.
+    pub(crate) fn note_file(&self, path: &Path) {
+        self.note(&mut self.seen(), self.name_of(path), true, None);
+    }
+
+    /// Adds the files that earlier runs have used, in their present state.
+    pub(crate) fn include(&self, earlier: &TestedProgram) {
+        for (name, state) in &earlier.files {
+            self.note(&mut self.seen(), name.clone(), state.has_hash(), None);
+        }
+    }
+
+    /// Returns the state in which the file was first seen. If it was modified after `start`, a run may have read something else.
+    fn note(&self, seen: &mut Seen, name: String, with_hash: bool, start: Option<RealTime>) -> FileState {
+        let known = seen.files.get(&name);
+        if let Some(known) = known.filter(|known| !with_hash || known.state.has_hash()) {
+            return known.state.clone();
+        }
+        let path = real_path(&self.folder, Path::new(&name));
+        let stamp = Stamp::at(&path);
+        let state = FileState::at(&path, &self.folder, with_hash);
+        let is_modified =
+            matches!(state, FileState::File(Some(_))) && start.is_some_and(|start| start.precedes(stamp));
+        if is_modified || known.is_some_and(|known| known.state.contradicts(&state)) {
+            seen.changed.insert(name.clone());
+        }
+        seen.files.insert(name, SeenFile { path, state: state.clone(), stamp });
+        state
+    }
+
+    /// The files that have changed since a run first used them.
+    pub(crate) fn changed(&self) -> Vec<String> {
+        let Seen { files, changed, .. } = &mut *self.seen();
+        for (name, file) in files {
+            let stamp = Stamp::at(&file.path);
+            if std::mem::replace(&mut file.stamp, stamp) != stamp
+                && FileState::at(&file.path, &self.folder, file.state.has_hash()) != file.state
+            {
+                changed.insert(name.clone());
+            }
+        }
+        changed.iter().cloned().collect()
+    }
+
+    /// Counts each name that has entered or left a listed folder as a changed file.
+    pub(crate) fn blame_listings(&self) {
+        let Seen { listings, changed, .. } = &mut *self.seen();
+        for (folder, before) in listings {
+            let names = BTreeSet::from_iter(names_in(folder));
+            changed.extend(names.symmetric_difference(before).map(|name| self.name_of(&folder.join(name))));
+        }
+    }
+
+    /// What the runs so far have tested.
+    pub(crate) fn tested(&self) -> TestedProgram {
+        let part = |(part, stamp): &(Part, Option<Stamp>)| {
+            let is_output = stamp.is_some() && *stamp != Stamp::at(Path::new(&part.name));
+            Part { name: part.name.clone(), hash: part.hash.clone().filter(|_| !is_output) }
+        };
+        let seen = self.seen();
+        let files = seen.files.iter().filter(|_| !self.is_command);
+        TestedProgram {
+            parts: self.parts.iter().map(part).collect(),
+            files: files.map(|(name, file)| (name.clone(), file.state.clone())).collect(),
+        }
+    }
+
+    /// Like [`tested`](Self::tested), but with all files that `earlier` has.
+    pub(crate) fn counterpart_of(&self, earlier: &TestedProgram) -> TestedProgram {
+        let mut present = self.tested();
+        for (name, state) in &earlier.files {
+            if present.files.get(name).is_none_or(|known| state.has_hash() && !known.has_hash()) {
+                let state = FileState::at(&self.path_of(name), &self.folder, state.has_hash());
+                present.files.insert(name.clone(), state);
+            }
+        }
+        present
+    }
+
+    /// The name under which a path is stored. It is relative inside the program's folder, so that the folder can be moved.
+    pub(crate) fn name_of(&self, path: &Path) -> String {
+        let parts = path.strip_prefix(&self.folder).unwrap_or(path).iter().filter(|part| *part != ".");
+        PathBuf::from_iter(parts).display().to_string()
+    }
+
+    pub(crate) fn path_of(&self, name: &str) -> PathBuf {
+        real_path(&self.folder, Path::new(name))
+    }
+
+    fn seen(&self) -> MutexGuard<'_, Seen> {
+        self.seen.lock().expect("nothing panics while it holds the lock")
+    }
+}
+
+/// Python doesn't open a source whose bytecode is up to date.
+fn source_of_bytecode(path: &Path) -> Option<PathBuf> {
+    let folder = path.parent().filter(|folder| folder.ends_with(BYTECODE_FOLDER))?;
+    let (module, _) = path.file_name()?.to_str()?.split_once('.')?;
+    Some(folder.with_file_name(format!("{module}.py")))
+}

@@ -1,0 +1,99 @@
+//! The identity of a tested program, as progress and shards store it.
+
+use super::state::{FileState, hash};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
+use std::env;
+use std::path::Path;
+use std::sync::OnceLock;
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct TestedProgram {
+    /// What selects the program: its system file, its pack, its executable, or the words and modules of its command. They are
+    /// compared by position, because the same program may be built into another folder each time.
+    pub(crate) parts: Vec<Part>,
+    /// What its runs have found at each path. Relative paths start at the folder of the system file.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(crate) files: BTreeMap<String, FileState>,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Part {
+    pub(crate) name: String,
+    /// `None` for a word that names no input.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) hash: Option<String>,
+}
+
+/// The names that differ between an earlier and a later program.
+#[derive(Default)]
+pub(crate) struct Differences {
+    pub(crate) changed: Vec<String>,
+    pub(crate) missing: Vec<String>,
+    pub(crate) new: Vec<String>,
+    /// The first word of a command that differs, as the two spell it. It is empty for a command that ends before it.
+    pub(crate) word: Option<[String; 2]>,
+}
+
+impl TestedProgram {
+    /// A system that is linked into the running executable.
+    pub(crate) fn linked() -> Self {
+        let name =
+            env::current_exe().map_or_else(|_| "this program".into(), |path| path.display().to_string());
+        Self { parts: vec![Part { name, hash: Self::hash_of_executable() }], files: BTreeMap::new() }
+    }
+
+    /// On Linux, this reads the running program even if a build has replaced its file.
+    pub(crate) fn hash_of_executable() -> Option<String> {
+        static HASH: OnceLock<Option<String>> = OnceLock::new();
+        HASH.get_or_init(|| hash(Path::new("/proc/self/exe")).or_else(|_| hash(&env::current_exe()?)).ok())
+            .clone()
+    }
+
+    /// Takes over what other runs of the same program have read.
+    pub(crate) fn add(&mut self, other: &Self) {
+        for (name, state) in &other.files {
+            if !self.files.get(name).is_some_and(FileState::has_hash) {
+                self.files.insert(name.clone(), state.clone());
+            }
+        }
+    }
+
+    /// A path that only one of the two has looked at is no difference.
+    pub(crate) fn differences_of(&self, later: &Self) -> Differences {
+        let mut differences = Differences::default();
+        for position in 0..self.parts.len().max(later.parts.len()) {
+            let parts = [self, later].map(|program| program.parts.get(position));
+            match parts {
+                [Some(Part { hash: Some(before), .. }), Some(Part { name, hash: Some(hash) })] => {
+                    differences.changed.extend((before != hash).then(|| name.clone()));
+                }
+                [Some(before), Some(part)] if before.last_name() == part.last_name() => {}
+                // A script that has changed may import other modules.
+                _ if !differences.changed.is_empty() => break,
+                _ => {
+                    differences.word =
+                        Some(parts.map(|part| part.map(|it| it.name.clone()).unwrap_or_default()));
+                    break;
+                }
+            }
+        }
+        for (name, before) in &self.files {
+            let list = match later.files.get(name).filter(|state| state.contradicts(before)) {
+                None => continue,
+                Some(FileState::Missing) => &mut differences.missing,
+                Some(_) if *before == FileState::Missing => &mut differences.new,
+                Some(_) => &mut differences.changed,
+            };
+            list.push(name.clone());
+        }
+        differences
+    }
+}
+
+impl Part {
+    /// A path may lead into another checkout.
+    fn last_name(&self) -> &str {
+        self.name.trim_end_matches('/').rsplit(['/', '\\']).next().unwrap_or_default()
+    }
+}

@@ -1,0 +1,33 @@
+//! Reads the hashes in the progress that 0.1.7 saved.
+
+use crate::files::tested::{FileState, TestedProgram, hash};
+use crate::scenarios::SystemDescription;
+use crate::search::sweep::tested_programs;
+use serde::Deserialize;
+use std::collections::BTreeMap;
+use std::fs;
+
+#[derive(Clone, Deserialize)]
+pub(super) struct OldFiles {
+    /// One list for both versions of the system. Relative paths start at the current folder.
+    files: BTreeMap<String, String>,
+}
+
+impl OldFiles {
+    /// That version stored no [parts](TestedProgram::parts), so today's stand in for them. Their files are in the list.
+    pub(super) fn into_programs(self, system: &SystemDescription) -> Vec<TestedProgram> {
+        let mut programs = tested_programs(system);
+        programs.iter_mut().for_each(|program| program.files.clear());
+        let Some(files) = system.files.first() else { return programs };
+        for (name, stored) in self.files {
+            let path = fs::canonicalize(&name).unwrap_or_else(|_| name.into());
+            let is_part =
+                programs.iter().flat_map(|it| &it.parts).any(|it| it.hash.as_ref() == Some(&stored));
+            // A `--system` command may name Seaworthy itself.
+            if !is_part && hash(&path).ok() != TestedProgram::hash_of_executable() {
+                programs[0].files.insert(files.name_of(&path), FileState::File(Some(stored)));
+            }
+        }
+        programs
+    }
+}
