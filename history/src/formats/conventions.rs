@@ -10,7 +10,7 @@
 use super::event::{Event, EventKind, Function, Process, Visit};
 use super::jepsen_signs::JepsenSigns;
 use super::mistake::Mistake;
-use super::model_commands::no_flag;
+use super::model_mistakes::no_flag;
 use super::names::Names;
 use super::origins::Origins;
 use super::parsed_value::Data;

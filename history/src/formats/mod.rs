@@ -38,6 +38,7 @@ mod encoding;
 mod input;
 mod joining;
 mod model_commands;
+mod model_mistakes;
 mod same_time;
 mod operations_from_events;
 mod workload_commands;

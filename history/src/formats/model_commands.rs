@@ -2,6 +2,9 @@
 
 use super::event::{Event, Function};
 use super::mistake::Mistake;
+use super::model_mistakes::{
+    missing_answer, no_flag, other_command, other_key, other_model, refused_with_ok,
+};
 use super::parsed_value::Data;
 use super::words::help_for_flag;
 use crate::models::{
@@ -493,40 +496,4 @@ fn value(event: &Event<'_>) -> Result<Value, Mistake> {
         ));
     };
     Ok(value.to_any_value())
-}
-
-/// The mistake of an answer that must be yes or no.
-#[cold]
-pub(super) fn no_flag(subject: &str, event: &Event<'_>) -> Mistake {
-    let help = help_for_flag(&event.value.as_ref().map(Data::word).unwrap_or_default());
-    Mistake::new(event.places.value, format!("{subject} has no such answer"), help)
-}
-
-#[cold]
-fn refused_with_ok(event: &Event<'_>) -> Mistake {
-    let help = "end it with `fail` if it had no effect";
-    Mistake::new(event.places.value, "the operation ends with `ok`, but answers false", help)
-}
-
-/// A read without an answer fits every state, so a field with a wrong name would hide all violations.
-fn missing_answer(event: &Event<'_>) -> Mistake {
-    let help = "write it in the field or column `value`, name its field with --column output=NAME, or \
-                end the operation with `info` if it is not known";
-    Mistake::new(event.places.function, "the answer is missing", help).cut_if(true)
-}
-
-fn other_model(event: &Event<'_>, help: &str) -> Mistake {
-    Mistake::new(event.places.function, "this operation does not belong to the model", help)
-}
-
-#[cold]
-fn other_key(event: &Event<'_>) -> Mistake {
-    let help = "write the key at the start of an operation, and the same key or none at its end";
-    Mistake::new(event.places.key, "the operation did not start with this key", help)
-        .cut_if(event.value.is_none())
-}
-
-fn other_command(event: &Event<'_>) -> Mistake {
-    let help = "the end of an operation must name the same operation as its start";
-    Mistake::new(event.places.function, "the process started a different operation", help)
 }
