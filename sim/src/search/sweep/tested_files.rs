@@ -1,6 +1,7 @@
 //! The programs that a sweep has tested, and how they differ from those of another sweep.
 
-use super::{Summary, TestedFile};
+use super::Summary;
+use super::checks::TestedFile;
 use crate::base::short_text::{first_items, printable};
 use crate::files::tested::{Differences, FileState, ProgramFiles, TestedProgram};
 use crate::scenarios::{SystemDescription, UsedImage};
