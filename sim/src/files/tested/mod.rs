@@ -2,10 +2,6 @@
 //!
 //! A program's [`ProgramFiles`] grow while it runs, and notice when one of them changes. Their [`TestedProgram`] is what progress and
 //! shards store, so that results about different builds are never added up.
-#![cfg_attr(
-    not(feature = "cli"),
-    allow(dead_code, unused_imports, reason = "only the command line uses all of it")
-)]
 
 mod state;
 mod stored;
