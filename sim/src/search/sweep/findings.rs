@@ -46,6 +46,7 @@ impl Summary {
         if extent == Extent::Selection && self.has_accepted_violation() {
             findings.unexercised.clear();
         }
+        findings.doubts.extend(self.doubt_of_changed_files());
         if self.tally.runs < self.planned && self.interrupted {
             findings
                 .doubts

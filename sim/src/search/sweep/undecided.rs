@@ -5,7 +5,7 @@ use super::summary::UNDECIDED_KEPT;
 use super::{Summary, UndecidedRun};
 use crate::base::log_template::template;
 use crate::base::short_text::{first_items, printable};
-use crate::engine::report::RunReport;
+use crate::engine::report::{Gap, RunReport};
 
 /// Roughly the most characters of a list of files.
 const FILES_WIDTH: usize = 300;
@@ -38,11 +38,17 @@ impl Summary {
         self.stopped_undecided
     }
 
+    pub(super) fn doubt_of_changed_files(&self) -> Option<Gap> {
+        (!self.changed_files.is_empty()).then(|| {
+            let files = changed_files_text(&self.changed_files);
+            Gap::new(format!("{files} during the sweep"), "Undo that and pass --resume, or start again.")
+        })
+    }
+
     /// The sentence that says why the sweep stopped early, unless that was for failures or time.
     pub(crate) fn early_stop(&self) -> Option<String> {
-        if !self.changed_files.is_empty() {
-            let files = changed_files_text(&self.changed_files);
-            return Some(format!("{files} during the sweep; undo that and pass --resume, or start again"));
+        if let Some(doubt) = self.doubt_of_changed_files() {
+            return Some(doubt.to_string());
         }
         let sweep = if self.shard.is_none() && UNDECIDED_KEPT < self.tally.runs as usize {
             "a shard"

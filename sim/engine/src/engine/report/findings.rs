@@ -30,6 +30,18 @@ pub struct Findings {
 }
 
 impl Conclusion {
+    pub fn of(has_new_failure: bool, has_doubt: bool, has_unexercised_check: bool) -> Self {
+        if has_new_failure {
+            Self::Failed
+        } else if has_doubt {
+            Self::Undecided
+        } else if has_unexercised_check {
+            Self::Unchecked
+        } else {
+            Self::Ok
+        }
+    }
+
     /// How reports begin their verdict.
     pub fn word(self) -> &'static str {
         match self {
@@ -43,15 +55,7 @@ impl Conclusion {
 
 impl Findings {
     pub fn conclusion(&self) -> Conclusion {
-        if self.has_new_failure {
-            Conclusion::Failed
-        } else if !self.doubts.is_empty() {
-            Conclusion::Undecided
-        } else if !self.unexercised.is_empty() {
-            Conclusion::Unchecked
-        } else {
-            Conclusion::Ok
-        }
+        Conclusion::of(self.has_new_failure, !self.doubts.is_empty(), !self.unexercised.is_empty())
     }
 
     /// Adds the findings of more runs of the same scenario. Whatever either of them has exercised counts as exercised.

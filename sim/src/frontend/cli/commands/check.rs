@@ -2,6 +2,7 @@
 
 use crate::base::short_text::printable;
 use crate::checking::linearizability::Store;
+use crate::engine::report::Conclusion;
 use crate::frontend::cli::arguments::check::{CheckArguments, CheckFormat};
 use crate::frontend::cli::formats::check_output;
 use crate::frontend::cli::formats::check_output::CheckedHistory;
@@ -127,7 +128,7 @@ fn report(
 ) -> Result<(), Error> {
     match result {
         Ok(history) => {
-            tally.count(history.verdict());
+            tally.count(&history);
             match arguments.format {
                 CheckFormat::Human => check_output::human(output, &history)?,
                 CheckFormat::Json => json_output::history(output, &history)?,
@@ -185,12 +186,13 @@ fn checked(options: &FileOptions, file: &InputFile) -> Result<Option<CheckedHist
 
 impl From<&Tally> for Exit {
     fn from(tally: &Tally) -> Self {
-        Self::most_severe([
-            (tally.unreadable > 0, Self::BadInput),
-            (tally.violations > 0, Self::Failed),
-            (tally.undecided + tally.skipped_histories > 0, Self::Undecided),
-            (tally.unchecked > 0 || tally.ok == 0, Self::NothingRan),
-        ])
+        if 0 < tally.unreadable {
+            return Self::BadInput;
+        }
+        // Faults can keep one run of many from getting any answer. A history with answers that check nothing is a mistake.
+        let is_unchecked = tally.unanswered < tally.unchecked || tally.ok == 0;
+        Conclusion::of(0 < tally.violations, 0 < tally.undecided + tally.skipped_histories, is_unchecked)
+            .into()
     }
 }
 

@@ -260,7 +260,7 @@ pub(crate) fn skipped_history_as_json(output: &mut Output, file: &str) -> io::Re
 
 /// Prints the verdict about several files.
 pub(crate) fn summary(output: &mut Output, tally: &Tally, has_rules: bool) -> io::Result<()> {
-    let Tally { ok, violations, undecided, unreadable, unchecked, skipped_histories, others } = *tally;
+    let Tally { ok, violations, undecided, unreadable, unchecked, skipped_histories, others, .. } = *tally;
     let undecided = undecided + skipped_histories;
     let histories = counted(ok + violations + undecided + unreadable + unchecked, "history");
     let (style, word) = match () {
@@ -431,6 +431,8 @@ pub(crate) struct Tally {
     /// Files with a mistake, and those that cannot be read.
     pub(crate) unreadable: u64,
     pub(crate) unchecked: u64,
+    /// The unchecked histories in which no operation was answered.
+    pub(crate) unanswered: u64,
     /// Files in a folder that have the name of a history, but no known format.
     pub(crate) skipped_histories: u64,
     /// Files in a folder that are no histories.
@@ -438,7 +440,10 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
-    pub(crate) fn count(&mut self, verdict: HistoryVerdict) {
+    pub(crate) fn count(&mut self, history: &CheckedHistory) {
+        let verdict = history.verdict();
+        self.unanswered +=
+            u64::from(matches!(verdict, HistoryVerdict::Unchecked) && history.result.answered == 0);
         *match verdict {
             HistoryVerdict::Ok => &mut self.ok,
             HistoryVerdict::Violation => &mut self.violations,

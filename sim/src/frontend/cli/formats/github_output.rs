@@ -2,7 +2,6 @@
 
 use super::{human_output, suspects_output};
 use crate::base::short_text::printable_character;
-use crate::engine::report::Conclusion;
 use crate::frontend::cli::Output;
 use crate::search::sweep::{Failure, Summary};
 use std::io;
@@ -25,9 +24,8 @@ pub(crate) fn verdict(output: &mut Output, summary: &Summary) -> io::Result<()> 
         output.workflow_command(&format!("error title=seaworthy suspect::{}", data(&text.whole())))?;
     }
     let (_, word, rest) = human_output::verdict_of(summary);
-    // Failures and suspects have their own errors.
-    let is_unchecked = summary.findings().conclusion() == Conclusion::Unchecked;
-    let level = if is_unchecked { "error" } else { "notice" };
+    // Each failure already has its own error.
+    let level = if summary.findings().reasons().is_empty() { "notice" } else { "error" };
     output.workflow_command(&format!("{level} title=seaworthy::{}", data(&format!("{word}{rest}"))))
 }
 

@@ -7,7 +7,7 @@
 
 use super::{human_output, suspects_output};
 use crate::base::serialized_name::serialized_name;
-use crate::engine::report::{Conclusion, Gap, NotJudged};
+use crate::engine::report::{Gap, NotJudged};
 use crate::frontend::cli::Output;
 use crate::search::sweep::{Failure, FailureCause, Lists, ScenarioFigures, Summary, UndecidedRun};
 use seaworthy_history::safe_text::with_escapes;
@@ -65,12 +65,14 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
         suites += &all.enclose("hidden failures", of_hidden_failures(summary));
     }
     let findings = summary.findings();
-    if findings.conclusion() == Conclusion::Unchecked {
-        let mut unchecked = Suite::default();
+    // Undecided runs and suspects already have their own cases.
+    if all.errors == 0 && !findings.reasons().is_empty() {
+        let mut suite = Suite::default();
+        let kind = serialized_name(&findings.conclusion());
         for gap in findings.reasons() {
-            unchecked.case("checks", &gap.what, &Case::Error, "unchecked", &gap.to_string());
+            suite.case("checks", &gap.what, &Case::Error, &kind, &gap.to_string());
         }
-        suites += &all.enclose("checks", unchecked);
+        suites += &all.enclose("checks", suite);
     }
     let gaps = summary.not_tested(Lists::Whole);
     if !gaps.is_empty() {
