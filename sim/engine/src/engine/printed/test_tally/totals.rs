@@ -152,6 +152,12 @@ fn verdict(line: &str, words: &[&str]) -> Option<Summary> {
         };
         return Some(Summary::named("prove", tally));
     }
+    // `prove` names a file that skips all its tests even without `-v`.
+    if let [file, dots, "skipped", ..] = words
+        && dots.starts_with("..")
+    {
+        return Some(Summary::named(file, skipped));
+    }
     if line.starts_with("//") {
         let (target, result) = line.split_once(' ')?;
         let tally = match super::words(result)[..] {

@@ -61,7 +61,7 @@ impl Trials {
         let is_constant = is_whole && self.tallies.iter().all(|it| it.passed == passed);
         if 0 < tally.cached {
             None
-        } else if tally.passed < passed && skipped < tally.skipped {
+        } else if (tally.passed < passed || tally.hides_skips) && skipped < tally.skipped {
             Some(Shortfall::Skipped(tally.skipped - skipped))
         } else if tally.passed < passed && is_constant {
             Some(Shortfall::Absent(passed - tally.passed))
@@ -106,6 +106,12 @@ mod tests {
             (["1 passed, 1 skipped", "1 passed, 1 skipped"], "1 passed, 1 skipped", None),
             (["2 passed", "1 passed, 1 skipped"], "1 passed, 1 skipped", None),
             (["2 passed", "3 passed"], "1 passed", None),
+            (
+                ["a.t .. ok\nResult: PASS"; 2],
+                "a.t .. skipped: no host\nResult: PASS",
+                Some(Shortfall::Skipped(1)),
+            ),
+            (["a.t .. skipped: no host\nResult: PASS"; 2], "a.t .. skipped: no host\nResult: PASS", None),
             (["PASS", "PASS"], "ok  \tshop\t(cached)", None),
         ] {
             assert_eq!(
