@@ -37,6 +37,7 @@ fn a_panic_is_a_suspect_unless_it_blames_something_that_happened() {
         ("No space left on device", PAUSE, false),
         ("No space left on device", FULL_DISK, true),
         ("the query timed out", PAUSE, true),
+        ("assertion failed: timeout <= limit", PAUSE, false),
         ("Connection reset by peer", PAUSE, true),
         ("unexpected EOF in the index", PAUSE, false),
     ] {

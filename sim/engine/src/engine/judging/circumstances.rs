@@ -5,6 +5,7 @@ use crate::base::time::{Span, Time};
 use crate::engine::host::position;
 use crate::engine::printed::Reason;
 use crate::engine::report::excused_ends::EndExcuse;
+use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 use seaworthy_protocol::commands::services::Milestone;
@@ -24,6 +25,8 @@ pub(super) struct Circumstances {
     has_met_end_of_input: bool,
     /// Whether a fault, or a service that is still starting, may have kept it from getting an answer.
     pub(super) may_lack_peer: bool,
+    /// Whether a fault can have reached the process at all, because it uses the network, or was itself paused or slowed down.
+    is_exposed: bool,
 }
 
 impl Circumstances {
@@ -36,7 +39,7 @@ impl Circumstances {
         // The simulator does not see the connections within a host, so only an assertion needs more than the system's word.
         let is_credible = !reason.is_bug || self.may_lack_peer || self.has_met_end_of_input;
         let is_of_network = is_credible && reason.names_failed_connection()
-            || self.may_lack_peer && reason.names_absent_peer()
+            || self.may_lack_peer && (self.is_exposed || !reason.is_bug) && reason.names_absent_peer()
             || self.has_met_end_of_input && reason.names_short_input()
             || self.has_lost_connection && reason.is_missing();
         self.disk_fault.filter(is_of_disk).or(is_of_network.then_some(EndExcuse::ExceptionDuringFault))
@@ -74,8 +77,10 @@ impl<R: Replica> Judge<R> {
             () => process.fault_times.since_failed_sync(run.now).map(|_| EndExcuse::FailedSync),
         };
         let end_of_input = process.connection_failed_at.max(process.connection_ended_at);
+        let is_own = |fault| matches!(fault, ActiveFault::Paused(it) | ActiveFault::SlowHost(it) | ActiveFault::SlowDisk(it) if it == node);
         Circumstances {
             disk_fault,
+            is_exposed: process.has_peers || has_lost_connection || self.has_had_fault(run, TIMEOUT, is_own),
             has_lost_connection,
             has_met_end_of_input: run.is_within(end_of_input, REACTION_TIME)
                 || end_of_input.is_some() && process.fault_times.was_paused_within(run.now, REACTION_TIME),
