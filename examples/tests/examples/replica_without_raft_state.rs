@@ -263,8 +263,10 @@ impl<const OVER_TCP: bool> Replica for Clock<OVER_TCP> {
 
 #[test]
 fn random_scenarios_keep_to_what_a_system_assumes_of_its_links() {
-    Sweep::<Clock<true>>::generator("swarm").seeds(0..100).assert_holds();
-    Sweep::<Clock<true>>::generator("message-orders").seeds(0..200).assert_holds();
+    // The clock answers no client.
+    let sweep = |generator| Sweep::<Clock<true>>::generator(generator).without(Property::Linearizability);
+    sweep("swarm").seeds(0..100).assert_holds();
+    sweep("message-orders").seeds(0..200).assert_holds();
     Sweep::<Clock<false>>::generator("swarm").assert_violates(Property::NoPanic);
 }
 

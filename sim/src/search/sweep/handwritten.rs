@@ -1,7 +1,6 @@
 //! The parts of a handwritten scenario that never happened in any of its runs, so that its passes don't show what it claims.
 
-use super::{Source, Tally};
-use crate::base::counted_faults::injected_faults;
+use super::Source;
 use crate::base::safe_text::path_argument;
 use crate::base::serialized_name::serialized_name;
 use crate::engine::report::Gap;
@@ -22,6 +21,14 @@ pub(super) struct Handwritten {
     is_deliberate: bool,
 }
 
+/// What the runs of one scenario have in common.
+#[derive(Clone, Copy)]
+pub(super) struct Runs {
+    pub(super) count: u64,
+    pub(super) have_fault: bool,
+    pub(super) are_all_known: bool,
+}
+
 impl Handwritten {
     pub(super) fn of(source: &Source) -> Option<Self> {
         let Source::Fixed { argument, file, scenario, .. } = source else { return None };
@@ -32,18 +39,16 @@ impl Handwritten {
         })
     }
 
-    /// `unused` is what none of the runs in `tally` has used.
-    pub(super) fn unexercised(&self, unused: &Unused, tally: &Tally) -> Vec<Gap> {
+    /// `unused` is what none of the `runs` has used.
+    pub(super) fn unexercised(&self, unused: &Unused, runs: Runs) -> Vec<Gap> {
         let mut gaps = Vec::from_iter(unused.parts.iter().filter_map(|part| self.of_wait(*part)));
         if self.is_deliberate {
-            let has_faults = 0 < injected_faults(&tally.faults);
             // Which of several faults find their target in a single run is a matter of its seed.
-            let parts = unused
-                .parts
-                .iter()
-                .filter(|part| 1 < tally.runs || !has_faults || matches!(part, UnusedPart::NotShown(..)));
+            let parts = unused.parts.iter().filter(|part| {
+                1 < runs.count || !runs.have_fault || matches!(part, UnusedPart::NotShown(..))
+            });
             gaps.extend(parts.filter_map(|part| self.of_part(*part, unused)));
-            gaps.extend(self.of_known_causes(tally));
+            gaps.extend(self.of_known_causes(runs));
         }
         gaps.dedup();
         gaps
@@ -90,10 +95,10 @@ impl Handwritten {
         matches!(self.scenario.rules[position].kind, Some(kind @ MessageKind::Other(_)) if !unused.was_sent(kind))
     }
 
-    fn of_known_causes(&self, tally: &Tally) -> Option<Gap> {
+    fn of_known_causes(&self, runs: Runs) -> Option<Gap> {
         let has_fault =
             self.scenario.timeline.iter().any(|event| event.action.facts().purpose == Purpose::Fault);
-        (has_fault && tally.known() == tally.runs && injected_faults(&tally.faults) == 0).then(|| {
+        (has_fault && runs.are_all_known && !runs.have_fault).then(|| {
             self.gap(
                 "every run stopped at a known cause before the first fault",
                 "Fix that cause, or switch off its rule with --without.",

@@ -3,8 +3,9 @@
 use super::checks::Checks;
 use super::earlier_runs::EarlierRuns;
 use super::features::SweepFeatures;
-use super::handwritten::Handwritten;
+use super::handwritten::{Handwritten, Runs};
 use super::{Batch, Failure, KnownCause, Outcome, Shard, Speed, replay_command, runs};
+use crate::base::counted_faults::injected_faults;
 use crate::base::shared_sort::tree_of;
 use crate::engine::report::{
     Cutoff, Fingerprint, Gap, MessageCounts, OperationCounts, Reached, RunReport, SCHEMA_VERSION, Verdict,
@@ -195,7 +196,12 @@ impl ScenarioFigures {
     /// Call this whenever `unused` or the tally has changed.
     pub(super) fn note_unexercised(&mut self) {
         if let (Some(scenario), Some(unused)) = (&self.handwritten, &self.unused) {
-            self.unexercised = scenario.unexercised(unused, &self.tally);
+            let runs = Runs {
+                count: self.tally.runs,
+                have_fault: 0 < injected_faults(&self.tally.faults),
+                are_all_known: self.tally.known() == self.tally.runs,
+            };
+            self.unexercised = scenario.unexercised(unused, runs);
         }
     }
 }

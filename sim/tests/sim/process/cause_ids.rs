@@ -238,7 +238,7 @@ fn an_exact_id_does_not_cover_the_finer_ones() {
         [ $coin = 0 ] || for i in {1..20}; do sleep 3; echo "ERROR the pool is exhausted"; done"#;
     let program = Program::stuck_after_restart(script);
     let exact = format!("={OF_ORDER_TEST}");
-    assert!(program.sweep(&[OF_ORDER_TEST], "", 0).contains(&format!("list it as {exact}")));
+    assert!(program.sweep(&[OF_ORDER_TEST], "", 0).contains("This id is too coarse"));
     let text = program.sweep(&[&exact], "", 1);
     assert!(
         text.contains(&format!("known cause {exact} in ")) && text.contains("pool is exhausted"),

@@ -87,7 +87,9 @@ fn a_fault_excuses_an_exit_and_a_panic_but_no_crash() {
         ("on a damaged disk", &on_damage),
     ];
     for (words, run) in faults {
-        run("./ends abort").expect(0, &format!("1 {words}: "));
+        // An abort is no clean stop.
+        let code = if words == "after SIGTERM" { 3 } else { 0 };
+        run("./ends abort").expect(code, &format!("1 {words}: "));
         run("./ends fault")
             .expect(1, &format!("n1 has crashed {words}: "))
             .expect(1, "[no_panic.crash_after_fault]");
@@ -213,8 +215,8 @@ fn sigterm_excuses_no_crash_that_an_sdk_reports() {
     require!(linux_host);
     let directory = TestDirectory::new();
     for (field, code) in [
-        (r#""error":"panic: context canceled""#, 0),
-        (r#""exit":{"code":134}"#, 0),
+        (r#""error":"panic: context canceled""#, 3),
+        (r#""exit":{"code":134}"#, 3),
         (r#""error":"panic: close of closed channel""#, 1),
         (r#""error":"AttributeError: no log""#, 1),
         (r#""exit":{"code":139}"#, 1),

@@ -198,16 +198,16 @@ fn the_first_window_of_a_suite_finds_a_half_done_request() {
         return;
     }
     require!(linux_host);
-    let shop = |methods: &str| {
+    let shop = |methods: &str, code| {
         let calls = format!(r#"call $_, $id for qw({methods}); syswrite C, "done\n""#);
         let file = RPC
             .replace("CALLS", &calls)
             .replace("tests = \"tests\"", &format!("suite = \"bash -c '{ORDER}'\""));
-        Suite::new(&file, &[]).0.run("sweep windows --seeds 1 --format jsonl").expect(0, "").stdout
+        Suite::new(&file, &[]).0.run("sweep windows --seeds 1 --format jsonl").expect(code, "").stdout
     };
     let text = "api left `ORDER` half done: it made `POST /rpc reserve` in ledger, but not `POST /rpc charge` in ledger";
-    let broken = shop("price reserve charge");
+    let broken = shop("price reserve charge", 3);
     assert!(broken.contains(text), "{broken}");
-    let correct = shop("price charge");
+    let correct = shop("price charge", 0);
     assert!(!correct.contains("half done"), "{correct}");
 }

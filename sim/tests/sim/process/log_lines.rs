@@ -90,5 +90,5 @@ echo 'ERROR index is stale'; echo 'WARN disk is slow'; echo 'INFO skipped: KeyEr
             "INFO replays key #"
         ]
     );
-    directory.run("sweep x.json --seeds 1").expect(0, "some log lines, including errors, were not compared");
+    directory.run("sweep x.json --seeds 1").expect(3, "some log lines, including errors, were not compared");
 }

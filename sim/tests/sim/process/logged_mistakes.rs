@@ -61,8 +61,10 @@ fn run(directory: &TestDirectory, code: i32) -> Value {
 
 /// The suspects of a run that passes.
 fn suspects(start: &str, output: &str) -> Vec<Value> {
-    let run = printing(start, output).run("run x.json --format json").expect(0, "").stdout;
-    json(&run)["suspects"].as_array().cloned().unwrap_or_default()
+    let run = printing(start, output).run("run x.json --format json");
+    let suspects = json(&run.stdout)["suspects"].as_array().cloned().unwrap_or_default();
+    run.expect(if suspects.is_empty() { 0 } else { 3 }, "");
+    suspects
 }
 
 #[test]

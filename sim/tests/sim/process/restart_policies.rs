@@ -1,6 +1,5 @@
 //! What the end of a service means.
 
-use super::machine::results;
 use super::services::{services, timeline};
 use super::system_files::run;
 use crate::amount::is_left_to_gate;

@@ -276,7 +276,7 @@ fn an_operation_may_have_any_name() {
     let failing = services(operation, &[("api", "")]);
     failing.run("sweep --runs 1").expect(1, "no job is asked");
     run(&services("operations.add = 'true'", &[("api", "")]), &timeline(1, &[]), "")
-        .expect(0, "nothing checks the answers to `add`");
+        .expect(4, "nothing checks the answers to `add`");
 }
 
 #[test]

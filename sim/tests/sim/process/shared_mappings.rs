@@ -24,7 +24,7 @@ const SOURCE: &str = r#"
 #[test]
 fn a_kill_at_a_write_keeps_all_stores_to_a_mapping_or_none() {
     require!(linux_host);
-    let directory = system("start = 'exec ./server'");
+    let directory = system("start = 'echo always true it runs >/proc/seaworthy; exec ./server'");
     fs::write(directory.path("server.c"), SOURCE).unwrap();
     directory.shell("cc server.c -o server").expect(0, "");
     let at_points = ["before_append", "mid_append", "after_append"]

@@ -174,6 +174,17 @@ fn an_id_does_not_cover_the_same_failure_with_a_lasting_error() {
 }
 
 #[test]
+fn replay_confirms_the_fix_of_a_crash_without_further_checks_but_not_the_removal_of_an_assertion() {
+    require!(linux_host);
+    for (bug, code) in [("kill -SEGV $$", 0), ("echo always false it runs >/proc/seaworthy", 4)] {
+        let directory = server("", bug);
+        run(&directory, "", "").expect(1, "");
+        directory.replace("seaworthy.toml", bug, ":");
+        directory.run("replay --similar 2").expect(code, "");
+    }
+}
+
+#[test]
 fn replay_counts_the_failures_and_suspects_of_its_similar_runs() {
     require!(linux_host);
     let traceback = r#"printf '%s\n' 'Traceback (most recent call last):' '  File "/app/a.py", line 7, in price' "KeyError: 'price'""#;

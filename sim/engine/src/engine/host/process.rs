@@ -57,6 +57,18 @@ pub(crate) struct Process {
     pub(crate) interruption: Option<Interruption>,
 }
 
+impl Process {
+    /// Remembers what has happened to its connections, which may later explain a failure.
+    pub(crate) fn note_connection_event(&mut self, event: &HostEvent, now: Time) {
+        match event {
+            HostEvent::Failed { .. } => self.connection_failed_at = Some(now),
+            HostEvent::Ended { .. } => self.connection_ended_at = Some(now),
+            HostEvent::Connected { .. } | HostEvent::Received { .. } => self.has_peers = true,
+            _ => {}
+        }
+    }
+}
+
 /// The fields of the action `interrupt_start`.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Interruption {

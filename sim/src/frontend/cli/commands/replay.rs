@@ -4,6 +4,7 @@ use super::replay_similar::{Likeness, SimilarRuns};
 use super::replayed_run::{panicked, repeat, show};
 use super::run::{recording_limit, sources_to_run, write_page};
 use crate::base::program::program;
+use crate::base::property::Property;
 use crate::base::safe_text::path_argument;
 use crate::base::short_text::printable;
 use crate::engine::report::{Conclusion, Gap, RunReport, Verdict};
@@ -212,6 +213,16 @@ fn conclude(
     (outcome, similar): (ReplayOutcome, Option<&SimilarRuns>),
     report: &mut RunReport,
 ) {
+    // A crash needs no check of the user's, and the saved failure shows that this scenario can reveal one.
+    if artifact
+        .result
+        .run
+        .violation
+        .as_ref()
+        .is_some_and(|found| [Property::NoPanic, Property::SUSPECT].contains(&found.property))
+    {
+        report.reached.nothing_checked = report.reached.nothing_checked.and(Some(false));
+    }
     let source = Source::fixed(SCENARIO, artifact.scenario.clone());
     Summary::of_system(simulator.system(), &[], known).conclude(&source, report);
     let mut findings = report.findings();

@@ -208,12 +208,7 @@ impl<R: Replica> World<'_, R> {
             Some(node) => {
                 self.show_event_to_tests(node, &event);
                 let process = &mut self.hosts[position(node)].process;
-                match event {
-                    HostEvent::Failed { .. } => process.connection_failed_at = Some(self.now),
-                    HostEvent::Ended { .. } => process.connection_ended_at = Some(self.now),
-                    HostEvent::Connected { .. } | HostEvent::Received { .. } => process.has_peers = true,
-                    _ => {}
-                }
+                process.note_connection_event(&event, self.now);
                 &mut process.inbox
             }
             None => &mut self.servers().clients.get_mut(&host).expect("it has opened the socket").inbox,
