@@ -48,7 +48,8 @@ def _traced_runs(seaworthy: Path, system: str | Path, folders: list[Path]) -> It
             trace.append(record["text"])
             continue
         is_undecided = record.get("cutoff") == "unsupported"
-        ending = "" if record.get("verdict") == "ok" else json.dumps(record.get("violation") or record)
+        # The interpreter only prints, so a run that passes is unchecked.
+        ending = "" if record.get("verdict") in ("ok", "unchecked") else json.dumps(record.get("violation") or record)
         yield Run("\n".join(trace), UNDECIDED if is_undecided else ending, frozenset(record.get("marks", ())))
         trace, count = [], count + 1
     if count != len(folders):

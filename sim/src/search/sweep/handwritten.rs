@@ -68,11 +68,11 @@ impl Handwritten {
         ))
     }
 
+    /// A fault that the user's own programs have held back, for example with `stop_faults`, is not missing.
     fn of_part(&self, part: UnusedPart, unused: &Unused) -> Option<Gap> {
         let what = match part {
             UnusedPart::NoTarget(position)
             | UnusedPart::TooEarly(position)
-            | UnusedPart::HeldByTests(position)
             | UnusedPart::TooManyDown(position)
             | UnusedPart::Exempt(position)
             | UnusedPart::NeverDue(position)

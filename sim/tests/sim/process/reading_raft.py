@@ -5,8 +5,8 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).parents[4] / "examples/python"))
-import raft
-from seaworthy_sim import serve
+import raft  # noqa: E402
+from seaworthy_sim import serve  # noqa: E402
 
 
 class Reader(raft.Node):

@@ -299,6 +299,7 @@ impl KvService {
     }
 
     /// Refuses the confirmed reads whose index is not applied yet, because the next leader's log may never reach it.
+    #[cfg(feature = "process")]
     pub(crate) fn fail_reads_of_unapplied_entries(
         &mut self,
         leader: Option<NodeId>,

@@ -214,13 +214,8 @@ fn conclude(
     report: &mut RunReport,
 ) {
     // A crash needs no check of the user's, and the saved failure shows that this scenario can reveal one.
-    if artifact
-        .result
-        .run
-        .violation
-        .as_ref()
-        .is_some_and(|found| [Property::NoPanic, Property::SUSPECT].contains(&found.property))
-    {
+    let saved = artifact.result.run.violation.as_ref().map(|found| found.property);
+    if saved == Some(Property::NoPanic) || saved == Some(Property::SUSPECT) {
         report.reached.nothing_checked = report.reached.nothing_checked.and(Some(false));
     }
     let source = Source::fixed(SCENARIO, artifact.scenario.clone());
