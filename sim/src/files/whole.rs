@@ -106,7 +106,8 @@ pub(crate) fn unfinished_prefix(process: u32) -> String {
 /// A new folder in `parent` that only the user can enter. It is removed when it is dropped.
 #[cfg(not(target_family = "wasm"))]
 pub(crate) fn temporary_folder(parent: &Path) -> io::Result<impl AsRef<Path> + use<>> {
-    let (mut builder, prefix) = (tempfile::Builder::new(), unfinished_prefix(std::process::id()));
+    let mut builder = tempfile::Builder::new();
+    let prefix = unfinished_prefix(std::process::id());
     #[cfg(unix)]
     builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
     // The library's error names the temporary folder, which means nothing to the user.

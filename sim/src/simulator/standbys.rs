@@ -29,7 +29,8 @@ impl Simulator {
             return run();
         }
         let is_answer_demanded = |first: &RunReport| {
-            let (doubted, cluster) = (&first.reached.final_answers.doubted, scenario.calm_cluster());
+            let doubted = &first.reached.final_answers.doubted;
+            let cluster = scenario.calm_cluster();
             if doubted.is_empty() {
                 return Ok(false);
             }

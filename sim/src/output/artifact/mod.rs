@@ -216,7 +216,8 @@ fn contents(
     let result = SavedResult { version: VERSION, program, run, evidence: run.evidence() };
     let mut files = Vec::new();
     if let Some(recording) = recording {
-        let (trace, omitted) = (&recording.trace, &recording.omitted);
+        let trace = &recording.trace;
+        let omitted = &recording.omitted;
         files.push((TRACE, compressed_lines(trace[omitted.carried_lines..].iter().map(TraceRecord::from))?));
     }
     if let Some(recording) = recording.filter(|recording| !recording.inputs.is_empty()) {

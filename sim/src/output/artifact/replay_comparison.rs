@@ -82,7 +82,8 @@ impl Artifact {
     /// Whether a panic, an exit or a failed test command in `report` is unrelated to the saved one. An edit moves lines and changes
     /// numbers, so the same place is enough, and so are the same templates with the same exit code in the same function.
     pub(crate) fn has_other_end_than(&self, report: &RunReport) -> bool {
-        let (saved, new) = (self.evidence(), report.evidence());
+        let saved = self.evidence();
+        let new = report.evidence();
         // Any change of a server may change what it logs during the same standstill.
         let Some(found) =
             self.result.run.violation.as_ref().filter(|found| found.property != Property::Liveness)

@@ -67,7 +67,8 @@ fn versions_at_end(starts: &[NodeStart]) -> String {
 
 /// A sentence if the last input of the run is a disk or a message of the other version.
 fn last_input(recording: &Recording) -> Option<String> {
-    let (trace, starts) = (&recording.trace, &recording.starts);
+    let trace = &recording.trace;
+    let starts = &recording.starts;
     let version_at = |node: NodeId, at: Time| {
         starts.iter().rfind(|start| start.node == node && start.at <= at).map(|start| start.version)
     };

@@ -126,7 +126,8 @@ impl Failure {
             Outcome::Finished(report) => Some(Fingerprint(report.fingerprint)),
             Outcome::Panicked(_) | Outcome::Differed { .. } => None,
         };
-        let (scenario, argument) = (scenario.to_owned(), argument.to_owned());
+        let scenario = scenario.to_owned();
+        let argument = argument.to_owned();
         Some(Self { scenario, argument, seed, cause, fingerprint, artifact: None })
     }
 }

@@ -64,7 +64,8 @@ pub(crate) fn behind_assertion(simulator: &Simulator, source: &Source, first: &O
 
 fn false_assertion(outcome: &Outcome) -> Option<String> {
     let Outcome::Finished(report) = outcome else { return None };
-    let (sdk, found) = (report.reached.sdk.as_ref()?, report.violation.as_ref()?);
+    let sdk = report.reached.sdk.as_ref()?;
+    let found = report.violation.as_ref()?;
     let name = found.property.custom_name()?;
     (report.fails() && sdk.assertions.contains_key(name)).then(|| name.to_owned())
 }

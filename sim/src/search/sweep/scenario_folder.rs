@@ -55,7 +55,8 @@ impl ScenarioFolder {
 
 /// The reason, and whether the user might expect the entry to be run. `None` for a scenario, and for a folder that we enter.
 fn why_skipped(entry: &DirEntry) -> Option<(&'static str, bool)> {
-    let (path, name) = (entry.path(), entry.file_name().to_string_lossy());
+    let path = entry.path();
+    let name = entry.file_name().to_string_lossy();
     let is_inside = 0 < entry.depth();
     Some(match path.is_dir() {
         _ if is_inside && path.to_str().is_none() => ("its name is not UTF-8", true),

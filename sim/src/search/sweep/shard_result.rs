@@ -143,7 +143,8 @@ impl ShardResult {
         let (mut all, mut planned) = (Tally::default(), 0_u64);
         for (position, figures) in summary.scenarios.iter().enumerate() {
             let batch = plan.batches.get(position);
-            let (tally, seeds) = (&figures.tally, batch.map_or(0, |batch| batch.seeds_of(*shard).len()));
+            let tally = &figures.tally;
+            let seeds = batch.map_or(0, |batch| batch.seeds_of(*shard).len());
             if tally.runs < tally.ok + tally.failed() + tally.cutoffs
                 || tally.runs != figures.fingerprints.len() as u64
                 || seeds < tally.runs - EarlierRuns::count(&figures.earlier)

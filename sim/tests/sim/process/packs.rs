@@ -91,7 +91,8 @@ fn a_private_file_is_packed_only_when_it_is_named() {
 #[test]
 fn a_pack_replaces_only_an_intact_pack() {
     require!(linux_host);
-    let (directory, pack) = (failure(), "seaworthy --system checkout/test/s.toml pack");
+    let directory = failure();
+    let pack = "seaworthy --system checkout/test/s.toml pack";
     directory.shell(&format!("{pack} && {pack}")).expect(0, "packed as");
     directory.shell(&format!("echo mine | tee seaworthy.out/*.pack; {pack}")).expect(2, "was not changed");
 }
@@ -99,7 +100,8 @@ fn a_pack_replaces_only_an_intact_pack() {
 #[test]
 fn an_interrupted_export_does_not_block_the_next_one() {
     require!(linux_host);
-    let (directory, export) = (failure(), "seaworthy --system checkout/test/s.toml replay --export files");
+    let directory = failure();
+    let export = "seaworthy --system checkout/test/s.toml replay --export files";
     directory.shell("mkdir files; touch files/unfinished-seaworthy-export files/notes").expect(0, "");
     directory.shell(export).expect(1, "moved an unfinished export to");
     assert!(

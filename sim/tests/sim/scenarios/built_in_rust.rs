@@ -8,7 +8,8 @@ use serde_json::{Value, json};
 
 #[test]
 fn a_scenario_for_a_server_is_built_from_public_types_alone() {
-    let (node, duration) = (Target::Leader, Span::millis(5));
+    let node = Target::Leader;
+    let duration = Span::millis(5);
     let place =
         CodePlace { function: "save".into(), line: None, offset: None, size: None, microseconds: None };
     let actions = [

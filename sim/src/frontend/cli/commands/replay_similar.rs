@@ -77,7 +77,8 @@ pub(super) enum Likeness {
 
 impl Likeness {
     pub(super) fn of(artifact: &Artifact, report: &RunReport) -> Self {
-        let (saved, rule) = (&artifact.result.run, artifact.evidence().rule);
+        let saved = &artifact.result.run;
+        let rule = artifact.evidence().rule;
         let property = saved.violation.as_ref().map(|found| found.property);
         if (saved.verdict, property) != (report.verdict, report.violated())
             || !artifact.misses_the_same_as(report)

@@ -28,7 +28,8 @@ impl Collection {
         lookups: &BTreeSet<(Version, Lookup)>,
         checks: Checks,
     ) -> io::Result<Self> {
-        let (mut numbers, mut secrets) = (BTreeMap::new(), Vec::new());
+        let mut numbers = BTreeMap::new();
+        let mut secrets = Vec::new();
         let mut collect = |file, version| {
             let own = lookups.iter().filter(|(other, _)| *other == version).map(|(_, lookup)| lookup);
             PackedSystem::of(file, own, &mut numbers, &mut secrets)

@@ -47,7 +47,8 @@ pub(super) fn notes(recording: &Recording) -> Vec<String> {
 
 /// The aimed ones, or else those by chance, in the order of the run. Only an application has any.
 pub(crate) fn interruptions(recording: &Recording) -> Vec<Interruption> {
-    let (all, names) = (&recording.exchanges[..], &recording.services[..]);
+    let all = &recording.exchanges[..];
+    let names = &recording.services[..];
     if names.is_empty() {
         return Vec::new();
     }

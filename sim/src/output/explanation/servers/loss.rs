@@ -147,7 +147,9 @@ impl Case<'_> {
         gone: usize,
         lines: &mut Vec<usize>,
     ) -> Option<String> {
-        let (trace, at, node) = (self.trace, self.time(gone), copy.node);
+        let trace = self.trace;
+        let at = self.time(gone);
+        let node = copy.node;
         Some(match trace[gone].event() {
             Some(TraceEvent::Damage(damage)) => {
                 format!("Damage to the disk at {at} destroyed it ({damage}).")

@@ -28,7 +28,8 @@ pub(super) fn fill_in(
     given: Option<&str>,
 ) -> Result<Option<SecretsFile>, Mistake> {
     let Some(name) = document.keys.secrets.clone() else { return Ok(None) };
-    let (path, key) = (document.keys.host.folder.join(&name), document.value(&["secrets"]));
+    let path = document.keys.host.folder.join(&name);
+    let key = document.value(&["secrets"]);
     let invalid = |problem: String| {
         let help = "the file needs a line NAME = \"value\" for each secret, and must be copied to every machine that runs this system";
         Mistake::at(key.clone(), format!("{name}: {problem}"), help)

@@ -73,7 +73,8 @@ impl<R: Replica> World<'_, R> {
             }
             Action::RestoreBackup(_) if !host.shut_down && host.disk.has_backup() => {
                 self.counts.fault(FaultKind::RestoreBackup);
-                let (record, fact) = (Record::BackupRestored { node }, Observation::BackupRestored { node });
+                let record = Record::BackupRestored { node };
+                let fact = Observation::BackupRestored { node };
                 self.lose_disk(node, Disk::restore_backup, record, &fact)?;
             }
             Action::CorruptDisk(_) => self.damage_disk(node)?,

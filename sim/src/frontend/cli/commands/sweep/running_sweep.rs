@@ -83,7 +83,8 @@ impl<'a> RunningSweep<'a> {
         counted: &CountedRuns<'a>,
         branching: Option<Branching<'a>>,
     ) -> Self {
-        let (earlier_runs, planned_runs) = (counted.summary.tally.runs, counted.summary.planned);
+        let earlier_runs = counted.summary.tally.runs;
+        let planned_runs = counted.summary.planned;
         let is_server = simulator.system().declaration.server.is_some();
         Self {
             simulator,
