@@ -160,6 +160,17 @@ fn a_skipped_file_leaves_the_result_undecided_if_it_is_named_like_a_history() {
     directory.run("check all --format json").expect(4, r#""verdict":"unchecked""#);
 }
 
+#[test]
+fn one_run_without_answers_leaves_a_folder_of_histories_ok() {
+    let directory = TestDirectory::new();
+    let event = |kind: &str, name: &str| format!("{{:process 0, :type :{kind}, :f :{name}, :value 1}}\n");
+    let answered = ["write", "read"].map(|name| event("invoke", name) + &event("ok", name)).concat();
+    fs::create_dir(directory.path("runs")).unwrap();
+    fs::write(directory.path("runs/a.edn"), answered).unwrap();
+    fs::write(directory.path("runs/b.edn"), event("invoke", "write")).unwrap();
+    directory.run("check runs --separate").expect(0, "\nok: 2 histories: 1 ok, 1 unchecked");
+}
+
 /// The files in `saved-files`, each with its exit code and a part of its output.
 const SAVED_FILES: [(&str, i32, &str); 43] = [
     ("edn-initial.edn", 3, "`--initial 0` would make it pass"),

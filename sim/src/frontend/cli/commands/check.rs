@@ -2,7 +2,6 @@
 
 use crate::base::short_text::printable;
 use crate::checking::linearizability::Store;
-use crate::engine::report::Conclusion;
 use crate::frontend::cli::arguments::check::{CheckArguments, CheckFormat};
 use crate::frontend::cli::formats::check_output;
 use crate::frontend::cli::formats::check_output::CheckedHistory;
@@ -186,13 +185,7 @@ fn checked(options: &FileOptions, file: &InputFile) -> Result<Option<CheckedHist
 
 impl From<&Tally> for Exit {
     fn from(tally: &Tally) -> Self {
-        if 0 < tally.unreadable {
-            return Self::BadInput;
-        }
-        // Faults can keep one run of many from getting any answer. A history with answers that check nothing is a mistake.
-        let is_unchecked = tally.unanswered < tally.unchecked || tally.ok == 0;
-        Conclusion::of(0 < tally.violations, 0 < tally.undecided + tally.skipped_histories, is_unchecked)
-            .into()
+        if 0 < tally.unreadable { Self::BadInput } else { tally.conclusion().into() }
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::human_output::{counted, grouped};
 use crate::base::short_text::printable;
+use crate::engine::report::Conclusion;
 use crate::engine::report::SCHEMA_VERSION;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
 use crate::output::wrapping::wrapped;
@@ -263,13 +264,14 @@ pub(crate) fn summary(output: &mut Output, tally: &Tally, has_rules: bool) -> io
     let Tally { ok, violations, undecided, unreadable, unchecked, skipped_histories, others, .. } = *tally;
     let undecided = undecided + skipped_histories;
     let histories = counted(ok + violations + undecided + unreadable + unchecked, "history");
-    let (style, word) = match () {
-        () if 1 < violations => (BAD, format!("{} VIOLATIONS", grouped(violations))),
-        () if 0 < violations => (BAD, "1 VIOLATION".to_owned()),
-        () if 0 < unreadable => (BAD, format!("{} UNREADABLE", grouped(unreadable))),
-        () if 0 < undecided => (UNSURE, format!("{} UNDECIDED", grouped(undecided))),
-        () if 0 < unchecked || ok == 0 => (UNSURE, "UNCHECKED".to_owned()),
-        () => (GOOD, "ok".to_owned()),
+    let conclusion = tally.conclusion();
+    let (style, word) = match conclusion {
+        Conclusion::Failed if violations == 1 => (BAD, "1 VIOLATION".to_owned()),
+        Conclusion::Failed => (BAD, format!("{} VIOLATIONS", grouped(violations))),
+        _ if 0 < unreadable => (BAD, format!("{} UNREADABLE", grouped(unreadable))),
+        Conclusion::Undecided => (UNSURE, format!("{} {}", grouped(undecided), conclusion.word())),
+        Conclusion::Unchecked => (UNSURE, conclusion.word().to_owned()),
+        Conclusion::Ok => (GOOD, conclusion.word().to_owned()),
     };
     let counts = [
         (ok, "ok"),
@@ -432,7 +434,7 @@ pub(crate) struct Tally {
     pub(crate) unreadable: u64,
     pub(crate) unchecked: u64,
     /// The unchecked histories in which no operation was answered.
-    pub(crate) unanswered: u64,
+    unanswered: u64,
     /// Files in a folder that have the name of a history, but no known format.
     pub(crate) skipped_histories: u64,
     /// Files in a folder that are no histories.
@@ -440,6 +442,12 @@ pub(crate) struct Tally {
 }
 
 impl Tally {
+    pub(crate) fn conclusion(&self) -> Conclusion {
+        // Faults can keep one run of many from getting any answer. A history with answers that check nothing is a mistake.
+        let is_unchecked = self.unanswered < self.unchecked || self.ok == 0;
+        Conclusion::of(0 < self.violations, 0 < self.undecided + self.skipped_histories, is_unchecked)
+    }
+
     pub(crate) fn count(&mut self, history: &CheckedHistory) {
         let verdict = history.verdict();
         self.unanswered +=
