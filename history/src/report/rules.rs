@@ -1,22 +1,7 @@
 //! The workloads and promises by which a file is judged, as a user names them.
 
-use crate::workloads::{Isolation, Promises, Rule, Workload};
+use crate::workloads::{Promises, Rule, Workload};
 use std::fmt;
-
-/// Returns a field of the promises.
-type Promise = fn(&mut Promises) -> &mut bool;
-
-/// The options of each workload, with the names that a server declares them by.
-const OPTIONS: [(Workload, &str, Promise); 8] = [
-    (Workload::Register, "stale_reads", |promises| &mut promises.stale_register_reads),
-    (Workload::Counter, "stale_reads", |promises| &mut promises.stale_counter_reads),
-    (Workload::Log, "trims", |promises| &mut promises.log_trims),
-    (Workload::Log, "repeated_deliveries", |promises| &mut promises.repeated_log_deliveries),
-    (Workload::Log, "repeated_appends", |promises| &mut promises.repeated_appends),
-    (Workload::Queue, "without_confirm", |promises| &mut promises.takes_remove),
-    (Workload::Queue, "redelivers", |promises| &mut promises.redelivers),
-    (Workload::Queue, "repeated_deliveries", |promises| &mut promises.repeated_queue_deliveries),
-];
 
 /// Judges a file by the rules of [workloads](crate::workloads), instead of by linearizability.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -45,8 +30,11 @@ impl Rules {
     /// # Errors
     /// Fails if none of the workloads supports the option. The message lists the valid ones.
     pub fn allow(&mut self, option: &str) -> Result<(), String> {
-        let own = OPTIONS.iter().filter(|(workload, ..)| self.workloads.contains(workload));
-        let full_name = |workload: &Workload, name: &str| format!("{}.{name}", workload.name());
+        let named = Workload::ALL.into_iter().filter(|workload| self.workloads.contains(workload));
+        let own = named.flat_map(|workload| {
+            workload.row().options.iter().map(move |(name, promise)| (workload, name, promise))
+        });
+        let full_name = |workload: Workload, name: &str| format!("{}.{name}", workload.name());
         let mut is_known = false;
         for (workload, name, promise) in own.clone() {
             if option == *name || option == full_name(workload, name) {
@@ -66,13 +54,7 @@ impl Rules {
 
     /// Whether only the operations after a [`Settle`](crate::workloads::Command::Settle) can show that an update is lost.
     pub(super) fn needs_settle(&self, workload: Workload) -> bool {
-        match workload {
-            Workload::Register => self.promises.stale_register_reads,
-            Workload::Counter => self.promises.stale_counter_reads,
-            Workload::Transactions => self.promises.isolation != Isolation::StrictSerializable,
-            Workload::Log | Workload::Queue => true,
-            Workload::Lock => false,
-        }
+        (workload.row().needs_settle)(&self.promises)
     }
 }
 
@@ -80,11 +62,10 @@ impl fmt::Display for Rules {
     /// Such as `register; log, trims`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let described = self.workloads.iter().map(|workload| {
-            let own = OPTIONS
-                .iter()
-                .filter(|(other, _, promise)| other == workload && *promise(&mut self.promises.clone()));
+            let own =
+                workload.row().options.iter().filter(|(_, promise)| *promise(&mut self.promises.clone()));
             let isolation = (*workload == Workload::Transactions).then(|| self.promises.isolation.name());
-            let words = [workload.name()].into_iter().chain(isolation).chain(own.map(|(_, name, _)| *name));
+            let words = [workload.name()].into_iter().chain(isolation).chain(own.map(|(name, _)| *name));
             Vec::from_iter(words).join(", ")
         });
         f.write_str(&Vec::from_iter(described).join("; "))

@@ -5,11 +5,30 @@
 use super::anomaly::Anomaly;
 use super::keys::{Object, Searched, searched};
 use super::operation::{Answer, Command};
+use super::promises::Workload;
 use super::record::{Ending, Record, last_before};
+use super::row::{AnswerKind, OperationType as Type, WorkloadRow};
 use super::rule::Rule;
 use crate::models::{self, CounterCommand};
 use crate::sentence::{Sentence, sentence};
 use rustc_hash::FxHashSet;
+
+pub(super) const ROW: WorkloadRow = WorkloadRow {
+    name: "counter",
+    operations: &[
+        Workload::Counter.update(Type::Add, "add", &["key", "value"], AnswerKind::Done),
+        Workload::Counter.read(Type::ReadCounter, "read_counter", &["key"], AnswerKind::Sum),
+    ],
+    options: &[("stale_reads", |promises| &mut promises.stale_counter_reads)],
+    read_name: Some("read_counter"),
+    update_name: "add",
+    has_sessions: false,
+    delivers: false,
+    has_keys: true,
+    has_long_values: false,
+    rule_of_final_reads: Rule::CounterLost,
+    needs_settle: |promises| promises.stale_counter_reads,
+};
 
 #[derive(Debug, Default)]
 pub(super) struct Counter {

@@ -5,13 +5,35 @@
 //! known to run, and only the order of the operations is judged.
 
 use super::operation::{Answer, Command};
+use super::promises::Workload;
 use super::record::{Ending, Record, last_before};
+use super::row::{AnswerKind, OperationType as Type, WorkloadRow};
 use super::rule::Rule;
 use crate::Value;
 use crate::sentence::{Sentence, sentence};
 use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
 use std::time::Duration;
+
+pub(super) const ROW: WorkloadRow = WorkloadRow {
+    name: "lock",
+    operations: &[
+        Workload::Lock.update(Type::Acquire, "acquire", &["key", "owner", "lease_ms"], AnswerKind::Grant),
+        Workload::Lock
+            .update(Type::Renew, "renew", &["key", "owner", "token", "lease_ms"], AnswerKind::Accepted)
+            .optional(),
+        Workload::Lock.update(Type::Release, "release", &["key", "owner", "token"], AnswerKind::Done),
+    ],
+    options: &[],
+    read_name: None,
+    update_name: "acquire",
+    has_sessions: true,
+    delivers: false,
+    has_keys: false,
+    has_long_values: false,
+    rule_of_final_reads: Rule::LockStuck,
+    needs_settle: |_| false,
+};
 
 /// A server may round the start and the end of a lease to milliseconds.
 const ROUNDING: Duration = Duration::from_millis(2);

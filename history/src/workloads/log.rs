@@ -5,12 +5,37 @@
 
 use super::anomaly::Anomaly;
 use super::operation::{Answer, Command, shown};
+use super::promises::Workload;
 use super::record::{Ending, Record, last_before, remove_operation};
+use super::row::{AnswerKind, OperationType as Type, WorkloadRow};
 use super::rule::Rule;
 use crate::Value;
 use crate::sentence::{Sentence, sentence};
 use rustc_hash::FxHashMap;
 use std::collections::BTreeMap;
+
+pub(super) const ROW: WorkloadRow = WorkloadRow {
+    name: "log",
+    operations: &[
+        Workload::Log.update(Type::Append, "append", &["key", "value"], AnswerKind::Position),
+        Workload::Log.update(Type::Tombstone, "tombstone", &["key"], AnswerKind::OptionalPosition).optional(),
+        Workload::Log.read(Type::Subscribe, "subscribe", &["from", "wait_ms"], AnswerKind::Entries),
+        Workload::Log.read(Type::Receive, "receive", &["wait_ms"], AnswerKind::Entries),
+    ],
+    options: &[
+        ("trims", |promises| &mut promises.log_trims),
+        ("repeated_deliveries", |promises| &mut promises.repeated_log_deliveries),
+        ("repeated_appends", |promises| &mut promises.repeated_appends),
+    ],
+    read_name: None,
+    update_name: "append",
+    has_sessions: true,
+    delivers: true,
+    has_keys: true,
+    has_long_values: true,
+    rule_of_final_reads: Rule::LogLost,
+    needs_settle: |_| true,
+};
 
 #[derive(Debug, Default)]
 pub(super) struct Log {

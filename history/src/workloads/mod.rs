@@ -26,6 +26,7 @@
 mod operation;
 mod promises;
 mod rule;
+mod row;
 mod anomaly;
 mod record;
 mod keys;
@@ -35,11 +36,16 @@ mod transactions;
 mod log;
 mod queue;
 mod lock;
+mod table;
+#[cfg(feature = "json")]
+pub mod json;
 
 pub use anomaly::Anomaly;
 pub use operation::{Answer, Command};
 pub use promises::{Isolation, Promises, Workload};
+pub use row::{AnswerKind, Operation, OperationType, Promise, WorkloadRow};
 pub use rule::Rule;
+pub use table::OPERATIONS;
 
 use crate::{Budget, Outcome};
 use counter::Counter;

@@ -1,39 +1,22 @@
 //! The workloads, and what a system promises for each.
 
-/// A family of operations, together with the rules that they must follow.
+/// A family of operations, together with the checker for them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
+#[cfg_attr(feature = "json", derive(serde::Serialize, serde::Deserialize, schemars::JsonSchema))]
+#[cfg_attr(feature = "json", serde(rename_all = "snake_case"), schemars(rename = "WorkloadName"))]
 pub enum Workload {
-    /// Reads, writes, deletes and compare-and-sets of keys.
+    /// Clients read, write, delete and compare-and-set the values of keys.
     Register,
-    /// Additions to counters, and reads of their sums.
+    /// Clients add to counters and read them.
     Counter,
-    /// Appends and reads of several lists at once.
+    /// Clients append to and read several lists in one transaction.
     Transactions,
-    /// Appends to one log, and subscriptions to it.
+    /// Clients append to and subscribe to a single sequence of entries.
     Log,
-    /// Messages that are put, taken and confirmed.
+    /// Clients put, take and confirm messages.
     Queue,
-    /// Locks with leases, and perhaps with fencing tokens.
+    /// Clients acquire, renew and release locks with leases.
     Lock,
-}
-
-impl Workload {
-    /// All workloads.
-    pub const ALL: &[Self] =
-        &[Self::Register, Self::Counter, Self::Transactions, Self::Log, Self::Queue, Self::Lock];
-
-    /// Returns the workload's name in files and on the command line.
-    pub const fn name(self) -> &'static str {
-        match self {
-            Self::Register => "register",
-            Self::Counter => "counter",
-            Self::Transactions => "transactions",
-            Self::Log => "log",
-            Self::Queue => "queue",
-            Self::Lock => "lock",
-        }
-    }
 }
 
 /// The isolation level of transactions.

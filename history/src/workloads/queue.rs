@@ -10,13 +10,37 @@
 //! the newest message, which explains as many as possible. A copy that is left over is lost.
 
 use super::operation::{Answer, Command, shown};
+use super::promises::Workload;
 use super::record::{Ending, Record, last_before, remove_operation};
+use super::row::{AnswerKind, OperationType as Type, WorkloadRow};
 use super::rule::Rule;
 use crate::sentence::sentence;
 use crate::{Outcome, Value};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use std::collections::BTreeSet;
+
+pub(super) const ROW: WorkloadRow = WorkloadRow {
+    name: "queue",
+    operations: &[
+        Workload::Queue.update(Type::Put, "put", &["value"], AnswerKind::Done),
+        Workload::Queue.update(Type::Take, "take", &["wait_ms"], AnswerKind::Value),
+        Workload::Queue.update(Type::Confirm, "confirm", &["value"], AnswerKind::Done).optional(),
+    ],
+    options: &[
+        ("without_confirm", |promises| &mut promises.takes_remove),
+        ("redelivers", |promises| &mut promises.redelivers),
+        ("repeated_deliveries", |promises| &mut promises.repeated_queue_deliveries),
+    ],
+    read_name: None,
+    update_name: "take",
+    has_sessions: true,
+    delivers: true,
+    has_keys: false,
+    has_long_values: true,
+    rule_of_final_reads: Rule::QueueLost,
+    needs_settle: |_| true,
+};
 
 #[derive(Debug, Default)]
 pub(super) struct Queue {

@@ -13,12 +13,33 @@
 use super::anomaly::Anomaly;
 use super::keys::{Object, Searched, searched};
 use super::operation::{Answer, Command, shown};
+use super::promises::Workload;
 use super::record::{Ending, Record, last_before, remove_operation};
+use super::row::{AnswerKind, OperationType as Type, WorkloadRow};
 use super::rule::Rule;
 use crate::models::{self, RegisterAnswer, RegisterCommand};
 use crate::sentence::{Sentence, sentence};
 use crate::{Outcome, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
+
+pub(super) const ROW: WorkloadRow = WorkloadRow {
+    name: "register",
+    operations: &[
+        Workload::Register.read(Type::Read, "read", &["key"], AnswerKind::Value),
+        Workload::Register.update(Type::Write, "write", &["key", "value"], AnswerKind::Done),
+        Workload::Register.update(Type::Delete, "delete", &["key"], AnswerKind::Done).optional(),
+        Workload::Register.update(Type::Cas, "cas", &["key", "from", "to"], AnswerKind::Swapped).optional(),
+    ],
+    options: &[("stale_reads", |promises| &mut promises.stale_register_reads)],
+    read_name: Some("read"),
+    update_name: "write",
+    has_sessions: false,
+    delivers: false,
+    has_keys: true,
+    has_long_values: true,
+    rule_of_final_reads: Rule::RegisterLost,
+    needs_settle: |promises| promises.stale_register_reads,
+};
 
 #[derive(Debug, Default)]
 pub(super) struct Register {

@@ -8,9 +8,10 @@ use crate::io::{DriverPipe, Stdio};
 use crate::kernel::Kernel;
 use crate::process::Exit;
 use crate::simulator::protocol::Request;
+use seaworthy_history::workloads::OperationType;
+use seaworthy_history::workloads::json::Access;
 use seaworthy_protocol::commands::Commands;
 use seaworthy_protocol::requests::as_text;
-use seaworthy_protocol::workloads::{Access, OperationType};
 use std::collections::BTreeMap;
 
 /// Lets a shell pass on an unquoted `$VALUE` as one word, with its spaces and wildcards.

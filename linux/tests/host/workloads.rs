@@ -1,7 +1,7 @@
 //! How the host of a client carries out the operations of workloads.
 
 use crate::simulator::Host;
-use seaworthy_protocol::workloads::OPERATIONS;
+use seaworthy_history::workloads::OPERATIONS;
 use serde_json::{Value, json};
 
 struct Client {

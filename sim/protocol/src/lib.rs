@@ -11,7 +11,6 @@
 pub mod process_end;
 mod host_id;
 pub mod host;
-pub mod workloads;
 pub mod requests;
 pub mod commands;
 pub mod images;

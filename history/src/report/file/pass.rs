@@ -38,12 +38,7 @@ impl Settled {
         if let Some(rules) = &options.rules {
             options.reading.is_for_rules = true;
             // A receive, a confirm or a renewal continues the operation of its client that came before it.
-            let has_sessions = |workload: &_| {
-                matches!(
-                    workload,
-                    workloads::Workload::Log | workloads::Workload::Queue | workloads::Workload::Lock
-                )
-            };
+            let has_sessions = |workload: &workloads::Workload| workload.row().has_sessions;
             options.reading.orders_same_time |= rules.workloads.iter().any(has_sessions);
         }
         if let Some(Value::Text(initial)) = &options.initial

@@ -14,8 +14,9 @@ mod cycle_text;
 
 use super::anomaly::Anomaly;
 use super::operation::{Answer, Command, shown, shown_list};
-use super::promises::Isolation;
+use super::promises::{Isolation, Workload};
 use super::record::{Ending, Record, has_grown};
+use super::row::{AnswerKind, OperationType as Type, WorkloadRow};
 use super::rule::Rule;
 use crate::Value;
 use crate::models::ListAccess;
@@ -24,6 +25,25 @@ use dependencies::Dependencies;
 use indexmap::IndexMap;
 use list::{List, ReadResult};
 use rustc_hash::{FxBuildHasher, FxHashMap};
+
+pub(super) const ROW: WorkloadRow = WorkloadRow {
+    name: "transactions",
+    operations: &[Workload::Transactions.update(
+        Type::Transaction,
+        "transaction",
+        &["accesses"],
+        AnswerKind::Lists,
+    )],
+    options: &[],
+    read_name: Some("transaction that reads"),
+    update_name: "transaction that appends",
+    has_sessions: false,
+    delivers: false,
+    has_keys: true,
+    has_long_values: false,
+    rule_of_final_reads: Rule::TransactionsLost,
+    needs_settle: |promises| promises.isolation != Isolation::StrictSerializable,
+};
 
 type Lists = IndexMap<Value, List, FxBuildHasher>;
 

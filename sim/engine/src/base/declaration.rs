@@ -13,7 +13,7 @@ use crate::base::server_design::DeclaredServer;
 use crate::base::service::{CalmEnds, CalmServices};
 use crate::base::suite_control::{KnownSuiteControls, SuiteControl};
 use crate::base::time::Span;
-use crate::base::workloads::{Kind, KindExt, Workload};
+use crate::base::workloads::Workload;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::NodeId;
 use std::sync::{Arc, OnceLock};
@@ -271,7 +271,7 @@ impl Declaration {
 
     /// Whether the system is a server with a workload that stores data under keys.
     pub fn has_keys(&self) -> bool {
-        self.workloads().iter().any(|workload| !matches!(workload.kind(), Kind::Queue | Kind::Lock))
+        self.workloads().iter().any(|workload| workload.kind.row().has_keys)
     }
 
     /// The assertions that a server declares.
@@ -358,7 +358,7 @@ impl Declaration {
             Need::Linearizability => {
                 !self.converges && !self.lacks_guarantee && self.has_clients && self.workloads().is_empty()
             }
-            Need::Workload(name) => self.workloads().iter().any(|workload| workload.kind.checked() == *name),
+            Need::Workload(name) => self.workloads().iter().any(|workload| workload.kind == *name),
             Need::Clients => self.has_clients,
             Need::CheckQuorum => self.capabilities.has(Feature::CheckQuorum),
             Need::Convergence => self.converges,

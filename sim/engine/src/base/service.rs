@@ -31,17 +31,11 @@ impl Service {
 /// The name of one request, such as `write`.
 impl fmt::Display for Service {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(match (self.workload, self.is_update) {
-            (None | Some(Kind::Register), false) => "read",
+        f.write_str(match (self.workload.map(Kind::row), self.is_update) {
+            (None, false) => "read",
             (None, true) => "update",
-            (Some(Kind::Register), true) => "write",
-            (Some(Kind::Counter), false) => "read_counter",
-            (Some(Kind::Counter), true) => "add",
-            (Some(Kind::Transactions), false) => "transaction that reads",
-            (Some(Kind::Transactions), true) => "transaction that appends",
-            (Some(Kind::Log), _) => "append",
-            (Some(Kind::Queue), _) => "take",
-            (Some(Kind::Lock), _) => "acquire",
+            (Some(row), false) => row.read_name.unwrap_or(row.update_name),
+            (Some(row), true) => row.update_name,
         })
     }
 }

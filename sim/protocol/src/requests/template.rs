@@ -1,8 +1,8 @@
 //! A text with variables: `$NAME`, `${NAME}` and `$base64(TEXT)`. `${$}` is a dollar sign, and so is one that begins none of these.
 
-use crate::workloads::values::to_json;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use seaworthy_history::workloads::json::values::to_json;
 use serde_json::Value;
 
 const BASE64: &str = "$base64(";

@@ -4,8 +4,9 @@ use super::values::{self, checked_value};
 use seaworthy_history::Value;
 use seaworthy_history::models::ListAccess;
 use seaworthy_history::workloads as checked;
-use seaworthy_protocol::workloads::values::{optional_text, text};
-use seaworthy_protocol::workloads::{Access, Kind, Operation, OperationType};
+use seaworthy_history::workloads::json::Access;
+use seaworthy_history::workloads::json::values::{optional_text, text};
+use seaworthy_history::workloads::{Operation, OperationType, Workload as Kind};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::num::NonZeroU32;
@@ -319,9 +320,9 @@ impl<'de> Deserialize<'de> for Start {
 
 #[cfg(test)]
 mod tests {
-    use super::super::{Answer, KindExt};
+    use super::super::Answer;
     use super::*;
-    use seaworthy_protocol::workloads::{AnswerKind, OPERATIONS};
+    use seaworthy_history::workloads::{AnswerKind, OPERATIONS};
     use serde_json::json;
 
     #[test]
@@ -339,7 +340,7 @@ mod tests {
             json["type"] = operation.name.into();
             let command = Command::deserialize(&json).unwrap();
             assert_eq!((command.name(), json!(command)), (operation.name, json));
-            assert_eq!(command.checked().workload(), Some(operation.workload.checked()));
+            assert_eq!(command.checked().workload(), Some(operation.workload));
             let answer = match operation.answer {
                 AnswerKind::Done => json!("ok"),
                 AnswerKind::Swapped | AnswerKind::Accepted | AnswerKind::Grant => json!(true),

@@ -3,8 +3,7 @@
 use super::command::{Command, Start};
 use crate::base::property::Property;
 use crate::base::time::Span;
-use seaworthy_history::workloads::{self as checked, Promises, Rule};
-use seaworthy_protocol::workloads::Kind;
+use seaworthy_history::workloads::{self as checked, Promises, Rule, Workload as Kind};
 use serde::Deserialize;
 use std::num::{NonZeroU8, NonZeroU32, NonZeroU64};
 use std::ops::RangeInclusive;
@@ -42,25 +41,7 @@ pub impl Kind {
 
     /// The rule for which the final reads are made.
     fn rule_of_final_reads(self) -> Rule {
-        match self {
-            Self::Register => Rule::RegisterLost,
-            Self::Counter => Rule::CounterLost,
-            Self::Transactions => Rule::TransactionsLost,
-            Self::Log => Rule::LogLost,
-            Self::Queue => Rule::QueueLost,
-            Self::Lock => Rule::LockStuck,
-        }
-    }
-
-    fn checked(self) -> checked::Workload {
-        match self {
-            Self::Register => checked::Workload::Register,
-            Self::Counter => checked::Workload::Counter,
-            Self::Transactions => checked::Workload::Transactions,
-            Self::Log => checked::Workload::Log,
-            Self::Queue => checked::Workload::Queue,
-            Self::Lock => checked::Workload::Lock,
-        }
+        self.row().rule_of_final_reads
     }
 }
 
@@ -228,7 +209,7 @@ impl Workload {
 
     /// Whether a read may miss what was acknowledged before it began, or a lock may still be held.
     pub(crate) fn may_lag(&self) -> bool {
-        self.has_stale_reads() || matches!(self.kind, Kind::Log | Kind::Queue | Kind::Lock)
+        self.has_stale_reads() || self.kind.row().read_name.is_none()
     }
 
     /// Whether a read of a key may show an earlier state.
@@ -289,6 +270,11 @@ impl Workload {
     /// The longest time after which a queue delivers a message again that is not confirmed.
     pub fn redelivery_time(&self) -> Span {
         self.options.redelivers_within.map_or(USUAL_REDELIVERY, |micros| Span(micros.get() * 1_000))
+    }
+
+    /// Whether a take without an answer excuses the loss of a message, because the queue does not redeliver it.
+    pub fn may_swallow_messages(&self) -> bool {
+        self.kind == Kind::Queue && !self.options.redelivers
     }
 
     /// Whether the command must go to the node at which its client has taken a message.

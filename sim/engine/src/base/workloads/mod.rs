@@ -12,7 +12,8 @@ pub use command::{Command, Start};
 #[cfg(feature = "process")]
 pub(crate) use declared::Options;
 pub use declared::{KindExt, Workload, promises};
-pub use seaworthy_protocol::workloads::{Access, Kind};
+pub use seaworthy_history::workloads::Workload as Kind;
+pub use seaworthy_history::workloads::json::Access;
 pub use values::without_size;
 pub(crate) use values::{SIZE_MAX, with_size};
 pub(crate) use words::answer_text;

@@ -2,7 +2,7 @@
 
 use crate::base::short_text::printable;
 use seaworthy_history::Value;
-use seaworthy_protocol::workloads::values::number;
+use seaworthy_history::workloads::json::values::number;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// The most bytes of a value.

@@ -77,7 +77,7 @@ impl<A: Application> WorkloadChecker<A> {
         let lingering = declaration.workloads().iter().filter(|it| 1 < nodes && it.has_stale_reads());
         let power_losses = declaration
             .loses_last_updates()
-            .then(|| PowerLosses::new(nodes == 1, lingering.map(|it| it.kind.checked()).collect()));
+            .then(|| PowerLosses::new(nodes == 1, lingering.map(|it| it.kind).collect()));
         Self {
             carrier,
             checker: settings.checker(),
@@ -195,8 +195,7 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
     }
 
     fn was_fed(&self, property: Property) -> bool {
-        Kind::of(property)
-            .is_some_and(|kind| self.tested.contains(&kind) || self.checker.was_tested(kind.checked()))
+        Kind::of(property).is_some_and(|kind| self.tested.contains(&kind) || self.checker.was_tested(kind))
     }
 
     /// A wrong answer that waits for its name came before any other violation.
@@ -250,6 +249,6 @@ impl<A: Application> ApplicationChecker<A> for WorkloadChecker<A> {
     }
 
     fn is_undecided(&self) -> bool {
-        self.is_undecided || Kind::ALL.iter().any(|kind| self.checker.is_undecided(kind.checked()))
+        self.is_undecided || Kind::ALL.iter().any(|kind| self.checker.is_undecided(*kind))
     }
 }

@@ -7,7 +7,6 @@ use super::{Judge, Situation};
 use crate::base::excuse::Excuse;
 use crate::base::property::Property;
 use crate::base::quorums::Quorum;
-use crate::base::workloads::KindExt;
 use crate::engine::host::Host;
 use crate::interface::replica::Replica;
 use seaworthy_core::role::Role;
@@ -53,8 +52,7 @@ impl<R: Replica> Judge<R> {
             return Vec::new();
         }
         let workloads = run.declaration.workloads();
-        let rules =
-            waived_rules().filter(|rule| workloads.iter().any(|it| it.kind.checked() == rule.workload()));
+        let rules = waived_rules().filter(|rule| workloads.iter().any(|it| it.kind == rule.workload()));
         let of_sessions = [Property::READ_YOUR_WRITES, Property::MONOTONIC_READS].into_iter();
         let of_sessions =
             of_sessions.filter(|property| run.declaration.checks(*property)).map(|it| it.name());

@@ -8,7 +8,7 @@ use crate::base::time::{Span, Time};
 use crate::base::workloads::Kind;
 use seaworthy_core::Application;
 use seaworthy_core::types::{Bytes, NodeId};
-use seaworthy_protocol::workloads::OperationType;
+use seaworthy_history::workloads::OperationType;
 use std::collections::BTreeMap;
 
 /// Draws the commands of one run.

@@ -44,7 +44,7 @@ pub(crate) struct CheckArguments {
     pub(crate) model: Option<ModelName>,
     /// Check against this workload's rules, and report which rule is broken
     #[arg(long, value_name = "NAME", value_delimiter = ',', group = "by_rules")]
-    #[arg(value_parser = named(workloads::Workload::ALL, workloads::Workload::name), help_heading = CHECKS)]
+    #[arg(value_parser = named(&workloads::Workload::ALL, workloads::Workload::name), help_heading = CHECKS)]
     workload: Vec<workloads::Workload>,
     /// Enable a workload option: stale_reads, trims, repeated_deliveries, repeated_appends, without_confirm or redelivers. To
     /// enable it for one workload only, add a prefix, as in log.repeated_deliveries

@@ -23,7 +23,7 @@ pub(super) fn lead(
     // Otherwise the clients get their answers in a way that the trace does not show.
     trace.iter().find(|line| brings_data(line))?;
     // A subscriber or a consumer may have got its entries before the operation.
-    let may_be_ahead = matches!(Kind::of(found.property), Some(Kind::Log | Kind::Queue));
+    let may_be_ahead = Kind::of(found.property).is_some_and(|kind| kind.row().delivers);
     let mut first = None;
     for operation in operations {
         let during = operation.began..operation.ended.unwrap_or(0);

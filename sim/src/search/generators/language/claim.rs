@@ -127,7 +127,7 @@ const SETTINGS_MAX: usize = 6;
 fn describe_for_server(scenario: &Scenario) -> String {
     let mut features = vec![count(scenario.cluster.nodes, "node")];
     features.extend(scenario.workload.iter().map(|workload| count(workload.clients.into(), "client")));
-    features.extend(scenario.operations.workloads.iter().map(|kind| kind.name()));
+    features.extend(scenario.operations.workloads.iter().map(|kind| kind.name().to_owned()));
     features.extend((0 < scenario.operations.value_size).then(|| "large values".to_owned()));
     // The values of many settings would not fit into a claim.
     features.extend(scenario.named_settings().into_iter().take(SETTINGS_MAX));

@@ -3,7 +3,7 @@
 use super::parts::ServerRun;
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
-use crate::base::workloads::{Kind, promises};
+use crate::base::workloads::Kind;
 use crate::scenarios::model::{Distribution, Operations, Workload};
 use crate::scenarios::scalar::Ppm;
 use crate::search::generators::language::draw::whole_micros;
@@ -64,8 +64,7 @@ pub(super) fn add_background_clients(run: &mut ServerRun<'_>) {
 
 /// Whether a client holds something between its operations. Only background clients then go on from there.
 pub(super) fn has_holding_clients(run: &ServerRun<'_>) -> bool {
-    let is_plain = |kind| matches!(kind, Kind::Register | Kind::Counter | Kind::Transactions);
-    !run.system.declaration.workloads().iter().all(|workload| is_plain(workload.kind()))
+    run.system.declaration.workloads().iter().any(|workload| workload.kind().row().has_sessions)
 }
 
 /// Mostly one workload, whose operations then meet each other often. Sometimes all, since they share the server's storage.
@@ -80,9 +79,9 @@ pub(super) fn choose_operations(run: &mut ServerRun<'_>) {
     let has_large_values = draw.one_in(5) && run.scenario.cluster.nodes <= 3;
     let size = if draw.one_in(2) { server.max_value_size } else { LARGE * draw.any_magnitude(5) };
     // Only a queue that does not redeliver has the excuse of a take without an answer. Even a sweep of two seeds has both kinds of runs.
-    let has_queue = kinds.iter().any(|(kind, _)| *kind == Kind::Queue);
+    let may_swallow = server.workloads.iter().any(|workload| workload.may_swallow_messages());
     run.scenario.operations = Operations {
-        only_puts: has_queue && !promises(&server.workloads).redelivers && run.seed % 2 == 1,
+        only_puts: may_swallow && run.seed % 2 == 1,
         workloads,
         letter_keys: true,
         // Only a long run has its end in advance. Its bursts are meant to queue up.

@@ -12,9 +12,9 @@ use super::workloads::{declared, operation_named, with_commands};
 use crate::base::fault::FAULT_KINDS;
 use crate::base::nearest_name::right_spelling;
 use crate::systems::process::hello::check_unchecked;
+use seaworthy_history::workloads::Operation;
 use seaworthy_protocol::commands::services::SuiteCommand;
 use seaworthy_protocol::commands::{Commands, Guarantee, NAME_RULE, Role, STALL_POINTS, is_name};
-use seaworthy_protocol::workloads::Operation;
 use std::ops::Range;
 
 /// The longest value that a command gets. Linux limits a variable to 128 KiB.
@@ -141,7 +141,7 @@ impl Rules<'_> {
         let meant = Vec::from_iter(misspelled.filter_map(|name| right_spelling(name, &all)));
         for operation @ Operation { name, workload, is_optional, .. } in with_commands() {
             let workload = workload.name();
-            let Some(options) = declared.get(&workload) else { continue };
+            let Some(options) = declared.get(workload) else { continue };
             let is_needed = !is_optional || *name == "tombstone" && options["tombstones"] == true;
             if is_needed && !operations.contains_key(*name) && !meant.contains(name) {
                 let message = format!("the workload `{workload}` needs a command for `{name}`");
@@ -157,7 +157,7 @@ impl Rules<'_> {
         for name in self.commands.operations.keys() {
             let unknown = format!("unknown operation `{name}`");
             let (message, help) = match operation_named(name).map(|operation| operation.workload.name()) {
-                Some(workload) if declared.contains_key(&workload) => continue,
+                Some(workload) if declared.contains_key(workload) => continue,
                 Some(workload) => (
                     format!("`{name}` belongs to the workload `{workload}`, which the file does not declare"),
                     format!("add `{workload}` to `workloads`, or remove `{name}`"),

@@ -8,9 +8,9 @@ use super::shell_text::{NamedFile, named_files, needed_variables, words};
 use super::workloads::operation_named;
 use crate::base::excuse::Excuse;
 use crate::base::nearest_name::right_spelling;
+use seaworthy_history::workloads::Operation;
 use seaworthy_protocol::commands::{CommandLine, Commands, Guarantee, Role};
 use seaworthy_protocol::requests::Task;
-use seaworthy_protocol::workloads::Operation;
 use std::collections::BTreeMap;
 use std::ops::Range;
 

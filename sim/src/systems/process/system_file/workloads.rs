@@ -1,8 +1,8 @@
 //! The key `workloads` of a system file, and the operations that have commands.
 
 use schemars::{Schema, SchemaGenerator, json_schema};
+use seaworthy_history::workloads::{OPERATIONS, Operation, Workload as Kind};
 use seaworthy_protocol::commands::Commands;
-use seaworthy_protocol::workloads::{Kind, OPERATIONS, Operation};
 use serde_json::{Map, Value, json};
 
 /// The operations that the `operations` key can name. `receive` has no command, because it reads the lines that
@@ -20,7 +20,7 @@ pub(super) fn declared(workloads: &Value, commands: &Commands) -> Map<String, Va
     let mut declared =
         crate::systems::process::workloads::by_name(workloads).expect("the schema has checked it");
     for operation in OPERATIONS.iter().filter(|it| it.is_optional && !commands.operations.is_empty()) {
-        let Some(Value::Object(options)) = declared.get_mut(&operation.workload.name()) else { continue };
+        let Some(Value::Object(options)) = declared.get_mut(operation.workload.name()) else { continue };
         match (operation.name, commands.operations.contains_key(operation.name)) {
             ("tombstone", true) => drop(options.entry("tombstones").or_insert(true.into())),
             ("tombstone", false) | (_, true) => {}

@@ -4,18 +4,16 @@
 //! [`Command::Settle`] tells the checker that one more such answer is a loss.
 
 use super::copies::Copies;
-use super::drain::Drain;
-use super::queue_trial::QueueTrial;
-use super::{BACKOFF, NextFinalRead};
+use super::queue::{Drain, QueueTrial};
+use super::{BACKOFF, Clients, FINAL_WAIT_MS, NextFinalRead, clients_of};
 use crate::base::history::{ClientId, Completion, OperationId};
-use crate::base::property::{PropertyRule, Violation, rule};
-use crate::base::short_text::printable;
+use crate::base::property::{Violation, rule};
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
-use crate::base::workloads::{Access, Answer, Command, Kind, Start, Workload};
+use crate::base::workloads::{Access, Answer, Command, Kind, Workload};
 use crate::engine::workload::retries::{Backoff, next_node};
 use seaworthy_core::types::NodeId;
-use seaworthy_history::workloads::{Checker, Rule};
+use seaworthy_history::workloads::Checker;
 use std::collections::VecDeque;
 
 /// For how long a missing update is looked for, unless the server may lag. This only tells "stale" from "lost".
@@ -24,17 +22,11 @@ const SHORT_TIME_LIMIT: Span = Span::seconds(2);
 /// After so many operations in a row without an answer, a task is left to the other nodes. The last one for a key goes on.
 const FAILURES_MAX: u32 = 4;
 
-/// How long a subscriber or a consumer waits for the next entry.
-const WAIT_MS: u32 = 500;
-
-/// The most characters of a message in a violation.
-const MESSAGE_MAX: usize = 40;
-
 /// Above all values that are drawn.
 const FIRST_NUDGE: u64 = 20_000_000;
 
 pub(super) struct FinalReads {
-    lock: Option<Workload>,
+    declared: Vec<Workload>,
     /// How long a server may lag; `None` if the cluster need not recover.
     time_limit: Option<Span>,
     lagging: SortedSet<Kind>,
@@ -107,20 +99,18 @@ impl Task {
         }
     }
 
-    fn command(&mut self, is_subscribed: bool, lock: Option<&Workload>) -> Command {
-        let key = self.key.clone();
-        match self.kind {
-            Kind::Register => Command::Read { key },
-            Kind::Counter => Command::ReadCounter { key },
-            Kind::Transactions => Command::Transaction { accesses: vec![Access::Read { key }] },
-            Kind::Log if self.has_subscribed && is_subscribed => Command::Receive { wait_ms: WAIT_MS },
-            Kind::Log => {
-                (self.has_subscribed, self.is_inherited) = (true, false);
-                Command::Subscribe { from: Start::First, wait_ms: WAIT_MS }
-            }
-            Kind::Queue => Command::Take { wait_ms: WAIT_MS },
-            Kind::Lock => lock.expect("clients have asked for it").acquire(key),
+    fn clients(&self) -> &'static Clients {
+        clients_of(self.kind)
+    }
+
+    fn command(&mut self, is_subscribed: bool, declared: &[Workload]) -> Command {
+        if self.has_subscribed && is_subscribed {
+            return Command::Receive { wait_ms: FINAL_WAIT_MS };
         }
+        let command = (self.clients().final_read)(declared, self.key.clone());
+        self.has_subscribed = matches!(command, Command::Subscribe { .. });
+        self.is_inherited = false;
+        command
     }
 }
 
@@ -133,7 +123,7 @@ impl FinalReads {
         trial: QueueTrial,
     ) -> Self {
         Self {
-            lock: declared.iter().find(|workload| workload.kind == Kind::Lock).cloned(),
+            declared: declared.to_vec(),
             time_limit,
             lagging,
             copies,
@@ -166,11 +156,10 @@ impl FinalReads {
             self.current.insert(client, Task { may_be_silent: !is_trusted, ..task });
         }
         for node in nodes {
-            // One consumer drains the queue, at one node after the other. Two tasks for one lock would keep it from each other.
             let keys = self
                 .updated
                 .iter()
-                .filter(|(kind, _)| !matches!(kind, Kind::Queue | Kind::Lock) || *node == nodes[0]);
+                .filter(|(kind, _)| !clients_of(*kind).has_one_reader || *node == nodes[0]);
             self.waiting.extend(keys.map(|(kind, key)| Task::new(*kind, key, *node)));
         }
     }
@@ -200,7 +189,7 @@ impl FinalReads {
         let needs_nudge = task.kind == Kind::Log && self.has_broken_connections && !task.has_nudged;
         let next = match (self.time_limit.filter(|_| self.lagging.contains(&task.kind)), task.stuck_since) {
             (Some(time_limit), _)
-                if task.kind == Kind::Queue
+                if task.clients().drains
                     && self.trial.needs_settled_server()
                     && now < self.began + time_limit =>
             {
@@ -224,15 +213,15 @@ impl FinalReads {
             }
             _ => match task.pause.take() {
                 Some(pause) => NextFinalRead::WaitUntil(now + pause),
-                None if task.kind == Kind::Queue => NextFinalRead::Ask(
-                    self.trial.next_put().unwrap_or_else(|| task.command(false, self.lock.as_ref())),
+                None if task.clients().drains => NextFinalRead::Ask(
+                    self.trial.next_put().unwrap_or_else(|| task.command(false, &self.declared)),
                     task.node,
                 ),
                 // The answer of another node would say nothing about the one that has missed an update.
                 None if task.is_compared || task.is_stuck => {
-                    NextFinalRead::AskOnly(task.command(is_subscribed, self.lock.as_ref()), task.node)
+                    NextFinalRead::AskOnly(task.command(is_subscribed, &self.declared), task.node)
                 }
-                None => NextFinalRead::Ask(task.command(is_subscribed, self.lock.as_ref()), task.node),
+                None => NextFinalRead::Ask(task.command(is_subscribed, &self.declared), task.node),
             },
         };
         self.current.insert(client, task);
@@ -243,25 +232,19 @@ impl FinalReads {
     fn standstill_of(&mut self, now: Time, task: &mut Task) -> Option<Violation> {
         let time_limit = self.time_limit?;
         if task.insists_since.is_some_and(|since| since + time_limit <= now) {
-            let command = task.command(false, self.lock.as_ref()).checked();
+            let command = task.command(false, &self.declared).checked();
             let detail = format!(
                 "no node answered `{command}` for {time_limit}, in the final reads after the last fault"
             );
             return Some(rule::OPERATIONS_END.violation(None, detail).with_unanswered(task.last_operation));
         }
-        if task.kind == Kind::Queue
+        if task.clients().drains
             && task.stuck_since.is_some_and(|since| since + time_limit <= now)
             && let violation @ Some(_) = self.trial.violation(time_limit)
         {
             return violation;
         }
-        let message = self.drain.blocking_message(now, time_limit).filter(|_| task.kind == Kind::Queue)?;
-        let detail = format!(
-            "for {time_limit} after the last fault, takes returned no new message, only {} again and again. Acknowledged messages were \
-             never delivered",
-            printable(message, MESSAGE_MAX)
-        );
-        PropertyRule::named(Rule::QueueLost.name()).ok().map(|rule| rule.violation(None, detail))
+        self.drain.violation(now, time_limit).filter(|_| task.clients().drains)
     }
 
     /// Once all tasks are done, the last client reads a key again whose copies have differed.
@@ -301,14 +284,14 @@ impl FinalReads {
         }
         let Some(mut task) = self.current.remove(&client) else { return };
         task.last_operation = Some(operation);
-        if task.kind == Kind::Queue {
+        if task.clients().drains {
             is_behind = self.trial.take_ended((task.node, operation), completion, is_behind);
         }
         let (has_failed, has_news) = match completion {
             Completion::Ok(Answer::Entries(part)) => {
                 (part.has_ended || part.trimmed.is_some(), !part.entries.is_empty())
             }
-            Completion::Ok(Answer::Value(message)) => (false, task.kind == Kind::Queue && message.is_some()),
+            Completion::Ok(Answer::Value(message)) => (false, task.clients().drains && message.is_some()),
             Completion::Ok(_) => (false, false),
             Completion::Failed | Completion::Unknown => (true, false),
         };
@@ -319,15 +302,17 @@ impl FinalReads {
             other => matches!(other, Completion::Ok(_)),
         };
         let is_complete = matches!(completion, Completion::Ok(_)) && !is_behind;
-        if let (Kind::Queue, Completion::Ok(Answer::Value(Some(message)))) = (task.kind, completion) {
+        if task.clients().drains
+            && let Completion::Ok(Answer::Value(Some(message))) = completion
+        {
             self.drain.note_delivery(message, is_behind);
         }
         if is_complete
-            && task.kind == Kind::Queue
+            && task.clients().drains
             && !self.is_settled
             && self.trial.goes_on(checker.may_have_swallowed())
         {
-            self.current.insert(client, Task::new(Kind::Queue, "", task.node));
+            self.current.insert(client, Task::new(task.kind, "", task.node));
             return;
         }
         if let (Completion::Ok(answer), true) = (completion, is_complete) {
@@ -342,17 +327,12 @@ impl FinalReads {
         if self.is_settled || is_given_up || !has_failed && is_complete {
             return;
         }
-        // A new subscription needs its own time, and so does a lock that may have been granted. A queue has had its time even if a node
-        // does not answer.
-        task.is_stuck = if has_failed {
-            task.is_stuck && !matches!(task.kind, Kind::Log | Kind::Lock)
-        } else {
-            !has_news
-        };
+        task.is_stuck =
+            if has_failed { task.is_stuck && !task.clients().restarts_wait_on_failure } else { !has_news };
         if has_failed || !has_news {
             task.pause = Some(task.backoff.next_pause());
         }
-        if task.insists || task.kind == Kind::Queue && !has_news {
+        if task.insists || task.clients().drains && !has_news {
             task.node = next_node(&self.nodes, task.node);
         }
         self.current.insert(client, task);

@@ -1,14 +1,16 @@
 //! The commands of a server's workloads. Unlike others, they depend on what each client holds: a subscription, messages, or locks.
+//!
+//! Each workload has a module with its [`Clients`], and with whatever they hold.
 
-mod subscriptions;
-mod consumers;
-mod holders;
+mod register;
+mod counter;
+mod transactions;
+mod log;
+mod queue;
+mod lock;
 mod final_reads;
 mod copies;
 mod old_keys;
-mod lost_takes;
-mod drain;
-mod queue_trial;
 
 use super::command_source::{Choices, CommandSource, Delays, NextFinalRead, OldKey, Sending, Wanted};
 use super::retries::Backoff;
@@ -20,30 +22,79 @@ use crate::base::service::{Service, Tries};
 use crate::base::shared_sort::tree_of;
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::base::time::{Span, Time};
-use crate::base::workloads::{Access, Answer, Carrier, Command, Kind, Workload, Workloads};
+use crate::base::workloads::{Answer, Carrier, Command, Kind, Workload, Workloads};
 use crate::checking::checker_without;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Operations;
-use crate::scenarios::random_operations::{Dice, RandomOperations, WAIT_MS};
-use consumers::Consumers;
+use crate::scenarios::random_operations::{Dice, RandomOperations};
 use copies::Copies;
 use final_reads::FinalReads;
-use holders::Holders;
-use lost_takes::LostTakes;
+use lock::Holders;
+use log::Subscriptions;
 use old_keys::OldKeys;
-use queue_trial::QueueTrial;
+use queue::{Consumers, LostTakes, QueueTrial};
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
-use seaworthy_history::workloads::{Checker, Rule};
-use seaworthy_protocol::workloads::OperationType;
+use seaworthy_history::workloads::{Checker, OperationType, Rule};
 use std::collections::BTreeMap;
-use subscriptions::Subscriptions;
 
 /// The pauses before a final read is repeated.
 const BACKOFF: Backoff = Backoff::up_to(Span::seconds(5));
 
 /// Above all values that are drawn, and those of the final reads.
 const FIRST_REQUEST: u64 = 30_000_000;
+
+/// How long a subscriber or a consumer waits for the next entry in the final reads.
+const FINAL_WAIT_MS: u32 = 500;
+
+/// How the clients of one workload check a cluster after its faults. The functions get all declared workloads.
+struct Clients {
+    /// The command that shows whether a node still serves.
+    request: fn(&[Workload], Request<'_>) -> Command,
+    /// The command that begins to read a key back.
+    final_read: fn(&[Workload], String) -> Command,
+    /// Whether one client reads a key back, instead of one for each node.
+    has_one_reader: bool,
+    /// Whether the server gets its time to catch up again after a final read has failed.
+    restarts_wait_on_failure: bool,
+    /// Whether a final read removes what it returns, so that the reads go on until nothing is left.
+    drains: bool,
+}
+
+fn clients_of(kind: Kind) -> &'static Clients {
+    match kind {
+        Kind::Register => &register::CLIENTS,
+        Kind::Counter => &counter::CLIENTS,
+        Kind::Transactions => &transactions::CLIENTS,
+        Kind::Log => &log::CLIENTS,
+        Kind::Queue => &queue::CLIENTS,
+        Kind::Lock => &lock::CLIENTS,
+    }
+}
+
+/// What the final node check asks for. Its command is built without drawing any random numbers.
+#[derive(Clone, Copy)]
+struct Request<'a> {
+    number: u64,
+    is_update: bool,
+    old_key: Option<&'a OldKey>,
+}
+
+impl Request<'_> {
+    /// The old key, or a new one. New keys get a number with a leading 0, which no randomly drawn key has.
+    fn key(self, word: &str) -> String {
+        self.old_key.map_or_else(|| format!("{word}0{}", self.number), |old| old.key.clone())
+    }
+
+    fn value(self) -> String {
+        (FIRST_REQUEST + self.number).to_string()
+    }
+
+    /// The optional operation to try on the old key, if any.
+    fn operation(self) -> Option<OperationType> {
+        self.old_key?.operation
+    }
+}
 
 pub(crate) struct WorkloadCommands<A: Application> {
     carrier: Carrier<A>,
@@ -100,8 +151,7 @@ impl<A: Application> WorkloadCommands<A> {
         let lagging = SortedSet::from_iter(lagging.map(|it| it.kind));
         let is_compared = |kind: &Kind| match kind {
             Kind::Register => !PropertyRule::named(Rule::RegisterDiverged.name()).is_ok_and(is_off),
-            Kind::Counter | Kind::Transactions => true,
-            Kind::Log | Kind::Queue | Kind::Lock => false,
+            other => other.row().read_name.is_some(),
         };
         let copies = Copies::new(lagging.iter().copied().filter(is_compared).collect());
         let time_limit = declaration.final_reads_time_limit(scenario.liveness.within);
@@ -237,7 +287,7 @@ impl<A: Application> CommandSource<A> for WorkloadCommands<A> {
         let used = kinds.filter(|kind| settings.workloads.is_empty() || settings.workloads.contains(kind));
         // A subscription may get nothing from a node that serves, and a take and an acquire are updates.
         let exists = |service: &Service| {
-            service.is_update || !matches!(service.workload, Some(Kind::Log | Kind::Queue | Kind::Lock))
+            service.is_update || service.workload.is_none_or(|kind| kind.row().read_name.is_some())
         };
         used.map(Some).flat_map(Service::both_of).filter(exists).collect()
     }
@@ -303,7 +353,7 @@ impl State {
     fn next(&mut self, client: ClientId, wanted: Wanted, dice: &mut Dice<'_>) -> Command {
         let workload = self.operations.any_workload(dice);
         // A subscription or a take may get nothing, and so does not show that the cluster answers.
-        let is_read_silent = matches!(workload.kind, Kind::Log | Kind::Queue);
+        let is_read_silent = workload.kind.row().delivers;
         match wanted {
             Wanted::LastRead if !is_read_silent => return self.operations.read(&workload, dice),
             Wanted::LastRead | Wanted::LastWrite => return self.operations.harmless_update(&workload, dice),
@@ -327,34 +377,11 @@ impl State {
         }
     }
 
-    /// Builds a request for a service without drawing any random numbers. New keys get a number with a leading 0, which
-    /// no randomly drawn key has.
     fn request(&mut self, service: Service, old_key: Option<&OldKey>) -> Command {
         self.requests += 1;
-        let (number, value) = (self.requests, (FIRST_REQUEST + self.requests).to_string());
-        let key = |word: &str| old_key.map_or_else(|| format!("{word}0{number}"), |old| old.key.clone());
-        let operation = old_key.and_then(|old| old.operation);
-        match (service.workload.expect("it is that of a workload"), service.is_update) {
-            _ if operation == Some(OperationType::Delete) => Command::Delete { key: key("k") },
-            _ if operation == Some(OperationType::Cas) => {
-                Command::Cas { key: key("k"), from: None, to: value }
-            }
-            _ if operation == Some(OperationType::Tombstone) => Command::Tombstone { key: key("ek") },
-            (Kind::Register, false) => Command::Read { key: key("k") },
-            (Kind::Register, true) => Command::Write { key: key("k"), value },
-            (Kind::Counter, false) => Command::ReadCounter { key: key("counter") },
-            (Kind::Counter, true) => Command::Add { key: key("counter"), value: 1 },
-            (Kind::Transactions, false) => {
-                Command::Transaction { accesses: vec![Access::Read { key: key("list") }] }
-            }
-            (Kind::Transactions, true) => {
-                Command::Transaction { accesses: vec![Access::Append { key: key("list"), value }] }
-            }
-            (Kind::Log, _) => Command::Append { key: key("ek"), value },
-            // No consumer would follow a put.
-            (Kind::Queue, _) => Command::Take { wait_ms: WAIT_MS },
-            (Kind::Lock, _) => self.workload(Kind::Lock).expect("its service is used").acquire(key("lock")),
-        }
+        let request = Request { number: self.requests, is_update: service.is_update, old_key };
+        let clients = clients_of(service.workload.expect("it is that of a workload"));
+        (clients.request)(&self.declared, request)
     }
 
     fn began(&mut self, client: ClientId, command: Command, choices: Choices<'_>) -> Sending<Workloads> {

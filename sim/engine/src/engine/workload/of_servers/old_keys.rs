@@ -6,7 +6,7 @@ use crate::base::short_text::first_items;
 use crate::base::sorted_map::SortedMap;
 use crate::base::workloads::{Access, Answer, Command, Kind};
 use crate::engine::workload::command_source::OldKey;
-use seaworthy_protocol::workloads::OperationType;
+use seaworthy_history::workloads::OperationType;
 use std::cmp::Reverse;
 
 /// The most keys that are updated again, for each way in which their last update has ended.

@@ -4,7 +4,6 @@ use super::episode::Episode;
 use super::odds;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
-use crate::base::workloads::Kind;
 use crate::scenarios::model::NodeSituation::{self, *};
 use crate::scenarios::model::Wait;
 use crate::scenarios::scalar::Target;
@@ -196,7 +195,7 @@ impl Episode<'_, '_> {
     /// Anything from the first packet to a few long values.
     fn bytes_before_move(&mut self) -> u64 {
         let operations = &self.run.scenario.operations;
-        let has_long_values = matches!(operations.workloads[..], [Kind::Register | Kind::Log | Kind::Queue]);
+        let has_long_values = matches!(operations.workloads[..], [only] if only.row().has_long_values);
         let most = if has_long_values { 3 * operations.value_size } else { operations.value_size };
         if self.run.draw.happens(odds::EARLY_IN_TRANSFER) {
             TRANSFER_MIN

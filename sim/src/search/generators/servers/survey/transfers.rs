@@ -2,7 +2,6 @@
 
 use super::start::{ready_time, start_until};
 use crate::base::time::Span;
-use crate::base::workloads::Kind;
 use crate::scenarios::model::{Action, NodeSituation, Operations, Wait};
 use crate::scenarios::scalar::{Ppm, Target};
 use crate::search::generators::language::schedule::Schedule;
@@ -42,8 +41,7 @@ pub(crate) fn triggers_of_transfers(start: &ServerRun<'_>) -> Vec<Trigger> {
 fn growing_state(start: &ServerRun<'_>) -> Operations {
     let system = &start.system.declaration;
     let kinds = system.workloads().iter().map(|workload| workload.kind());
-    let workloads =
-        Vec::from_iter(kinds.filter(|kind| matches!(kind, Kind::Register | Kind::Log | Kind::Queue)).take(1));
+    let workloads = Vec::from_iter(kinds.filter(|kind| kind.row().has_long_values).take(1));
     let largest =
         system.server.as_ref().filter(|_| !workloads.is_empty()).map_or(0, |server| server.max_value_size);
     Operations {

@@ -1,10 +1,29 @@
-//! The messages that clients have taken, and not confirmed.
+//! The clients of a queue, which hold the messages that they have taken until they confirm them.
 
+mod lost_takes;
+mod drain;
+mod trial;
+
+pub(super) use drain::Drain;
+pub(super) use lost_takes::LostTakes;
+pub(super) use trial::QueueTrial;
+
+use super::{Clients, FINAL_WAIT_MS};
 use crate::base::history::ClientId;
 use crate::base::sorted_map::SortedMap;
 use crate::base::workloads::{Command, Workload};
-use crate::scenarios::random_operations::Dice;
+use crate::scenarios::random_operations::{Dice, WAIT_MS};
 use seaworthy_core::types::NodeId;
+
+pub(super) const CLIENTS: Clients = Clients {
+    // No consumer would follow a put.
+    request: |_, _| Command::Take { wait_ms: WAIT_MS },
+    final_read: |_, _| Command::Take { wait_ms: FINAL_WAIT_MS },
+    // One consumer drains the queue, at one node after the other.
+    has_one_reader: true,
+    restarts_wait_on_failure: false,
+    drains: true,
+};
 
 pub(super) struct Consumers {
     /// `None` unless the server has a queue with `confirm`.

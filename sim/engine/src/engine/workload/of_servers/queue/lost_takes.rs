@@ -10,7 +10,7 @@ use crate::base::workloads::Answer;
 use crate::engine::workload::command_source::Delays;
 use seaworthy_core::types::NodeId;
 
-pub(super) struct LostTakes {
+pub(crate) struct LostTakes {
     takes: Vec<Take>,
     time_limit: Span,
 }
@@ -26,16 +26,16 @@ struct Take {
 }
 
 impl LostTakes {
-    pub(super) fn new(time_limit: Span) -> Self {
+    pub(crate) fn new(time_limit: Span) -> Self {
         Self { takes: Vec::new(), time_limit }
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.takes.is_empty()
     }
 
     /// A take has ended.
-    pub(super) fn ended(
+    pub(crate) fn ended(
         &mut self,
         operation: usize,
         asked: (ClientId, NodeId),
@@ -59,7 +59,7 @@ impl LostTakes {
     }
 
     /// Returns the takes that are over.
-    pub(super) fn expire(&mut self, now: Time, Delays { is_any, oldest_process }: Delays) -> Vec<usize> {
+    pub(crate) fn expire(&mut self, now: Time, Delays { is_any, oldest_process }: Delays) -> Vec<usize> {
         let is_over = |take: &mut Take| {
             let is_forgotten = *take.ended_at.get_or_insert(now) < oldest_process;
             take.is_free_since = (take.is_overtaken && !is_any).then(|| take.is_free_since.unwrap_or(now));

@@ -21,7 +21,7 @@ const BATCHES: u32 = 8;
 const FIRST_VALUE: u64 = 25_000_000;
 
 #[derive(Default)]
-pub(super) struct QueueTrial {
+pub(crate) struct QueueTrial {
     batches_left: u32,
     /// `None` before and after the trial.
     batch: Option<Batch>,
@@ -41,12 +41,12 @@ struct Batch {
 }
 
 impl QueueTrial {
-    pub(super) fn new(is_enabled: bool) -> Self {
+    pub(crate) fn new(is_enabled: bool) -> Self {
         Self { batches_left: if is_enabled { BATCHES } else { 0 }, ..Self::default() }
     }
 
     /// The queue is drained, and a loss `is_excused` or not. Returns whether another batch follows.
-    pub(super) fn goes_on(&mut self, is_excused: bool) -> bool {
+    pub(crate) fn goes_on(&mut self, is_excused: bool) -> bool {
         if self.batch.take().is_some_and(|batch| batch.may_be_swallowed()) && !self.has_had_loss {
             (self.has_had_loss, self.batches_left) = (true, BATCHES);
         }
@@ -58,19 +58,19 @@ impl QueueTrial {
     }
 
     /// Whether the trial's next operation must wait until the server has had time to settle.
-    pub(super) fn needs_settled_server(&self) -> bool {
+    pub(crate) fn needs_settled_server(&self) -> bool {
         self.has_had_loss && self.batch.is_some()
     }
 
     /// `None` if a take is next.
-    pub(super) fn next_put(&mut self) -> Option<Command> {
+    pub(crate) fn next_put(&mut self) -> Option<Command> {
         let batch = self.batch.as_mut()?;
         batch.puts_left = batch.puts_left.checked_sub(1)?;
         self.puts += 1;
         Some(Command::Put { value: (FIRST_VALUE + self.puts).to_string() })
     }
 
-    pub(super) fn put_ended(&mut self, put: OperationId, value: &str, completion: &Completion<Answer>) {
+    pub(crate) fn put_ended(&mut self, put: OperationId, value: &str, completion: &Completion<Answer>) {
         let Some(batch) = &mut self.batch else { return };
         match completion {
             Completion::Ok(_) => drop(batch.missing.insert(value.to_owned(), put)),
@@ -79,7 +79,7 @@ impl QueueTrial {
     }
 
     /// Returns whether more takes are needed. The checker says whether the queue `is_behind` by more than it excuses.
-    pub(super) fn take_ended(
+    pub(crate) fn take_ended(
         &mut self,
         (node, take): (NodeId, OperationId),
         completion: &Completion<Answer>,
@@ -100,7 +100,7 @@ impl QueueTrial {
     }
 
     /// The violation, now that no take has got a message for `time_limit`.
-    pub(super) fn violation(&self, time_limit: Span) -> Option<Violation> {
+    pub(crate) fn violation(&self, time_limit: Span) -> Option<Violation> {
         let batch = self.batch.as_ref().filter(|_| self.has_had_loss)?;
         let ((node, take), (message, put)) = batch.suspect.zip(batch.missing.iter().next())?;
         let detail = format!(

@@ -1,10 +1,21 @@
-//! The subscriptions of clients to the log, and the positions that clients know.
+//! The clients of a log: their subscriptions, and the positions that they know.
 
+use super::{Clients, FINAL_WAIT_MS, Request};
 use crate::base::history::{ClientId, Completion};
 use crate::base::sorted_map::SortedMap;
-use crate::base::workloads::{Answer, Command, Start};
+use crate::base::workloads::{Answer, Command, Start, Workload};
 use crate::scenarios::random_operations::{Dice, WAIT_MS};
 use seaworthy_core::types::NodeId;
+use seaworthy_history::workloads::OperationType;
+
+pub(super) const CLIENTS: Clients = Clients {
+    request,
+    final_read: |_, _| Command::Subscribe { from: Start::First, wait_ms: FINAL_WAIT_MS },
+    has_one_reader: false,
+    // A new subscription needs its own time.
+    restarts_wait_on_failure: true,
+    drains: false,
+};
 
 /// The most answers of a short subscription. Clients with odd numbers have these, which test the start. Those of the others last
 /// until they end, and so meet faults.
@@ -106,5 +117,13 @@ impl Subscriptions {
     /// Each subscriber with its node, and whether it must get the rest of the log.
     pub(super) fn subscribers(&self) -> impl Iterator<Item = (ClientId, NodeId, bool)> {
         self.open.iter().map(|(client, open)| (*client, open.node, open.is_trusted))
+    }
+}
+
+fn request(_: &[Workload], request: Request<'_>) -> Command {
+    let key = request.key("ek");
+    match request.operation() {
+        Some(OperationType::Tombstone) => Command::Tombstone { key },
+        _ => Command::Append { key, value: request.value() },
     }
 }

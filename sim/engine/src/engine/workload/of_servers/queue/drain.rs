@@ -4,14 +4,20 @@
 //! [`Drain`] counts the deliveries of each message, and remembers when a message has last come for the first time. A message blocks
 //! the queue if it has come too often while others were due, and no new one has come within the time limit of the final reads.
 
+use crate::base::property::{PropertyRule, Violation};
+use crate::base::short_text::printable;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
+use seaworthy_history::workloads::Rule;
+
+/// The most characters of a message in a violation.
+const MESSAGE_MAX: usize = 40;
 
 /// Fewer deliveries of a message may follow from confirms that have failed.
 const DELIVERIES_MAX: u32 = 5;
 
 #[derive(Default)]
-pub(super) struct Drain {
+pub(crate) struct Drain {
     deliveries: SortedMap<String, u32>,
     /// When a message has last come for the first time; `None` if that was just now.
     news_at: Option<Time>,
@@ -20,7 +26,7 @@ pub(super) struct Drain {
 }
 
 impl Drain {
-    pub(super) fn note_delivery(&mut self, message: &str, are_others_due: bool) {
+    pub(crate) fn note_delivery(&mut self, message: &str, are_others_due: bool) {
         let count = self.deliveries.get_or_default(message.to_owned());
         *count += 1;
         if *count == 1 {
@@ -29,9 +35,15 @@ impl Drain {
         self.repeated = (DELIVERIES_MAX < *count && are_others_due).then(|| message.to_owned());
     }
 
-    /// The message that has kept all others back for so long. Call it after each delivery.
-    pub(super) fn blocking_message(&mut self, now: Time, time_limit: Span) -> Option<&str> {
+    /// The violation, if one message has kept all others back for so long. Call it after each delivery.
+    pub(crate) fn violation(&mut self, now: Time, time_limit: Span) -> Option<Violation> {
         let since = *self.news_at.get_or_insert(now);
-        self.repeated.as_deref().filter(|_| since + time_limit <= now)
+        let message = self.repeated.as_deref().filter(|_| since + time_limit <= now)?;
+        let detail = format!(
+            "for {time_limit} after the last fault, takes returned no new message, only {} again and again. Acknowledged messages were \
+             never delivered",
+            printable(message, MESSAGE_MAX)
+        );
+        PropertyRule::named(Rule::QueueLost.name()).ok().map(|rule| rule.violation(None, detail))
     }
 }

@@ -1,12 +1,23 @@
 //! The clients that hold locks, and the resource behind each lock, which rejects a fencing token below one that it has seen.
 
+use super::Clients;
 use crate::base::history::{ClientId, Completion};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Span;
-use crate::base::workloads::{Answer, Command, Workloads};
+use crate::base::workloads::{Answer, Command, Kind, Workload, Workloads};
 use crate::engine::workload::command_source::Sending;
 use crate::scenarios::random_operations::Dice;
 use std::num::NonZeroU32;
+
+pub(super) const CLIENTS: Clients = Clients {
+    request: |declared, request| acquire(declared, request.key("lock")),
+    final_read: acquire,
+    // Two readers would keep the lock from each other.
+    has_one_reader: true,
+    // The lock may have been granted, and then its lease must run out first.
+    restarts_wait_on_failure: true,
+    drains: false,
+};
 
 /// Above all values. The number of its acquire makes each owner unique.
 const FIRST_OWNER: u64 = 40_000_000;
@@ -116,6 +127,11 @@ impl Holders {
             _ => {}
         }
     }
+}
+
+fn acquire(declared: &[Workload], key: String) -> Command {
+    let lock = declared.iter().find(|workload| workload.kind == Kind::Lock);
+    lock.expect("clients have asked for it").acquire(key)
 }
 
 fn owner_of(acquire: usize) -> u64 {
