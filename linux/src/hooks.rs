@@ -2,7 +2,7 @@
 
 use crate::kernel::Kernel;
 use crate::simulator::protocol::Request;
-use seaworthy_protocol::host::HostEvent;
+use seaworthy_wire::host::HostEvent;
 
 /// The last four hooks run within a system call. They may only note what has happened, or tell the simulator.
 pub(crate) trait Hooks {

@@ -10,8 +10,8 @@ use crate::real::{confinement, heap, turns, vdso};
 use crate::simulator::connection::Connection;
 use crate::simulator::output::Ending;
 use crate::simulator::protocol::{Input, InputKind, Inspect, Start};
-use seaworthy_protocol::inspection::Order;
-use seaworthy_protocol::platform::{EXPLAINED_FAILURE, rejection};
+use seaworthy_wire::inspection::Order;
+use seaworthy_wire::platform::{EXPLAINED_FAILURE, rejection};
 use serde_json::json;
 use std::process::ExitCode;
 

@@ -30,7 +30,7 @@ use crate::stalls::Stalls;
 use crate::time::clock::Clock;
 use crate::trace::Trace;
 use crate::users::Users;
-use seaworthy_protocol::host::machine::AwaitedCall;
+use seaworthy_wire::host::machine::AwaitedCall;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The virtual nanoseconds that a trap takes, so that a loop which polls ends.

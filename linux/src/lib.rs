@@ -46,7 +46,7 @@ cfg_if::cfg_if! {
 
         #[doc(hidden)]
         pub fn main() -> std::process::ExitCode {
-            use seaworthy_protocol::platform::{EXPLAINED_FAILURE, rejection_of_platform};
+            use seaworthy_wire::platform::{EXPLAINED_FAILURE, rejection_of_platform};
             eprintln!("error: {}", rejection_of_platform());
             std::process::ExitCode::from(EXPLAINED_FAILURE)
         }

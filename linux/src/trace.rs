@@ -19,7 +19,7 @@ pub(crate) enum Trace {
 
 impl Trace {
     pub(crate) fn new(start: &Start) -> Self {
-        match std::env::var_os(seaworthy_protocol::commands::TRACE_VARIABLE) {
+        match std::env::var_os(seaworthy_wire::commands::TRACE_VARIABLE) {
             Some(value) if value == "1" && start.host.keeps_log => Self::Log,
             Some(folder) if !["", "0", "1"].iter().any(|value| folder == *value) => {
                 let name = format!("{}-{}-{}", start.node, start.seed, std::process::id());

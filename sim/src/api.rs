@@ -62,10 +62,8 @@ pub mod host {
     //! `docs/hosts.md` describes how the network and the disk behave, and `docs/server-protocol.md` shows how these
     //! types are sent to another process.
 
-    pub use crate::interface::host::{
-        Call, Extent, FileKind, HostEvent, HostId, HostStart, LingeringPort, MemberStep, ROOT, SEND_BUFFER,
-        StoredFile, StreamError, WINDOW,
-    };
+    pub use seaworthy_wire::host::{Call, Extent, FileKind, HostEvent, HostStart, LingeringPort, ROOT, SEND_BUFFER, StoredFile, StreamError, WINDOW};
+    pub use seaworthy_terms::{HostId, MemberStep};
 }
 
 pub mod replica {
@@ -186,7 +184,7 @@ pub mod scenario {
             Liveness, Nemesis, Network, NodeSituation, Operations, Predicate, ReadModeName, Rule, Scenario,
             Setup, SharedStart, StartFault, TimelineEvent, Verdict, Wait, Workload,
         };
-        pub use seaworthy_protocol::stalls::CodePlace;
+        pub use seaworthy_terms::CodePlace;
     }
 
     pub mod scalar {

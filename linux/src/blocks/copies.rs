@@ -5,7 +5,7 @@ use crate::code::{Code, is_trap_of_program};
 use crate::memory::{INT3, MappedFile, MarkedCopy};
 use crate::real::pages::FileView;
 use rustix::fs::StatVfsMountFlags;
-use seaworthy_protocol::blocks::{DescribeCode, MarkedCopies, ProgramId, dependencies_file, marked_copy};
+use seaworthy_wire::blocks::{DescribeCode, MarkedCopies, ProgramId, dependencies_file, marked_copy};
 use std::fs::{self, File};
 use std::io;
 use std::os::fd::AsFd;

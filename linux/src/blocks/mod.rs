@@ -1,4 +1,4 @@
-//! Reports the code blocks that a node's programs reach. [`seaworthy_protocol::blocks`] describes the scheme.
+//! Reports the code blocks that a node's programs reach. [`seaworthy_wire::blocks`] describes the scheme.
 //!
 //! Hitting a block's breakpoint takes no virtual time, draws no random number and is invisible to the kernel, so
 //! measuring coverage doesn't change the run.
@@ -11,7 +11,7 @@ pub(crate) use copies::describe_code;
 use crate::kernel::Kernel;
 use crate::memory::MappedFile;
 use crate::simulator::protocol::Start;
-use seaworthy_protocol::blocks::{Block, BlockReport, MarkedCopies, ProgramId, ProgramKind};
+use seaworthy_wire::blocks::{Block, BlockReport, MarkedCopies, ProgramId, ProgramKind};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 

@@ -4,7 +4,7 @@ use crate::code::Code;
 use crate::memory::MappedFile;
 use crate::processor::search_cache;
 use crate::real::pages::FileView;
-use seaworthy_protocol::blocks::{ProgramId, ProgramKind};
+use seaworthy_wire::blocks::{ProgramId, ProgramKind};
 use std::os::fd::{AsFd, AsRawFd};
 use xxhash_rust::xxh3::xxh3_64;
 

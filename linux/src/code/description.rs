@@ -10,7 +10,7 @@ use super::own_go::OwnFunction;
 use super::{Code, Section, demangle, signature};
 use crate::memory::Address;
 use elf::abi::STT_FUNC;
-use seaworthy_protocol::blocks::{BlockCode, Function, Omission, ProgramCode};
+use seaworthy_wire::blocks::{BlockCode, Function, Omission, ProgramCode};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;

@@ -1,7 +1,7 @@
 //! Counts the functions that the description of a program leaves out, so that the report can say so.
 
 use crate::memory::Address;
-use seaworthy_protocol::blocks::{LeftOut, Omission};
+use seaworthy_wire::blocks::{LeftOut, Omission};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::ops::Range;

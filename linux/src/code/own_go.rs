@@ -5,7 +5,7 @@ use super::dependencies::Dependencies;
 use super::go::{FunctionData, GoFunction, GoTable, InlinedCall, is_standard};
 use super::lines::is_generated;
 use super::omissions::Omissions;
-use seaworthy_protocol::blocks::Omission;
+use seaworthy_wire::blocks::Omission;
 use std::collections::BTreeMap;
 
 /// On these hosts, the second part of a path names its owner. On any other, the first does.

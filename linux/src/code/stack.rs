@@ -6,8 +6,8 @@ use crate::memory::Address;
 use crate::real::cpu::Registers;
 use crate::real::pages::FileView;
 use crate::signals::frame;
-use seaworthy_protocol::process_end::Frame;
-use seaworthy_protocol::stalls::CodePlace;
+use seaworthy_printed::signature::Frame;
+use seaworthy_terms::CodePlace;
 use std::os::fd::AsFd;
 
 const MOST_FRAMES: usize = 24;

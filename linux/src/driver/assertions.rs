@@ -2,8 +2,8 @@
 
 use crate::kernel::Kernel;
 use crate::simulator::output::Ending;
-use seaworthy_protocol::commands::{NAME_RULE, is_name};
-use seaworthy_protocol::host::Call;
+use seaworthy_wire::commands::{NAME_RULE, is_name};
+use seaworthy_wire::host::Call;
 use serde::Deserialize;
 
 /// The bytes of a text that reach the report.

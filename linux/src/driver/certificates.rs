@@ -2,7 +2,7 @@
 
 use crate::kernel::Kernel;
 use memchr::memmem;
-use seaworthy_protocol::host::machine::{CERTIFICATE_OUT_OF_DATE, CERTIFICATE_REFUSED};
+use seaworthy_wire::host::machine::{CERTIFICATE_OUT_OF_DATE, CERTIFICATE_REFUSED};
 
 /// As OpenSSL, GnuTLS, Go, Java, Node.js, .NET, Erlang and rustls put it, in lower case and with only letters.
 const COMPLAINTS: [&str; 11] = [

@@ -2,7 +2,7 @@
 
 use super::assertions::Assertion;
 use crate::kernel::Kernel;
-use seaworthy_protocol::commands::Commands;
+use seaworthy_wire::commands::Commands;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Of a line that is still open, at least so many bytes are kept.

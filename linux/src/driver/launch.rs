@@ -5,7 +5,7 @@ use crate::machine::host_names::HostNames;
 use crate::process::attributes::Limit;
 use crate::processor::search_cache;
 use crate::simulator::protocol::Start;
-use seaworthy_protocol::commands::{COMMANDS_VARIABLE, Commands, HELLO_VARIABLE, TRACE_VARIABLE};
+use seaworthy_wire::commands::{COMMANDS_VARIABLE, Commands, HELLO_VARIABLE, TRACE_VARIABLE};
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::env;

@@ -9,11 +9,12 @@ use crate::kernel::Kernel;
 use crate::process::Exit;
 use crate::simulator::output::Ending;
 use crate::simulator::protocol::Start;
-use seaworthy_protocol::commands::services::{JOB_FINISHED, SuiteCommand};
-use seaworthy_protocol::commands::{CommandLine, Commands, READY, RestartPolicy};
-use seaworthy_protocol::host::machine::MachineChange;
-use seaworthy_protocol::process_end::FINISHED;
-use seaworthy_protocol::test_commands::TestOrder;
+use seaworthy_wire::commands::services::{JOB_FINISHED, SuiteCommand};
+use seaworthy_wire::commands::{CommandLine, Commands, READY};
+use seaworthy_terms::RestartPolicy;
+use seaworthy_wire::host::machine::MachineChange;
+use seaworthy_wire::process_end::FINISHED;
+use seaworthy_wire::test_commands::TestOrder;
 use serde_json::json;
 
 /// A failure waits so many nanoseconds at most for the end of its node, which a shell or a parent may pass on.

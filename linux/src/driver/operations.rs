@@ -10,8 +10,8 @@ use crate::process::Exit;
 use crate::simulator::protocol::Request;
 use seaworthy_history::workloads::OperationType;
 use seaworthy_history::workloads::json::Access;
-use seaworthy_protocol::commands::Commands;
-use seaworthy_protocol::requests::as_text;
+use seaworthy_wire::commands::Commands;
+use seaworthy_wire::requests::as_text;
 use std::collections::BTreeMap;
 
 /// Lets a shell pass on an unquoted `$VALUE` as one word, with its spaces and wildcards.

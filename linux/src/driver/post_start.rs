@@ -5,9 +5,9 @@ use crate::io;
 use crate::kernel::Kernel;
 use crate::process::Exit;
 use crate::simulator::protocol::Start;
-use seaworthy_protocol::commands::Role;
-use seaworthy_protocol::commands::services::Hook;
-use seaworthy_protocol::host::machine::MachineChange;
+use seaworthy_wire::commands::Role;
+use seaworthy_wire::commands::services::Hook;
+use seaworthy_wire::host::machine::MachineChange;
 use std::collections::VecDeque;
 use std::rc::Rc;
 

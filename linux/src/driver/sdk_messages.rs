@@ -3,8 +3,8 @@
 use super::assertions::Assertion;
 use crate::kernel::Kernel;
 use crate::simulator::output::Ending;
-use seaworthy_protocol::host::Call;
-use seaworthy_protocol::host::sdk::{SdkNotice, name_of_message};
+use seaworthy_wire::host::Call;
+use seaworthy_wire::host::sdk::{SdkNotice, name_of_message};
 use serde::Deserialize;
 use serde_json::Value;
 use serde_json::value::RawValue;

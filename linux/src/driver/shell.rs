@@ -8,9 +8,9 @@ use crate::outcome::{Errno, Stop};
 use crate::process::{Command, Exit, Pid};
 use crate::simulator::output::Ending;
 use crate::simulator::protocol::Start;
-use seaworthy_protocol::commands::{CommandLine, Commands};
-use seaworthy_protocol::host::HostId;
-use seaworthy_protocol::requests::as_text;
+use seaworthy_wire::commands::{CommandLine, Commands};
+use seaworthy_terms::HostId;
+use seaworthy_wire::requests::as_text;
 use serde_json::Value;
 use std::collections::BTreeMap;
 

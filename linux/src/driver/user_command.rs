@@ -4,7 +4,7 @@ use super::shell::{Job, Shell, Variables};
 use crate::io::{DriverPipe, Stdio};
 use crate::kernel::Kernel;
 use crate::process::scheduler::Channel;
-use seaworthy_protocol::inspection::{InputNeed, Observed};
+use seaworthy_wire::inspection::{InputNeed, Observed};
 
 pub(super) struct UserCommand {
     /// `None` once its end is reported.

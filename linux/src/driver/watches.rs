@@ -9,9 +9,9 @@ use crate::kernel::Kernel;
 use crate::process::Exit;
 use crate::simulator::output::Ending;
 use crate::time::clock::SECOND;
-use seaworthy_protocol::commands::services::READY_TIMEOUT;
-use seaworthy_protocol::commands::{CommandLine, Commands, READY};
-use seaworthy_protocol::test_commands::{FailedCheck, TestReport};
+use seaworthy_wire::commands::services::READY_TIMEOUT;
+use seaworthy_wire::commands::{CommandLine, Commands, READY};
+use seaworthy_wire::test_commands::{FailedCheck, TestReport};
 use serde_json::{Value, json};
 
 /// Each look starts processes, which costs more than most servers need in this time.

@@ -8,7 +8,7 @@ use super::traps::Traps;
 use crate::kernel::Kernel;
 use crate::memory::{Address, MappedFile, PAGE};
 use crate::process::{Exit, Pid};
-use seaworthy_protocol::inspection::{GDB_SOCKET, READY_SOCKET, SYSROOT};
+use seaworthy_wire::inspection::{GDB_SOCKET, READY_SOCKET, SYSROOT};
 use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::net::{UnixListener, UnixStream};
 use std::path::{Component, Path, PathBuf};

@@ -18,7 +18,7 @@ use crate::real::cpu::{self, Trap};
 use crate::real::turns::Handover;
 use debugger::{Cause, Debugger};
 use libc::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
-use seaworthy_protocol::inspection::{Activity, Halt, Observed, Order, Purpose, Trigger};
+use seaworthy_wire::inspection::{Activity, Halt, Observed, Order, Purpose, Trigger};
 use std::collections::BTreeMap;
 
 /// The functions in which the stack of a panic is still whole. Newer versions of Rust mangle the name.

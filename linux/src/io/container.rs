@@ -16,10 +16,10 @@ use crate::machine::USER;
 use crate::outcome::{Errno, Result, Stop, unsupported};
 use crate::simulator::output::Ending;
 use crate::users::{Credentials, Owner, accounts};
-use seaworthy_protocol::commands::containers::{Container, InlineFile, Mount, volume_directory};
-use seaworthy_protocol::host::machine::MachineChange;
-use seaworthy_protocol::host::{Call, HostStart};
-use seaworthy_protocol::inputs::Entry;
+use seaworthy_wire::commands::containers::{Container, InlineFile, Mount, volume_directory};
+use seaworthy_wire::host::machine::MachineChange;
+use seaworthy_wire::host::{Call, HostStart};
+use seaworthy_wire::inputs::Entry;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 

@@ -7,7 +7,7 @@ use super::files::locks::{Owner, WHOLE_FILE};
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, OnSignal, Outcome, Result, Stop};
 use crate::process::Pid;
-use seaworthy_protocol::host::machine::OUT_OF_DESCRIPTORS;
+use seaworthy_wire::host::machine::OUT_OF_DESCRIPTORS;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 

@@ -11,7 +11,7 @@ use crate::machine::boot::HostFault;
 use crate::memory::MappedFile;
 use crate::outcome::Result;
 use crate::users::Owner;
-use seaworthy_protocol::host::{HostStart, ROOT};
+use seaworthy_wire::host::{HostStart, ROOT};
 use std::rc::Rc;
 
 /// Stands for the path of the directory of segments.

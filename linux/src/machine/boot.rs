@@ -5,8 +5,8 @@ use crate::kernel::Kernel;
 use crate::process::Pid;
 use crate::simulator::protocol::Start;
 use crate::time::clock::SECOND;
-use seaworthy_protocol::host::Call;
-use seaworthy_protocol::host::machine::MachineChange;
+use seaworthy_wire::host::Call;
+use seaworthy_wire::host::machine::MachineChange;
 use std::ops::Range;
 
 /// The uptime at the beginning of a run.

@@ -1,7 +1,7 @@
 //! What is mapped where in one address space. The kernel chooses all addresses from this, so Linux's choices do not matter.
 
 use super::Address;
-use seaworthy_protocol::blocks::ProgramId;
+use seaworthy_wire::blocks::ProgramId;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::os::fd::OwnedFd;

@@ -8,7 +8,7 @@ use super::{Address, Memory, PAGE};
 use crate::code::is_trap_of_program;
 use crate::real::pages;
 use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
-use seaworthy_protocol::blocks::{Block, ProgramId};
+use seaworthy_wire::blocks::{Block, ProgramId};
 
 impl Memory {
     /// Removes the breakpoint at which a thread has trapped from the current space, if it marks a block.

@@ -12,7 +12,7 @@ use crate::real::cpu::Context;
 use crate::signals::ProcessSignals;
 use crate::users::Credentials;
 use libc::{CLONE_FILES, CLONE_FS, CLONE_SIGHAND, CLONE_THREAD, CLONE_VFORK, CLONE_VM};
-use seaworthy_protocol::host::machine::MachineChange;
+use seaworthy_wire::host::machine::MachineChange;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 

@@ -1,8 +1,8 @@
 //! Ends a step after the system call at which the simulator wants to interrupt the server.
 
 use crate::kernel::Kernel;
-use seaworthy_protocol::host::Call;
-use seaworthy_protocol::host::machine::{AwaitedCall, MachineChange};
+use seaworthy_wire::host::Call;
+use seaworthy_wire::host::machine::{AwaitedCall, MachineChange};
 
 impl Kernel {
     /// The current thread has completed a call.

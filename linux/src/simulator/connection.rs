@@ -5,8 +5,8 @@ use crate::io;
 use crate::kernel::Kernel;
 use crate::real::turns;
 use rustix::io::Errno;
-use seaworthy_protocol::host::HostEvent;
-use seaworthy_protocol::inspection::ACCEPTED;
+use seaworthy_wire::host::HostEvent;
+use seaworthy_wire::inspection::ACCEPTED;
 use serde::Deserialize;
 use serde_json::{Value, json};
 

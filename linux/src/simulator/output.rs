@@ -1,8 +1,8 @@
 //! The output of a step, while it is collected.
 
 use crate::machine::shown_folder::append_with_real_paths;
-use seaworthy_protocol::blocks::{BlockReport, START_OF_OUTPUT};
-use seaworthy_protocol::host::{Call, HostStart};
+use seaworthy_wire::blocks::{BlockReport, START_OF_OUTPUT};
+use seaworthy_wire::host::{Call, HostStart};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};

@@ -1,11 +1,11 @@
 //! The lines of the protocol of servers, as `docs/server-protocol.md` describes them. Times are microseconds.
-//! The calls and events in them are those of `seaworthy_protocol::host`.
+//! The calls and events in them are those of `seaworthy_wire::host`.
 
-use seaworthy_protocol::blocks::MarkedCopies;
-use seaworthy_protocol::host::{HostEvent, HostStart};
-use seaworthy_protocol::inspection::Order;
-use seaworthy_protocol::process_end::Frame;
-use seaworthy_protocol::stalls::CodePlace;
+use seaworthy_wire::blocks::MarkedCopies;
+use seaworthy_wire::host::{HostEvent, HostStart};
+use seaworthy_wire::inspection::Order;
+use seaworthy_printed::signature::Frame;
+use seaworthy_terms::CodePlace;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

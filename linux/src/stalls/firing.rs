@@ -9,7 +9,7 @@ use super::sites::{Function, Kind};
 use super::visits::{Spot, Visits};
 use crate::machine::random::Random;
 use crate::memory::{CodePage, PAGE};
-use seaworthy_protocol::stalls::CodePlace;
+use seaworthy_terms::CodePlace;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 const LONE_PASSES: u64 = 32;

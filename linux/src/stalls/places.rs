@@ -2,7 +2,8 @@
 
 use super::Stalls;
 use crate::kernel::Kernel;
-use seaworthy_protocol::stalls::{PlaceUse, StallReport};
+use seaworthy_terms::PlaceUse;
+use seaworthy_wire::stalls::StallReport;
 
 impl Kernel {
     /// Looks in the current process for the places that no other one has had.

@@ -116,7 +116,7 @@ fn an_unlimited_stack_leaves_the_programs_addresses_free() {
     let line = Host::command_line("true");
     let script = "ulimit -s \"$(ulimit -H -s)\"; echo '{\"type\":\"hello\"}' | \"$@\"";
     let mut shell = Command::new("sh");
-    shell.env(seaworthy_protocol::commands::HELLO_VARIABLE, r#"{"protocol":1}"#);
+    shell.env(seaworthy_wire::commands::HELLO_VARIABLE, r#"{"protocol":1}"#);
     let output = shell.args(["-c", script, "sh"]).args(line).output().expect("`sh` runs");
     assert!(String::from_utf8_lossy(&output.stdout).contains("\"protocol\":1"), "{output:?}");
 }

@@ -1,7 +1,7 @@
 //! How the host of a client sends requests. Each test plays the server.
 
 use crate::simulator::Host;
-use seaworthy_protocol::host::{Call, HostEvent, StreamError};
+use seaworthy_wire::host::{Call, HostEvent, StreamError};
 use serde::Deserialize;
 use serde_json::{Value, json};
 

@@ -1,6 +1,6 @@
 //! The least simulator for one host: time passes, syncs succeed, and nobody connects.
 
-use seaworthy_protocol::commands::{COMMANDS_VARIABLE, Commands};
+use seaworthy_wire::commands::{COMMANDS_VARIABLE, Commands};
 use serde_json::{Value, json};
 use std::io::{BufRead, BufReader, Write};
 use std::os::fd::{AsRawFd, OwnedFd};

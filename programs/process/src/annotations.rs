@@ -2,11 +2,12 @@
 
 use super::hello::Hello;
 use super::own_properties::Unmet;
-use crate::base::short_text::is_name;
-use crate::engine::trace::PlacedStall;
-use crate::interface::replica::{Effects, Replica};
-use seaworthy_protocol::commands::{STALL, STALL_POINTS};
-use seaworthy_protocol::stalls::{CodePlace, StallReport};
+use seaworthy_engine::base::short_text::is_name;
+use seaworthy_engine::engine::trace::PlacedStall;
+use seaworthy_engine::interface::replica::{Effects, Replica};
+use seaworthy_wire::commands::{STALL, STALL_POINTS};
+use seaworthy_terms::CodePlace;
+use seaworthy_wire::stalls::StallReport;
 use serde::Deserialize;
 use serde_json::Value;
 

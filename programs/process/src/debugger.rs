@@ -1,6 +1,6 @@
 //! Stops a process at the step of `replay --break`.
 
-use crate::engine::breakpoint::NextStep;
+use seaworthy_engine::engine::breakpoint::NextStep;
 use std::io;
 use std::process::Command;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};

@@ -1,11 +1,11 @@
 //! The fields of `hello` that declare the design of a system.
 
-use crate::base::capabilities::Feature;
-use crate::base::design::{DeclaredDesign, Design};
-use crate::base::excuse::Excuse;
-use crate::base::server_design::{DeclaredServer, ServerDesign};
-use crate::base::time::Span;
-use crate::base::workloads::Workload;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::design::{DeclaredDesign, Design};
+use seaworthy_engine::base::excuse::Excuse;
+use seaworthy_engine::base::server_design::{DeclaredServer, ServerDesign};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::workloads::Workload;
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use std::num::NonZeroU64;

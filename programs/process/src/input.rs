@@ -1,9 +1,9 @@
 //! The lines that a process reads.
 
 use super::shared_fields::{Data, EntryJson, MembershipJson};
-use crate::interface::host::HostEvent;
-use crate::interface::replica::Boot;
-use crate::interface::replica::disk_content::Disk;
+use seaworthy_wire::host::HostEvent;
+use seaworthy_engine::interface::replica::Boot;
+use seaworthy_engine::interface::replica::disk_content::Disk;
 use seaworthy_core::config::Config;
 use seaworthy_core::membership::Change;
 use seaworthy_core::types::{EntryId, Instant, NodeId};

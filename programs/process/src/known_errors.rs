@@ -1,6 +1,6 @@
 //! The errors that a process has reported for a run alone. In a batch, any other error may be due to the batch.
 
-use crate::base::property::Violation;
+use seaworthy_engine::base::property::Violation;
 use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};

@@ -1,12 +1,12 @@
 //! Finds the panic that has ended a process, in what its runtime has printed to stderr.
 
 use super::line::QUOTED_MAX;
-use crate::base::log_template::DualTemplates;
-use crate::base::short_text::printable;
-use crate::engine::panic_signature::signature_of;
-use crate::engine::printed::{Form, Panic, panics};
-use crate::engine::printed_cause::{templates_of_exit, templates_of_panic};
-use seaworthy_protocol::process_end::Signature;
+use seaworthy_printed::log_template::DualTemplates;
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_printed::panic_signature::signature_of;
+use seaworthy_printed::{Form, Panic, panics};
+use seaworthy_engine::engine::printed_cause::{templates_of_exit, templates_of_panic};
+use seaworthy_printed::signature::Signature;
 
 /// `KeyError: 3 (raft.py:12)`, its place and its signature. Each repetition of a run must give the same text, so it has no address, thread or date.
 pub(super) fn last_panic(stderr: &str) -> Option<(String, Option<String>, Signature)> {

@@ -30,7 +30,7 @@ fn bytes_of_files_in_memory(_: &[u32]) -> u64 {
 
 #[cfg(unix)]
 fn bytes_of_files_in_memory(processes: &[u32]) -> u64 {
-    use crate::engine::host::storage::files::extent_store;
+    use seaworthy_servers::machine::files::extent_store;
     use std::os::unix::fs::MetadataExt;
     let descriptors =
         processes.iter().flat_map(|id| fs::read_dir(format!("/proc/{id}/fd"))).flatten().flatten();

@@ -6,7 +6,7 @@ use super::message::SentMessage;
 use super::own_properties::Unmet;
 use super::scanner::{Scan, Scanner, scan_fields};
 use super::shared_fields::{Data, EntryJson, MembershipJson, Number, or_default};
-use crate::base::property::Violation;
+use seaworthy_engine::base::property::Violation;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::EntryId;
 use serde::Deserialize;

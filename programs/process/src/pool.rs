@@ -6,7 +6,7 @@ use super::hello::{Hello, ReadHello};
 use super::kept_outputs::KeptOutputs;
 use super::known_errors::KnownErrors;
 use super::pipes::Pipes;
-use crate::base::property::Violation;
+use seaworthy_engine::base::property::Violation;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 

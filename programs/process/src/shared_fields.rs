@@ -1,6 +1,6 @@
 //! The JSON forms of values that occur in both inputs and outputs.
 
-use crate::interface::replica::disk_content::Entry;
+use seaworthy_engine::interface::replica::disk_content::Entry;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::quorum::{JointMajority, Majority};
 use seaworthy_core::types::{Bytes, NodeId};

@@ -1,8 +1,9 @@
 //! Divides the real time of a server's run among the purposes of its steps. It reads the clock once per step.
 #![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "no run sees these times")]
 
-use crate::base::sorted_map::SortedMap;
-use crate::interface::host::{Call, HostId};
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_wire::host::Call;
+use seaworthy_terms::HostId;
 use seaworthy_core::types::{self, NodeId};
 use std::time::{Duration, Instant};
 

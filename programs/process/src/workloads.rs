@@ -1,10 +1,11 @@
 //! The workloads of a server in another process: their declaration in `hello`, and their commands as JSON.
 
 use super::json_commands::{Answer, Command, Commands};
-use crate::base::shared_sort::SharedSort;
-use crate::base::workloads::{self, Carrier, Kind, Options, Workload};
-use crate::engine::specification::{Specification, TextForm};
-use crate::scenarios::json_text;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::workloads;
+use seaworthy_engine::base::workloads::{Carrier, Kind, Options, Workload};
+use seaworthy_engine::engine::specification::{Specification, TextForm};
+use seaworthy_engine::scenarios::json_text;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};

@@ -1,12 +1,12 @@
 //! The **features** of a run: what its programs have shown, each with its first appearance. Collecting them changes no run.
 
-use super::printed::{Weight, mistakes};
-use super::printed_cause::messages;
-use crate::base::time::Time;
-use crate::interface::replica::StepFeatures;
+use seaworthy_printed::{Weight, mistakes};
+use seaworthy_engine::engine::printed_cause::messages;
+use seaworthy_engine::base::time::Time;
+use crate::features::StepFeatures;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::blocks::{Block, BlockReport, ProgramId, ProgramKind};
-use seaworthy_protocol::log_lines::{NewLine, Shape};
+use seaworthy_wire::blocks::{Block, BlockReport, ProgramId, ProgramKind};
+use seaworthy_printed::log_lines::{NewLine, Shape};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,14 +1,16 @@
 //! Shows the world of a server to an [`Inspector`], and lets its hosts go on without the scenario.
 
-use super::{Stop, World};
-use crate::base::time::Time;
-use crate::engine::connections::packet::Packet;
-use crate::engine::event::{Event, ServerEvent};
-use crate::engine::host::position;
-use crate::engine::inspection::{self, Cluster, Inspector};
-use crate::engine::trace::Ending;
-use crate::interface::host::StoredFile;
-use crate::interface::replica::{Input, Replica};
+use seaworthy_engine::engine::world::{Stop, World};
+use seaworthy_engine::base::time::Time;
+use crate::connections::packet::Packet;
+use seaworthy_engine::engine::event::Event;
+use crate::event::ServerEvent;
+use seaworthy_engine::engine::host::position;
+use crate::inspection;
+use crate::inspection::{Cluster, Inspector};
+use seaworthy_engine::engine::trace::Ending;
+use seaworthy_wire::host::StoredFile;
+use seaworthy_engine::interface::replica::{Input, Replica};
 use seaworthy_core::types::NodeId;
 use std::any::Any;
 use std::rc::Rc;

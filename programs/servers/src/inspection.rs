@@ -1,10 +1,11 @@
 //! How `replay` looks into the run of a server. An [`Inspector`] holds for the recorded runs that its thread makes.
 
-use crate::base::time::Time;
-pub use crate::engine::connections::arrivals::{Arrival, Content};
-use crate::interface::host::{HostId, StoredFile};
+use seaworthy_engine::base::time::Time;
+pub use crate::connections::arrivals::{Arrival, Content};
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::StoredFile;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::inspection::{Observed, Order};
+use seaworthy_wire::inspection::{Observed, Order};
 use std::any::Any;
 use std::cell::RefCell;
 use std::rc::Rc;

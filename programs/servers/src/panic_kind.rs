@@ -1,12 +1,12 @@
 //! Reads from the message of a panic, in any language, whether the program has meant it.
 
-use super::panic_signature::signature_of_text;
-use super::printed::stack::place_of_panic;
-use super::printed::{is_crash, with_causes};
-use super::printed_cause::templates_of_text;
-use crate::base::log_template::{DualTemplates, template};
-use crate::base::short_text::printable;
-use crate::interface::process_end::{EndKind, ProcessEnd};
+use seaworthy_printed::panic_signature::signature_of_text;
+use seaworthy_printed::stack::place_of_panic;
+use seaworthy_printed::{is_crash, with_causes};
+use seaworthy_engine::engine::printed_cause::templates_of_text;
+use seaworthy_printed::log_template::{DualTemplates, template};
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 
 /// The most characters of a message in the place of an end.
 const MESSAGE_MAX: usize = 200;

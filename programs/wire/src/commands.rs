@@ -10,7 +10,7 @@ mod setting_value;
 pub mod services;
 
 pub use command_line::CommandLine;
-pub use restart_policy::RestartPolicy;
+pub use seaworthy_terms::restart_policy::RestartPolicy;
 pub use setting_value::SettingValue;
 
 use crate::requests::{Connection, Task};

@@ -8,7 +8,7 @@ pub mod shared_extents;
 #[doc(hidden)]
 pub mod shared_volumes;
 
-pub use super::host_id::{HostId, host_with_number};
+pub use seaworthy_terms::{HostId, host_with_number};
 use super::process_end::ProcessReport;
 use super::test_commands::{TestOrder, TestReport};
 use machine::{FileAttributes, MachineChange, MachineStart};

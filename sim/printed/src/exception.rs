@@ -4,7 +4,7 @@ use super::frame::{indentation, is_at_frame, is_in_package};
 use super::stack::place_in_stack;
 use super::vocabulary::is_connection_error;
 use super::{javascript, jvm};
-use seaworthy_protocol::mistakes::{ASSERTION_ERROR, EXCEPTIONS};
+use crate::phrases::{ASSERTION_ERROR, EXCEPTIONS};
 
 /// Causes and members that are nested more deeply are ignored.
 pub(super) const DEPTH_MAX: usize = 64;

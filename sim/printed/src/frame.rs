@@ -1,6 +1,6 @@
 //! Reads single lines of a stack, in the ways that several languages have in common.
 
-use crate::base::log_template::SOURCE_EXTENSIONS;
+use crate::log_template::SOURCE_EXTENSIONS;
 
 /// Parts of the paths of third-party packages.
 const PACKAGE_FOLDERS: [&str; 6] =

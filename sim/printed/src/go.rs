@@ -2,7 +2,7 @@
 
 use super::frame::{is_in_package, place_in};
 use super::{Form, Panic, Site};
-use seaworthy_protocol::mistakes::contains_phrase;
+use crate::phrases::contains_phrase;
 use std::ops::Range;
 
 /// Parts of the messages with which the runtime reports a mistake.
@@ -185,7 +185,7 @@ fn origin(frames: &[Frame<'_>], place: String) -> String {
 
 #[cfg(test)]
 mod tests {
-    use crate::engine::printed::samples::Samples;
+    use crate::samples::Samples;
 
     const SAMPLES: Samples = Samples(include_str!("samples/go.txt"));
 

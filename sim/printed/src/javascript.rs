@@ -64,7 +64,7 @@ pub(super) fn closes_object(line: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use crate::engine::printed::samples::Samples;
+    use crate::samples::Samples;
 
     const SAMPLES: Samples = Samples(include_str!("samples/javascript.txt"));
 

@@ -37,7 +37,7 @@ pub(crate) fn organization(frame: &str) -> Option<&str> {
 
 #[cfg(test)]
 mod tests {
-    use crate::engine::printed::samples::Samples;
+    use crate::samples::Samples;
 
     const SAMPLES: Samples = Samples(include_str!("samples/jvm.txt"));
 

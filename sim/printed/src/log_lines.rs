@@ -1,6 +1,6 @@
 //! The log lines that a host reports in every run, so that a sweep can tell which ones are rare.
 
-use crate::mistakes::contains_phrase;
+use crate::phrases::contains_phrase;
 use serde::{Deserialize, Serialize};
 
 /// A short number after one of these says which error it is.

@@ -2,7 +2,7 @@
 
 use super::frame::place_in;
 use super::{Form, Panic, Site};
-use crate::base::log_template::is_among;
+use crate::log_template::is_among;
 
 /// Parts of the messages with which the C and C++ libraries report a mistake.
 pub(super) const CRASHES: [&str; 9] = [
@@ -95,7 +95,7 @@ pub(super) fn site(lines: &[&str], offset: usize) -> Option<Site> {
 
 #[cfg(test)]
 mod tests {
-    use crate::engine::printed::samples::Samples;
+    use crate::samples::Samples;
 
     const SAMPLES: Samples = Samples(include_str!("samples/native.txt"));
 

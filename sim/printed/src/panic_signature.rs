@@ -2,9 +2,9 @@
 //!
 //! It is frozen, because users commit ids that are made from it. Its `words` are only in the ids of 0.1.5.
 
-use super::printed::frame::{function_in, is_assertion, place_in};
-use super::printed::stack::place_of_panic;
-use seaworthy_protocol::process_end::{Frame, Signature};
+use super::frame::{function_in, is_assertion, place_in};
+use super::stack::place_of_panic;
+use crate::signature::{Frame, Signature};
 
 /// How many functions are enough to distinguish the callers of a small helper.
 const FUNCTIONS_MAX: usize = 3;

@@ -102,7 +102,7 @@ pub(crate) fn message_position(lines: &[String]) -> Option<usize> {
 
 #[cfg(test)]
 mod tests {
-    use crate::engine::printed::samples::Samples;
+    use crate::samples::Samples;
 
     const SAMPLES: Samples = Samples(include_str!("samples/python.txt"));
 

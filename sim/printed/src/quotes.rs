@@ -1,7 +1,7 @@
 //! Tells a program's own words in a log line from the data that it quotes, such as a key, a query or a request body.
 
 use super::vocabulary::reports_trouble;
-use crate::base::log_template::is_among;
+use crate::log_template::is_among;
 use std::ops::Range;
 
 /// The beginnings of words in the names of fields that hold an error.

@@ -1,7 +1,7 @@
 //! Reads what a program blames for a failure, so that a fault excuses only the failures that it explains.
 
 use super::record::Record;
-use crate::base::log_template::is_among;
+use crate::log_template::is_among;
 
 /// The system's own words and codes for a failed connection. All lists are in lower case, and `|` separates their phrases.
 const FAILED_CONNECTION: &str = "connection refused|connection reset|connection aborted|connection closed|connection lost|\

@@ -1,8 +1,8 @@
 //! Divides a log into **records**: a line together with the lines that continue it, such as its stack and its causes.
 
 use super::{frame, go, javascript, jvm, native, python, rust, vocabulary};
-use crate::base::log_template::{Level, LogLine};
-use crate::base::short_text::without_colors;
+use crate::log_template::{Level, LogLine};
+use crate::without_colors;
 
 /// The lines of one record, sorted by what they contain.
 pub(crate) struct Record<'a> {

@@ -108,7 +108,7 @@ pub(super) fn may_follow_values(phrase: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use crate::engine::printed::samples::Samples;
+    use crate::samples::Samples;
 
     const SAMPLES: Samples = Samples(include_str!("samples/rust.txt"));
 

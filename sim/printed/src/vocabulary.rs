@@ -1,6 +1,6 @@
 //! What the English words of a message say about it. A word that is not listed here is specific to its message.
 
-use crate::base::log_template::is_among;
+use crate::log_template::is_among;
 
 /// The beginnings of words that report an error in a line without a level.
 const TROUBLE_STARTS: &str = "error fail fatal panic exception traceback assert abort crash cannot can't couldn't unable invalid illegal \

@@ -7,7 +7,7 @@ use super::scalar::Target;
 use super::survey_event::{SurveyEvent, SurveyEventKind};
 use super::{Scenario, SystemDescription};
 use crate::base::time::Span;
-use seaworthy_protocol::test_commands::{TestKind, template_of};
+use seaworthy_terms::{TestKind, template_of};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A setup may take so long, or [`TIMEOUTS_MAX`] of the longest election timeouts.

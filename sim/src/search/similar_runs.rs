@@ -3,7 +3,7 @@
 use crate::engine::trace::PlacedStall;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::FaultPointRule;
-use seaworthy_protocol::commands::{SHORT_STALL, STALL};
+use seaworthy_wire::commands::{SHORT_STALL, STALL};
 
 /// A scenario must stay valid, so it gets no more rules than this. The last stalls come first.
 const RULES_MAX: usize = 900;

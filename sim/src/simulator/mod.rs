@@ -22,7 +22,7 @@ use crate::engine::trace::Recording;
 use crate::engine::world::Options;
 use crate::scenarios::journal::{self, NotedRun};
 use crate::scenarios::{Scenario, SystemDescription};
-use seaworthy_protocol::blocks::{DescribeCode, ProgramCode};
+use seaworthy_wire::blocks::{DescribeCode, ProgramCode};
 use std::borrow::Cow;
 use std::path::Path;
 use std::sync::Arc;
@@ -45,7 +45,7 @@ pub struct Simulator {
     pub(crate) code_observer: Option<Arc<dyn CodeObserver>>,
 }
 
-/// For a system whose hosts can report [the blocks](seaworthy_protocol::blocks) of their programs.
+/// For a system whose hosts can report [the blocks](seaworthy_wire::blocks) of their programs.
 pub(crate) trait CodeObserver: Send + Sync {
     /// The runs of a sweep from now on use the marked copies in this folder, or none.
     fn use_copies_in(&self, folder: Option<&Path>);

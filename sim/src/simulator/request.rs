@@ -2,7 +2,7 @@
 
 use crate::base::randomness::Randomness;
 use crate::engine::call_watcher::CallWatcher;
-use crate::engine::features::CollectedFeatures;
+use seaworthy_engine::engine::run::CollectedFeatures;
 use crate::engine::run::{ProcessUse, Settings};
 use crate::engine::trace::RecordingLimit;
 use crate::engine::world::Options;

@@ -6,7 +6,7 @@ use crate::base::declaration::Declaration;
 use crate::base::randomness::Randomness;
 use crate::base::suite_control::{SuiteControl, SuiteControls, SuiteCourse};
 use crate::base::time::Span;
-use crate::engine::judging::judge_with_controls;
+use seaworthy_servers::checking::judge_with_controls;
 use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
 use crate::engine::trace::Recording;

@@ -8,7 +8,7 @@ use super::{http, postgresql, redis};
 use crate::driver::shell::Shell;
 use crate::kernel::Kernel;
 use seaworthy_history::workloads::json::Access;
-use seaworthy_protocol::requests::{Connection, Statement, Template};
+use seaworthy_wire::requests::{Connection, Statement, Template};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;

@@ -5,7 +5,7 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use httparse::{ParserConfig, Status};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
-use seaworthy_protocol::requests::{Body, Connection, HttpRequest, Values};
+use seaworthy_wire::requests::{Body, Connection, HttpRequest, Values};
 use std::net::SocketAddr;
 use url::{Position, Url};
 

@@ -4,7 +4,7 @@ use super::wire::{Failure, Parsed, Reply, ServerError};
 use super::{http, postgresql, redis};
 use crate::io::DriverStream;
 use crate::kernel::Kernel;
-use seaworthy_protocol::requests::{Connection, Protocol, Statement};
+use seaworthy_wire::requests::{Connection, Protocol, Statement};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 

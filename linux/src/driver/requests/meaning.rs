@@ -5,7 +5,7 @@ use crate::driver::assertions::truth;
 use crate::driver::forbidden_lines::matches;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use seaworthy_protocol::requests::{Connection, Encoding, ErrorPattern, Protocol, Request, as_text};
+use seaworthy_wire::requests::{Connection, Encoding, ErrorPattern, Protocol, Request, as_text};
 use serde_json::Value;
 
 /// The kind of answer that a request is sent for.

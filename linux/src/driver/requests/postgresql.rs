@@ -9,7 +9,7 @@ use postgres_protocol::authentication::sasl::SCRAM_SHA_256;
 use postgres_protocol::message::backend::{DataRowBody, ErrorResponseBody, Header, Message};
 use postgres_protocol::message::frontend;
 use postgres_protocol::{IsNull, Oid};
-use seaworthy_protocol::requests::Connection;
+use seaworthy_wire::requests::Connection;
 use serde_json::Value;
 use std::io;
 

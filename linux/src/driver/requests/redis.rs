@@ -1,7 +1,7 @@
 //! Redis's protocol, RESP2.
 
 use super::wire::{Content, Failure, Parsed, Redirect, Reply, ServerError, take, take_line, text};
-use seaworthy_protocol::requests::Connection;
+use seaworthy_wire::requests::Connection;
 use serde_json::Value;
 
 /// Of arrays within arrays.

@@ -1,8 +1,8 @@
 //! A request of the system file, parsed once for all its uses.
 
 use seaworthy_history::workloads::json::Access;
-use seaworthy_protocol::commands::CommandLine;
-use seaworthy_protocol::requests::{Connection, Protocol, Request, Statement, Task};
+use seaworthy_wire::commands::CommandLine;
+use seaworthy_wire::requests::{Connection, Protocol, Request, Statement, Task};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 

@@ -12,7 +12,7 @@ use crate::io::errors::require;
 use crate::kernel::Kernel;
 use crate::machine::boot::HostFault;
 use crate::outcome::{Errno, Result, unsupported};
-use seaworthy_protocol::host::Call;
+use seaworthy_wire::host::Call;
 use std::ops::Range;
 use std::rc::Rc;
 

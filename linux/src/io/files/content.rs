@@ -4,7 +4,7 @@
 use crate::outcome::{Errno, Result, Stop, unsupported};
 use rangemap::{RangeMap, RangeSet};
 use rustix::fs::{FallocateFlags, MemfdFlags};
-use seaworthy_protocol::host::shared_extents::{SLOT_SIZE, SharedExtent};
+use seaworthy_wire::host::shared_extents::{SLOT_SIZE, SharedExtent};
 use std::cell::Cell;
 use std::ops::Range;
 use std::os::fd::OwnedFd;

@@ -6,7 +6,7 @@ use super::volume::Volume;
 use crate::io::end_if_unsupported;
 use crate::kernel::Kernel;
 use crate::outcome::{Result, unsupported};
-use seaworthy_protocol::inputs::Entry;
+use seaworthy_wire::inputs::Entry;
 use std::cell::{OnceCell, RefCell};
 use std::collections::BTreeSet;
 use std::ffi::OsStr;

@@ -3,12 +3,12 @@
 use super::inode::Inode;
 use crate::process::Pid;
 use rangemap::RangeMap;
-use seaworthy_protocol::host::shared_volumes::FileLock;
+use seaworthy_wire::host::shared_volumes::FileLock;
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;
 
-pub(in crate::io) use seaworthy_protocol::host::shared_volumes::LockOwner as Owner;
+pub(in crate::io) use seaworthy_wire::host::shared_volumes::LockOwner as Owner;
 
 /// An owner, with the number of its host if that is another one.
 pub(in crate::io) type Holder = (Option<u64>, Owner);

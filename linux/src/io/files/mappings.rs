@@ -9,7 +9,7 @@ use crate::kernel::Kernel;
 use crate::memory::MappedFile;
 use crate::outcome::{Errno, Result};
 use rangemap::RangeSet;
-use seaworthy_protocol::host::machine::MachineChange;
+use seaworthy_wire::host::machine::MachineChange;
 use std::collections::BTreeMap;
 use std::rc::{Rc, Weak};
 

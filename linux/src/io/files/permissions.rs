@@ -11,7 +11,7 @@ use crate::outcome::{Errno, Result};
 use crate::users::capability::{CHOWN, DAC_OVERRIDE, FSETID};
 use crate::users::{Credentials, Owner};
 use libc::{S_ISGID, S_ISUID, S_IXGRP};
-use seaworthy_protocol::host::Call;
+use seaworthy_wire::host::Call;
 
 impl Inode {
     /// `access` is a sum of `R_OK`, `W_OK` and `X_OK`.

@@ -4,8 +4,8 @@
 use super::inode::Name;
 use crate::outcome::{Errno, Result, Stop, unsupported};
 use rustix::fs::{Mode, OFlags};
-use seaworthy_protocol::commands::Commands;
-use seaworthy_protocol::inputs::{Entry, Lookup, PackedInputs, names_in, real_path};
+use seaworthy_wire::commands::Commands;
+use seaworthy_wire::inputs::{Entry, Lookup, PackedInputs, names_in, real_path};
 use std::collections::BTreeSet;
 use std::os::fd::OwnedFd;
 use std::os::unix::ffi::OsStringExt;

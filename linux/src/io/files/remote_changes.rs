@@ -10,9 +10,9 @@ use super::watches::{notify_directory, notify_here, notify_lost_name, notify_ren
 use crate::kernel::Kernel;
 use crate::outcome::Result;
 use crate::process::futex;
-use seaworthy_protocol::host::machine::MachineChange;
-use seaworthy_protocol::host::shared_volumes::{VolumeUse, first_file_of, volume_of};
-use seaworthy_protocol::host::{Call, StoredFile};
+use seaworthy_wire::host::machine::MachineChange;
+use seaworthy_wire::host::shared_volumes::{VolumeUse, first_file_of, volume_of};
+use seaworthy_wire::host::{Call, StoredFile};
 use std::cell::RefCell;
 use std::rc::Rc;
 

@@ -6,8 +6,8 @@ use super::volume::{Volume, VolumeKind};
 use crate::kernel::Kernel;
 use crate::machine::boot::HostFault;
 use crate::outcome::{Result, unsupported};
-use seaworthy_protocol::host::machine::{FileAttributes, MachineChange};
-use seaworthy_protocol::host::{Call, FileKind};
+use seaworthy_wire::host::machine::{FileAttributes, MachineChange};
+use seaworthy_wire::host::{Call, FileKind};
 use std::ops::Range;
 
 /// Large contents are copied in parts of this size.

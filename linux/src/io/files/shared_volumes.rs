@@ -1,5 +1,5 @@
 //! The volumes that other nodes mount too: how a host loads them, and what it reports besides the changes of their files.
-//! [`seaworthy_protocol::host::shared_volumes`] has the design.
+//! [`seaworthy_wire::host::shared_volumes`] has the design.
 
 use super::disk::load_below;
 use super::inode::Inode;
@@ -7,8 +7,8 @@ use super::layers::store;
 use super::volume::{DISK_DEVICE, Volume, VolumeKind};
 use crate::kernel::Kernel;
 use crate::outcome::Result;
-use seaworthy_protocol::host::machine::{FileAttributes, MachineChange, VolumeStart};
-use seaworthy_protocol::host::shared_volumes::{FileLock, VolumeUse, first_file_of, volume_of};
+use seaworthy_wire::host::machine::{FileAttributes, MachineChange, VolumeStart};
+use seaworthy_wire::host::shared_volumes::{FileLock, VolumeUse, first_file_of, volume_of};
 use std::collections::BTreeMap;
 use std::rc::{Rc, Weak};
 

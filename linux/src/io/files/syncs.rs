@@ -4,8 +4,8 @@ use super::mappings::report_mapped_writes;
 use crate::kernel::Kernel;
 use crate::outcome::{Errno, Outcome, Wait};
 use crate::process::scheduler::Channel;
-use seaworthy_protocol::host::Call;
-use seaworthy_protocol::host::machine::MachineChange;
+use seaworthy_wire::host::Call;
+use seaworthy_wire::host::machine::MachineChange;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// What must become durable. A file is the simulator's number.

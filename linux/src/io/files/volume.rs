@@ -2,7 +2,7 @@
 
 use super::content::{BLOCK, Usage};
 use crate::machine::MEMORY_SIZE;
-use seaworthy_protocol::host::Call;
+use seaworthy_wire::host::Call;
 use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;

@@ -5,7 +5,7 @@ use super::inbox::Envelope;
 use super::socket::{Kind, Socket, State};
 use crate::kernel::Kernel;
 use crate::outcome::Errno;
-use seaworthy_protocol::host::Call;
+use seaworthy_wire::host::Call;
 use std::net::SocketAddr;
 use std::rc::Rc;
 

@@ -4,7 +4,7 @@
 use crate::kernel::Kernel;
 use crate::machine::boot::HostFault;
 use crate::machine::host_names::LOCALHOST;
-use seaworthy_protocol::host::machine::MachineChange;
+use seaworthy_wire::host::machine::MachineChange;
 use std::net::{Ipv4Addr, SocketAddr};
 
 const PORT: u16 = 53;

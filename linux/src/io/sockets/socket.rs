@@ -8,7 +8,7 @@ use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result};
 use crate::process::Pid;
 use crate::process::scheduler::Channel;
-use seaworthy_protocol::host::HostStart;
+use seaworthy_wire::host::HostStart;
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, VecDeque};
 use std::net::{IpAddr, SocketAddr};

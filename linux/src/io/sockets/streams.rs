@@ -11,7 +11,7 @@ use crate::io::wait_queue::{ANY_CHANGE, WRITABLE};
 use crate::kernel::Kernel;
 use crate::machine::boot::HostFault;
 use crate::outcome::{Errno, Result};
-use seaworthy_protocol::host::Call;
+use seaworthy_wire::host::Call;
 
 /// The most bytes of one send with the fault `short_write`.
 const SHORT_WRITE: usize = 32 << 10;

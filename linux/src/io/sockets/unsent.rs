@@ -8,7 +8,7 @@ use crate::kernel::Kernel;
 use crate::outcome::{Errno, Result, Wait};
 use crate::process::scheduler::{Alarm, Channel};
 use crate::time::clock::SECOND;
-use seaworthy_protocol::host::WINDOW;
+use seaworthy_wire::host::WINDOW;
 
 /// Linux's default for the buffer of a receiver.
 const BUFFER_OF_PEER: usize = WINDOW as usize / 2;

@@ -2,16 +2,18 @@
 
 use super::fatal_panic::{FatalPanic, fatal_panic};
 use super::wrapped_exception::innermost_fatal_panic;
-use crate::base::short_text::{printable, without_colors};
-use crate::engine::panic_kind::{ProcessEndExt, common_words};
-use crate::engine::panic_signature::{innermost, signature_of, signature_of_text};
-use crate::engine::printed::stack::{EARLIER_LINES, place_of_panic};
-use crate::engine::printed::{Reason, without_ignored_exceptions};
-use crate::engine::printed_cause::{templates_of_abort, templates_of_exit};
-use crate::interface::host::Call;
-use crate::interface::process_end::{EndKind, Frame, ProcessEnd, ProcessReport, Signature};
-use crate::systems::process::line::message_and_stack;
-use crate::systems::process::shared_fields::or_default;
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_printed::without_colors;
+use seaworthy_servers::panic_kind::{ProcessEndExt, common_words};
+use seaworthy_printed::panic_signature::{innermost, signature_of, signature_of_text};
+use seaworthy_printed::stack::{EARLIER_LINES, place_of_panic};
+use seaworthy_printed::{Reason, without_ignored_exceptions};
+use seaworthy_engine::engine::printed_cause::{templates_of_abort, templates_of_exit};
+use seaworthy_wire::host::Call;
+use seaworthy_wire::process_end::{EndKind, ProcessEnd, ProcessReport};
+use seaworthy_printed::signature::{Frame, Signature};
+use crate::line::message_and_stack;
+use crate::shared_fields::or_default;
 use serde::Deserialize;
 
 /// The fields of one output.

@@ -3,13 +3,15 @@
 //! Servers also print panics and exceptions that they have caught. So one counts only if the process has the exit code of its
 //! runtime's panics, or has printed nothing after it.
 
-use crate::base::log_template::DualTemplates;
-use crate::engine::panic_kind::common_words;
-use crate::engine::panic_signature::signature_of_text;
-use crate::engine::printed::vocabulary::is_connection_error;
-use crate::engine::printed::{self, Form, go, is_crash, javascript, jvm, native, panics, python, rust};
-use crate::engine::printed_cause::templates_of_text;
-use crate::interface::process_end::{EndKind, Signature};
+use seaworthy_printed::log_template::DualTemplates;
+use seaworthy_servers::panic_kind::common_words;
+use seaworthy_printed::panic_signature::signature_of_text;
+use seaworthy_printed::vocabulary::is_connection_error;
+use seaworthy_printed as printed;
+use seaworthy_printed::{Form, go, is_crash, javascript, jvm, native, panics, python, rust};
+use seaworthy_engine::engine::printed_cause::templates_of_text;
+use seaworthy_wire::process_end::EndKind;
+use seaworthy_printed::signature::Signature;
 
 /// The exit code that stands for SIGABRT.
 const ABORTED: i64 = 134;
@@ -119,7 +121,7 @@ pub(super) fn is_uncaught(panic: &printed::Panic<'_>, writes: &[String], code: i
 mod tests {
     use super::EndKind::{Crash, Panic};
     use super::*;
-    use crate::engine::printed::python::TRACEBACK;
+    use seaworthy_printed::python::TRACEBACK;
 
     fn kind(writes: &[&str], code: i64) -> Option<EndKind> {
         fatal_panic(&Vec::from_iter(writes.iter().map(ToString::to_string)), code).map(|panic| panic.kind)

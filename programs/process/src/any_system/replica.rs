@@ -1,31 +1,31 @@
 //! A node of such a process as a [`Replica`]: passes inputs on, and turns outputs into effects.
 
 use super::output::{Message, NodeOutput, Record, Reply};
-use crate::base::capabilities::{Capabilities, Shows};
-use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
-use crate::base::version::Version;
-use crate::engine::inspection;
-use crate::interface::host::{Call, HostEvent, HostId, HostStart};
-use crate::interface::replica::guarantees::{ClientCommand, CommandAndAnswer, Guarantees};
-use crate::interface::replica::{
-    Boot, Effects, Input, InputOf, MessageFacts, MessageKind, Replica, ReplyOf, StepFeatures,
-};
-use crate::systems::process::annotations::{Annotator, state_facts, take_stall};
-use crate::systems::process::connection::Connection;
-use crate::systems::process::hello::{Hello, ProcessFeature};
-use crate::systems::process::input::{MICROSECOND, NodeInput, Settings, seed};
-use crate::systems::process::json_commands::{Answer, Command, Commands, Versions};
-use crate::systems::process::opaque::opaque_text;
-use crate::systems::process::own_properties::Unmet;
-use crate::systems::process::promises::Promises;
-use crate::systems::process::shared_fields::NodeCount;
-use crate::systems::process::workloads;
+use seaworthy_engine::base::capabilities::{Capabilities, Shows};
+use seaworthy_engine::base::observation::View;
+use seaworthy_engine::base::property::{Property, Violation};
+use seaworthy_engine::base::version::Version;
+use seaworthy_servers::inspection;
+use seaworthy_wire::host::{Call, HostEvent, HostStart};
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::guarantees::{ClientCommand, CommandAndAnswer, Guarantees};
+use seaworthy_engine::interface::replica::{Boot, Effects, Input, InputOf, MessageFacts, MessageKind, Replica, ReplyOf};
+use seaworthy_servers::features::StepFeatures;
+use crate::annotations::{Annotator, state_facts, take_stall};
+use crate::connection::Connection;
+use crate::hello::{Hello, ProcessFeature};
+use crate::input::{MICROSECOND, NodeInput, Settings, seed};
+use crate::json_commands::{Answer, Command, Commands, Versions};
+use crate::opaque::opaque_text;
+use crate::own_properties::Unmet;
+use crate::promises::Promises;
+use crate::shared_fields::NodeCount;
+use crate::workloads;
 use seaworthy_core::raft::Refusal;
 use seaworthy_core::role::Role;
 use seaworthy_core::state_machine::{Operation, Outcome, Request};
 use seaworthy_core::types::{Instant, NodeId, Term, Token, WriteSeq};
-use seaworthy_protocol::blocks::MarkedCopies;
+use seaworthy_wire::blocks::MarkedCopies;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use std::cell::RefCell;
@@ -262,7 +262,7 @@ impl Replica for AnyReplica {
 }
 
 impl AnyReplica {
-    pub(in crate::systems::process) fn unmet(&self) -> &[Unmet] {
+    pub(crate) fn unmet(&self) -> &[Unmet] {
         &self.annotator.unmet
     }
 
@@ -375,7 +375,7 @@ impl AnyReplica {
         let (promises, is_read) = (self.promises(), command.is_read());
         // Without these fields, a check could never fail.
         if !self.hello.workloads().is_empty() {
-            crate::base::workloads::Answer::read(&workloads::unpack(&command), &reply.answer)?;
+            seaworthy_engine::base::workloads::Answer::read(&workloads::unpack(&command), &reply.answer)?;
         } else if self.needs_versions() && !is_read && reply.versions.as_ref().is_none_or(Vec::is_empty) {
             return Err("the reply to an update needs `versions`, with at least one key".into());
         } else if promises.has_session_guarantees() && is_read && reply.versions.is_none() {

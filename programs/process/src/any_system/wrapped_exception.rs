@@ -2,10 +2,10 @@
 //! as a cause, or as a suppressed exception.
 
 use super::fatal_panic::{FatalPanic, fatal_panic, is_uncaught};
-use crate::engine::panic_kind::common_words;
-use crate::engine::printed::stack::place_in_stack;
-use crate::engine::printed::{Exception, Form, Panic, last_traceback, panics, python, with_causes};
-use crate::interface::process_end::EndKind;
+use seaworthy_servers::panic_kind::common_words;
+use seaworthy_printed::stack::place_in_stack;
+use seaworthy_printed::{Exception, Form, Panic, last_traceback, panics, python, with_causes};
+use seaworthy_wire::process_end::EndKind;
 
 /// The exception that a process printed last, with the lines that it takes.
 struct LastException<'a> {

@@ -1,6 +1,6 @@
 //! The outputs and the checkpoints of one program, which all runs share. It forgets what the last runs have not used.
 
-use crate::systems::process::child::Child;
+use crate::child::Child;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Condvar, Mutex, MutexGuard};
 use std::time::Duration;
@@ -31,14 +31,14 @@ const NEVER_POISONED: &str = "nothing panics while it holds the lock";
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Position(u128);
 
-pub(in crate::systems::process) struct Step {
-    pub(in crate::systems::process) output: String,
+pub(crate) struct Step {
+    pub(crate) output: String,
     /// The real time that it took.
     pub(super) time: Duration,
 }
 
 #[derive(Default)]
-pub(in crate::systems::process) struct Cache {
+pub(crate) struct Cache {
     entries: Mutex<Entries>,
     start_released: Condvar,
 }

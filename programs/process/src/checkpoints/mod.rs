@@ -12,12 +12,12 @@
 mod cache;
 
 use super::child::Child;
-use crate::base::property::{Property, Violation};
-use crate::base::sorted_map::SortedMap;
+use seaworthy_engine::base::property::{Property, Violation};
+use seaworthy_engine::base::sorted_map::SortedMap;
 pub(super) use cache::Cache;
 use cache::{Position, Step};
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::blocks::without_blocks;
+use seaworthy_wire::blocks::without_blocks;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 

@@ -7,16 +7,14 @@ use super::input::{NodeInput, Start};
 use super::message::Message;
 use super::remote_node::RemoteNode;
 use super::shared_fields::Data;
-use crate::base::capabilities::{Activation, Capabilities, Shows};
-use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
-use crate::base::property::Violation;
-use crate::interface::replica::disk_content::{Disk, Write};
-use crate::interface::replica::kv_service::{Consensus, KvService};
-use crate::interface::replica::{
-    Boot, Effects, InitialState, Input, InputOf, MessageFacts, Replica, WriteFacts,
-};
-use crate::systems::process::opaque::opaque_text;
-use crate::systems::process::own_properties::Unmet;
+use seaworthy_engine::base::capabilities::{Activation, Capabilities, Shows};
+use seaworthy_engine::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
+use seaworthy_engine::base::property::Violation;
+use seaworthy_engine::interface::replica::disk_content::{Disk, Write};
+use seaworthy_engine::interface::replica::kv_service::{Consensus, KvService};
+use seaworthy_engine::interface::replica::{Boot, Effects, InitialState, Input, InputOf, MessageFacts, Replica, WriteFacts};
+use crate::opaque::opaque_text;
+use crate::own_properties::Unmet;
 use seaworthy_core::config::Config;
 use seaworthy_core::kv::Store;
 use seaworthy_core::raft::{Instruction, ReadMode, Refusal};

@@ -1,18 +1,18 @@
 //! Turns the outputs of a process into writes, messages, applied entries and replies.
 
 use super::{ProcessReplica, ProcessWrite};
-use crate::base::property::{About, Property, Violation, rule};
-use crate::base::short_text::debug_up_to;
-use crate::interface::replica::Effects;
-use crate::interface::replica::disk_content::{Entry, HardState, Snapshot, Write};
-use crate::interface::replica::kv_service::Consensus;
-use crate::systems::process::annotations::state_facts;
-use crate::systems::process::hello::ProcessFeature;
-use crate::systems::process::line::QUOTED_MAX;
-use crate::systems::process::message::Message;
-use crate::systems::process::output::{Output, Record};
-use crate::systems::process::remote_node::READ_ENTRY;
-use crate::systems::process::shared_fields::EntryJson;
+use seaworthy_engine::base::property::{About, Property, Violation, rule};
+use seaworthy_engine::base::short_text::debug_up_to;
+use seaworthy_engine::interface::replica::Effects;
+use seaworthy_engine::interface::replica::disk_content::{Entry, HardState, Snapshot, Write};
+use seaworthy_engine::interface::replica::kv_service::Consensus;
+use crate::annotations::state_facts;
+use crate::hello::ProcessFeature;
+use crate::line::QUOTED_MAX;
+use crate::message::Message;
+use crate::output::{Output, Record};
+use crate::remote_node::READ_ENTRY;
+use crate::shared_fields::EntryJson;
 use seaworthy_core::types::{Bytes, EntryId, LogIndex, NodeId, Term};
 use std::cell::Cell;
 use std::mem;

@@ -1,14 +1,14 @@
 //! Decides whether a fault explains one particular failure of a program. The program must blame something that has really happened to it.
 
-use super::{Judge, Situation};
-use crate::base::time::{Span, Time};
-use crate::engine::host::position;
-use crate::engine::printed::Reason;
-use crate::engine::report::excused_ends::EndExcuse;
-use crate::interface::custom_property::ActiveFault;
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::judging::{Judge, Situation};
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::host::position;
+use seaworthy_printed::Reason;
+use seaworthy_engine::engine::report::excused_ends::EndExcuse;
+use seaworthy_engine::interface::custom_property::ActiveFault;
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::commands::services::Milestone;
+use seaworthy_terms::Milestone;
 
 /// How long a process may take to react to a failed call. Docker gives a server as long to shut down.
 pub(super) const REACTION_TIME: Span = Span::seconds(10);

@@ -3,8 +3,8 @@
 //! Some wrong answers are only reported much later, once it is clear which rule they break. A disk fault in between did not cause
 //! them, so it must not appear in their report or their id.
 
-use crate::base::history::{HistoryEvent, OperationId};
-use crate::base::property::DiskFault;
+use seaworthy_engine::base::history::{HistoryEvent, OperationId};
+use seaworthy_engine::base::property::DiskFault;
 
 #[derive(Default)]
 pub(crate) struct EarlyAnswers {

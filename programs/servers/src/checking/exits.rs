@@ -5,23 +5,23 @@
 //! An end that these rules allow is still a suspect if the program blames something other than the fault.
 
 use super::circumstances::REACTION_TIME;
-use super::{Judge, Situation};
-use crate::base::excuse::Excuse;
-use crate::base::property::{About, Property, PropertyRule, Quoted, Violation, rule};
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::{Span, Time};
-use crate::engine::host::process::Supervisor;
-use crate::engine::host::storage::DiskFailure;
-use crate::engine::host::{Host, Standing, position};
-use crate::engine::panic_signature::signature_of_threads;
-use crate::engine::printed::Reason;
-use crate::engine::printed::stack::place_of_panic;
-use crate::engine::report::excused_ends::{EndExcuse, ExcusedEnds};
-use crate::interface::host::HostId;
-use crate::interface::process_end::{EndKind, ProcessEnd};
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::judging::{Judge, Situation};
+use seaworthy_engine::base::excuse::Excuse;
+use seaworthy_engine::base::property::{About, Property, PropertyRule, Quoted, Violation, rule};
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::{Span, Time};
+use crate::machine::process::Supervisor;
+use seaworthy_engine::engine::host::storage::DiskFailure;
+use seaworthy_engine::engine::host::{Host, Standing, position};
+use seaworthy_printed::panic_signature::signature_of_threads;
+use seaworthy_printed::Reason;
+use seaworthy_printed::stack::place_of_panic;
+use seaworthy_engine::engine::report::excused_ends::{EndExcuse, ExcusedEnds};
+use seaworthy_terms::HostId;
+use seaworthy_wire::process_end::{EndKind, ProcessEnd};
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::commands::RestartPolicy;
+use seaworthy_terms::RestartPolicy;
 
 /// Why an exit is no violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

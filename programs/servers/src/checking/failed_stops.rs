@@ -2,14 +2,14 @@
 
 use super::circumstances::REACTION_TIME;
 use super::exits::{reason_of, templates_of};
-use super::{Judge, Situation};
-use crate::base::property::{About, Quoted, Sentence, Violation, rule};
-use crate::base::time::Span;
-use crate::engine::host::Host;
-use crate::engine::report::excused_ends::EndExcuse;
-use crate::interface::custom_property::ActiveFault;
-use crate::interface::process_end::{EndKind, ProcessEnd};
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::judging::{Judge, Situation};
+use seaworthy_engine::base::property::{About, Quoted, Sentence, Violation, rule};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::host::Host;
+use seaworthy_engine::engine::report::excused_ends::EndExcuse;
+use seaworthy_engine::interface::custom_property::ActiveFault;
+use seaworthy_wire::process_end::{EndKind, ProcessEnd};
+use seaworthy_engine::interface::replica::Replica;
 
 /// Success, and 128 plus the number of a signal that asks a program to stop: SIGHUP, SIGINT, SIGQUIT or SIGTERM.
 const CLEAN_CODES: [i64; 5] = [0, 129, 130, 131, 143];

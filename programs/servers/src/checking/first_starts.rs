@@ -1,11 +1,11 @@
 //! What the first start of a node waits for. A node that never gets it is a standstill.
 
-use super::Situation;
-use crate::base::property::{About, Property, Quoted, Violation};
-use crate::engine::host::Host;
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::judging::Situation;
+use seaworthy_engine::base::property::{About, Property, Quoted, Violation};
+use seaworthy_engine::engine::host::Host;
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::commands::services::Milestone;
+use seaworthy_terms::Milestone;
 
 impl<R: Replica> Situation<'_, R> {
     /// A host that has not reached what the role of this node demands of it.

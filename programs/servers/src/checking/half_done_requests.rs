@@ -1,11 +1,11 @@
 //! Describes a half-done request as a suspect.
 
-use super::{Judge, Situation};
-use crate::base::property::{About, Quoted, Violation, rule};
-use crate::base::short_text::{listed, printable};
-use crate::base::time::Time;
-use crate::engine::requests::half_done::{Failure, HalfDone, WriteCount};
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::judging::{Judge, Situation};
+use seaworthy_engine::base::property::{About, Quoted, Violation, rule};
+use seaworthy_engine::base::short_text::{listed, printable};
+use seaworthy_engine::base::time::Time;
+use crate::requests::half_done::{Failure, HalfDone, WriteCount};
+use seaworthy_engine::interface::replica::Replica;
 
 /// The most characters in the name of a request or a write.
 const NAME_MAX: usize = 100;

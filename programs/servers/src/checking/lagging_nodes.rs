@@ -4,16 +4,16 @@
 //! The verdict only changes if most nodes still return the update, and if the history is correct apart from the reads that were out of date.
 //! A node that returns a later write is not behind, but has skipped the update, so the loss stands. The run fails either way.
 
-use super::late_answers::{CheckerInput, LateAnswers};
-use super::{Judge, Situation};
-use crate::base::history::{ClientId, Completion, HistoryEvent};
-use crate::base::property::{Evidence, PropertyRule, Subjects, Violation, rule};
-use crate::base::short_text::{first_items, listed, printable};
-use crate::base::time::{Span, Time};
-use crate::base::workloads::{Answer, Carrier, Command};
-use crate::checking::checker_without;
-use crate::engine::host::position;
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::judging::late_answers::{CheckerInput, LateAnswers};
+use seaworthy_engine::engine::judging::{Judge, Situation};
+use seaworthy_engine::base::history::{ClientId, Completion, HistoryEvent};
+use seaworthy_engine::base::property::{Evidence, PropertyRule, Subjects, Violation, rule};
+use seaworthy_engine::base::short_text::{first_items, listed, printable};
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::base::workloads::{Answer, Carrier, Command};
+use seaworthy_engine::checking::checker_without;
+use seaworthy_engine::engine::host::position;
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use seaworthy_history::Outcome;

@@ -7,12 +7,12 @@
 //! | passes | is a suspect |
 
 use super::repeated_work::{Channel, RepeatedWork};
-use super::{Judge, Situation};
-use crate::base::property::{About, Property, PropertyRule, Repeats, Violation, rule};
-use crate::base::time::Span;
-use crate::engine::host::limits::ServerLimits;
-use crate::engine::host::{Host, position};
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::judging::{Judge, Situation};
+use seaworthy_engine::base::property::{About, Property, PropertyRule, Repeats, Violation, rule};
+use seaworthy_engine::base::time::Span;
+use crate::machine::limits::ServerLimits;
+use seaworthy_engine::engine::host::{Host, position};
+use seaworthy_engine::interface::replica::Replica;
 
 /// Fewer repetitions are neither a livelock nor a suspect.
 const REPETITIONS_MIN: u64 = 20;

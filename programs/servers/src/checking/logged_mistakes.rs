@@ -6,18 +6,20 @@
 //! were judged as such. Any other failure of the run also keeps its id that way.
 
 use super::circumstances::Circumstances;
-use super::{Judge, Situation, Stop};
-use crate::base::log_template::template;
-use crate::base::property::{About, PropertyRule, Quoted, Violation, rule};
-use crate::base::short_text::{printable, without_colors};
-use crate::base::time::{Span, Time};
-use crate::engine::host::position;
-use crate::engine::printed::{Mistake, MistakeKind, Reason, mistakes};
-use crate::engine::report::excused_ends::EndExcuse;
-use crate::interface::process_end::{EndKind, ProcessEnd, Signature};
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::judging::{Judge, Situation, Stop};
+use seaworthy_printed::log_template::template;
+use seaworthy_engine::base::property::{About, PropertyRule, Quoted, Violation, rule};
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_printed::without_colors;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::host::position;
+use seaworthy_printed::{Mistake, MistakeKind, Reason, mistakes};
+use seaworthy_engine::engine::report::excused_ends::EndExcuse;
+use seaworthy_wire::process_end::{EndKind, ProcessEnd};
+use seaworthy_printed::signature::Signature;
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::mistakes::Excerpt;
+use seaworthy_printed::phrases::Excerpt;
 use std::collections::BTreeMap;
 
 /// Two reports on one node that are at most this far apart can be about the same event. A host keeps a process's last second of output.

@@ -1,15 +1,15 @@
 //! Whether the services of an application have recovered: each runs, and its health check passes.
 
 use super::test_commands::{TestChecks, quoted};
-use super::{Judge, Situation};
-use crate::base::excuse::Excuse;
-use crate::base::property::{About, Quoted, Violation, rule};
-use crate::base::service::ONE_SHOT_TIME;
-use crate::base::short_text::listed;
-use crate::base::time::{Span, Time};
-use crate::engine::host::Host;
-use crate::engine::printed_cause::templates_of_exit;
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::judging::{Judge, Situation};
+use seaworthy_engine::base::excuse::Excuse;
+use seaworthy_engine::base::property::{About, Quoted, Violation, rule};
+use seaworthy_engine::base::service::ONE_SHOT_TIME;
+use seaworthy_engine::base::short_text::listed;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::host::Host;
+use seaworthy_engine::engine::printed_cause::templates_of_exit;
+use seaworthy_engine::interface::replica::Replica;
 
 /// What the last checks of a run have given their rules to judge.
 #[derive(Clone, Copy, Debug, Default)]

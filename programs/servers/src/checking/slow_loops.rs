@@ -3,12 +3,12 @@
 //! After a failure that nothing explains, the run goes on for twice as long as the process had lived.
 
 use super::exits::{exit_loop, is_loop_excused};
-use super::{Judge, Situation};
-use crate::base::property::Violation;
-use crate::base::time::{Span, Time};
-use crate::engine::host::Host;
-use crate::engine::host::process::Supervisor;
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::judging::{Judge, Situation};
+use seaworthy_engine::base::property::Violation;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::host::Host;
+use crate::machine::process::Supervisor;
+use seaworthy_engine::interface::replica::Replica;
 
 /// This many failures after the time to recover count as a loop.
 const LATE_FAILURES_MAX: usize = 2;

@@ -1,11 +1,11 @@
 //! A service that needs minutes to start without faults needs them after a fault too, so they are added to the time to recover.
 
-use super::Situation;
-use crate::base::fault::FaultKind;
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::{Span, Time};
-use crate::engine::host::Host;
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::judging::Situation;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::host::Host;
+use seaworthy_engine::interface::replica::Replica;
 
 /// A shorter start fits into any time to recover.
 const SLOW_START: Span = Span::seconds(5);

@@ -1,8 +1,8 @@
-//! Corrects the verdict of a failed suite with what its [control runs](crate::base::suite_control) have shown.
+//! Corrects the verdict of a failed suite with what its [control runs](seaworthy_engine::base::suite_control) have shown.
 
-use crate::base::suite_control::SuiteControls;
-use crate::base::time::Span;
-use crate::engine::report::{Cutoff, RunReport, Verdict};
+use seaworthy_engine::base::suite_control::SuiteControls;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::{Cutoff, RunReport, Verdict};
 
 /// A random run has so many times `election_timeout_max` to recover.
 const TIMEOUTS_TO_RECOVER: u64 = 20;

@@ -1,15 +1,18 @@
 //! The verdicts of test commands: one that fails is an assertion of its own name, and one that hangs is a standstill.
 
-use super::{Judge, Situation};
-use crate::base::log_template::{DualTemplates, template};
-use crate::base::property::{About, Quoted, Violation, rule};
-use crate::base::short_text::{first_items, printable, without_colors};
-use crate::base::time::Span;
-use crate::engine::printed::TestTally;
-use crate::engine::printed_cause::{failed_tests, templates_of_exit, templates_of_failed_tests};
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::judging::{Judge, Situation};
+use seaworthy_printed::log_template::{DualTemplates, template};
+use seaworthy_engine::base::property::{About, Quoted, Violation, rule};
+use seaworthy_engine::base::short_text::{first_items, printable};
+use seaworthy_printed::without_colors;
+use seaworthy_engine::base::time::Span;
+use seaworthy_printed::TestTally;
+use crate::logs::{failed_tests, templates_of_failed_tests};
+use seaworthy_engine::engine::printed_cause::templates_of_exit;
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::test_commands::{SUITE, SUITE_OUTPUT_BYTES_MAX, TestKind, is_whole_output};
+use seaworthy_terms::{SUITE, TestKind};
+use seaworthy_wire::test_commands::{SUITE_OUTPUT_BYTES_MAX, is_whole_output};
 use std::fmt;
 
 /// The end of the output of a command that a violation quotes.

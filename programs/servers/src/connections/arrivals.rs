@@ -2,7 +2,7 @@
 
 use super::packet::{Packet, Payload};
 use super::{Item, Streams};
-use crate::interface::host::HostId;
+use seaworthy_terms::HostId;
 
 /// One part of a packet that reaches its host in order.
 pub struct Arrival<'a> {

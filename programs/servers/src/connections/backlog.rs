@@ -3,7 +3,7 @@
 //! Linux keeps the order within a stream, but none between streams: a program finds all its sockets readable, and gets to them one
 //! after the other. So it may handle a new request before old messages, and those before the news that makes both stale.
 
-use crate::interface::host::HostEvent;
+use seaworthy_wire::host::HostEvent;
 
 /// Takes the first events of one stream, with all that belong to none. If each draw is 0, that is all of the oldest stream.
 pub(crate) fn take_part(
@@ -59,8 +59,8 @@ fn stream_of(event: &HostEvent) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::randomness::{Randomness, Stream};
-    use crate::interface::host::HostId;
+    use seaworthy_engine::base::randomness::{Randomness, Stream};
+    use seaworthy_terms::HostId;
     use std::collections::BTreeSet;
 
     #[test]

@@ -4,8 +4,8 @@
 
 use super::packet::{EndId, SEGMENT};
 use super::{Alarm, Item, Output, State, Streams};
-use crate::base::time::{Span, Time};
-use crate::interface::host::HostId;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_terms::HostId;
 
 /// A fast connection sends several segments in a packet, because each packet costs a step of its receiver.
 const PACKETS_PER_SECOND: u64 = 50;

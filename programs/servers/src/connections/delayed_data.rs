@@ -2,7 +2,7 @@
 
 use super::packet::{EndId, Packet};
 use super::{Alarm, Output, Stall, State, Streams};
-use crate::base::time::Time;
+use seaworthy_engine::base::time::Time;
 
 impl Streams {
     /// The sender of a packet repeats it only at the time `until`, with all that it sends meanwhile.

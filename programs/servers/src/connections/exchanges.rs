@@ -2,9 +2,9 @@
 
 use super::Streams;
 use super::arrivals::{Arrival, Content};
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Time;
-use crate::scenarios::exchange::{Effect, Exchange, KEPT_BYTES, REQUEST_GAP};
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::scenarios::exchange::{Effect, Exchange, KEPT_BYTES, REQUEST_GAP};
 use std::collections::{BTreeMap, VecDeque};
 
 /// The most finished exchanges that are kept, besides those that were interrupted.

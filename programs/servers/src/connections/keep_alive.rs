@@ -2,9 +2,9 @@
 
 use super::packet::EndId;
 use super::{Alarm, Output, State, Streams};
-use crate::base::host_fault::HostFault;
-use crate::base::time::{Span, Time};
-use crate::interface::host::StreamError;
+use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_wire::host::StreamError;
 
 /// Linux's `tcp_keepalive_intvl` and `tcp_keepalive_probes`.
 const INTERVAL: Span = Span::seconds(75);

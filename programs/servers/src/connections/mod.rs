@@ -13,10 +13,11 @@ mod delayed_data;
 mod keep_alive;
 mod time_wait;
 
-use crate::base::host_fault::HostFault;
-use crate::base::sorted_map::SortedSet;
-use crate::base::time::{Span, Time};
-use crate::interface::host::{Call, HostEvent, HostId, StreamError};
+use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::sorted_map::SortedSet;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_wire::host::{Call, HostEvent, StreamError};
+use seaworthy_terms::HostId;
 use keep_alive::KeepAlive;
 use packet::{EndId, ITEM_BYTES, Packet, Payload};
 use std::collections::{BTreeMap, VecDeque};

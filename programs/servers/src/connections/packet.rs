@@ -1,8 +1,8 @@
 //! What travels between two hosts.
 
-use crate::base::short_text::printable;
-use crate::interface::host::HostId;
-use crate::interface::replica::MessageFacts;
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::MessageFacts;
 
 /// The bytes that a packet, an event or the end of a connection counts besides its data.
 pub(crate) const ITEM_BYTES: usize = 100;

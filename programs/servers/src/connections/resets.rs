@@ -2,7 +2,8 @@
 
 use super::packet::{EndId, Packet};
 use super::{Item, State, Streams};
-use crate::interface::host::{HostId, StreamError};
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::StreamError;
 
 impl Streams {
     /// Resets the established connections of a host. Returns their number.

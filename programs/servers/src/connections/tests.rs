@@ -1,6 +1,7 @@
 use super::*;
-use crate::engine::event_queue::Queue;
-use crate::interface::host::{LingeringPort, host_with_number};
+use seaworthy_engine::engine::event_queue::Queue;
+use seaworthy_wire::host::LingeringPort;
+use seaworthy_terms::host_with_number;
 use proptest::prelude::*;
 
 const CLIENT: HostId = host_with_number(1);

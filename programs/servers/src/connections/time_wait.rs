@@ -2,9 +2,10 @@
 
 use super::packet::EndId;
 use super::{Output, State, Streams};
-use crate::base::host_fault::HostFault;
-use crate::base::time::{Span, Time};
-use crate::interface::host::{HostId, LingeringPort};
+use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::LingeringPort;
 use std::collections::BTreeMap;
 
 /// Linux's `TCP_TIMEWAIT_LEN`.

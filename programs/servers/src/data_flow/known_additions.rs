@@ -3,9 +3,9 @@
 //! An addition has no unique value to search for. So we take the part of the client's own request that spans the key and the amount, such
 //! as `v + 3 WHERE name = 'countera`, and search for that. It only shows up between nodes if the server passes on the request as it came.
 
-use crate::base::history::{ClientId, CommandText};
-use crate::base::workloads::Command;
-use crate::interface::host::HostId;
+use seaworthy_engine::base::history::{ClientId, CommandText};
+use seaworthy_engine::base::workloads::Command;
+use seaworthy_terms::HostId;
 use std::collections::BTreeMap;
 use std::ops::Range;
 

@@ -1,16 +1,16 @@
 //! Follows the values of clients through the packets and files of a server, while a run is recorded. Nothing here influences the run.
 
-use super::known_additions::KnownAdditions;
-use super::known_values::KnownValues;
-use super::{Observers, World};
-use crate::base::history::{Completion, HistoryEvent};
-use crate::base::safe_text::printable_path;
-use crate::base::workloads::{answer_words, command_words};
-use crate::engine::connections::packet::Packet;
-use crate::engine::host::storage::files::ServerFiles;
-use crate::engine::trace::{DataFlow, Detail, FileCopy};
-use crate::interface::host::Call;
-use crate::interface::replica::Replica;
+use super::data_flow::known_additions::KnownAdditions;
+use super::data_flow::known_values::KnownValues;
+use seaworthy_engine::engine::world::recording::{Observers, World};
+use seaworthy_engine::base::history::{Completion, HistoryEvent};
+use seaworthy_engine::base::safe_text::printable_path;
+use seaworthy_engine::base::workloads::{answer_words, command_words};
+use crate::connections::packet::Packet;
+use crate::machine::files::ServerFiles;
+use seaworthy_engine::engine::trace::{DataFlow, Detail, FileCopy};
+use seaworthy_wire::host::Call;
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeMap;
 use std::ops::Range;

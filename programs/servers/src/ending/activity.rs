@@ -1,14 +1,14 @@
 //! Collects what the clients, the operator and the faults of a server have achieved in a run.
 
-use super::{Stop, World};
-use crate::base::fault::{FAULT_KINDS, FaultKind};
-use crate::base::host_fault::HostFault;
-use crate::base::service::FinalAnswers;
-use crate::base::shared_sort::tree_of;
-use crate::engine::host::Host;
-use crate::engine::report::{Activity, TriedSettings};
-use crate::interface::replica::Replica;
-use seaworthy_protocol::commands::services::Milestone;
+use seaworthy_engine::engine::world::{Stop, World};
+use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
+use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::service::FinalAnswers;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::engine::host::Host;
+use seaworthy_engine::engine::report::{Activity, TriedSettings};
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_terms::Milestone;
 use std::collections::BTreeMap;
 
 impl<R: Replica> World<'_, R> {

@@ -1,14 +1,14 @@
 //! Adds to a server's violation what tells it apart from other bugs that break the same rule: the disk fault that came before it, and
 //! the errors that the nodes were still logging.
 
-use super::World;
-use crate::base::log_template::Masks;
-use crate::base::property::{Evidence, LastingError, Property, Violation};
-use crate::base::time::Time;
-use crate::base::workloads::{Kind, KindExt};
-use crate::engine::printed_cause::FinalPeriod;
-use crate::interface::replica::Replica;
-use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_engine::engine::world::World;
+use seaworthy_printed::log_template::Masks;
+use seaworthy_engine::base::property::{Evidence, LastingError, Property, Violation};
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::base::workloads::{Kind, KindExt};
+use crate::logs::FinalPeriod;
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_terms::TestKind;
 
 impl<R: Replica> World<'_, R> {
     pub(super) fn with_circumstances(&mut self, mut violation: Violation) -> Violation {

@@ -3,19 +3,20 @@
 //!
 //! These checks begin when the run would otherwise end, so they change nothing that another check sees.
 
-use super::{Stop, World};
-use crate::base::node_sets::{Nodes, only};
-use crate::base::property::rule;
-use crate::base::time::{Span, Time};
-use crate::engine::event::Event;
-use crate::engine::host::{Host, position};
-use crate::engine::judging::{Judge, ServiceChecks};
-use crate::engine::report::{Gap, gap_of_unclear_check};
-use crate::interface::host::HostEvent;
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::world::{Stop, World};
+use seaworthy_engine::base::node_sets::{Nodes, only};
+use seaworthy_engine::base::property::rule;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::event::Event;
+use seaworthy_engine::engine::host::{Host, position};
+use seaworthy_engine::engine::judging::Judge;
+use crate::checking::ServiceChecks;
+use seaworthy_engine::engine::report::{Gap, gap_of_unclear_check};
+use seaworthy_wire::host::HostEvent;
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::commands::services::READY_TIMEOUT;
-use seaworthy_protocol::test_commands::TestOrder;
+use seaworthy_wire::commands::services::READY_TIMEOUT;
+use seaworthy_wire::test_commands::TestOrder;
 
 /// The time between two looks at their progress.
 const PERIOD: Span = Span::millis(100);

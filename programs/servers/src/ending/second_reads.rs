@@ -2,15 +2,16 @@
 //!
 //! These reads come after the report and the recording are complete. They are therefore in neither, and leave the fingerprint alone.
 
-use super::{MAX_PENDING, Stop, World};
-use crate::base::history::ClientId;
-use crate::base::property::{Property, Violation};
-use crate::base::time::{Span, Time};
-use crate::base::workloads::{Answer, Carrier, Command, Kind, KindExt};
-use crate::engine::event::Event;
-use crate::engine::judging::{DoubtedLoss, until_panic};
-use crate::engine::report::Cutoff;
-use crate::interface::replica::{Replica, ReplyOf};
+use seaworthy_engine::engine::world::{MAX_PENDING, Stop, World};
+use seaworthy_engine::base::history::ClientId;
+use seaworthy_engine::base::property::{Property, Violation};
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::base::workloads::{Answer, Carrier, Command, Kind, KindExt};
+use seaworthy_engine::engine::event::Event;
+use crate::checking::DoubtedLoss;
+use seaworthy_engine::engine::judging::until_panic;
+use seaworthy_engine::engine::report::Cutoff;
+use seaworthy_engine::interface::replica::{Replica, ReplyOf};
 use seaworthy_core::state_machine::{Operation, Outcome, Request};
 use seaworthy_core::types::{NodeId, SessionId, Token};
 

@@ -1,18 +1,19 @@
 //! Applies the actions that only a server has.
 
-use super::{Stop, World};
-use crate::base::randomness::Stream;
-use crate::base::time::{Span, Time};
-use crate::engine::connections::bandwidth::Limit;
-use crate::engine::host::position;
-use crate::engine::host::process::Interruption;
-use crate::engine::network::Owner;
-use crate::engine::trace::{Ending, HostFaultEvent};
-use crate::interface::custom_property::ActiveFault;
-use crate::interface::host::{HostEvent, HostId};
-use crate::interface::replica::Replica;
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::engine::world::faults::{Stop, World};
+use seaworthy_engine::base::randomness::Stream;
+use seaworthy_engine::base::time::{Span, Time};
+use crate::connections::bandwidth::Limit;
+use seaworthy_engine::engine::host::position;
+use crate::machine::process::Interruption;
+use seaworthy_engine::engine::network::Owner;
+use seaworthy_engine::engine::trace::{Ending, HostFaultEvent};
+use seaworthy_engine::interface::custom_property::ActiveFault;
+use seaworthy_wire::host::HostEvent;
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {

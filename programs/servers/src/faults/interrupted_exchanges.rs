@@ -1,18 +1,18 @@
 //! The action `interrupt_exchange`. It waits for a packet, and strikes as that is about to arrive.
 
-use super::{Phase, Stop, World};
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
-use crate::engine::connections::exchanges::Part;
-use crate::engine::connections::packet::Packet;
-use crate::engine::event::ServerEvent;
-use crate::engine::host::position;
-use crate::engine::network::Owner;
-use crate::engine::trace::HostFaultEvent;
-use crate::interface::custom_property::ActiveFault;
-use crate::interface::replica::Replica;
-use crate::scenarios::exchange::Exchange;
-use crate::scenarios::model::{Action, ExchangeFault};
+use seaworthy_engine::engine::world::faults::{Phase, Stop, World};
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use crate::connections::exchanges::Part;
+use crate::connections::packet::Packet;
+use crate::event::ServerEvent;
+use seaworthy_engine::engine::host::position;
+use seaworthy_engine::engine::network::Owner;
+use seaworthy_engine::engine::trace::HostFaultEvent;
+use seaworthy_engine::interface::custom_property::ActiveFault;
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_engine::scenarios::exchange::Exchange;
+use seaworthy_engine::scenarios::model::{Action, ExchangeFault};
 use seaworthy_core::types::NodeId;
 
 /// An action that waits.

@@ -1,14 +1,14 @@
 //! The action `interrupt_start`. The kernel counts the calls of the start, and ends its step after the one that is awaited.
 
-use super::{Phase, Stop, World};
-use crate::base::fault::FaultKind;
-use crate::engine::event::ServerEvent;
-use crate::engine::host::position;
-use crate::engine::host::process::Interruption;
-use crate::engine::network::Owner;
-use crate::engine::trace::HostFaultEvent;
-use crate::interface::replica::Replica;
-use crate::scenarios::model::{Action, StartFault};
+use seaworthy_engine::engine::world::faults::{Phase, Stop, World};
+use seaworthy_engine::base::fault::FaultKind;
+use crate::event::ServerEvent;
+use seaworthy_engine::engine::host::position;
+use crate::machine::process::Interruption;
+use seaworthy_engine::engine::network::Owner;
+use seaworthy_engine::engine::trace::HostFaultEvent;
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_engine::scenarios::model::{Action, StartFault};
 use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {

@@ -3,12 +3,12 @@
 //! A node counts from the moment at which a fault is prepared for it, because nothing can hold that fault back later. It counts until
 //! it has run for its time to recover, in which nothing has kept it from its peers.
 
-use super::World;
-use crate::base::time::{Span, Time};
-use crate::engine::host::{Host, Standing};
-use crate::interface::replica::Replica;
-use crate::scenarios::model::{Action, FileFault, StartFault};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::engine::world::faults::World;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::host::{Host, Standing};
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_engine::scenarios::model::{Action, FileFault, StartFault};
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// The time to recover of a server that declares none, in its longest election timeouts.
 const USUAL_RECOVERY: u64 = 3;

@@ -1,12 +1,13 @@
 //! Gives the start of a run the random numbers of a seed that other runs have too. Their hosts then get the same inputs, so that
 //! a system in another process can copy them instead of starting them again.
 
-use super::World;
-use crate::base::randomness::{Randomness, Stream};
-use crate::base::time::Time;
-use crate::engine::event::ServerEvent;
-use crate::interface::host::{HostEvent, HostId};
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::world::faults::World;
+use seaworthy_engine::base::randomness::{Randomness, Stream};
+use seaworthy_engine::base::time::Time;
+use crate::event::ServerEvent;
+use seaworthy_wire::host::HostEvent;
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::Replica;
 
 impl<R: Replica> World<'_, R> {
     #[inline(always)]

@@ -1,7 +1,7 @@
 //! Reads the names of the failed tests from the output of the usual test runners.
 
-use crate::base::log_template::{Context, DualTemplates, LogLine, Masks, SOURCE_EXTENSIONS, is_among};
-use crate::base::short_text::without_colors;
+use seaworthy_printed::log_template::{Context, DualTemplates, LogLine, Masks, SOURCE_EXTENSIONS, is_among};
+use seaworthy_printed::without_colors;
 use serde_json::Value;
 use std::collections::BTreeSet;
 

@@ -2,10 +2,10 @@
 //!
 //! Two bugs often fail the same test in the same way. What the stuck service keeps logging tells them apart.
 
-use super::entry::{Entry, entries};
-use crate::base::log_template::{Masks, is_among};
-use crate::base::time::{Span, Time};
-use crate::engine::printed::Weight;
+use seaworthy_engine::engine::printed_cause::entry::{Entry, entries};
+use seaworthy_printed::log_template::{Masks, is_among};
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_printed::Weight;
 use std::collections::BTreeMap;
 
 /// A correct system may complain about a fault for this long after it has ended.
@@ -125,7 +125,7 @@ fn words(clause: &str) -> impl Iterator<Item = &str> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::log_template::template;
+    use seaworthy_printed::log_template::template;
 
     #[test]
     fn an_error_lasts_if_it_repeats_after_the_time_to_settle_and_until_the_end() {

@@ -1,13 +1,13 @@
 //! The last lines of each node of a server, which tell apart failures that look the same from outside.
 
-use super::TEMPLATES_MAX;
-use super::entry::Entry;
+use seaworthy_engine::engine::printed_cause::TEMPLATES_MAX;
+use seaworthy_engine::engine::printed_cause::entry::Entry;
 use super::lasting_errors::{Alarm, FinalPeriod, alarms};
-use crate::base::log_template::Masks;
-use crate::base::property::LastingError;
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::Time;
-use crate::engine::printed::{Weight, grouped};
+use seaworthy_printed::log_template::Masks;
+use seaworthy_engine::base::property::LastingError;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::Time;
+use seaworthy_printed::{Weight, grouped};
 use seaworthy_core::types::NodeId;
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::RangeInclusive;

@@ -1,6 +1,6 @@
-use super::*;
-use crate::base::log_template::Masks;
-use crate::base::time::Time;
+use seaworthy_engine::engine::printed_cause::*;
+use seaworthy_printed::log_template::Masks;
+use seaworthy_engine::base::time::Time;
 use seaworthy_core::types::NodeId;
 
 /// The end of a log, and two texts for its `{}` that stand for different bugs.

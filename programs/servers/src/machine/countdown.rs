@@ -1,8 +1,8 @@
 //! Counts the file operations of a server until a fault is due. Usually a repetition does not count, so the rename of a manifest
 //! is as likely a target as the thousand appends to a log together.
 
-use crate::base::sorted_map::SortedMap;
-use crate::scenarios::model::{CrashPoint, FileFault};
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::scenarios::model::{CrashPoint, FileFault};
 use std::collections::BTreeSet;
 
 /// How many files of a series are counted, such as the first few segments that a merge deletes.

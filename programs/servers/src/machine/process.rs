@@ -1,9 +1,9 @@
 //! The process of a server, as far as its operating system keeps it.
 
-use super::storage::DiskFailure;
-use crate::base::time::{Span, Time};
-use crate::interface::host::HostEvent;
-use crate::scenarios::model::StartFault;
+use seaworthy_engine::engine::host::storage::DiskFailure;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_wire::host::HostEvent;
+use seaworthy_engine::scenarios::model::StartFault;
 use std::collections::BTreeSet;
 use std::ops::Range;
 

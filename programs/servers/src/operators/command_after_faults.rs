@@ -2,13 +2,14 @@
 //!
 //! The operator's host repeats the command until it succeeds. All members get it at once, because one may need another.
 
-use super::{Stop, World};
-use crate::base::property::{About, Sentence};
-use crate::base::time::Time;
-use crate::engine::host::Standing;
-use crate::engine::trace::HostFaultEvent;
-use crate::interface::host::{HostEvent, HostId};
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::world::operators::{Stop, World};
+use seaworthy_engine::base::property::{About, Sentence};
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::host::Standing;
+use seaworthy_engine::engine::trace::HostFaultEvent;
+use seaworthy_wire::host::HostEvent;
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 
 /// The progress of that command.

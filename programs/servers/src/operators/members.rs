@@ -1,17 +1,18 @@
 //! The operator who changes the members of a server's cluster: one step at a time, each repeated until the server says that it is done.
 
-use super::{Stop, World};
-use crate::base::fault::FaultKind;
-use crate::base::property::{About, Sentence};
-use crate::base::time::{Span, Time};
-use crate::base::version::Version;
-use crate::engine::event::ServerEvent;
-use crate::engine::host::{Host, Standing, position};
-use crate::engine::trace::{Ending, HostFaultEvent};
-use crate::engine::world::Phase;
-use crate::engine::world::recording::data_flow::Scope;
-use crate::interface::host::{HostEvent, HostId, MemberStep};
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::world::operators::{Stop, World};
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::property::{About, Sentence};
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::base::version::Version;
+use crate::event::ServerEvent;
+use seaworthy_engine::engine::host::{Host, Standing, position};
+use seaworthy_engine::engine::trace::{Ending, HostFaultEvent};
+use seaworthy_engine::engine::world::Phase;
+use crate::data_flow::Scope;
+use seaworthy_wire::host::HostEvent;
+use seaworthy_terms::{HostId, MemberStep};
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 use std::collections::VecDeque;
 

@@ -6,8 +6,8 @@
 
 use super::link::Link;
 use super::{Owner, Requests};
-use crate::base::time::{Span, Time};
-use crate::interface::host::HostId;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_terms::HostId;
 
 /// A request for which nothing was sent or received for this long is not continued by a timer.
 const SLEEP_MAX: Span = Span::seconds(40);

@@ -3,8 +3,8 @@
 use super::protocols::Outcome;
 use super::protocols::plain_text::Answer;
 use super::{End, Request, Requests, Write};
-use crate::base::time::{Span, Time};
-use crate::interface::host::HostId;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_terms::HostId;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// At the end of a run, an open request counts as failed if nothing was sent or received for it for this long.

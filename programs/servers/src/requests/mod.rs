@@ -11,12 +11,13 @@ mod protocols;
 #[cfg(test)]
 mod tests;
 
-use crate::base::short_text::printable;
-use crate::base::time::Time;
-use crate::engine::report::{ExchangeCounts, ExchangeKind};
-use crate::engine::trace::FingerprintHasher;
-use crate::interface::host::{HostEvent, HostId};
-use crate::scenarios::exchange::{Cause, Effect, Exchange, REPETITIONS_MAX};
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::report::{ExchangeCounts, ExchangeKind};
+use seaworthy_engine::engine::trace::FingerprintHasher;
+use seaworthy_wire::host::HostEvent;
+use seaworthy_terms::HostId;
+use seaworthy_engine::scenarios::exchange::{Cause, Effect, Exchange, REPETITIONS_MAX};
 use attribution::Step;
 use link::Link;
 pub(crate) use link::Party;

@@ -1,7 +1,7 @@
 use super::half_done::WriteCount;
 use super::*;
-use crate::engine::report::ExchangeChoice;
-use crate::interface::host::StreamError;
+use seaworthy_engine::engine::report::ExchangeChoice;
+use seaworthy_wire::host::StreamError;
 use seaworthy_core::types::NodeId;
 
 const TESTS: u64 = 1;

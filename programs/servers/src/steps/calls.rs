@@ -2,48 +2,51 @@
 
 use super::client_hosts::ClientHost;
 use super::mapped_stores::{Stores, keep_first_effects};
-use super::{Stop, World};
-use crate::base::declaration::Declaration;
-use crate::base::fault::FaultKind;
-use crate::base::host_fault::HostFault;
-use crate::base::node_sets::Nodes;
-use crate::base::property::{Property, Violation};
-use crate::base::randomness::{Randomness, Stream};
-use crate::base::short_text::{is_name, without_colors};
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::Span;
-use crate::engine::connections::Streams;
-use crate::engine::connections::backlog;
-use crate::engine::connections::exchanges::Exchanges;
-use crate::engine::connections::packet::Packet;
-use crate::engine::event::{Event, ServerEvent};
-use crate::engine::features::RunFeatures;
-use crate::engine::host::limits::ServerLimits;
-use crate::engine::host::position;
-use crate::engine::host::process::Interruption;
-use crate::engine::host::storage::files::SharedVolume;
-use crate::engine::judging::Judge;
-use crate::engine::network::Owner;
-use crate::engine::panic_kind::ProcessEndExt;
-use crate::engine::printed_cause::RecentLogs;
-use crate::engine::report::{Cutoff, DroppedLines};
-use crate::engine::requests::Requests;
-use crate::engine::trace::{HostFaultEvent, TraceEvent, logged_text};
-use crate::engine::world::Phase;
-use crate::engine::world::faults::interrupted_exchanges::AwaitedExchange;
-use crate::engine::world::last_checks::LastChecks;
-use crate::engine::world::limits::LivelockBrake;
-use crate::engine::world::operators::command_after_faults::CommandAfterFaults;
-use crate::engine::world::operators::members::Members;
-use crate::engine::world::recording::known_values::KnownValues;
-use crate::engine::world::test_commands::Tests;
-use crate::interface::host::{Call, HostEvent, HostId};
-use crate::interface::process_end::{ProcessEnd, ProcessReport};
-use crate::interface::replica::Replica;
-use crate::scenarios::Scenario;
-use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
+use seaworthy_engine::engine::world::steps::{Stop, World};
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::node_sets::Nodes;
+use seaworthy_engine::base::property::{Property, Violation};
+use seaworthy_engine::base::randomness::{Randomness, Stream};
+use seaworthy_engine::base::short_text::is_name;
+use seaworthy_printed::without_colors;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::Span;
+use crate::connections::Streams;
+use crate::connections::backlog;
+use crate::connections::exchanges::Exchanges;
+use crate::connections::packet::Packet;
+use seaworthy_engine::engine::event::Event;
+use crate::event::ServerEvent;
+use crate::features::RunFeatures;
+use crate::machine::limits::ServerLimits;
+use seaworthy_engine::engine::host::position;
+use crate::machine::process::Interruption;
+use crate::machine::files::SharedVolume;
+use seaworthy_engine::engine::judging::Judge;
+use seaworthy_engine::engine::network::Owner;
+use crate::panic_kind::ProcessEndExt;
+use crate::logs::RecentLogs;
+use seaworthy_engine::engine::report::{Cutoff, DroppedLines};
+use crate::requests::Requests;
+use seaworthy_engine::engine::trace::{HostFaultEvent, TraceEvent, logged_text};
+use seaworthy_engine::engine::world::Phase;
+use crate::faults::interrupted_exchanges::AwaitedExchange;
+use crate::ending::last_checks::LastChecks;
+use crate::ending::livelocks::LivelockBrake;
+use crate::operators::command_after_faults::CommandAfterFaults;
+use crate::operators::members::Members;
+use crate::data_flow::known_values::KnownValues;
+use crate::test_commands::Tests;
+use seaworthy_wire::host::{Call, HostEvent};
+use seaworthy_terms::HostId;
+use seaworthy_wire::process_end::{ProcessEnd, ProcessReport};
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::host::machine::MachineChange;
+use seaworthy_wire::host::machine::MachineChange;
 
 /// The time in which a process handles one part of its backlog.
 const BACKLOG_STEP: Span = Span::micros(20);
@@ -79,7 +82,7 @@ pub(crate) struct Servers<R: Replica> {
     pub(crate) unsupported: Option<String>,
     /// The random numbers of the run's own seed, while the world has those of its shared start.
     pub(crate) own_random: Option<Randomness>,
-    /// See [`Settings::hides_refusals`](crate::engine::run::Settings::hides_refusals).
+    /// See [`Settings::hides_refusals`](seaworthy_engine::engine::run::Settings::hides_refusals).
     pub(crate) hides_refusals: bool,
     pub(crate) survey_events: Vec<SurveyEvent>,
     /// The values that clients have sent to Linux programs, at which damage aims.

@@ -1,16 +1,18 @@
 //! The hosts of the clients and of the operator. Each runs a replica of its own, from its first use on.
 
-use super::{Stop, World};
-use crate::base::history::ClientId;
-use crate::base::randomness::Stream;
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::Time;
-use crate::engine::event::{Event, ServerEvent};
-use crate::engine::host::{PendingRequest, Timer, position};
-use crate::engine::trace::TraceEvent;
-use crate::interface::host::{Call, HostEvent, HostId};
-use crate::interface::replica::{Effects, Input, Replica};
-use crate::scenarios::survey_event::SurveyEventKind;
+use seaworthy_engine::engine::world::steps::{Stop, World};
+use seaworthy_engine::base::history::ClientId;
+use seaworthy_engine::base::randomness::Stream;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::event::Event;
+use crate::event::ServerEvent;
+use seaworthy_engine::engine::host::{PendingRequest, Timer, position};
+use seaworthy_engine::engine::trace::TraceEvent;
+use seaworthy_wire::host::{Call, HostEvent};
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::{Effects, Input, Replica};
+use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
 use seaworthy_core::types::{Instant, NodeId, Token};

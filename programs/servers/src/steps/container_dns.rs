@@ -3,12 +3,13 @@
 //! Docker adds the records of a container before its first process starts, and removes them when that has ended, also if a restart
 //! follows. A pause, a failed health check and a fault of the network leave them as they are.
 
-use super::World;
-use crate::base::host_fault::HostFault;
-use crate::base::node_sets::{Nodes, only};
-use crate::engine::host::position;
-use crate::interface::host::{HostEvent, HostId};
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::world::steps::World;
+use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::node_sets::{Nodes, only};
+use seaworthy_engine::engine::host::position;
+use seaworthy_wire::host::HostEvent;
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {

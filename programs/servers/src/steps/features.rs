@@ -1,9 +1,10 @@
 //! Notes when and where each feature of a run first appears.
 
-use super::World;
-use crate::base::counted_faults::CountedAs;
-use crate::engine::features::{Appearance, CollectedFeatures, RunFeature, RunFeatures};
-use crate::interface::replica::{MarkOrFiring, Replica};
+use seaworthy_engine::engine::world::steps::World;
+use seaworthy_engine::base::counted_faults::CountedAs;
+use crate::features::{Appearance, RunFeature, RunFeatures};
+use seaworthy_engine::engine::run::CollectedFeatures;
+use seaworthy_engine::interface::replica::{MarkOrFiring, Replica};
 use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {

@@ -2,24 +2,25 @@
 
 use super::calls::{Flow, mistake};
 use super::mapped_stores::Stores;
-use super::{Stop, World};
-use crate::base::fault::FaultKind;
-use crate::base::randomness::Stream;
-use crate::base::safe_text::printable_path;
-use crate::base::time::Time;
-use crate::engine::event::ServerEvent;
-use crate::engine::host::position;
-use crate::engine::host::process::PendingSync;
-use crate::engine::host::storage::DiskFailure;
-use crate::engine::host::storage::files::{PAGE, ServerFiles, Tear};
-use crate::engine::trace::{FileCall, HostFaultEvent, SyncTarget, TraceEvent};
-use crate::engine::world::recording::data_flow::Scope;
-use crate::interface::custom_property::ActiveFault;
-use crate::interface::host::{Call, HostEvent, HostId};
-use crate::interface::replica::Replica;
-use crate::scenarios::model::{CrashPoint, FileFault};
-use crate::scenarios::survey_event::SurveyEventKind;
-use seaworthy_protocol::host::machine::file_of;
+use seaworthy_engine::engine::world::steps::{Stop, World};
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::randomness::Stream;
+use seaworthy_engine::base::safe_text::printable_path;
+use seaworthy_engine::base::time::Time;
+use crate::event::ServerEvent;
+use seaworthy_engine::engine::host::position;
+use crate::machine::process::PendingSync;
+use seaworthy_engine::engine::host::storage::DiskFailure;
+use crate::machine::files::{PAGE, ServerFiles, Tear};
+use seaworthy_engine::engine::trace::{FileCall, HostFaultEvent, SyncTarget, TraceEvent};
+use crate::data_flow::Scope;
+use seaworthy_engine::interface::custom_property::ActiveFault;
+use seaworthy_wire::host::{Call, HostEvent};
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_engine::scenarios::model::{CrashPoint, FileFault};
+use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
+use seaworthy_wire::host::machine::file_of;
 
 /// The end of a sync that hangs.
 const HUNG: Time = Time(u64::MAX);

@@ -1,13 +1,13 @@
 //! Holds the first start of a node back until the roles in its `after` have come far enough.
 
-use super::{Stop, World};
-use crate::engine::event::ServerEvent;
-use crate::engine::host::position;
-use crate::engine::world::Phase;
-use crate::interface::replica::Replica;
-use crate::scenarios::survey_event::SurveyEventKind;
+use seaworthy_engine::engine::world::steps::{Stop, World};
+use crate::event::ServerEvent;
+use seaworthy_engine::engine::host::position;
+use seaworthy_engine::engine::world::Phase;
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::commands::services::Milestone;
+use seaworthy_terms::Milestone;
 
 impl<R: Replica> World<'_, R> {
     /// Whether a node still waits for others.

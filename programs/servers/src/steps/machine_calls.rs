@@ -1,12 +1,13 @@
 //! Carries out the calls with which a kernel reports on its machine.
 
 use super::calls::mistake;
-use super::{Stop, World};
-use crate::engine::host::position;
-use crate::interface::host::{Call, HostId};
-use crate::interface::replica::Replica;
-use seaworthy_protocol::commands::services::Milestone;
-use seaworthy_protocol::host::machine::MachineChange;
+use seaworthy_engine::engine::world::steps::{Stop, World};
+use seaworthy_engine::engine::host::position;
+use seaworthy_wire::host::Call;
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_terms::Milestone;
+use seaworthy_wire::host::machine::MachineChange;
 
 impl<R: Replica> World<'_, R> {
     #[deny(clippy::wildcard_enum_match_arm)]

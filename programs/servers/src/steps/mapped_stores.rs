@@ -4,8 +4,8 @@
 //! process that is killed never leaves a later store without an earlier one. A fault that is due among these writes therefore waits for
 //! the last one.
 
-use crate::interface::host::Call;
-use seaworthy_protocol::host::machine::MachineChange;
+use seaworthy_wire::host::Call;
+use seaworthy_wire::host::machine::MachineChange;
 
 /// Where the calls of a step are, relative to a group of stores.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -1,11 +1,13 @@
 //! Ends a run before the files or the sockets of a server take too much of the simulator's memory.
 
-use super::{Stop, World};
-use crate::engine::connections::packet::ITEM_BYTES;
-use crate::engine::event::{Event, ServerEvent};
-use crate::engine::host::position;
-use crate::interface::host::{Call, HostEvent, HostId};
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::world::steps::{Stop, World};
+use crate::connections::packet::ITEM_BYTES;
+use seaworthy_engine::engine::event::Event;
+use crate::event::ServerEvent;
+use seaworthy_engine::engine::host::position;
+use seaworthy_wire::host::{Call, HostEvent};
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::Replica;
 
 /// The bytes that a call counts besides its data.
 const CALL_BYTES: u64 = 512;

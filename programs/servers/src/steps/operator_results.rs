@@ -1,9 +1,10 @@
 //! Takes the calls with which a program says how a command of the operator has ended.
 
 use super::calls::mistake;
-use super::{Stop, World};
-use crate::interface::host::{Call, HostId};
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::world::steps::{Stop, World};
+use seaworthy_wire::host::Call;
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::Replica;
 
 impl<R: Replica> World<'_, R> {
     pub(super) fn on_result_of_operator(&mut self, host: HostId, call: Call) -> Result<(), Stop> {

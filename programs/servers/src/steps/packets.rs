@@ -1,20 +1,21 @@
 //! Sends the packets of streams, and datagrams, through the network.
 
 use super::calls::mistake;
-use super::{Stop, World};
-use crate::base::fault::FaultKind;
-use crate::base::host_fault::HostFault;
-use crate::base::randomness::Stream;
-use crate::base::time::Time;
-use crate::engine::connections::packet::{Packet, Payload, SEGMENT, TEXT_MAX, readable};
-use crate::engine::connections::{Alarm, Output};
-use crate::engine::event::ServerEvent;
-use crate::engine::host::position;
-use crate::engine::network::LossCause;
-use crate::engine::trace::{Record, TraceEvent};
-use crate::interface::host::{Call, HostEvent, HostId, SEND_BUFFER};
-use crate::interface::replica::Replica;
-use crate::scenarios::survey_event::SurveyEventKind;
+use seaworthy_engine::engine::world::steps::{Stop, World};
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::randomness::Stream;
+use seaworthy_engine::base::time::Time;
+use crate::connections::packet::{Packet, Payload, SEGMENT, TEXT_MAX, readable};
+use crate::connections::{Alarm, Output};
+use crate::event::ServerEvent;
+use seaworthy_engine::engine::host::position;
+use seaworthy_engine::engine::network::LossCause;
+use seaworthy_engine::engine::trace::{Record, TraceEvent};
+use seaworthy_wire::host::{Call, HostEvent, SEND_BUFFER};
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
 
 /// The first bytes of a packet, whose text its line shows.
 const SHOWN_BYTES: usize = 256;

@@ -1,9 +1,10 @@
 //! Shows the judge what the hosts of a server send and write, so that it can recognize a livelock.
 
-use super::World;
-use crate::engine::host::position;
-use crate::interface::host::{Call, HostId};
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::world::steps::World;
+use seaworthy_engine::engine::host::position;
+use seaworthy_wire::host::Call;
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 
 /// Datagrams belong to no stream, so they share this number.

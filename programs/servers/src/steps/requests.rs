@@ -1,15 +1,16 @@
-//! Shows the steps of an application's programs to the [`Requests`](crate::engine::requests::Requests).
+//! Shows the steps of an application's programs to the [`Requests`](crate::requests::Requests).
 
-use super::{Stop, World};
-use crate::base::fault::FaultKind;
-use crate::base::property::rule;
-use crate::engine::connections::Streams;
-use crate::engine::host::position;
-use crate::engine::judging::Judge;
-use crate::engine::report::ExchangeCounts;
-use crate::engine::requests::Party;
-use crate::interface::host::{Call, HostEvent, HostId};
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::world::steps::{Stop, World};
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::property::rule;
+use crate::connections::Streams;
+use seaworthy_engine::engine::host::position;
+use seaworthy_engine::engine::judging::Judge;
+use seaworthy_engine::engine::report::ExchangeCounts;
+use crate::requests::Party;
+use seaworthy_wire::host::{Call, HostEvent};
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {

@@ -1,8 +1,8 @@
 //! Notes what programs declare through the SDKs of Antithesis.
 
-use crate::engine::world::World;
-use crate::interface::replica::Replica;
-use seaworthy_protocol::host::sdk::SdkNotice;
+use seaworthy_engine::engine::world::World;
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_wire::host::sdk::SdkNotice;
 
 impl<R: Replica> World<'_, R> {
     pub(super) fn on_sdk_notice(&mut self, notice: SdkNotice) {

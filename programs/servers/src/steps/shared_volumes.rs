@@ -1,16 +1,16 @@
 //! Volumes that several nodes mount. Each is stored once, and the other nodes get each change before their next step.
 
 use super::calls::mistake;
-use super::{Stop, World};
-use crate::base::fault::FaultKind;
-use crate::base::randomness::Stream;
-use crate::engine::host::position;
-use crate::engine::host::storage::files::{Losses, ServerFiles, SharedVolume};
-use crate::interface::host::{Call, HostEvent, StoredFile};
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::world::steps::{Stop, World};
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::randomness::Stream;
+use seaworthy_engine::engine::host::position;
+use crate::machine::files::{Losses, ServerFiles, SharedVolume};
+use seaworthy_wire::host::{Call, HostEvent, StoredFile};
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::host::machine::{MachineChange, VolumeStart};
-use seaworthy_protocol::host::shared_volumes::{VolumeUse, first_file_of, volume_of};
+use seaworthy_wire::host::machine::{MachineChange, VolumeStart};
+use seaworthy_wire::host::shared_volumes::{VolumeUse, first_file_of, volume_of};
 use std::collections::BTreeMap;
 
 impl<R: Replica> World<'_, R> {

@@ -4,7 +4,7 @@
 //! it reaches another replica or worker, so a failure must be followed by several passes in a row. Each attempt costs CPU time, so a
 //! first attempt that passes is enough unless there is a reason for doubt.
 
-use crate::base::time::{Span, Time};
+use seaworthy_engine::base::time::{Span, Time};
 
 /// The passes in a row that must follow a failure. Round robin over five workers shows a broken one within so many.
 const PASSES_AFTER_FAILURE: u32 = 5;

@@ -1,10 +1,11 @@
 //! Follows the connections that faults have broken, because they can explain why a test fails although the application is correct.
 
 use super::World;
-use crate::base::time::{Span, Time};
-use crate::engine::host::position;
-use crate::interface::host::{Call, HostEvent, HostId, StreamError};
-use crate::interface::replica::Replica;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::host::position;
+use seaworthy_wire::host::{Call, HostEvent, StreamError};
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeMap;
 

@@ -1,8 +1,8 @@
 //! The rules of the kinds of test commands. A start waits here until they allow it, so no scenario can break them.
 
-use crate::base::time::{Span, Time};
+use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_terms::TestKind;
 
 /// The most commands of one kind that run at once.
 const RUNNING_MAX: usize = 8;

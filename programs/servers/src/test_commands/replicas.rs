@@ -1,6 +1,6 @@
 //! Follows which replicas of a service the suite reaches. A pass says nothing about a replica that took no part in it.
 
-use crate::base::node_sets::{Nodes, members, only};
+use seaworthy_engine::base::node_sets::{Nodes, members, only};
 use seaworthy_core::types::NodeId;
 
 /// Random balancing misses a replica in about 2 % of the runs that make so many passes for each one.

@@ -5,12 +5,13 @@
 
 use super::queue::{Running, Start};
 use super::{Stop, World};
-use crate::base::property::rule;
-use crate::base::time::{Span, Time};
-use crate::engine::event::Event;
-use crate::interface::host::HostEvent;
-use crate::interface::replica::Replica;
-use seaworthy_protocol::test_commands::{TestKind, TestOrder, template_of};
+use seaworthy_engine::base::property::rule;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::event::Event;
+use seaworthy_wire::host::HostEvent;
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_terms::{TestKind, template_of};
+use seaworthy_wire::test_commands::TestOrder;
 
 /// A command that meets no fault gets at least so long. The last ones wait for the recovery by themselves, often for minutes.
 const TIME_LIMIT: Span = Span::seconds(600);

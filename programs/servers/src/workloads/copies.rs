@@ -3,10 +3,10 @@
 //! After two concurrent writes, either value is a right answer, so no single read shows that two copies differ for good.
 
 use super::BACKOFF;
-use crate::base::sorted_map::{SortedMap, SortedSet};
-use crate::base::time::{Span, Time};
-use crate::base::workloads::{Answer, Kind};
-use crate::engine::workload::retries::Backoff;
+use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::base::workloads::{Answer, Kind};
+use seaworthy_engine::engine::workload::retries::Backoff;
 use seaworthy_core::types::NodeId;
 
 pub(super) struct Copies {

@@ -6,12 +6,12 @@
 use super::copies::Copies;
 use super::queue::{Drain, QueueTrial};
 use super::{BACKOFF, Clients, FINAL_WAIT_MS, NextFinalRead, clients_of};
-use crate::base::history::{ClientId, Completion, OperationId};
-use crate::base::property::{Violation, rule};
-use crate::base::sorted_map::{SortedMap, SortedSet};
-use crate::base::time::{Span, Time};
-use crate::base::workloads::{Access, Answer, Command, Kind, Workload};
-use crate::engine::workload::retries::{Backoff, next_node};
+use seaworthy_engine::base::history::{ClientId, Completion, OperationId};
+use seaworthy_engine::base::property::{Violation, rule};
+use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::base::workloads::{Access, Answer, Command, Kind, Workload};
+use seaworthy_engine::engine::workload::retries::{Backoff, next_node};
 use seaworthy_core::types::NodeId;
 use seaworthy_history::workloads::Checker;
 use std::collections::VecDeque;

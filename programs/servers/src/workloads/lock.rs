@@ -1,12 +1,12 @@
 //! The clients that hold locks, and the resource behind each lock, which rejects a fencing token below one that it has seen.
 
 use super::Clients;
-use crate::base::history::{ClientId, Completion};
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::Span;
-use crate::base::workloads::{Answer, Command, Kind, Workload, Workloads};
-use crate::engine::workload::command_source::Sending;
-use crate::scenarios::random_operations::Dice;
+use seaworthy_engine::base::history::{ClientId, Completion};
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::workloads::{Answer, Command, Kind, Workload, Workloads};
+use seaworthy_engine::engine::workload::command_source::Sending;
+use seaworthy_engine::scenarios::random_operations::Dice;
 use std::num::NonZeroU32;
 
 pub(super) const CLIENTS: Clients = Clients {

@@ -1,7 +1,7 @@
 //! The clients of registers, which hold nothing between their operations.
 
 use super::{Clients, Request};
-use crate::base::workloads::{Command, Workload};
+use seaworthy_engine::base::workloads::{Command, Workload};
 use seaworthy_history::workloads::OperationType;
 
 pub(super) const CLIENTS: Clients = Clients {

@@ -1,7 +1,7 @@
 //! The clients of transactions, which hold nothing between their operations.
 
 use super::{Clients, Request};
-use crate::base::workloads::{Access, Command, Workload};
+use seaworthy_engine::base::workloads::{Access, Command, Workload};
 
 pub(super) const CLIENTS: Clients = Clients {
     request,

@@ -1,7 +1,8 @@
 //! The keys with which a role is a service of an application. `docs/services.md` is the guide.
 
-use super::{CommandLine, Commands, RestartPolicy, Role};
-use crate::host_id::HostId;
+use super::{CommandLine, Commands, Role};
+use seaworthy_terms::RestartPolicy;
+use seaworthy_terms::HostId;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;

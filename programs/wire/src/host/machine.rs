@@ -1,7 +1,8 @@
 //! What the simulator keeps of a node's machine between two starts of its program, from revision 4 on.
 
 use super::shared_volumes::{FileLock, VolumeUse};
-use super::{Call, HostId, StoredFile};
+use super::{Call, StoredFile};
+use seaworthy_terms::HostId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;

@@ -4,7 +4,7 @@ use super::deployment::Deployment;
 use super::node_sets::position;
 use super::quorums::MAX_NODES;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::commands::services::name_in_role;
+use seaworthy_terms::name_in_role;
 use std::ops::Range;
 
 /// The most nodes that have a role with a fixed number, unless the system is a server. Random scenarios have few nodes.

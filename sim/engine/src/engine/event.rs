@@ -1,9 +1,9 @@
 //! The events of the simulation.
 
 use crate::base::history::ClientId;
-use crate::engine::connections::Alarm;
-use crate::engine::connections::packet::Packet;
-use crate::interface::host::HostId;
+use seaworthy_servers::connections::Alarm;
+use seaworthy_servers::connections::packet::Packet;
+use seaworthy_terms::HostId;
 use crate::interface::replica::{Replica, ReplyOf};
 use seaworthy_core::Application;
 use seaworthy_core::raft::{Instruction, ReadMode};

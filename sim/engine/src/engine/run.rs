@@ -5,7 +5,7 @@ use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
 use crate::engine::call_watcher::CallWatcher;
 use crate::engine::erased::Erased;
-use crate::engine::features::CollectedFeatures;
+use crate::engine::run::CollectedFeatures;
 use crate::engine::report::RunReport;
 use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::{Recording, RecordingLimit};

@@ -4,7 +4,7 @@ use super::names::{DATA_NAMES, PROGRAM_QUALIFIERS, without_names};
 use super::telling_words::{is_identifier, is_non_latin, with_non_latin_words};
 use super::varying_words::{is_hexadecimal, lasting_part};
 use super::{Context, Masks, is_among};
-use seaworthy_protocol::log_lines::{CODE_DIGITS_MAX, CODE_NAMES};
+use crate::log_lines::{CODE_DIGITS_MAX, CODE_NAMES};
 
 /// The extensions by which a word is the name of a source file.
 pub(crate) const SOURCE_EXTENSIONS: &str =

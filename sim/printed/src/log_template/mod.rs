@@ -15,7 +15,8 @@ pub use level::Level;
 pub(crate) use masks::SOURCE_EXTENSIONS;
 pub(crate) use telling_words::{is_non_latin, with_non_latin_words};
 
-use super::short_text::{printable, without_colors};
+use seaworthy_engine::base::short_text::printable;
+use super::without_colors;
 use fields::Fields;
 
 /// The most characters of a template.

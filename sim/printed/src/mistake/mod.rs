@@ -10,10 +10,8 @@ use super::frame::{function_in, indentation, is_at_frame, place_in};
 use super::quotes::{Content, Quote, content_after, field_before, quotes, reports_catching};
 use super::vocabulary::is_connection_error;
 use super::{Site, go, javascript, native, python, rust, traceback};
-use crate::base::log_template::{Level, LogLine, is_among};
-use seaworthy_protocol::mistakes::{
-    AMBIGUOUS_MESSAGES, ASSERTION_ERROR, EXCEPTIONS, contains_phrase, phrases_in,
-};
+use crate::log_template::{Level, LogLine, is_among};
+use crate::phrases::{AMBIGUOUS_MESSAGES, ASSERTION_ERROR, EXCEPTIONS, contains_phrase, phrases_in};
 
 /// A message inside a field inside a message is followed to this depth.
 const NESTING_MAX: usize = 3;

@@ -1,5 +1,5 @@
-use crate::engine::printed::samples::mistakes_in;
-use crate::engine::printed::without_ignored_exceptions;
+use crate::samples::mistakes_in;
+use crate::without_ignored_exceptions;
 
 const CRASH: &str = "runtime error: index out of range [5] with length 3";
 

@@ -7,7 +7,7 @@ mod totals;
 #[cfg(test)]
 mod tests;
 
-use crate::base::short_text::without_colors;
+use crate::without_colors;
 
 /// The sum over all runners in one output. Where a runner reports only packages or tasks, each counts as one test.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use super::command::{Word, words_and_modules};
 use super::state::{FileState, RealTime, Stamp, hash};
 use super::stored::{Part, TestedProgram};
-use seaworthy_protocol::inputs::{Lookup, names_in, real_path};
+use seaworthy_wire::inputs::{Lookup, names_in, real_path};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fs;

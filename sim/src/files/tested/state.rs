@@ -4,7 +4,7 @@
     reason = "the times of real files only show that they have changed; no run sees them"
 )]
 
-use seaworthy_protocol::inputs::{Entry, names_in};
+use seaworthy_wire::inputs::{Entry, names_in};
 use serde::{Deserialize, Serialize};
 use std::ffi::OsString;
 use std::fs::File;

@@ -6,7 +6,7 @@ use crate::base::short_text::printable;
 use crate::base::version::Version;
 use crate::engine::trace::{PlacedStall, Recording};
 use crate::files::tested::hash;
-use seaworthy_protocol::inputs::{Entry, Lookup, real_path};
+use seaworthy_wire::inputs::{Entry, Lookup, real_path};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
@@ -124,7 +124,7 @@ impl Inputs {
     }
 }
 
-/// The cache, the SHA-256 and the file of a path in [an unpacked image](seaworthy_protocol::images).
+/// The cache, the SHA-256 and the file of a path in [an unpacked image](seaworthy_wire::images).
 fn in_image(path: &str) -> Option<(&str, &str, &str)> {
     let (folder, name) = path.rsplit_once('/')?;
     let (cache, id) = folder.rsplit_once('/')?;

@@ -7,7 +7,7 @@ use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::{count, quoted, shown};
 use crate::scenarios::model::{Action, Fault, Nemesis, ReadModeName};
 use crate::scenarios::scalar::Target;
-use seaworthy_protocol::test_commands::{TestKind, template_of};
+use seaworthy_terms::{TestKind, template_of};
 
 impl Validator<'_> {
     pub(super) fn timeline(&mut self) {

@@ -5,7 +5,7 @@ use crate::base::nearest_name::nearest;
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::{alternatives, quoted};
 use crate::scenarios::scalar::Ppm;
-use seaworthy_protocol::commands::STALL_POINTS;
+use seaworthy_wire::commands::STALL_POINTS;
 
 impl Validator<'_> {
     pub(super) fn fault_points(&mut self) {

@@ -15,7 +15,7 @@ use crate::scenarios::scalar::MAX_SPAN;
 use crate::search::similar_runs::with_places;
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
-use seaworthy_protocol::commands::STALL_POINTS;
+use seaworthy_wire::commands::STALL_POINTS;
 
 /// The seeds that are tried, to find some at which the scenario fails.
 const TRIED: u64 = 200;

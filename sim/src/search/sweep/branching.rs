@@ -5,7 +5,7 @@
 use super::features::{Moment, RareFeatures, StoredRareFeatures};
 use super::{Batch, RunsInTurns, Source, source_in};
 use crate::base::time::Span;
-use crate::engine::features::RunFeatures;
+use seaworthy_servers::features::RunFeatures;
 use crate::engine::report::{RunReport, Verdict};
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::{BranchPoint, has_fault_in_first_start};

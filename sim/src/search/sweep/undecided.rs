@@ -3,7 +3,7 @@
 use super::known_runs::id_of_withdrawn_failure;
 use super::summary::UNDECIDED_KEPT;
 use super::{Summary, UndecidedRun};
-use crate::base::log_template::template;
+use seaworthy_printed::log_template::template;
 use crate::base::short_text::{first_items, printable};
 use crate::engine::report::{Gap, RunReport};
 

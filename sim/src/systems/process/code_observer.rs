@@ -2,7 +2,7 @@
 
 use super::Pool;
 use crate::simulator::CodeObserver;
-use seaworthy_protocol::blocks::{DescribeCode, ProgramCode};
+use seaworthy_wire::blocks::{DescribeCode, ProgramCode};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};

@@ -37,13 +37,10 @@ use hello::Hello;
 pub(crate) use input::HELLO;
 use kind::Kind;
 use pool::Pool;
-use seaworthy_engine::systems::process::time_meter::TimeMeter;
-use seaworthy_engine::systems::process::{
-    any_system, batch, child, design, hello, input, kind, line, output, pool, promises, shared_fields,
-    workloads,
-};
-pub(crate) use seaworthy_engine::systems::process::{connection, debugger};
-use seaworthy_protocol::inputs::Lookup;
+use seaworthy_process::time_meter::TimeMeter;
+use seaworthy_process::{any_system, batch, child, design, hello, input, kind, line, output, pool, promises, shared_fields, workloads};
+pub(crate) use seaworthy_process::{connection, debugger};
+use seaworthy_wire::inputs::Lookup;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::path::PathBuf;

@@ -32,7 +32,7 @@ fn an_emulator_is_named() {
 #[test]
 fn the_user_sees_the_whole_rejection_of_a_host() {
     require!(bash);
-    let rejection = seaworthy_protocol::platform::rejection("the host needs Linux 5.9 or later");
+    let rejection = seaworthy_wire::platform::rejection("the host needs Linux 5.9 or later");
     let result = sweep_with_host(&format!("echo '{rejection}' >&2; exit 2"));
     rejection.lines().fold(result, |result, line| result.expect(2, line));
 }

@@ -6,7 +6,7 @@ mod fault_table;
 use super::{NOTICE, table};
 use crate::generated_files::{assert_section_current, read};
 use fault_table::{FaultRow, STALLS, rows};
-use seaworthy_protocol::commands::STALL_POINTS;
+use seaworthy_wire::commands::STALL_POINTS;
 
 #[test]
 fn each_fault_is_listed() {

@@ -6,13 +6,13 @@
 mod chunks;
 mod tally;
 
-use super::Situation;
-use crate::base::history::{Completion, HistoryEvent};
-use crate::base::short_text::{grouped, printable};
-use crate::base::sorted_map::SortedSet;
-use crate::base::time::{Span, Time};
-use crate::interface::host::HostId;
-use crate::interface::replica::Replica;
+use seaworthy_engine::engine::judging::Situation;
+use seaworthy_engine::base::history::{Completion, HistoryEvent};
+use seaworthy_engine::base::short_text::{grouped, printable};
+use seaworthy_engine::base::sorted_map::SortedSet;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_terms::HostId;
+use seaworthy_engine::interface::replica::Replica;
 use seaworthy_core::Application;
 use seaworthy_core::types::NodeId;
 use std::collections::BTreeMap;

@@ -1,7 +1,7 @@
 //! Counts how often the same data has gone over one link, or into the files of one node.
 
 use super::chunks::{Chunk, Chunker};
-use crate::base::time::{Span, Time};
+use seaworthy_engine::base::time::{Span, Time};
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::rc::Rc;

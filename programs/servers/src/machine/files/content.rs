@@ -2,8 +2,8 @@
 
 use super::PAGE;
 use super::extent_store::Slot;
-use crate::interface::host::Extent;
-use seaworthy_protocol::host::shared_extents::{SLOT_SIZE, SharedExtent};
+use seaworthy_wire::host::Extent;
+use seaworthy_wire::host::shared_extents::{SLOT_SIZE, SharedExtent};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use std::rc::Rc;

@@ -2,9 +2,9 @@
 
 use super::content::SECTOR;
 use super::{Inode, ServerFiles};
-use crate::engine::host::storage::damage::{Damage, DamageKind};
-use crate::engine::host::storage::file_system::Draw;
-use crate::interface::host::FileKind;
+use seaworthy_engine::engine::host::storage::damage::{Damage, DamageKind};
+use seaworthy_engine::engine::host::storage::file_system::Draw;
+use seaworthy_wire::host::FileKind;
 use std::ops::Range;
 
 /// Returns the places in some bytes that have a value of a client.

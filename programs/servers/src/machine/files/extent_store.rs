@@ -2,7 +2,7 @@
 //!
 //! The slot of an extent follows from the hash of its bytes. So equal disks give equal inputs in every run, and take memory once.
 
-use seaworthy_protocol::host::shared_extents::SLOT_SIZE;
+use seaworthy_wire::host::shared_extents::SLOT_SIZE;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{Seek, SeekFrom, Write};

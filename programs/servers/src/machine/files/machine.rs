@@ -1,9 +1,9 @@
 //! What the machine of a node keeps in memory between two starts of its program. A node with a blank disk has a new machine.
 
 use super::{ROOT, ServerFiles};
-use crate::base::time::Time;
-use crate::interface::host::Call;
-use seaworthy_protocol::host::machine::MachineStart;
+use seaworthy_engine::base::time::Time;
+use seaworthy_wire::host::Call;
+use seaworthy_wire::host::machine::MachineStart;
 use std::collections::BTreeMap;
 
 #[derive(Clone, Debug, Default)]

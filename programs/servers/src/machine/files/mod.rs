@@ -20,13 +20,13 @@ pub(crate) use damage::FindValues;
 pub(crate) use power_loss::{Losses, Tear};
 pub(crate) use volumes::SharedVolume;
 
-use crate::base::host_fault::HostFault;
-use crate::base::shared_sort::tree_of;
-use crate::base::time::Time;
-use crate::interface::host::{Call, FileKind, ROOT, StoredFile};
+use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::time::Time;
+use seaworthy_wire::host::{Call, FileKind, ROOT, StoredFile};
 use content::{Content, SECTOR, Sector, SharedPart};
 use machine::Machine;
-use seaworthy_protocol::host::machine::FileAttributes;
+use seaworthy_wire::host::machine::FileAttributes;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 

@@ -3,12 +3,12 @@
 use super::content::{self, SECTOR};
 use super::loss::{Loss, Zeros};
 use super::{Change, DirtySector, Entry, Inode, PAGE, ServerFiles};
-use crate::base::host_fault::HostFault;
-use crate::base::safe_text::printable_path;
-use crate::base::shared_sort::tree_of;
-use crate::base::time::{Span, Time};
-use crate::engine::host::storage::file_system::{CrashLosses, Draw};
-use crate::interface::host::FileKind;
+use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::safe_text::printable_path;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::host::storage::file_system::{CrashLosses, Draw};
+use seaworthy_wire::host::FileKind;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 

@@ -2,9 +2,9 @@
 
 use super::content::{self, SECTOR};
 use super::{Change, DirtySector, Entry, Inode, PAGE, ROOT, ServerFiles};
-use crate::base::host_fault::HostFault;
-use crate::base::time::Time;
-use crate::engine::host::storage::file_system::Draw;
+use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::host::storage::file_system::Draw;
 use std::collections::BTreeSet;
 use std::ops::Range;
 

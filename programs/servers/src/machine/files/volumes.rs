@@ -1,9 +1,9 @@
 //! A volume that several nodes mount.
 
 use super::ServerFiles;
-use crate::base::time::Time;
-use crate::interface::host::{Call, FileKind, ROOT, StoredFile};
-use seaworthy_protocol::host::shared_volumes::FileLock;
+use seaworthy_engine::base::time::Time;
+use seaworthy_wire::host::{Call, FileKind, ROOT, StoredFile};
+use seaworthy_wire::host::shared_volumes::FileLock;
 
 pub(crate) struct SharedVolume {
     pub(crate) name: &'static str,

@@ -10,7 +10,7 @@ mod reader;
 #[cfg(test)]
 mod tests;
 
-use crate::scenarios::exchange::Effect;
+use seaworthy_engine::scenarios::exchange::Effect;
 use postgres::Postgres;
 use redis::Redis;
 

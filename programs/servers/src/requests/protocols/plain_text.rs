@@ -1,7 +1,7 @@
 //! Reads the requests and replies of HTTP/1, including JSON-RPC and GraphQL, and names those of other protocols that use plain text.
 
 use super::Change;
-use crate::base::log_template::is_among;
+use seaworthy_printed::log_template::is_among;
 
 const METHODS: [&str; 7] = ["GET", "HEAD", "OPTIONS", "POST", "PUT", "PATCH", "DELETE"];
 

@@ -3,7 +3,7 @@
 use super::reader::Reader;
 use super::sql::{Sql, SqlKind, statements};
 use super::{Decoded, Outcome, Statement};
-use crate::scenarios::exchange::Effect;
+use seaworthy_engine::scenarios::exchange::Effect;
 use std::collections::{BTreeMap, VecDeque};
 
 /// The codes with which a client asks for TLS or GSSAPI encryption.

@@ -1,7 +1,7 @@
 //! Knows which commands of Redis write, and what their replies say about the write.
 
 use super::Outcome;
-use crate::base::log_template::is_among;
+use seaworthy_printed::log_template::is_among;
 
 /// The writes that change nothing when they are repeated.
 const REPEATABLE_WRITES: &str = "SET SETNX MSET MSETNX GETSET GETDEL GETEX SETBIT SETRANGE BITOP DEL UNLINK EXPIRE PEXPIRE EXPIREAT \

@@ -1,7 +1,7 @@
 //! Recognizes the SQL statements that change data or control a transaction.
 
 use super::Change;
-use crate::base::log_template::is_among;
+use seaworthy_printed::log_template::is_among;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Sql {

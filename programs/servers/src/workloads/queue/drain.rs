@@ -4,10 +4,10 @@
 //! [`Drain`] counts the deliveries of each message, and remembers when a message has last come for the first time. A message blocks
 //! the queue if it has come too often while others were due, and no new one has come within the time limit of the final reads.
 
-use crate::base::property::{PropertyRule, Violation};
-use crate::base::short_text::printable;
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::{Span, Time};
+use seaworthy_engine::base::property::{PropertyRule, Violation};
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_history::workloads::Rule;
 
 /// The most characters of a message in a violation.

@@ -9,10 +9,10 @@ pub(super) use lost_takes::LostTakes;
 pub(super) use trial::QueueTrial;
 
 use super::{Clients, FINAL_WAIT_MS};
-use crate::base::history::ClientId;
-use crate::base::sorted_map::SortedMap;
-use crate::base::workloads::{Command, Workload};
-use crate::scenarios::random_operations::{Dice, WAIT_MS};
+use seaworthy_engine::base::history::ClientId;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::workloads::{Command, Workload};
+use seaworthy_engine::scenarios::random_operations::{Dice, WAIT_MS};
 use seaworthy_core::types::NodeId;
 
 pub(super) const CLIENTS: Clients = Clients {

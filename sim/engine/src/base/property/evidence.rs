@@ -7,7 +7,7 @@ use crate::base::time::Time;
 use seaworthy_core::types::NodeId;
 use seaworthy_history::workloads::Rule;
 use seaworthy_history::{CycleStep, FailedOrder};
-use seaworthy_protocol::process_end::Signature;
+use seaworthy_printed::signature::Signature;
 use serde::{Deserialize, Serialize};
 
 /// A field is empty unless the violation has such a part. Files have what tells causes apart.

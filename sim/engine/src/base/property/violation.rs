@@ -2,9 +2,9 @@
 
 use super::{DiskFault, Evidence, FormerFailure, Property, PropertyRule, Sentence};
 use crate::base::history::OperationId;
-use crate::base::log_template::DualTemplates;
+use seaworthy_printed::log_template::DualTemplates;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::process_end::Signature;
+use seaworthy_printed::signature::Signature;
 
 /// A property does not hold.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,6 +1,6 @@
 //! Facts agree: all nodes state the same value for a key, for the whole run.
 
-use crate::base::log_template::{Masks, is_non_latin, with_non_latin_words};
+use seaworthy_printed::log_template::{Masks, is_non_latin, with_non_latin_words};
 use crate::base::property::{About, Evidence, Property, Quoted, Violation};
 use crate::base::short_text::printable;
 use crate::base::time::Time;

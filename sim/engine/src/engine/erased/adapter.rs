@@ -5,7 +5,7 @@
 use super::{AnyDisk, AnyMessage, AnyNode, AnyWrite, Erased, ErasedDisk, ErasedMessage, ErasedWrite};
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
 use crate::engine::breakpoint;
-use crate::interface::host::HostEvent;
+use seaworthy_wire::host::HostEvent;
 use crate::interface::replica::{
     Boot, Effects, Input, InputOf, MessageFacts, Replica, ReplicaType, Service, SparseFile, StorageFormat,
     Work, WriteFacts,

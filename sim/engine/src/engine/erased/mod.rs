@@ -6,7 +6,7 @@
 mod adapter;
 
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
-use crate::interface::host::HostEvent;
+use seaworthy_wire::host::HostEvent;
 use crate::interface::replica::{
     Boot, DebugForms, Effects, InputOf, MessageFacts, Replica, Service, StorageFormat, Work, WriteFacts,
 };

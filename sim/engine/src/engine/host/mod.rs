@@ -20,10 +20,10 @@ use crate::engine::host::cpu::Cpu;
 use crate::engine::host::storage::Disk;
 use crate::interface::replica::{Replica, ReplyOf, WriteFacts};
 use crate::scenarios::model::Scenario;
-use process::{Process, Supervisor};
+use seaworthy_servers::machine::process::{Process, Supervisor};
 use seaworthy_core::types::{LogIndex, NodeId, SessionId, Token, WriteSeq};
-use seaworthy_protocol::commands::services::Milestone;
-use seaworthy_protocol::test_commands::FailedCheck;
+use seaworthy_terms::Milestone;
+use seaworthy_wire::test_commands::FailedCheck;
 use std::collections::VecDeque;
 
 /// The machine on which a node runs. It stays when the node crashes and restarts.

@@ -3,11 +3,11 @@
 use super::{Judge, Situation, Stop};
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
-use crate::base::log_template::{Masks, template};
+use seaworthy_printed::log_template::{Masks, template};
 use crate::base::property::{About, Property, Quoted, Violation};
 use crate::base::short_text::printable;
 use crate::checking::{Disagreement, Statement, kind_of_fact};
-use crate::interface::host::HostId;
+use seaworthy_terms::HostId;
 use crate::interface::replica::Replica;
 
 /// The most characters of an assertion's text in a report.

@@ -1,6 +1,7 @@
 //! Collects the excuses of a run: the properties and rules that apply to the system, and that the run has not judged.
 
-use super::{Judge, ServiceChecks, Situation, Stop};
+use super::{Judge, Situation, Stop};
+use seaworthy_servers::checking::ServiceChecks;
 use crate::base::capabilities::Shows;
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;

@@ -17,7 +17,7 @@ use crate::scenarios::model::Workload;
 use crate::scenarios::model::{Predicate, Scenario};
 use crate::scenarios::{Unused, UnusedPart, instead_of};
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::stalls::PlaceUse;
+use seaworthy_terms::PlaceUse;
 use std::fmt::Debug;
 
 /// What a run has used of its scenario so far.

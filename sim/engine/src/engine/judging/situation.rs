@@ -5,7 +5,7 @@ use crate::base::time::Time;
 use crate::engine::counts::Counts;
 use crate::engine::host::Host;
 use crate::engine::network::Network;
-use crate::interface::host::HostId;
+use seaworthy_terms::HostId;
 use crate::interface::replica::{Effects, Replica, ReplicaType};
 use crate::scenarios::model::Scenario;
 

@@ -1,10 +1,10 @@
 //! Turns each record of a log into an **entry**: its template, and how much it says about a failure.
 
 use super::failing_code::{failing_code, has_message};
-use crate::base::log_template::{Context, Level, LogLine, Masks};
-use crate::engine::panic_signature::signature_of;
-use crate::engine::printed::stack::place_in_stack;
-use crate::engine::printed::{Record, Weight, begins_record, causes_in, grouped, vocabulary};
+use seaworthy_printed::log_template::{Context, Level, LogLine, Masks};
+use seaworthy_printed::panic_signature::signature_of;
+use seaworthy_printed::stack::place_in_stack;
+use seaworthy_printed::{Record, Weight, begins_record, causes_in, grouped, vocabulary};
 
 /// Of a longer entry, so many lines count at each end.
 const END_LINES: usize = 8;

@@ -1,11 +1,11 @@
 //! Finds in a stack what tells two failures at one place apart, and outlasts edits of other lines.
 
-use crate::base::log_template::is_among;
+use seaworthy_printed::log_template::is_among;
 use crate::base::short_text::printable;
-use crate::engine::panic_signature::{is_own, signature_of};
-use crate::engine::printed::frame::{is_in_package, place_in};
-use crate::engine::printed::stack::place_in_stack;
-use crate::engine::printed::{jvm, python, rust};
+use seaworthy_printed::panic_signature::{is_own, signature_of};
+use seaworthy_printed::frame::{is_in_package, place_in};
+use seaworthy_printed::stack::place_in_stack;
+use seaworthy_printed::{jvm, python, rust};
 
 /// The most characters of one part.
 const LENGTH_MAX: usize = 200;

@@ -10,12 +10,12 @@ mod lasting_errors;
 mod failed_tests;
 
 pub(crate) use entry::messages;
-pub(crate) use failed_tests::{failed_tests, templates_of_failed_tests};
-pub(crate) use lasting_errors::FinalPeriod;
-pub(crate) use recent_logs::RecentLogs;
+pub(crate) use seaworthy_servers::logs::failed_tests::{failed_tests, templates_of_failed_tests};
+pub(crate) use seaworthy_servers::logs::lasting_errors::FinalPeriod;
+pub(crate) use seaworthy_servers::logs::recent_logs::RecentLogs;
 
-use super::printed::Weight;
-use crate::base::log_template::DualTemplates;
+use seaworthy_printed::Weight;
+use seaworthy_printed::log_template::DualTemplates;
 use entry::{Entry, entries};
 
 /// How many entries before the last one are searched.

@@ -1,7 +1,7 @@
 //! What the caps have kept out of a sweep's list of the lines that were logged only under faults.
 
 use super::Gap;
-use seaworthy_protocol::log_lines::LineClass;
+use seaworthy_printed::log_lines::LineClass;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]

@@ -4,14 +4,14 @@
 //! wrote, and never change.
 
 use super::{FoundViolation, Missed, RunRecord};
-use crate::base::log_template::Masks;
+use seaworthy_printed::log_template::Masks;
 use crate::base::property::{
     DiskFault, Evidence, Property, PropertyRule, Quoted, Sentence, Subjects, Violation,
 };
 use crate::base::time::Time;
 use crate::base::workloads::{Kind, KindExt};
 use crate::checking::kind_of_fact;
-use crate::engine::printed::stack::place_in_violation;
+use seaworthy_printed::stack::place_in_violation;
 
 const DISK_FAULTS: [(&str, DiskFault); 5] = [
     ("A disk had been damaged.", DiskFault::Damage),

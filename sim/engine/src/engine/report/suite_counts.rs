@@ -3,7 +3,7 @@
 use super::not_judged::Gap;
 use crate::base::service::Tries;
 use crate::base::short_text::{grouped, printable};
-use crate::engine::printed::TestTally;
+use seaworthy_printed::TestTally;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -5,7 +5,7 @@ use super::not_judged::Gap;
 use super::suite_counts::{SuiteCounts, counted};
 use crate::base::service::Tries;
 use crate::base::short_text::{first_items, grouped, printable};
-use seaworthy_protocol::test_commands::{SUITE, TestKind};
+use seaworthy_terms::{SUITE, TestKind};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,6 +1,6 @@
 //! Where the values of clients are in the packets and files of a server, as details of a recording.
 
-use crate::interface::host::HostId;
+use seaworthy_terms::HostId;
 use seaworthy_core::types::NodeId;
 
 /// What has happened to some values at the line before it.

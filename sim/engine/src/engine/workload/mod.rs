@@ -18,7 +18,7 @@ mod retries;
 
 pub(crate) use application_commands::{ApplicationCommands, Generate, mostly_small};
 pub(crate) use command_source::{CommandSource, Delays, Wanted};
-pub(crate) use of_servers::WorkloadCommands;
+pub(crate) use seaworthy_servers::workloads::WorkloadCommands;
 pub(crate) use store_commands::StoreCommands;
 
 use crate::base::declaration::{Declaration, Requests};

@@ -5,7 +5,7 @@ use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::grouped;
 use crate::engine::event::Event;
-use crate::engine::judging::AtLimit;
+use seaworthy_servers::checking::AtLimit;
 use crate::engine::report::{AfterOverrun, Cutoff};
 use crate::engine::trace::{Record, whole_kind};
 use crate::interface::replica::Replica;

@@ -1,12 +1,13 @@
 //! The second phase of a run: all faults have ended, and the world goes on until the judge is content.
 
-use super::operators::members::Members;
+use seaworthy_servers::operators::members::Members;
 use super::{Phase, Stop, World};
 use crate::base::declaration::FINAL_READS_TIME_LIMIT;
 use crate::base::node_sets::{Nodes, only};
 use crate::base::property::{Property, Violation, rule};
 use crate::base::time::Span;
-use crate::engine::event::{Event, ServerEvent};
+use crate::engine::event::Event;
+use seaworthy_servers::event::ServerEvent;
 use crate::engine::judging::{Judge, LastRequests};
 use crate::interface::replica::Replica;
 use crate::scenarios::model::Liveness;

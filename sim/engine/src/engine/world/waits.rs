@@ -3,14 +3,14 @@
 use super::{Phase, Stop, World};
 use crate::base::serialized_name::serialized_name;
 use crate::base::time::{Span, Time};
-use crate::engine::connections::packet::Packet;
+use seaworthy_servers::connections::packet::Packet;
 use crate::engine::event::Event;
 use crate::engine::host::{Standing, position};
 use crate::engine::network::Owner;
 use crate::engine::node_situations::{NodeSituations, NodeState};
 use crate::engine::report::WaitCounts;
 use crate::engine::trace::TraceEvent;
-use crate::interface::host::HostId;
+use seaworthy_terms::HostId;
 use crate::interface::replica::Replica;
 use crate::scenarios::UnusedPart;
 use crate::scenarios::model::{EndedWait, NodeNames, Scenario, Wait};

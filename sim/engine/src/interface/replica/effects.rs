@@ -5,15 +5,15 @@ use super::fault_points::{FaultPoints, Firing};
 use super::marks::Marks;
 use crate::base::observation::View;
 use crate::base::property::{Property, Violation};
-use crate::interface::host::Call;
+use seaworthy_wire::host::Call;
 use seaworthy_core::Application;
 use seaworthy_core::journal::DiskOperation;
 use seaworthy_core::raft::{AppliedEntry, Refusal};
 use seaworthy_core::state_machine::Outcome;
 use seaworthy_core::types::{NodeId, Token, WriteSeq};
-use seaworthy_protocol::blocks::BlockReport;
-use seaworthy_protocol::log_lines::{LineClass, NewLine};
-use seaworthy_protocol::mistakes::Excerpt;
+use seaworthy_wire::blocks::BlockReport;
+use seaworthy_printed::log_lines::{LineClass, NewLine};
+use seaworthy_printed::phrases::Excerpt;
 use std::fmt::{Debug, Display};
 
 /// The reply that the replica `R` sends to a client or an operator.
@@ -114,7 +114,7 @@ impl<R: Replica> Effects<R> {
         self.replies.push((token, result));
     }
 
-    /// Makes a call to a server's [host](crate::interface::host). Only servers may use this, because other systems have
+    /// Makes a call to a server's [host](seaworthy_wire::host). Only servers may use this, because other systems have
     /// no sockets or files.
     pub fn call(&mut self, call: Call) {
         let Call::InternalError { text } = call else { return self.calls.push(call) };

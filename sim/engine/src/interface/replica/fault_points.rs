@@ -6,7 +6,7 @@
 
 use crate::base::time::Time;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::stalls::{CodePlace, PlaceUse};
+use seaworthy_terms::{CodePlace, PlaceUse};
 use std::ops::Range;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

@@ -37,7 +37,7 @@ use crate::base::design::{DeclaredDesign, Design};
 use crate::base::node_role::{NodeRole, NodeRoles};
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
 use crate::base::version::Version;
-use crate::interface::host::{HostEvent, HostStart};
+use seaworthy_wire::host::{HostEvent, HostStart};
 use guarantees::Guarantees;
 use seaworthy_core::Application;
 use seaworthy_core::config::Config;
@@ -81,7 +81,7 @@ use std::ops::AddAssign;
 /// | start with data on the disk | [`founding_disk`](Self::founding_disk) |
 /// | simulate CPU time | [`message_work`](Self::message_work), [`write_work`](Self::write_work), [`state_size`](Self::state_size) |
 /// | test a file format | [`format`](Self::format) |
-/// | use [sockets and files](crate::interface::host) | [`design`](Self::design), [`on_host_events`](Self::on_host_events), [`perform`](Self::perform) |
+/// | use [sockets and files](seaworthy_wire::host) | [`design`](Self::design), [`on_host_events`](Self::on_host_events), [`perform`](Self::perform) |
 ///
 /// # Raft implementations
 /// To check Raft's own properties, declare [`Shows::RaftState`](crate::base::capabilities::Shows::RaftState) and
@@ -184,12 +184,12 @@ pub trait Replica: Sized + 'static {
     /// ```
     fn persist(durable: &mut Self::DurableState, write: Self::Write);
 
-    /// Handles the events that have occurred on a [server's host](crate::interface::host) since its last step.
+    /// Handles the events that have occurred on a [server's host](seaworthy_wire::host) since its last step.
     fn on_host_events(&mut self, _now: Instant, _events: Vec<HostEvent>, _effects: &mut Effects<Self>) {
         panic!("a server must implement `Replica::on_host_events`");
     }
 
-    /// Starts sending a request to `node`. This is called on the client hosts of a [server](crate::interface::host),
+    /// Starts sending a request to `node`. This is called on the client hosts of a [server](seaworthy_wire::host),
     /// and a later step should [reply](Effects::reply) to `token`.
     fn perform(
         &mut self,
@@ -365,7 +365,7 @@ pub struct Boot<'a> {
 }
 
 impl Boot<'_> {
-    /// Returns the host and files that a [server](crate::interface::host) starts with, or `None` for any other system.
+    /// Returns the host and files that a [server](seaworthy_wire::host) starts with, or `None` for any other system.
     pub fn host(&self) -> Option<&HostStart> {
         self.host
     }

@@ -3,7 +3,7 @@
 use crate::base::time::Span;
 use crate::scenarios::scalar::Ppm;
 use schemars::JsonSchema;
-use seaworthy_protocol::stalls::CodePlace;
+use seaworthy_terms::CodePlace;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

@@ -11,7 +11,7 @@ use crate::scenarios::SystemDescription;
 use crate::search::sweep::Source;
 use crate::simulator::Simulator;
 use clap::Args;
-use seaworthy_protocol::host::sdk::name_of_message;
+use seaworthy_wire::host::sdk::name_of_message;
 use serde_json::Value;
 
 #[derive(Debug, Args)]

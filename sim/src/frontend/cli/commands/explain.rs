@@ -12,7 +12,7 @@ use crate::base::property::{PropertyRule, TABLE};
 use crate::base::serialized_name::serialized_name;
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::scenarios::SystemDescription;
-use seaworthy_protocol::test_commands::SUITE;
+use seaworthy_terms::SUITE;
 
 /// One section per code, which begins with `# E0106: title`. A test runs the examples.
 const ERROR_CODES: &str = concat!("\n", include_str!("error_codes.txt"));

@@ -37,7 +37,7 @@ use super::arguments::{
 use super::output_file::OutputKind;
 use super::terminal::output;
 use super::{Error, Exit, Output, debugger};
-use crate::engine::host::limits::ServerLimits;
+use seaworthy_servers::machine::limits::ServerLimits;
 use crate::simulator::Simulator;
 
 /// Runs the command of `arguments`.

@@ -4,7 +4,7 @@ use super::human_output::{counted, grouped};
 use crate::base::program::program;
 use crate::base::short_text::printable;
 use crate::base::time::Span;
-use crate::engine::features::Severity;
+use seaworthy_servers::features::Severity;
 use crate::frontend::cli::terminal::output::{FAINT, Output, is_quiet};
 use crate::search::sweep::{LineUnderFaults, Summary};
 use std::io;

@@ -8,7 +8,7 @@ use crate::engine::report::RunReport;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::inspection::InspectionArguments;
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::inspection::{Halt, Purpose, Trigger};
+use seaworthy_wire::inspection::{Halt, Purpose, Trigger};
 use std::collections::BTreeSet;
 
 /// The longest time from a panic to the end of its process, and from that to the end of its node.

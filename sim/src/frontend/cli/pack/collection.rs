@@ -5,7 +5,7 @@ use crate::base::short_text::{grouped, printable};
 use crate::base::version::Version;
 use crate::files::private_part;
 use crate::systems::process::system_file::{images_and_secrets, text_and_real_path};
-use seaworthy_protocol::inputs::{Entry, Lookup, names_in, real_path};
+use seaworthy_wire::inputs::{Entry, Lookup, names_in, real_path};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, ErrorKind, Read, Write};

@@ -9,7 +9,7 @@ mod unpacking;
 pub(super) use collection::Collection;
 pub(super) use unpacking::{Unpacked, is_pack};
 
-use seaworthy_protocol::inputs::PackedInputs;
+use seaworthy_wire::inputs::PackedInputs;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 

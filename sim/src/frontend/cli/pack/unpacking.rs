@@ -6,7 +6,7 @@ use super::{
 use crate::base::short_text::printable;
 use crate::frontend::cli::Error;
 use crate::systems::process::system_file::PackedFile;
-use seaworthy_protocol::inputs::Entry;
+use seaworthy_wire::inputs::Entry;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::Path;

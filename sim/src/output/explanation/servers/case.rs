@@ -5,7 +5,7 @@ use super::operations::Operation;
 use super::trail::Trail;
 use crate::base::shared_sort::SharedSort;
 use crate::engine::trace::{DataFlow, Recording, TraceLine};
-use crate::interface::host::HostId;
+use seaworthy_terms::HostId;
 use seaworthy_core::types::NodeId;
 
 /// The most values and the most operations whose trails are tried.

@@ -4,7 +4,7 @@ use super::operations::Operation;
 use super::trail::{CopyLife, Trail};
 use crate::base::shared_sort::SharedSort;
 use crate::engine::trace::{TraceEvent, TraceLine};
-use crate::interface::host::HostId;
+use seaworthy_terms::HostId;
 use serde::Serialize;
 
 /// One part of that way.

@@ -12,7 +12,7 @@ use crate::base::time::{Span, Time};
 use crate::base::workloads::Command;
 use crate::engine::trace::long_values::{CommandValues, long_value};
 use crate::engine::trace::{DataFlow, Recording};
-use crate::interface::host::HostId;
+use seaworthy_terms::HostId;
 use seaworthy_history::workloads::Rule;
 use std::cmp::Reverse;
 

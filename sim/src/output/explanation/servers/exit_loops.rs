@@ -2,7 +2,7 @@
 //! fill the report.
 
 use super::lines::{ending, ends_process, nodes_in, time};
-use crate::base::log_template::template;
+use seaworthy_printed::log_template::template;
 use crate::engine::trace::{Detail, Ending, Record, Recording, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
 

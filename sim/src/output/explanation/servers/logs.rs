@@ -1,9 +1,9 @@
 //! Chooses from the log of a server the lines that are rare in its run. Those that repeat say little about one failure.
 
-use crate::base::log_template::template;
+use seaworthy_printed::log_template::template;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
-use crate::engine::printed::is_alarm;
+use seaworthy_printed::is_alarm;
 use crate::engine::trace::{TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
 use std::collections::{BTreeMap, BTreeSet};

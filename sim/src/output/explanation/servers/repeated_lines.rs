@@ -1,7 +1,7 @@
 //! Quotes the lines that nodes logged along with the work that they kept repeating.
 
 use super::services::with_names;
-use crate::base::log_template::template;
+use seaworthy_printed::log_template::template;
 use crate::base::property::Evidence;
 use crate::base::short_text::{grouped, printable};
 use crate::engine::trace::{TraceEvent, TraceLine};

@@ -1,7 +1,7 @@
 //! A suite is retried many times after the faults. The report shows only two of these attempts, so that the faults stay visible.
 
 use crate::engine::trace::{Record, TestEvent, TraceEvent, TraceLine};
-use seaworthy_protocol::test_commands::SUITE;
+use seaworthy_terms::SUITE;
 use std::ops::Range;
 
 /// The lines between the end of the first attempt and the start of the last one.

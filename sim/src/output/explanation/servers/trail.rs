@@ -4,7 +4,7 @@ use super::lines::is_power_loss;
 use super::operations::Operation;
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::engine::trace::{DataFlow, FileCopy, Recording};
-use crate::interface::host::HostId;
+use seaworthy_terms::HostId;
 use seaworthy_core::types::NodeId;
 use std::ops::RangeInclusive;
 

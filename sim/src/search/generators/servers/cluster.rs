@@ -10,7 +10,7 @@ use crate::scenarios::model::Distribution;
 use crate::scenarios::scalar::Ppm;
 use crate::scenarios::suite::as_on_one_machine;
 use crate::search::generators::language::draw::whole_micros;
-use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_terms::TestKind;
 
 /// The timeouts of a server that declares none. Real servers are much slower than the default cluster.
 const USUAL_TIMEOUTS: Timeouts =

@@ -9,7 +9,7 @@ use crate::base::time::Span;
 use crate::scenarios::scalar::Target;
 use crate::scenarios::suite::TestCommand;
 use crate::search::generators::language::draw::whole_micros;
-use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_terms::TestKind;
 
 /// The most faults and repairs of a run that get a burst.
 const MOMENTS_MAX: usize = 12;

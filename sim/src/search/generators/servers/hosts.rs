@@ -7,7 +7,7 @@ use crate::base::time::Span;
 use crate::scenarios::model::{Clock, FaultPointRule};
 use crate::scenarios::scalar::Ppm;
 use crate::search::generators::language::draw::Draw;
-use seaworthy_protocol::commands::{SHORT_STALL, STALL};
+use seaworthy_wire::commands::{SHORT_STALL, STALL};
 
 /// The most by which NTP corrects the rate of a clock in Linux.
 const DRIFT_PPM: u64 = 500;

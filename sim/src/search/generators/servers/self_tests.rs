@@ -4,7 +4,7 @@ use super::parts::ServerRun;
 use crate::base::time::Span;
 use crate::scenarios::model::FaultPointRule;
 use crate::scenarios::scalar::Ppm;
-use seaworthy_protocol::commands::{SHORT_STALL, STALL};
+use seaworthy_wire::commands::{SHORT_STALL, STALL};
 
 fn stalls_a_self_test(run: &ServerRun<'_>) -> bool {
     let tests_itself = !run.system.declaration.has_clients && !run.system.declaration.converges;

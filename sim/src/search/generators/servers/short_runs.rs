@@ -26,7 +26,7 @@ use crate::scenarios::SystemDescription;
 use crate::scenarios::model::Distribution;
 use crate::scenarios::scalar::Target;
 use crate::search::generators::language::script::Script;
-use seaworthy_protocol::commands::STALL;
+use seaworthy_wire::commands::STALL;
 
 /// A server that starts slowly has only every second one.
 const STARTS_PER_ROUND: u64 = START_ORDER.len() as u64;

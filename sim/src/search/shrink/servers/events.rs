@@ -11,7 +11,7 @@ use crate::scenarios::scalar::Ppm;
 use crate::search::shrink::recording_to_scenario::without_cuts_of_absent_clients;
 use crate::search::shrink::search::Search;
 use crate::search::shrink::test_setup::end_of_setup;
-use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_terms::TestKind;
 use std::cmp::Reverse;
 
 /// A kind with fewer events is not worth a run.

@@ -5,7 +5,7 @@
 
 use super::SweepFeatures;
 use crate::base::catch_panic::catch_panic;
-use crate::engine::features::CollectedFeatures;
+use seaworthy_engine::engine::run::CollectedFeatures;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Purpose;
 use crate::search::sweep::{Batch, runs};

@@ -2,7 +2,7 @@
 
 use super::reached_code::{ReachedCode, ReachedProgram, Visits, unmatched_in_all};
 use crate::base::shared_sort::SharedSort;
-use seaworthy_protocol::blocks::{BlockCode, Function, LeftOut};
+use seaworthy_wire::blocks::{BlockCode, Function, LeftOut};
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};

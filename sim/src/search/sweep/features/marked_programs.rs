@@ -1,18 +1,17 @@
-//! The folder with the [marked copies](seaworthy_protocol::blocks) of the programs, for as long as a sweep lasts.
+//! The folder with the [marked copies](seaworthy_wire::blocks) of the programs, for as long as a sweep lasts.
 
 use super::copy_folder::CopyFolder;
 use super::reached_code::{ReachedCode, unmatched_in_all};
 use crate::base::catch_panic::catch_panic;
 use crate::base::time::Span;
-use crate::engine::features::{CollectedFeatures, RunFeature, RunFeatures};
+use seaworthy_engine::engine::run::CollectedFeatures;
+use seaworthy_servers::features::{RunFeature, RunFeatures};
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent};
 use crate::scenarios::scalar::Target;
 use crate::simulator::RunRequest;
 use crate::simulator::{CodeObserver, Simulator};
-use seaworthy_protocol::blocks::{
-    Block, DescribeCode, ProgramCode, ProgramId, ProgramKind, dependencies_file, marked_copy,
-};
+use seaworthy_wire::blocks::{Block, DescribeCode, ProgramCode, ProgramId, ProgramKind, dependencies_file, marked_copy};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Seek, SeekFrom, Write};

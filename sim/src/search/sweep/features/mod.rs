@@ -1,4 +1,4 @@
-//! What the runs of a system file have shown: the sum of their [features](crate::engine::features).
+//! What the runs of a system file have shown: the sum of their [features](seaworthy_servers::features).
 //!
 //! The sum does not depend on the order of the runs, so those of shards add up to that of the whole sweep. Its size does not grow with
 //! their number.
@@ -29,11 +29,11 @@ pub(crate) use marked_programs::MarkedPrograms;
 pub(crate) use rare_features::{Moment, RareFeatures, StoredRareFeatures};
 
 use crate::base::short_text::{listed, printable};
-use crate::engine::features::RunFeatures;
+use seaworthy_servers::features::RunFeatures;
 use crate::engine::report::Gap;
 use log_lines::LogLines;
 use reached_code::ReachedCode;
-use seaworthy_protocol::blocks::ProgramId;
+use seaworthy_wire::blocks::ProgramId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

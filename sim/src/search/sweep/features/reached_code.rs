@@ -2,8 +2,8 @@
 //!
 //! A count stops at a limit, from which on the block needs no breakpoint. So it does not matter which later runs still report it.
 
-use crate::engine::features::RunFeatures;
-use seaworthy_protocol::blocks::{ProgramCode, ProgramId, ProgramKind};
+use seaworthy_servers::features::RunFeatures;
+use seaworthy_wire::blocks::{ProgramCode, ProgramId, ProgramKind};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -9,7 +9,7 @@ use crate::scenarios::suite::{Suite, TestCommand, as_on_one_machine};
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
-use seaworthy_protocol::test_commands::{TestKind, template_of};
+use seaworthy_terms::{TestKind, template_of};
 use std::collections::BTreeSet;
 
 const NAME: &str = "test commands";

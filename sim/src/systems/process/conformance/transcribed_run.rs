@@ -2,17 +2,18 @@
 
 use crate::base::node_role::name_of_node;
 use crate::base::property::Property;
-use crate::base::short_text::{printable, without_colors};
+use crate::base::short_text::printable;
+use seaworthy_printed::without_colors;
 use crate::base::time::Span;
 use crate::base::version::Version;
 use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
-use crate::interface::host::HostId;
+use seaworthy_terms::HostId;
 use crate::scenarios::Scenario;
 use crate::simulator::skipped_starts::with_skipped_starts;
 use crate::systems::process::line::quote;
 use crate::systems::process::{ProcessSystem, TRANSCRIPT_BYTES_MAX};
-use seaworthy_protocol::inputs::Lookup;
+use seaworthy_wire::inputs::Lookup;
 use serde::Deserialize;
 use serde_json::Value;
 use std::collections::BTreeSet;

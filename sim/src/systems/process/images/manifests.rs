@@ -2,7 +2,7 @@
 
 use super::archive::Archive;
 use super::{ImageError, Result};
-use seaworthy_protocol::images::Config;
+use seaworthy_wire::images::Config;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

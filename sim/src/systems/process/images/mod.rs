@@ -7,7 +7,7 @@ mod tree;
 
 use archive::Archive;
 use manifests::Manifest;
-use seaworthy_protocol::images::Image;
+use seaworthy_wire::images::Image;
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io;

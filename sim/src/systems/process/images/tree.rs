@@ -1,8 +1,8 @@
-//! Applies the layers of an image to a tree in memory, and writes [its flat folder](seaworthy_protocol::images).
+//! Applies the layers of an image to a tree in memory, and writes [its flat folder](seaworthy_wire::images).
 
 use super::archive::LayerEntry;
 use super::{BYTES_MAX, ENTRIES_MAX, ImageError, Result};
-use seaworthy_protocol::images::{ImageFile, text_of};
+use seaworthy_wire::images::{ImageFile, text_of};
 use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Write};

@@ -7,10 +7,10 @@ use crate::base::short_text::printable;
 use crate::scenarios::UsedImage;
 use crate::scenarios::scalar::MAX_SPAN;
 use crate::systems::process::images::{ImageError, Images};
-use seaworthy_protocol::commands::containers::{Container, Mount};
-use seaworthy_protocol::commands::{CommandLine, Commands, Role};
-use seaworthy_protocol::images::Image;
-use seaworthy_protocol::inputs::PackedInputs;
+use seaworthy_wire::commands::containers::{Container, Mount};
+use seaworthy_wire::commands::{CommandLine, Commands, Role};
+use seaworthy_wire::images::Image;
+use seaworthy_wire::inputs::PackedInputs;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path};
 

@@ -4,9 +4,9 @@ use super::keys::Keys;
 use super::overridden_settings;
 use super::{services, workloads};
 use crate::base::excuse::Excuse;
-use seaworthy_protocol::commands::services::JOB_FINISHED;
-use seaworthy_protocol::commands::{Commands, Guarantee, Property, READY, STALL_POINTS};
-use seaworthy_protocol::process_end::FINISHED;
+use seaworthy_wire::commands::services::JOB_FINISHED;
+use seaworthy_wire::commands::{Commands, Guarantee, Property, READY, STALL_POINTS};
+use seaworthy_wire::process_end::FINISHED;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -4,7 +4,7 @@ use super::Mistake;
 use super::conversion::convert;
 use super::keys::Keys;
 use crate::base::fault::FaultKind;
-use seaworthy_protocol::commands::Guarantee;
+use seaworthy_wire::commands::Guarantee;
 use serde::Deserialize;
 use std::ops::Range;
 use std::path::Path;

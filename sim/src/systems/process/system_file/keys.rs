@@ -3,7 +3,7 @@
 
 use super::workloads;
 use schemars::JsonSchema;
-use seaworthy_protocol::commands::Commands;
+use seaworthy_wire::commands::Commands;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

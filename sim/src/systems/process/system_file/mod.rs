@@ -31,9 +31,9 @@ use crate::engine::report::FoundViolation;
 use crate::files::tested::ProgramFiles;
 use crate::scenarios::{Diagnostics, Problem};
 use document::Document;
-use seaworthy_protocol::commands::{COMMANDS_VARIABLE, Commands, HELLO_VARIABLE, TRACE_VARIABLE};
-use seaworthy_protocol::images::Image;
-use seaworthy_protocol::platform::{EXPLAINED_FAILURE, rejection_of_platform};
+use seaworthy_wire::commands::{COMMANDS_VARIABLE, Commands, HELLO_VARIABLE, TRACE_VARIABLE};
+use seaworthy_wire::images::Image;
+use seaworthy_wire::platform::{EXPLAINED_FAILURE, rejection_of_platform};
 use secrets::SecretsFile;
 use serde_json::Value;
 use std::io;
@@ -223,12 +223,12 @@ pub(crate) fn text_and_real_path(name: &str) -> Result<(String, PathBuf), String
 #[cfg(feature = "system-cli")]
 pub(crate) fn images_and_secrets(
     name: &str,
-) -> Result<(seaworthy_protocol::inputs::PackedInputs, Option<SecretsFile>), String> {
+) -> Result<(seaworthy_wire::inputs::PackedInputs, Option<SecretsFile>), String> {
     let Content { commands: Commands { roles, container, .. }, secrets, .. } =
         Content::read(name, None).map_err(|mistakes| mistakes.to_string())?;
     let all = roles.into_iter().map(|role| (role.name, role.container)).chain([(String::new(), container)]);
     let images = all.filter_map(|(role, container)| Some((role, container.unpacked?))).collect();
-    Ok((seaworthy_protocol::inputs::PackedInputs { images, ..Default::default() }, secrets))
+    Ok((seaworthy_wire::inputs::PackedInputs { images, ..Default::default() }, secrets))
 }
 
 impl Content {

@@ -3,7 +3,7 @@
 use super::Mistake;
 use super::document::Document;
 use crate::base::short_text::listed;
-use seaworthy_protocol::commands::{CommandLine, Commands};
+use seaworthy_wire::commands::{CommandLine, Commands};
 use std::collections::BTreeMap;
 
 /// For each overridden setting, the places in words.

@@ -13,8 +13,8 @@ use crate::base::fault::FAULT_KINDS;
 use crate::base::nearest_name::right_spelling;
 use crate::systems::process::hello::check_unchecked;
 use seaworthy_history::workloads::Operation;
-use seaworthy_protocol::commands::services::SuiteCommand;
-use seaworthy_protocol::commands::{Commands, Guarantee, NAME_RULE, Role, STALL_POINTS, is_name};
+use seaworthy_wire::commands::services::SuiteCommand;
+use seaworthy_wire::commands::{Commands, Guarantee, NAME_RULE, Role, STALL_POINTS, is_name};
 use std::ops::Range;
 
 /// The longest value that a command gets. Linux limits a variable to 128 KiB.

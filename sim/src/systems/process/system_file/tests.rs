@@ -1,5 +1,5 @@
 use super::*;
-use seaworthy_protocol::process_end::FINISHED;
+use seaworthy_wire::process_end::FINISHED;
 use serde_json::json;
 
 const REDIS: &str = r#"

@@ -9,8 +9,8 @@ use super::workloads::operation_named;
 use crate::base::excuse::Excuse;
 use crate::base::nearest_name::right_spelling;
 use seaworthy_history::workloads::Operation;
-use seaworthy_protocol::commands::{CommandLine, Commands, Guarantee, Role};
-use seaworthy_protocol::requests::Task;
+use seaworthy_wire::commands::{CommandLine, Commands, Guarantee, Role};
+use seaworthy_wire::requests::Task;
 use std::collections::BTreeMap;
 use std::ops::Range;
 

@@ -2,7 +2,7 @@
 
 use schemars::{Schema, SchemaGenerator, json_schema};
 use seaworthy_history::workloads::{OPERATIONS, Operation, Workload as Kind};
-use seaworthy_protocol::commands::Commands;
+use seaworthy_wire::commands::Commands;
 use serde_json::{Map, Value, json};
 
 /// The operations that the `operations` key can name. `receive` has no command, because it reads the lines that

@@ -1,8 +1,8 @@
 mod linux;
 
 use super::*;
-use crate::base::randomness::{Randomness, Stream};
-use crate::base::time::Span;
+use seaworthy_engine::base::randomness::{Randomness, Stream};
+use seaworthy_engine::base::time::Span;
 use proptest::prelude::*;
 
 const A: u64 = 2;
@@ -323,7 +323,7 @@ fn a_tail_of_zeros_ends_where_a_write_has_ended() {
 #[cfg(all(target_os = "linux", feature = "process"))]
 #[test]
 fn shared_extents_have_the_bytes_of_their_start_until_the_next_one() {
-    use seaworthy_protocol::host::shared_extents::SLOT_SIZE;
+    use seaworthy_wire::host::shared_extents::SLOT_SIZE;
     use std::os::unix::fs::FileExt;
     let store = std::fs::File::open(extent_store::path().unwrap()).unwrap();
     let read = |stored: &StoredFile| {

@@ -3,7 +3,7 @@
 use super::SyncTarget;
 use crate::base::time::Span;
 use crate::base::version::Version;
-use crate::interface::host::{HostId, MemberStep};
+use seaworthy_terms::{HostId, MemberStep};
 use crate::scenarios::model::ExchangeFault;
 use std::fmt;
 

@@ -14,10 +14,10 @@ pub use notes::{Note, Stall};
 pub use test_commands::TestEvent;
 
 use crate::base::history::ClientId;
-use crate::interface::host::HostId;
+use seaworthy_terms::HostId;
 use seaworthy_core::types::NodeId;
 
-pub use crate::engine::host::storage::files::loss::Loss;
+pub use seaworthy_servers::machine::files::loss::Loss;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TraceEvent {

@@ -6,12 +6,13 @@ use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
 use crate::engine::report::Reached;
 use crate::interface::custom_property::ActiveFault;
-use crate::interface::process_end::FINISHED;
+use seaworthy_wire::process_end::FINISHED;
 use crate::interface::replica::{MarkOrFiring, Replica, Trigger};
 use crate::scenarios::scalar::Ppm;
 use crate::scenarios::survey_event::SurveyEventKind;
-use seaworthy_protocol::commands::READY;
-use seaworthy_protocol::commands::services::{JOB_FINISHED, Milestone};
+use seaworthy_wire::commands::READY;
+use seaworthy_wire::commands::services::JOB_FINISHED;
+use seaworthy_terms::Milestone;
 
 impl<R: Replica> World<'_, R> {
     /// Takes the rules for fault points from the scenario.

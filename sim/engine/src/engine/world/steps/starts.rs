@@ -1,6 +1,6 @@
 //! Starts the program of a host.
 
-use super::calls::Servers;
+use seaworthy_servers::steps::calls::Servers;
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::observation::{SnapshotFact, View};
@@ -8,18 +8,19 @@ use crate::base::randomness::Stream;
 use crate::base::version::Version;
 use crate::checking::Observation;
 use crate::engine::host::position;
-use crate::engine::host::process::FaultTimes;
-use crate::engine::host::storage::files::ServerFiles;
+use seaworthy_servers::machine::process::FaultTimes;
+use seaworthy_servers::machine::files::ServerFiles;
 use crate::engine::host::storage::{DiskFailure, StartFailure};
 use crate::engine::judging::Judge;
 use crate::engine::trace::Record;
 use crate::engine::world::setup::config;
-use crate::interface::host::{HostId, HostStart, WINDOW, blank_start};
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::{HostStart, WINDOW, blank_start};
 use crate::interface::replica::{Boot, Replica};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, Instant, NodeId};
-use seaworthy_protocol::commands::services::Milestone;
-use seaworthy_protocol::host::machine::{AwaitedCall, MachineStart};
+use seaworthy_terms::Milestone;
+use seaworthy_wire::host::machine::{AwaitedCall, MachineStart};
 
 impl<R: Replica> World<'_, R> {
     /// Starts a node from its disk. If recovery refuses the disk, the node stays down.

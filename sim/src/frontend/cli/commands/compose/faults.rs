@@ -3,7 +3,7 @@
 use super::model::Service;
 use super::mounts::has_writable_mount;
 use super::remarks::Remarks;
-use seaworthy_protocol::commands::RestartPolicy;
+use seaworthy_terms::RestartPolicy;
 use std::collections::BTreeSet;
 
 pub(super) const OF_FILE: &str = r#"# Faults and deadlines are scaled to these times. Raise them if your own timeouts and leases are much longer.

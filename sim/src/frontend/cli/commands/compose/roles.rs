@@ -6,7 +6,7 @@ use super::suite::Suite;
 use super::toml_text::{key, list, quoted, texts};
 use super::{faults, mounts};
 use crate::base::time::Span;
-use seaworthy_protocol::commands::RestartPolicy;
+use seaworthy_terms::RestartPolicy;
 use std::collections::BTreeSet;
 use std::path::Path;
 

@@ -5,7 +5,7 @@ use super::markup::{NAME_MAX, Text, list_within};
 use crate::base::service::Tries;
 use crate::base::short_text::grouped;
 use crate::engine::report::TestCounts;
-use seaworthy_protocol::test_commands::SUITE;
+use seaworthy_terms::SUITE;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Of each table.

@@ -4,9 +4,9 @@
 
 use crate::base::node_role::NodeRoles;
 use crate::base::time::Time;
-use crate::engine::inspection::{Arrival, Content};
-use crate::interface::host::HostId;
-use seaworthy_protocol::host::machine::free_address_of;
+use seaworthy_servers::inspection::{Arrival, Content};
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::machine::free_address_of;
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};

@@ -3,7 +3,7 @@
 //! Each name is created anew in a directory that was created here, so nothing is written through a link. A link first goes up
 //! through such directories and then only down, so no chain of links leads out.
 
-use crate::interface::host::{FileKind, ROOT, StoredFile};
+use seaworthy_wire::host::{FileKind, ROOT, StoredFile};
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::fs::{self, File, Permissions};

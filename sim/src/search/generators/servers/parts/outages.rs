@@ -9,7 +9,7 @@ use crate::scenarios::scalar::{Ppm, Target};
 use crate::search::generators::language::draw::whole_micros;
 use crate::search::generators::language::schedule::{Impairment, Messages, millis};
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::commands::{SHORT_STALL, STALL};
+use seaworthy_wire::commands::{SHORT_STALL, STALL};
 use {Needs::*, Process::*};
 
 pub(crate) struct Outage {

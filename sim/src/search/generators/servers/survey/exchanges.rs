@@ -14,7 +14,7 @@ use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use crate::scenarios::surveyor::Surveyor;
 use crate::search::generators::servers::parts::ServerRun;
 use crate::search::generators::servers::parts::survey_results::{ExchangePoint, ReadySuite, Urgency};
-use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_terms::TestKind;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeBounds};
 

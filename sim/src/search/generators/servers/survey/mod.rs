@@ -10,7 +10,7 @@ pub(super) mod transfers;
 
 use super::parts::ServerRun;
 use readiness::await_readiness;
-use seaworthy_protocol::commands::READY;
+use seaworthy_wire::commands::READY;
 use suites::survey_suite;
 
 /// Looks at the start of the cluster of `run`, if the system has a survey. `name` and the seed stand for its settings.

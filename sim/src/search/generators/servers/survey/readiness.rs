@@ -13,7 +13,7 @@ use crate::scenarios::surveyor::Surveyor;
 use crate::search::generators::servers::parts::survey_results::ReadyCluster;
 use crate::search::generators::servers::parts::{START, ServerRun};
 use seaworthy_core::types::NodeId;
-use seaworthy_protocol::commands::READY;
+use seaworthy_wire::commands::READY;
 use std::cmp::Reverse;
 
 /// The survey waits for so long, or for [`TIMEOUTS_MAX`], if no node answers or the command `ready` fails.

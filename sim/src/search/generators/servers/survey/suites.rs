@@ -11,7 +11,7 @@ use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use crate::scenarios::surveyor::Surveyor;
 use crate::search::generators::servers::parts::survey_results::{Pace, ReadySuite};
 use crate::search::generators::servers::parts::{START, ServerRun};
-use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_terms::TestKind;
 
 /// The survey waits so long for a `first_`, and for the trial of an ordinary suite.
 const FIRST_TIME_MAX: Span = Span::seconds(600);

@@ -10,7 +10,7 @@ use crate::search::generators::servers::parts::ServerRun;
 use crate::search::generators::servers::parts::survey_results::{ExchangePoint, ReadySuite, Urgency};
 use crate::search::generators::servers::parts::times::BEYOND_LEASES;
 use ExchangeFault::*;
-use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_terms::TestKind;
 
 /// Several interruptions share the cost of one run and its final check.
 const INTERRUPTIONS_PER_RUN: usize = 16;
