@@ -62,8 +62,11 @@ pub mod host {
     //! `docs/hosts.md` describes how the network and the disk behave, and `docs/server-protocol.md` shows how these
     //! types are sent to another process.
 
-    pub use seaworthy_wire::host::{Call, Extent, FileKind, HostEvent, HostStart, LingeringPort, ROOT, SEND_BUFFER, StoredFile, StreamError, WINDOW};
     pub use seaworthy_terms::{HostId, MemberStep};
+    pub use seaworthy_wire::host::{
+        Call, Extent, FileKind, HostEvent, HostStart, LingeringPort, ROOT, SEND_BUFFER, StoredFile,
+        StreamError, WINDOW,
+    };
 }
 
 pub mod replica {

@@ -7,9 +7,9 @@ use crate::kernel::Kernel;
 use crate::process::Exit;
 use crate::simulator::output::Ending;
 use crate::time::clock::SECOND;
+use seaworthy_terms::{HostId, MemberStep, host_with_number};
 use seaworthy_wire::commands::Commands;
 use seaworthy_wire::host::Call;
-use seaworthy_terms::{HostId, MemberStep, host_with_number};
 use std::collections::BTreeMap;
 
 /// The time between two attempts at `after_faults`. A node has just been started again, and may not listen yet.

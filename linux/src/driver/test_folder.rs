@@ -4,8 +4,8 @@
 use super::shell::Shell;
 use crate::io::{self, EntryKind};
 use crate::kernel::Kernel;
-use seaworthy_wire::commands::{Commands, NAME_RULE, is_name};
 use seaworthy_terms::TestKind;
+use seaworthy_wire::commands::{Commands, NAME_RULE, is_name};
 
 /// Where an image has its templates.
 const USUAL_FOLDER: &str = "/opt/antithesis/test/v1";

@@ -1,11 +1,11 @@
 //! The lines of the protocol of servers, as `docs/server-protocol.md` describes them. Times are microseconds.
 //! The calls and events in them are those of `seaworthy_wire::host`.
 
+use seaworthy_printed::signature::Frame;
+use seaworthy_terms::CodePlace;
 use seaworthy_wire::blocks::MarkedCopies;
 use seaworthy_wire::host::{HostEvent, HostStart};
 use seaworthy_wire::inspection::Order;
-use seaworthy_printed::signature::Frame;
-use seaworthy_terms::CodePlace;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 

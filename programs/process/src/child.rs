@@ -3,7 +3,6 @@
 use super::debugger;
 use super::hello::{Hello, ReadHello};
 use super::input::{HELLO, RESET};
-use super::last_panic::{last_panic, templates_of_end};
 use super::line::{QUOTED_MAX, invalid, quote, quote_line};
 use super::own_core;
 use super::pipes::{Allowance, NoLine, Pipes};
@@ -11,8 +10,9 @@ use super::stopwatch::{Stopwatch, TimeLimit, Timeout};
 use seaworthy_engine::base::property::{About, Property, Quoted, Violation};
 use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::engine::breakpoint::NextStep;
-use seaworthy_servers::machine::limits::ServerLimits;
+use seaworthy_printed::last_panic::{last_panic, templates_of_end};
 use seaworthy_servers::machine::files::extent_store;
+use seaworthy_servers::machine::limits::ServerLimits;
 use seaworthy_wire::host::shared_extents::STORE_VARIABLE;
 use serde_json::{Map, Value, json};
 use std::process::ExitStatus;

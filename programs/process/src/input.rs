@@ -1,12 +1,12 @@
 //! The lines that a process reads.
 
 use super::shared_fields::{Data, EntryJson, MembershipJson};
-use seaworthy_wire::host::HostEvent;
-use seaworthy_engine::interface::replica::Boot;
-use seaworthy_engine::interface::replica::disk_content::Disk;
 use seaworthy_core::config::Config;
 use seaworthy_core::membership::Change;
 use seaworthy_core::types::{EntryId, Instant, NodeId};
+use seaworthy_engine::interface::replica::Boot;
+use seaworthy_engine::interface::replica::disk_content::Disk;
+use seaworthy_wire::host::HostEvent;
 use serde::Serialize;
 use serde_json::Value;
 use serde_json::value::RawValue;

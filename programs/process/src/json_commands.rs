@@ -1,10 +1,10 @@
 //! Commands and answers as JSON: how they are drawn, and what they mean to a linearizable system.
 
+use arbitrary::Unstructured;
 use seaworthy_engine::checking::LinearizableBySearch;
 use seaworthy_engine::engine::specification::{Specification, TextForm, commands_from};
 use seaworthy_engine::interface::replica::guarantees::{ClientCommand, WithoutModel};
 use seaworthy_engine::scenarios::json_text;
-use arbitrary::Unstructured;
 use seaworthy_history::models::{Keyed, KeyedCommand, Register, RegisterAnswer, RegisterCommand};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

@@ -6,6 +6,7 @@ use super::hello::Hello;
 use super::json_commands::{self, Commands};
 use super::replica::ProcessReplica;
 use super::workloads;
+use seaworthy_core::kv::Store;
 use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::run::{Settings, run_replica, run_world};
@@ -13,7 +14,7 @@ use seaworthy_engine::engine::specification::{Specification, TestedApplication};
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::interface::replica::ReplicaType;
 use seaworthy_engine::scenarios::{CommandText, Scenario};
-use seaworthy_core::kv::Store;
+use seaworthy_servers::run::run_server;
 use std::cell::RefCell;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -58,6 +59,9 @@ impl Kind {
     ) -> (RunReport, Recording) {
         match self {
             Self::Raft(store) => run_replica::<ProcessReplica>(connection, store, scenario, random, settings),
+            Self::Other(commands) if settings.declaration.server.is_some() => {
+                run_server::<AnyReplica>(connection, commands, scenario, random, settings)
+            }
             Self::Other(commands) => {
                 run_world(ReplicaType::<AnyReplica>::OWN, connection, commands, scenario, random, settings)
             }

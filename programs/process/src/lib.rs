@@ -1,8 +1,19 @@
-//! Nodes in a child process: the lines of `docs/process-protocol.md`, and the processes that answer them.
+//! Runs nodes that live in another process, in any language.
+//!
+//! The simulator sends such a process one line of JSON for each input, and reads one line with its effects, as
+//! `docs/process-protocol.md` specifies. [`replica`] makes a Raft in such a process look like any other replica, and
+//! [`any_system`] does the same for other protocols and for servers. [`connection`] and [`child`] own the processes and their
+//! pipes. Nothing that a process prints is trusted: a malformed line ends the run with a violation.
+
+#![forbid(unsafe_code)]
+#![allow(
+    missing_docs,
+    rustdoc::private_intra_doc_links,
+    reason = "the items are public only for our other crates"
+)]
 
 pub mod opaque;
 pub mod line;
-pub mod last_panic;
 pub mod json_commands;
 pub mod workloads;
 pub mod promises;
@@ -23,6 +34,7 @@ pub mod batch;
 pub mod known_errors;
 pub mod kept_outputs;
 pub mod checkpoints;
+pub mod interleaving;
 pub mod pool;
 pub mod child;
 pub mod pipes;

@@ -1,12 +1,12 @@
 //! The fields of `hello` that only a process with a `guarantee`, or without clients, has.
 
 use super::json_commands::{Command, default_templates, sample};
+use crate::shared_fields::or_default;
 use seaworthy_engine::base::capabilities::Capabilities;
 use seaworthy_engine::base::declaration::{Declaration, Requests};
 use seaworthy_engine::base::deployment::Deployment;
 use seaworthy_engine::base::invalid_field::InvalidField;
 use seaworthy_engine::base::node_role::{NodeRole, NodeRoles};
-use crate::shared_fields::or_default;
 use serde::Deserialize;
 use serde_json::Value;
 

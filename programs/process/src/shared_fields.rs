@@ -1,9 +1,9 @@
 //! The JSON forms of values that occur in both inputs and outputs.
 
-use seaworthy_engine::interface::replica::disk_content::Entry;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::quorum::{JointMajority, Majority};
 use seaworthy_core::types::{Bytes, NodeId};
+use seaworthy_engine::interface::replica::disk_content::Entry;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::BTreeSet;

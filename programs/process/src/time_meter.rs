@@ -1,10 +1,10 @@
 //! Divides the real time of a server's run among the purposes of its steps. It reads the clock once per step.
 #![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "no run sees these times")]
 
-use seaworthy_engine::base::sorted_map::SortedMap;
-use seaworthy_wire::host::Call;
-use seaworthy_terms::HostId;
 use seaworthy_core::types::{self, NodeId};
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::Call;
 use std::time::{Duration, Instant};
 
 /// A node that serves nobody counts as started after so many virtual nanoseconds.

@@ -1,12 +1,13 @@
 //! The **features** of a run: what its programs have shown, each with its first appearance. Collecting them changes no run.
 
-use seaworthy_printed::{Weight, mistakes};
-use seaworthy_engine::engine::printed_cause::messages;
-use seaworthy_engine::base::time::Time;
-use crate::features::StepFeatures;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::run::CollectedFeatures;
+use seaworthy_printed::cause::messages;
+use seaworthy_printed::log_lines::{LineClass, NewLine, Shape};
+use seaworthy_printed::phrases::Excerpt;
+use seaworthy_printed::{Weight, mistakes};
 use seaworthy_wire::blocks::{Block, BlockReport, ProgramId, ProgramKind};
-use seaworthy_printed::log_lines::{NewLine, Shape};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,13 +29,15 @@ pub struct RunFeatures {
     fills_after_fault: bool,
 }
 
-/// Which features a run collects.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CollectedFeatures {
-    /// The first appearance of each template and block.
-    First,
-    /// The first appearances, and also [`RunFeatures::after_fault`].
-    AlsoAfterFault,
+/// What the Linux programs of a node have shown in one step, for the first time since its start.
+#[derive(Clone, Debug)]
+pub struct StepFeatures {
+    pub lines: Vec<NewLine>,
+    /// The classes of the new lines that a cap has kept out of `lines`.
+    pub dropped_lines: Vec<LineClass>,
+    /// The output around anything that may report a programming mistake, whether or not it is new.
+    pub excerpts: Vec<Excerpt>,
+    pub blocks: Vec<BlockReport>,
 }
 
 /// A feature of any kind.

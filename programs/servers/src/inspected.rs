@@ -1,36 +1,46 @@
 //! Shows the world of a server to an [`Inspector`], and lets its hosts go on without the scenario.
 
-use seaworthy_engine::engine::world::{Stop, World};
-use seaworthy_engine::base::time::Time;
 use crate::connections::packet::Packet;
-use seaworthy_engine::engine::event::Event;
 use crate::event::ServerEvent;
-use seaworthy_engine::engine::host::position;
-use crate::inspection;
 use crate::inspection::{Cluster, Inspector};
-use seaworthy_engine::engine::trace::Ending;
-use seaworthy_wire::host::StoredFile;
-use seaworthy_engine::interface::replica::{Input, Replica};
+use crate::server::ServerEffects;
+use crate::{ServerRun, inspection};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::agenda::Due;
+use seaworthy_engine::engine::event::Event;
+use seaworthy_engine::engine::host::position;
+use seaworthy_engine::engine::trace::Ending;
+use seaworthy_engine::engine::world::Stop;
+use seaworthy_engine::interface::replica::{Input, Replica};
+use seaworthy_wire::host::StoredFile;
 use std::any::Any;
-use std::rc::Rc;
 
-impl<R: Replica> World<'_, R> {
-    pub(super) fn begin_inspection(&mut self) -> Option<Rc<dyn Inspector>> {
-        // The way to a breakpoint tells the inspector of each step.
-        inspection::begin_run(self.options.record).inspect(|_| self.break_at = 0)
+impl<R: Replica> ServerRun<'_, '_, R> {
+    /// Lets the inspector look, and ends the run if it has taken over.
+    pub(crate) fn show_next_event(&mut self) -> Result<(), Stop> {
+        let Some(inspector) = self.servers().inspector.clone() else { return Ok(()) };
+        let next = self.world.queue.next_event_at();
+        inspector.between_events(self, next);
+        if inspector.has_left_run() { Err(self.world.interrupt()) } else { Ok(()) }
     }
 
-    pub(super) fn show_arrival(&mut self, packet: &Packet) {
-        if self.options.record
+    pub(crate) fn show_step(&self, step: u64, node: NodeId) {
+        if let Some(inspector) = &self.world.nodes.inspector {
+            inspector.before_step(step, node);
+        }
+    }
+
+    pub(crate) fn show_arrival(&mut self, packet: &Packet) {
+        if self.world.options.record
             && let Some(inspector) = inspection::current()
         {
             self.servers().streams.arrivals(packet).iter().for_each(|arrival| inspector.on_arrival(arrival));
         }
     }
 
-    pub(super) fn show_end(&mut self) {
-        if let Some(inspector) = inspection::current().filter(|_| !self.is_interrupted) {
+    pub(crate) fn show_end(&mut self) {
+        if let Some(inspector) = inspection::current().filter(|_| !self.world.is_interrupted) {
             inspector.between_events(self, None);
         }
     }
@@ -43,21 +53,21 @@ impl<R: Replica> World<'_, R> {
     }
 }
 
-impl<R: Replica> Cluster for World<'_, R> {
+impl<R: Replica> Cluster for ServerRun<'_, '_, R> {
     fn time(&self) -> Time {
-        self.now
+        self.world.now
     }
 
     fn last_step(&self) -> u64 {
-        self.observers.steps
+        self.world.observers.steps
     }
 
     fn node_ids(&self) -> Vec<NodeId> {
-        self.hosts.iter().map(|host| host.id).collect()
+        self.world.hosts.iter().map(|host| host.id).collect()
     }
 
     fn is_running(&self, node: NodeId) -> bool {
-        self.is_up(node)
+        self.world.is_up(node)
     }
 
     fn disk(&self, node: NodeId) -> Vec<StoredFile> {
@@ -65,40 +75,44 @@ impl<R: Replica> Cluster for World<'_, R> {
     }
 
     fn connection(&self) -> &dyn Any {
-        self.context
+        self.world.context
     }
 
     fn leave_run(&mut self, at: Time) {
-        self.set_time(at.max(self.now));
+        self.world.set_time(at.max(self.world.now));
         // A violation may have cut the last step short.
-        self.effects.calls.clear();
-        self.effects.replies.clear();
-        self.effects.fault_points.ended = true;
+        ServerEffects::of(&mut self.world.effects).calls.clear();
+        self.world.effects.replies.clear();
+        self.world.effects.fault_points.ended = true;
         self.servers().unsupported = None;
         self.servers().interruptions.clear();
-        for node in 0..self.hosts.len() {
-            let host = &mut self.hosts[node];
-            (host.crash_mid_step, host.process.is_awaited) = (false, false);
-            (host.process.interruption, host.process.next_sync_hangs) = (None, None);
+        for node in 0..self.world.hosts.len() {
+            let host = &mut self.world.hosts[node];
+            host.crash_mid_step = false;
+            host.is_awaited = false;
             host.disk.disarm();
-            self.arm_timer(node);
+            let machine = &mut self.servers().machines[node];
+            machine.process.interruption = None;
+            machine.process.next_sync_hangs = None;
+            machine.disarm();
+            self.world.arm_timer(node);
         }
     }
 
     fn replace_host(&mut self, node: NodeId) {
-        self.attempt(|world| {
-            if world.is_up(node) {
-                world.end_process(position(node), Ending::Killed)?;
+        self.attempt(|server| {
+            if server.world.is_up(node) {
+                server.end_process(position(node), Ending::Killed)?;
             }
-            world.boot(position(node), world.hosts[position(node)].incarnation == 0)
+            server.boot(position(node), server.world.hosts[position(node)].incarnation == 0)
         });
     }
 
     fn wake(&mut self, node: NodeId) -> bool {
-        let was_paused = self.hosts[position(node)].paused;
+        let was_paused = self.world.hosts[position(node)].paused;
         self.resume(node);
-        if self.is_up(node) {
-            self.attempt(|world| world.step_replica(position(node), Input::Timeout));
+        if self.world.is_up(node) {
+            self.attempt(|server| server.world.step_node(position(node), Input::Timeout));
         }
         was_paused
     }
@@ -108,19 +122,21 @@ impl<R: Replica> Cluster for World<'_, R> {
         if let Some(reason) = self.servers().unsupported.take() {
             return Err(reason);
         }
-        let Some((at, event)) = self.queue.pop() else { return Ok(false) };
-        self.set_time(at.max(self.now));
+        let Some((at, event)) = self.world.queue.pop() else { return Ok(false) };
+        self.world.set_time(at.max(self.world.now));
         let is_of_hosts = match &event {
-            Event::Server(event) => {
+            Due::OfNodes(event) => {
                 matches!(**event, Arrival(_) | Alarm(_) | Wake(_) | ClientTimeout { .. } | SyncDue(_))
             }
-            _ => matches!(event, Event::Timeout { .. } | Event::Synced { .. } | Event::Backlog { .. }),
+            Due::OfWorld(event) => {
+                matches!(event, Event::Timeout { .. } | Event::Synced { .. } | Event::Backlog { .. })
+            }
         };
         if is_of_hosts {
-            self.attempt(|world| world.handle(event));
+            self.attempt(|server| server.world.handle(event));
         }
-        if let Some(limit) = self.observers.limit {
-            self.keep_recording_within(limit);
+        if let Some(limit) = self.world.observers.limit {
+            self.world.keep_recording_within(limit);
         }
         Ok(true)
     }

@@ -1,10 +1,10 @@
 //! How `replay` looks into the run of a server. An [`Inspector`] holds for the recorded runs that its thread makes.
 
-use seaworthy_engine::base::time::Time;
 pub use crate::connections::arrivals::{Arrival, Content};
+use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::time::Time;
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::StoredFile;
-use seaworthy_core::types::NodeId;
 use seaworthy_wire::inspection::{Observed, Order};
 use std::any::Any;
 use std::cell::RefCell;
@@ -94,6 +94,6 @@ pub(crate) fn begin_run(is_recorded: bool) -> Option<Rc<dyn Inspector>> {
     current()
 }
 
-pub(crate) fn current() -> Option<Rc<dyn Inspector>> {
+pub fn current() -> Option<Rc<dyn Inspector>> {
     OF_THIS_RUN.with_borrow(Clone::clone)
 }

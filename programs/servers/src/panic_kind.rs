@@ -1,24 +1,24 @@
 //! Reads from the message of a panic, in any language, whether the program has meant it.
 
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_printed::cause::templates_of_text;
+use seaworthy_printed::log_template::{DualTemplates, template};
 use seaworthy_printed::panic_signature::signature_of_text;
 use seaworthy_printed::stack::place_of_panic;
 use seaworthy_printed::{is_crash, with_causes};
-use seaworthy_engine::engine::printed_cause::templates_of_text;
-use seaworthy_printed::log_template::{DualTemplates, template};
-use seaworthy_engine::base::short_text::printable;
 use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 
 /// The most characters of a message in the place of an end.
 const MESSAGE_MAX: usize = 200;
 
 /// The template of a message, and its place in the source if that is known.
-pub(crate) fn common_words(message: &str, place: Option<&str>) -> String {
+pub fn common_words(message: &str, place: Option<&str>) -> String {
     let pattern = printable(&template(message), MESSAGE_MAX);
     place.map_or_else(|| pattern.clone(), |place| format!("{pattern} ({place})"))
 }
 
 #[easy_ext::ext(ProcessEndExt)]
-pub(crate) impl ProcessEnd {
+pub impl ProcessEnd {
     /// An exit, of which only its text is known.
     fn of_exit(text: String) -> ProcessEnd {
         let place = common_words(text.lines().next().unwrap_or_default(), None);

@@ -5,12 +5,10 @@
 
 mod command_line;
 pub mod containers;
-mod restart_policy;
 mod setting_value;
 pub mod services;
 
 pub use command_line::CommandLine;
-pub use seaworthy_terms::restart_policy::RestartPolicy;
 pub use setting_value::SettingValue;
 
 use crate::requests::{Connection, Task};

@@ -8,10 +8,10 @@ pub mod shared_extents;
 #[doc(hidden)]
 pub mod shared_volumes;
 
-pub use seaworthy_terms::{HostId, host_with_number};
 use super::process_end::ProcessReport;
 use super::test_commands::{TestOrder, TestReport};
 use machine::{FileAttributes, MachineChange, MachineStart};
+use seaworthy_terms::{HostId, MemberStep, host_with_number};
 use serde::{Deserialize, Deserializer, Serialize};
 use shared_extents::SharedExtent;
 use std::collections::BTreeMap;
@@ -427,30 +427,6 @@ pub enum HostEvent {
     /// A call of another node about a [shared volume](shared_volumes). It comes before any further step.
     #[doc(hidden)]
     Volume { node: u64, call: Box<Call> },
-}
-
-/// One step of a membership change. Each step must be safe to repeat.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-#[non_exhaustive]
-pub enum MemberStep {
-    /// Announces a node, which then starts with a blank disk.
-    Add,
-    /// Makes the announced node a full member.
-    Promote,
-    /// Removes a node, which is then killed.
-    Remove,
-}
-
-#[doc(hidden)]
-impl MemberStep {
-    pub fn name(self) -> &'static str {
-        match self {
-            MemberStep::Add => "add",
-            MemberStep::Promote => "promote",
-            MemberStep::Remove => "remove",
-        }
-    }
 }
 
 /// Why a stream failed.

@@ -1,4 +1,8 @@
-//! The protocol between the simulator and the Linux host.
+//! The messages between the simulator and the hosts that run programs.
+//!
+//! A host sends the [calls](host::Call) that its program makes on sockets and files, and receives the
+//! [events](host::HostEvent) that follow. The other modules describe what a system file asks of the Linux host, and what that
+//! host reports besides its calls.
 //!
 //! `seaworthy-sim` re-exports part of this crate. Everything else may change in any version.
 //!
@@ -9,7 +13,6 @@
 #![forbid(unsafe_code)]
 
 pub mod process_end;
-mod host_id;
 pub mod host;
 pub mod requests;
 pub mod commands;
@@ -17,8 +20,6 @@ pub mod images;
 pub mod inputs;
 pub mod inspection;
 pub mod blocks;
-pub mod log_lines;
-pub mod mistakes;
 pub mod stalls;
 pub mod test_commands;
 pub mod platform;

@@ -1,6 +1,6 @@
 //! Describes how a server's process ended, as far as its kernel can tell.
 
-use serde::{Deserialize, Serialize};
+use seaworthy_printed::signature::Signature;
 
 /// The mark of a program that tests itself and has passed. A run counts it once, however often the program is started.
 pub const FINISHED: &str = "the program has finished";
@@ -40,30 +40,6 @@ pub struct ProcessEnd {
     pub templates: Option<Vec<String>>,
     /// How 0.1.6 described this end, if that gave it another id.
     pub former: Option<Box<ProcessEnd>>,
-}
-
-/// What tells a panic, a crash or an exit from others, also after an edit or a rebuild. So it has no line, no folder, and no word of
-/// a report.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Signature {
-    /// The first words of the program's own message, as the ids of 0.1.5 have them.
-    pub words: String,
-    /// The innermost functions of the program's own code, from the inside out.
-    pub functions: Vec<String>,
-    /// The name of the source file, if the program has printed it.
-    pub file: Option<String>,
-    /// The column of a Rust panic, which is used because such a panic names no function.
-    pub column: Option<u32>,
-}
-
-/// A call of a function of the program's own code, in the stack of a process that has failed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Frame {
-    /// Without symbols, the name of the file and the address in it.
-    pub function: String,
-    /// Such as `store.c:12`; `None` without debug information.
-    pub line: Option<String>,
 }
 
 /// How far an end was the choice of the program.

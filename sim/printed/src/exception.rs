@@ -10,15 +10,15 @@ use crate::phrases::{ASSERTION_ERROR, EXCEPTIONS};
 pub(super) const DEPTH_MAX: usize = 64;
 
 #[derive(Debug, Default)]
-pub(crate) struct Exception<'a> {
+pub struct Exception<'a> {
     /// Such as `KeyError: 'price'`.
-    pub(crate) message: &'a str,
+    pub message: &'a str,
     /// The lines of its own stack, in the order in which they were printed.
-    pub(crate) stack: Vec<&'a str>,
+    pub stack: Vec<&'a str>,
     /// The exception that the program named as its cause. One that was merely being handled does not count.
-    pub(crate) cause: Option<Box<Self>>,
+    pub cause: Option<Box<Self>>,
     /// The members of a Python exception group or an `AggregateError`, or the exceptions that Java suppressed.
-    pub(crate) members: Vec<Self>,
+    pub members: Vec<Self>,
 }
 
 /// If an exception with this message stands for a mistake, its name without any package.
@@ -29,7 +29,7 @@ pub(super) fn mistake_name(message: &str) -> Option<&'static str> {
 
 impl<'a> Exception<'a> {
     /// Reads a JVM or JavaScript exception, whose `message` is on the first of these lines. Also returns how many lines it takes.
-    pub(crate) fn below(message: &'a str, lines: &[&'a str]) -> (Self, usize) {
+    pub fn below(message: &'a str, lines: &[&'a str]) -> (Self, usize) {
         Self::nested(message, lines, 0)
     }
 
@@ -67,7 +67,7 @@ impl<'a> Exception<'a> {
     }
 
     /// The outermost exception that stands for a mistake, among this one and everything that it wraps.
-    pub(crate) fn mistake(&self) -> Option<&Self> {
+    pub fn mistake(&self) -> Option<&Self> {
         if mistake_name(self.message).is_some() && !self.wraps_failed_connection() {
             return Some(self);
         }
@@ -88,12 +88,12 @@ impl<'a> Exception<'a> {
     }
 
     /// The first exception in a group that is not a group itself.
-    pub(crate) fn first_member(&self) -> Option<&Self> {
+    pub fn first_member(&self) -> Option<&Self> {
         std::iter::successors(self.members.first(), |member| member.members.first()).last()
     }
 
     /// The stack of an exception inside this one. If it was never raised, it has none, and the stack around it stands in.
-    pub(crate) fn stack_of(&self, inner: &Self) -> &[&'a str] {
+    pub fn stack_of(&self, inner: &Self) -> &[&'a str] {
         self.search_stack(inner).unwrap_or_default()
     }
 

@@ -10,7 +10,7 @@ const PACKAGE_FOLDERS: [&str; 6] =
 const ASSERTIONS: &str = "panic panicf panicln fatal fatalf fail assert assertf _assert assert_that asserttrue must check \
     checkstate checkargument require ensure invariant";
 
-pub(crate) fn is_in_package(frame: &str) -> bool {
+pub fn is_in_package(frame: &str) -> bool {
     PACKAGE_FOLDERS.iter().any(|folder| frame.contains(folder))
 }
 
@@ -33,12 +33,12 @@ pub(super) fn indentation(line: &str) -> usize {
 }
 
 /// Whether a function with this name panics for its caller.
-pub(crate) fn is_assertion(function: &str) -> bool {
+pub fn is_assertion(function: &str) -> bool {
     ASSERTIONS.split(' ').any(|name| name.eq_ignore_ascii_case(function))
 }
 
 /// The last part of the name of the function in a line of a stack.
-pub(crate) fn function_in(frame: &str) -> Option<&str> {
+pub fn function_in(frame: &str) -> Option<&str> {
     let frame = frame.split(": ").next()?;
     let call = frame.rsplit_once(" in ").map(|(_, call)| call).or_else(|| Some(frame.rsplit_once('(')?.0))?;
     // A sanitizer puts the place after the function.
@@ -46,7 +46,7 @@ pub(crate) fn function_in(frame: &str) -> Option<&str> {
 }
 
 /// The first `FILE:LINE` in a line. An absolute path loses its folders, which differ between machines.
-pub(crate) fn place_in(line: &str) -> Option<String> {
+pub fn place_in(line: &str) -> Option<String> {
     let line = line.replace("\", line ", ":").replace(":line ", ":").replace("file://", "");
     line.split([' ', '\t', '(', ')', '"', ',']).find_map(|word| {
         let parts = Vec::from_iter(word.split(':'));

@@ -54,7 +54,7 @@ pub(super) fn is_stack_header(line: &str) -> bool {
     begins_goroutine(line) || line.starts_with("[signal ")
 }
 
-pub(crate) fn begins_goroutine(line: &str) -> bool {
+pub fn begins_goroutine(line: &str) -> bool {
     line.starts_with("goroutine ")
 }
 

@@ -24,7 +24,7 @@ pub(super) fn exception<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic
 }
 
 /// Node.js prints its version after an uncaught exception.
-pub(crate) fn is_version_line(line: &str) -> bool {
+pub fn is_version_line(line: &str) -> bool {
     line.starts_with("Node.js v")
 }
 

@@ -11,7 +11,7 @@ pub(super) fn uncaught_exception<'a>(first: &'a str, rest: &'a [&'a str]) -> Opt
 }
 
 /// The message of the cause that begins on this line.
-pub(crate) fn cause(line: &str) -> Option<&str> {
+pub fn cause(line: &str) -> Option<&str> {
     line.strip_prefix("Caused by: ")
 }
 
@@ -30,7 +30,7 @@ pub(super) fn is_omission(line: &str) -> bool {
 }
 
 /// The first two parts of a frame's package, such as `org.postgresql`.
-pub(crate) fn organization(frame: &str) -> Option<&str> {
+pub fn organization(frame: &str) -> Option<&str> {
     let call = frame.trim_start().strip_prefix("at ").filter(|call| call.contains(".java:"))?;
     Some(&call[..call.match_indices('.').nth(1)?.0])
 }

@@ -7,11 +7,22 @@
 //! `samples` holds the real output that the tests use.
 //!
 //! Users commit ids that are made from these results, so a change to how existing output is parsed needs an upgrade step.
-#![cfg_attr(
-    not(feature = "process"),
-    allow(dead_code, unused_imports, reason = "only processes print panics")
+
+#![forbid(unsafe_code)]
+#![allow(
+    missing_docs,
+    rustdoc::private_intra_doc_links,
+    reason = "the items are public only for our other crates"
 )]
 
+mod text;
+pub mod log_lines;
+pub mod log_template;
+pub mod phrases;
+pub mod signature;
+pub mod panic_signature;
+pub mod cause;
+pub mod last_panic;
 mod record;
 mod panic;
 mod test_tally;
@@ -19,40 +30,41 @@ mod exception;
 mod mistake;
 mod quotes;
 mod reason;
-pub(crate) mod stack;
-pub(crate) mod frame;
-pub(crate) mod vocabulary;
-pub(crate) mod python;
+pub mod stack;
+pub mod frame;
+pub mod vocabulary;
+pub mod python;
 mod traceback;
-pub(crate) mod go;
-pub(crate) mod rust;
-pub(crate) mod jvm;
-pub(crate) mod javascript;
-pub(crate) mod native;
+pub mod go;
+pub mod rust;
+pub mod jvm;
+pub mod javascript;
+pub mod native;
 
-pub(crate) use exception::Exception;
-pub(crate) use mistake::{Mistake, MistakeKind, mistakes};
-pub(crate) use panic::{is_crash, panics};
-pub(crate) use reason::{Reason, with_causes};
-pub(crate) use record::{Record, Weight, begins_record, causes_in, grouped};
+pub use exception::Exception;
+pub use mistake::{Mistake, MistakeKind, mistakes};
+pub use panic::{is_crash, panics};
+pub use reason::{Reason, with_causes};
+pub use record::{Record, Weight, begins_record, causes_in, grouped};
 pub use record::{is_alarm, without_stacks};
-pub(crate) use test_tally::TestTally;
-pub(crate) use traceback::{last_traceback, without_ignored_exceptions};
+pub use test_tally::TestTally;
+pub use text::{printable, printable_character, without_colors};
+pub use traceback::{last_traceback, without_ignored_exceptions};
 
 /// A panic or an exception, in the form that its runtime prints.
-pub(crate) struct Panic<'a> {
-    pub(crate) form: Form,
-    pub(crate) message: &'a str,
+pub struct Panic<'a> {
+    pub form: Form,
+    pub message: &'a str,
     /// Such as `raft.py:12`.
-    pub(crate) place: Option<String>,
+    pub place: Option<String>,
     /// The line on which the panic begins.
-    pub(crate) first: &'a str,
+    pub first: &'a str,
     /// Everything that was printed after that line.
-    pub(crate) rest: &'a [&'a str],
+    pub rest: &'a [&'a str],
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Form {
+pub enum Form {
     Python,
     Rust,
     /// A failed `assert` in C or C++.
@@ -72,12 +84,12 @@ pub(crate) enum Form {
 
 /// Where in the program's own code a mistake happened.
 #[derive(Debug)]
-pub(crate) struct Site {
+pub struct Site {
     /// Such as `worker.py:7`.
-    pub(crate) place: String,
+    pub place: String,
     /// What tells the site from others, as far as possible without line numbers. Such as `price in worker.py`.
-    pub(crate) origin: String,
-    pub(crate) stack: Vec<String>,
+    pub origin: String,
+    pub stack: Vec<String>,
 }
 
 impl Site {

@@ -73,7 +73,7 @@ pub(super) fn is_position(word: &str) -> bool {
 }
 
 /// Whether the line begins like the complaint that the C or C++ library prints, without a stack, before it aborts.
-pub(crate) fn may_announce_abort(line: &str) -> bool {
+pub fn may_announce_abort(line: &str) -> bool {
     let starts =
         ["free()", "malloc()", "realloc()", "munmap_chunk()", "double free", "corrupted", "***", "terminate"];
     starts.iter().any(|start| line.starts_with(start))

@@ -6,12 +6,12 @@ use super::stack::place_in_stack;
 use super::{Form, Panic, go, javascript, jvm, native, python, rust};
 
 /// The panics in these lines, from the last one to the first.
-pub(crate) fn panics<'a>(lines: &'a [&'a str]) -> impl Iterator<Item = Panic<'a>> {
+pub fn panics<'a>(lines: &'a [&'a str]) -> impl Iterator<Item = Panic<'a>> {
     (0..lines.len()).rev().filter_map(|start| Panic::at(&lines[start..]))
 }
 
 /// Whether a panic with this first line is a [crash](seaworthy_wire::process_end::EndKind::Crash).
-pub(crate) fn is_crash(message: &str) -> bool {
+pub fn is_crash(message: &str) -> bool {
     let mut parts = go::CRASHES.iter().chain(&rust::CRASHES).chain(&native::CRASHES);
     parts.any(|part| message.contains(part)) || mistake_name(message).is_some()
 }
@@ -34,12 +34,12 @@ impl<'a> Panic<'a> {
         Some(panic)
     }
 
-    pub(crate) fn is_exception(&self) -> bool {
+    pub fn is_exception(&self) -> bool {
         matches!(self.form, Form::Python | Form::JavaThread { .. } | Form::Exception)
     }
 
     /// Whether nothing but the panic's own stack follows it.
-    pub(crate) fn is_last_output(&self) -> bool {
+    pub fn is_last_output(&self) -> bool {
         let other_lines = |is_own: fn(&str) -> bool| {
             self.rest.iter().filter(|line| !is_indented(line) && !is_own(line)).count()
         };
@@ -57,7 +57,7 @@ impl<'a> Panic<'a> {
 
     /// The first line of the innermost exception that the program named as a cause. An exception that was merely being handled does
     /// not count, because the mistake may be in its handler. `lines` are the lines in which the panic was found.
-    pub(crate) fn root_cause(&self, lines: &'a [&'a str]) -> Option<&'a str> {
+    pub fn root_cause(&self, lines: &'a [&'a str]) -> Option<&'a str> {
         if self.form == Form::Python {
             let (link, before) = lines[..lines.len() - self.rest.len() - 1].split_last()?;
             let cause = panics(before).next().filter(|_| python::links_cause(link))?;

@@ -22,14 +22,14 @@ const COPY_SUFFIXES: [&str; 7] =
     [" [clone", ".cold", ".part.", ".isra.", ".constprop.", ".lto_priv.", ".llvm."];
 
 /// For a message with its stack below it.
-pub(crate) fn signature_of_text(text: &str) -> Signature {
+pub fn signature_of_text(text: &str) -> Signature {
     let lines = Vec::from_iter(text.lines());
     let Some((message, stack)) = lines.split_first() else { return Signature::default() };
     signature_of(message, place_of_panic(text).as_deref(), stack)
 }
 
 /// For a panic that a runtime has printed. Of its `stack`, only the function of its `place` counts.
-pub(crate) fn signature_of(message: &str, place: Option<&str>, stack: &[&str]) -> Signature {
+pub fn signature_of(message: &str, place: Option<&str>, stack: &[&str]) -> Signature {
     let position =
         place.and_then(|place| stack.iter().position(|line| place_in(line).as_deref() == Some(place)));
     let (file, numbers) = place.and_then(|place| place.rsplit(['/', '\\']).next()?.split_once(':')).unzip();
@@ -48,7 +48,7 @@ pub(crate) fn signature_of(message: &str, place: Option<&str>, stack: &[&str]) -
 }
 
 /// For threads that wait for each other, in any order.
-pub(crate) fn signature_of_threads(stacks: &[String]) -> Signature {
+pub fn signature_of_threads(stacks: &[String]) -> Signature {
     let function = |stack: &String| {
         let frames = stack.lines().skip(1).filter(|frame| !frame.contains(".so"));
         let with_line = frames.clone().filter(|frame| place_in(frame).is_some());
@@ -66,8 +66,7 @@ pub(crate) fn signature_of_threads(stacks: &[String]) -> Signature {
 }
 
 /// The functions that count of a stack that a kernel has unwound, and the line of the first.
-#[cfg_attr(not(feature = "process"), allow(dead_code))]
-pub(crate) fn innermost(frames: &[Frame]) -> (Vec<String>, Option<String>) {
+pub fn innermost(frames: &[Frame]) -> (Vec<String>, Option<String>) {
     let own = frames.iter().filter(|frame| is_own(without_suffix(&frame.function)));
     // In a program with debug information, the functions without it are those of libraries.
     let has_lines = own.clone().any(|frame| frame.line.is_some());

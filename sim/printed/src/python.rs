@@ -2,7 +2,7 @@
 
 use super::{Form, Panic};
 
-pub(crate) const TRACEBACK: &str = "Traceback (most recent call last):";
+pub const TRACEBACK: &str = "Traceback (most recent call last):";
 
 const GROUP_TRACEBACK: &str = "Exception Group Traceback";
 
@@ -33,7 +33,7 @@ pub(super) fn links_context(line: &str) -> bool {
 
 /// Whether the interpreter printed the last traceback in these writes, which has this stack. The stack of a caught exception begins at
 /// its handler, and `logging` writes it together with a message.
-pub(crate) fn is_uncaught(stack: &[&str], writes: &[String]) -> bool {
+pub fn is_uncaught(stack: &[&str], writes: &[String]) -> bool {
     let is_outermost =
         |frame: &&str| frame.ends_with("in <module>") || frame.ends_with("in _run_module_as_main");
     let is_bare = |write: &String| {
@@ -85,7 +85,7 @@ pub(super) fn is_shutdown_warning(line: &str) -> bool {
 }
 
 /// The source text of the innermost frame in the program's own code, such as one of several `assert` statements.
-pub(crate) fn failing_statement<'a>(stack: &[&'a str]) -> Option<&'a str> {
+pub fn failing_statement<'a>(stack: &[&'a str]) -> Option<&'a str> {
     let is_own = |line: &&str| {
         is_frame(line) && !super::frame::is_in_package(line) && !line.contains(STANDARD_LIBRARY)
     };
@@ -94,7 +94,7 @@ pub(crate) fn failing_statement<'a>(stack: &[&'a str]) -> Option<&'a str> {
 }
 
 /// If these lines are a traceback, the position of its message.
-pub(crate) fn message_position(lines: &[String]) -> Option<usize> {
+pub fn message_position(lines: &[String]) -> Option<usize> {
     lines.first().filter(|first| *first == TRACEBACK)?;
     let last_frame = lines.iter().rposition(|line| line.starts_with("  File ")).unwrap_or(0);
     (last_frame..lines.len()).find(|position| !lines[*position].starts_with(' '))

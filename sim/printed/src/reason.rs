@@ -38,48 +38,48 @@ const BUGS: &str = "assert assertion invariant invariants bug inconsistent incon
 
 /// The message of a failure in its first line, and the messages of its causes below.
 #[derive(Debug)]
-pub(crate) struct Reason {
+pub struct Reason {
     /// In lower case, with one space between words and at each end.
     words: String,
     /// Whether the program says that its own state is wrong.
-    pub(crate) is_bug: bool,
+    pub is_bug: bool,
 }
 
 /// Joins a message and the messages among the lines around it, without any stack.
-pub(crate) fn with_causes(message: &str, lines: &[&str]) -> String {
+pub fn with_causes(message: &str, lines: &[&str]) -> String {
     Record::read(lines).text.into_iter().fold(message.to_owned(), |text, line| text + "\n" + line)
 }
 
 impl Reason {
-    pub(crate) fn read(text: &str) -> Self {
+    pub fn read(text: &str) -> Self {
         let message = spaced(text.lines().next().unwrap_or_default());
         let is_bug = message.split(' ').any(|word| is_among(word, BUGS));
         // An assertion can fail in the handler of an error that has nothing to do with it.
         Self { words: if is_bug { message } else { spaced(text) }, is_bug }
     }
 
-    pub(crate) fn is_missing(&self) -> bool {
+    pub fn is_missing(&self) -> bool {
         self.words.trim().is_empty()
     }
 
-    pub(crate) fn names_failed_connection(&self) -> bool {
+    pub fn names_failed_connection(&self) -> bool {
         self.has(FAILED_CONNECTION)
     }
 
-    pub(crate) fn names_broken_pipe(&self) -> bool {
+    pub fn names_broken_pipe(&self) -> bool {
         self.has("broken pipe|epipe")
     }
 
     /// An assertion about a pool of connections uses the same words, so only a timeout counts there.
-    pub(crate) fn names_absent_peer(&self) -> bool {
+    pub fn names_absent_peer(&self) -> bool {
         self.has(TIMEOUT) || !self.is_bug && self.has(ABSENT_PEER)
     }
 
-    pub(crate) fn names_short_input(&self) -> bool {
+    pub fn names_short_input(&self) -> bool {
         self.has(SHORT_INPUT)
     }
 
-    pub(crate) fn names_disk(&self) -> bool {
+    pub fn names_disk(&self) -> bool {
         self.has(FAILED_DISK)
     }
 

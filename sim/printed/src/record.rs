@@ -5,16 +5,16 @@ use crate::log_template::{Level, LogLine};
 use crate::without_colors;
 
 /// The lines of one record, sorted by what they contain.
-pub(crate) struct Record<'a> {
+pub struct Record<'a> {
     /// The message, the messages of its causes, and any other line that is not part of a stack.
-    pub(crate) text: Vec<&'a str>,
+    pub text: Vec<&'a str>,
     /// The frames. The first line of each cause is here too, because it separates one stack from the next.
-    pub(crate) stack: Vec<String>,
+    pub stack: Vec<String>,
 }
 
 /// How serious a record is, judging by its level or, if it has none, by its words.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Weight {
+pub enum Weight {
     Routine,
     /// The record has no level, and none of its words indicates an error.
     Unknown,
@@ -24,7 +24,7 @@ pub(crate) enum Weight {
 
 impl<'a> Record<'a> {
     /// `lines` is one of the groups that [`grouped`] returns.
-    pub(crate) fn read(lines: &[&'a str]) -> Self {
+    pub fn read(lines: &[&'a str]) -> Self {
         let mut record = Self { text: Vec::new(), stack: Vec::new() };
         let mut is_in_python_stack = false;
         let mut is_in_rust_stack = false;
@@ -56,7 +56,7 @@ impl<'a> Record<'a> {
 }
 
 impl Weight {
-    pub(crate) fn of(level: Option<Level>, words: &str, has_stack: bool) -> Self {
+    pub fn of(level: Option<Level>, words: &str, has_stack: bool) -> Self {
         match level {
             Some(Level::Error | Level::Fatal) => Self::Error,
             Some(Level::Warning) => Self::Warning,
@@ -78,7 +78,7 @@ pub fn is_alarm(line: &str) -> bool {
 }
 
 /// The lines of each record, without colors.
-pub(crate) fn grouped(lines: &[&str]) -> Vec<Vec<String>> {
+pub fn grouped(lines: &[&str]) -> Vec<Vec<String>> {
     let lines = lines.iter().map(|line| without_colors(line.trim_end()));
     let lines = Vec::from_iter(lines.filter(|line| !line.trim().is_empty()));
     // Some test runners indent everything that they print.
@@ -97,7 +97,7 @@ pub(crate) fn grouped(lines: &[&str]) -> Vec<Vec<String>> {
 }
 
 /// Whether the first of these lines begins a record. It works even if earlier lines of the log are missing.
-pub(crate) fn begins_record(lines: &[&str]) -> bool {
+pub fn begins_record(lines: &[&str]) -> bool {
     !(is_continuation(lines[0]) || go::is_function(lines) || lines[0] == python::TRACEBACK)
 }
 
@@ -122,7 +122,7 @@ fn is_continuation(line: &str) -> bool {
 }
 
 /// Picks the lines that name a cause from the lines that follow a panic's message.
-pub(crate) fn causes_in<'a>(lines: &[&'a str]) -> Vec<&'a str> {
+pub fn causes_in<'a>(lines: &[&'a str]) -> Vec<&'a str> {
     let mut causes = Vec::new();
     for (at, &line) in lines.iter().enumerate() {
         if frame::is_cause(line) || javascript::is_cause(line) {

@@ -35,7 +35,7 @@ pub(super) fn panic<'a>(first: &'a str, rest: &'a [&'a str]) -> Option<Panic<'a>
     Some(Panic { form: Form::Rust, message, place: place_in(first), first, rest })
 }
 
-pub(crate) fn is_consequence(message: &str) -> bool {
+pub fn is_consequence(message: &str) -> bool {
     CONSEQUENCES.iter().any(|part| message.contains(part))
 }
 
@@ -82,7 +82,7 @@ pub(super) fn listed_causes<'a>(lines: &[&'a str]) -> impl Iterator<Item = &'a s
 }
 
 /// The functions of a backtrace that are not in a package, innermost first. Without debug information, a backtrace has no places.
-pub(crate) fn functions<'a>(stack: &[&'a str]) -> Option<Vec<&'a str>> {
+pub fn functions<'a>(stack: &[&'a str]) -> Option<Vec<&'a str>> {
     let start = stack.iter().position(|line| begins_stack(line))?;
     let functions = (start..stack.len()).filter_map(|at| {
         let (number, function) = stack[at].split_once(": ")?;

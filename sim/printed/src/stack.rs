@@ -4,16 +4,16 @@ use super::frame::{function_in, is_assertion, is_cause, place_in};
 use super::{go, javascript, jvm, python, rust};
 
 /// In the text of an exit, the words between its cause and what the process has printed before.
-pub(crate) const EARLIER_LINES: &str = "its lines before that:";
+pub const EARLIER_LINES: &str = "its lines before that:";
 
 /// The place of a panic in the text of a violation that was stored without evidence.
-pub(crate) fn place_in_violation(text: &str) -> Option<String> {
+pub fn place_in_violation(text: &str) -> Option<String> {
     // The log before an exit names places that have nothing to do with it.
     place_of_panic(text.split("\n  input: ").next()?.split(EARLIER_LINES).next()?)
 }
 
 /// `raft.py:12`: the place at the end of the message, or else in the innermost frame of the system's own code.
-pub(crate) fn place_of_panic(stack: &str) -> Option<String> {
+pub fn place_of_panic(stack: &str) -> Option<String> {
     let ends = [stack, stack.lines().next()?].map(|text| text.strip_suffix(')')?.rsplit_once(" ("));
     let is_place = |place: &&str| place_in(place).is_some() && place.ends_with(|c: char| c.is_ascii_digit());
     let [of_rust, of_first_line] = ends.map(|end| end.map(|(_, place)| place).filter(is_place));
@@ -22,7 +22,7 @@ pub(crate) fn place_of_panic(stack: &str) -> Option<String> {
 }
 
 /// The place of the innermost frame of the system's own code. Of a chain of exceptions, the first that was thrown counts.
-pub(crate) fn place_in_stack(lines: &[&str]) -> Option<String> {
+pub fn place_in_stack(lines: &[&str]) -> Option<String> {
     let own_place = |frame: &&str| place_in(frame).filter(|_| !is_foreign(frame));
     // Python begins with the outermost frame.
     let of_python = lines.iter().rev().filter(|line| python::is_frame(line)).find_map(own_place);

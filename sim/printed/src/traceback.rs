@@ -43,7 +43,7 @@ pub(super) fn read<'a>(lines: &[&'a str]) -> Option<(Exception<'a>, usize)> {
 }
 
 /// The last Python exception in these lines, and the positions of its lines.
-pub(crate) fn last_traceback<'a>(lines: &[&'a str]) -> Option<(Exception<'a>, Range<usize>)> {
+pub fn last_traceback<'a>(lines: &[&'a str]) -> Option<(Exception<'a>, Range<usize>)> {
     let mut last = None;
     let mut at = 0;
     while at < lines.len() {
@@ -150,7 +150,7 @@ impl<'a> Reader<'a, '_> {
 
 /// Cuts off the exceptions at the end of a process's output that Python reported and then ignored. They follow the real reason for
 /// the exit, for example when a destructor fails on an object whose constructor has raised.
-pub(crate) fn without_ignored_exceptions(output: &str) -> &str {
+pub fn without_ignored_exceptions(output: &str) -> &str {
     let mut offsets = Vec::new();
     let mut lines = Vec::new();
     let mut offset = 0;

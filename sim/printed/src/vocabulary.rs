@@ -41,7 +41,7 @@ const CONNECTION_ERRORS: &str = "ECONNREFUSED ECONNRESET ECONNABORTED ETIMEDOUT 
 const DISCARDING_STARTS: [&str; 3] = ["warn", "trunc", "ignor"];
 
 /// Whether an exception with this first line says that a connection failed.
-pub(crate) fn is_connection_error(message: &str) -> bool {
+pub fn is_connection_error(message: &str) -> bool {
     CONNECTION_ERRORS.split(' ').any(|part| message.contains(part))
 }
 
@@ -49,7 +49,7 @@ pub(super) fn reports_discarding(text: &str) -> bool {
     words(text).any(|word| DISCARDING_STARTS.iter().any(|start| word.to_ascii_lowercase().starts_with(start)))
 }
 
-pub(crate) fn reports_trouble(text: &str) -> bool {
+pub fn reports_trouble(text: &str) -> bool {
     names_error(text) || words(text).any(|word| is_among(word, TROUBLE))
 }
 
@@ -63,11 +63,11 @@ pub(super) fn names_error(text: &str) -> bool {
     })
 }
 
-pub(crate) fn reports_end(text: &str) -> bool {
+pub fn reports_end(text: &str) -> bool {
     words(text).any(is_of_end)
 }
 
-pub(crate) fn reports_exit(text: &str) -> bool {
+pub fn reports_exit(text: &str) -> bool {
     words(text).any(|word| is_among(word, EXITS))
 }
 
@@ -75,16 +75,16 @@ fn is_of_end(word: &str) -> bool {
     is_among(word, EXITS) || is_among(word, ENDS)
 }
 
-pub(crate) fn is_passing(text: &str) -> bool {
+pub fn is_passing(text: &str) -> bool {
     words(text).any(|word| is_among(word, PASSING))
 }
 
-pub(crate) fn is_of_network(text: &str) -> bool {
+pub fn is_of_network(text: &str) -> bool {
     words(text).any(|word| is_among(word, OF_NETWORK))
 }
 
 /// How many words of a template say what has happened. The names of loggers, files, fields and exceptions do not.
-pub(crate) fn specific_words(template: &str) -> usize {
+pub fn specific_words(template: &str) -> usize {
     let said = template.split(' ').filter_map(|part| match part.split_once('=') {
         Some((name, value)) => words(name).any(|it| is_among(it, "err error reason cause")).then_some(value),
         None => Some(part)

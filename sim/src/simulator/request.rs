@@ -2,11 +2,11 @@
 
 use crate::base::randomness::Randomness;
 use crate::engine::call_watcher::CallWatcher;
-use seaworthy_engine::engine::run::CollectedFeatures;
 use crate::engine::run::{ProcessUse, Settings};
 use crate::engine::trace::RecordingLimit;
 use crate::engine::world::Options;
 use crate::scenarios::Scenario;
+use seaworthy_engine::engine::run::CollectedFeatures;
 
 #[must_use]
 pub(crate) struct RunRequest<'a> {

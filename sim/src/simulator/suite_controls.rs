@@ -6,13 +6,13 @@ use crate::base::declaration::Declaration;
 use crate::base::randomness::Randomness;
 use crate::base::suite_control::{SuiteControl, SuiteControls, SuiteCourse};
 use crate::base::time::Span;
-use seaworthy_servers::checking::judge_with_controls;
 use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
 use crate::engine::trace::Recording;
 use crate::engine::world::Options;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Purpose;
+use seaworthy_servers::checking::judge_with_controls;
 
 /// The longer wait lasts an hour, or so many times the time to recover.
 const LONGER_WAIT: Span = Span::seconds(3_600);

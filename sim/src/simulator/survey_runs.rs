@@ -1,7 +1,6 @@
 //! Makes the runs in which the generators observe a system. They are not judged.
 
 use super::Simulator;
-use crate::base::interleaving::alone;
 use crate::base::randomness::Randomness;
 use crate::base::shared_sort::SharedSort;
 use crate::engine::breakpoint::Handover;
@@ -13,6 +12,7 @@ use crate::scenarios::journal::{self, NotedRun};
 use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use crate::scenarios::surveyor::{SurveyRun, Surveyor};
 use seaworthy_core::role::Role;
+use seaworthy_process::interleaving::alone;
 use std::borrow::Cow;
 use std::sync::Arc;
 

@@ -8,8 +8,8 @@ use super::socket::{Socket, State};
 use crate::io::wait_queue::{ANY_CHANGE, WRITABLE};
 use crate::kernel::Kernel;
 use crate::outcome::Errno;
-use seaworthy_wire::host::{Call, HostEvent, StreamError};
 use seaworthy_terms::HostId;
+use seaworthy_wire::host::{Call, HostEvent, StreamError};
 use std::net::SocketAddr;
 
 pub(in crate::io) fn on_event(kernel: &mut Kernel, event: HostEvent) {

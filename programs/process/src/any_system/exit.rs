@@ -2,18 +2,18 @@
 
 use super::fatal_panic::{FatalPanic, fatal_panic};
 use super::wrapped_exception::innermost_fatal_panic;
-use seaworthy_engine::base::short_text::printable;
-use seaworthy_printed::without_colors;
-use seaworthy_servers::panic_kind::{ProcessEndExt, common_words};
-use seaworthy_printed::panic_signature::{innermost, signature_of, signature_of_text};
-use seaworthy_printed::stack::{EARLIER_LINES, place_of_panic};
-use seaworthy_printed::{Reason, without_ignored_exceptions};
-use seaworthy_engine::engine::printed_cause::{templates_of_abort, templates_of_exit};
-use seaworthy_wire::host::Call;
-use seaworthy_wire::process_end::{EndKind, ProcessEnd, ProcessReport};
-use seaworthy_printed::signature::{Frame, Signature};
 use crate::line::message_and_stack;
 use crate::shared_fields::or_default;
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_printed::cause::{templates_of_abort, templates_of_exit};
+use seaworthy_printed::panic_signature::{innermost, signature_of, signature_of_text};
+use seaworthy_printed::signature::{Frame, Signature};
+use seaworthy_printed::stack::{EARLIER_LINES, place_of_panic};
+use seaworthy_printed::without_colors;
+use seaworthy_printed::{Reason, without_ignored_exceptions};
+use seaworthy_servers::panic_kind::{ProcessEndExt, common_words};
+use seaworthy_wire::host::Call;
+use seaworthy_wire::process_end::{EndKind, ProcessEnd, ProcessReport};
 use serde::Deserialize;
 
 /// The fields of one output.

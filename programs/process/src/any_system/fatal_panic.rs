@@ -3,15 +3,15 @@
 //! Servers also print panics and exceptions that they have caught. So one counts only if the process has the exit code of its
 //! runtime's panics, or has printed nothing after it.
 
-use seaworthy_printed::log_template::DualTemplates;
-use seaworthy_servers::panic_kind::common_words;
-use seaworthy_printed::panic_signature::signature_of_text;
-use seaworthy_printed::vocabulary::is_connection_error;
 use seaworthy_printed as printed;
-use seaworthy_printed::{Form, go, is_crash, javascript, jvm, native, panics, python, rust};
-use seaworthy_engine::engine::printed_cause::templates_of_text;
-use seaworthy_wire::process_end::EndKind;
+use seaworthy_printed::cause::templates_of_text;
+use seaworthy_printed::log_template::DualTemplates;
+use seaworthy_printed::panic_signature::signature_of_text;
 use seaworthy_printed::signature::Signature;
+use seaworthy_printed::vocabulary::is_connection_error;
+use seaworthy_printed::{Form, go, is_crash, javascript, jvm, native, panics, python, rust};
+use seaworthy_servers::panic_kind::common_words;
+use seaworthy_wire::process_end::EndKind;
 
 /// The exit code that stands for SIGABRT.
 const ABORTED: i64 = 134;

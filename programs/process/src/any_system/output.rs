@@ -1,22 +1,22 @@
 //! The line with which a node of such a process answers an input.
 
 use super::exit::{Ends, ExitJson, FailureJson};
-use seaworthy_engine::base::property::Violation;
-use seaworthy_engine::base::shared_sort::SharedSort;
-use seaworthy_engine::base::short_text::printable;
-use seaworthy_servers::inspection::Inspector;
-use seaworthy_wire::host::Call;
-use seaworthy_terms::HostId;
-use seaworthy_engine::interface::replica::MessageName;
 use crate::annotations::{Annotations, FactJson};
 use crate::json_commands::Versions;
 use crate::line::{error_or_invalid, invalid, parse_fast};
 use crate::own_properties::Unmet;
 use crate::shared_fields::{Number, or_default};
-use seaworthy_wire::inputs::Lookup;
-use seaworthy_wire::inspection::Observed;
+use seaworthy_engine::base::property::Violation;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_engine::interface::replica::MessageName;
 use seaworthy_printed::log_lines::{LineClass, NewLine};
 use seaworthy_printed::phrases::Excerpt;
+use seaworthy_servers::inspection::Inspector;
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::Call;
+use seaworthy_wire::inputs::Lookup;
+use seaworthy_wire::inspection::Observed;
 use seaworthy_wire::stalls::StallReport;
 use serde::de::Error;
 use serde::{Deserialize, Deserializer};

@@ -1,16 +1,6 @@
 //! A node of such a process as a [`Replica`]: passes inputs on, and turns outputs into effects.
 
 use super::output::{Message, NodeOutput, Record, Reply};
-use seaworthy_engine::base::capabilities::{Capabilities, Shows};
-use seaworthy_engine::base::observation::View;
-use seaworthy_engine::base::property::{Property, Violation};
-use seaworthy_engine::base::version::Version;
-use seaworthy_servers::inspection;
-use seaworthy_wire::host::{Call, HostEvent, HostStart};
-use seaworthy_terms::HostId;
-use seaworthy_engine::interface::replica::guarantees::{ClientCommand, CommandAndAnswer, Guarantees};
-use seaworthy_engine::interface::replica::{Boot, Effects, Input, InputOf, MessageFacts, MessageKind, Replica, ReplyOf};
-use seaworthy_servers::features::StepFeatures;
 use crate::annotations::{Annotator, state_facts, take_stall};
 use crate::connection::Connection;
 use crate::hello::{Hello, ProcessFeature};
@@ -25,7 +15,20 @@ use seaworthy_core::raft::Refusal;
 use seaworthy_core::role::Role;
 use seaworthy_core::state_machine::{Operation, Outcome, Request};
 use seaworthy_core::types::{Instant, NodeId, Term, Token, WriteSeq};
+use seaworthy_engine::base::capabilities::{Capabilities, Shows};
+use seaworthy_engine::base::observation::View;
+use seaworthy_engine::base::property::{Property, Violation};
+use seaworthy_engine::base::version::Version;
+use seaworthy_engine::interface::replica::guarantees::{ClientCommand, CommandAndAnswer, Guarantees};
+use seaworthy_engine::interface::replica::{
+    Boot, Effects, Input, InputOf, MessageFacts, MessageKind, Replica, ReplyOf,
+};
+use seaworthy_servers::features::StepFeatures;
+use seaworthy_servers::inspection;
+use seaworthy_servers::server::{Server, ServerEffects, host_of};
+use seaworthy_terms::HostId;
 use seaworthy_wire::blocks::MarkedCopies;
+use seaworthy_wire::host::{Call, HostEvent, HostStart};
 use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 use std::cell::RefCell;
@@ -131,20 +134,19 @@ impl Replica for AnyReplica {
             "bugs": boot.injected, "settings": Settings::of(boot.config), "nodes": Value::from_iter(1..=nodes),
             "role": boot.role(), "roles": Value::from_iter(roles), "disk": disk,
         });
-        if boot.host().is_some()
+        if host_of(boot).is_some()
             && let Err(violation) = connection.borrow_mut().start_process(node.id, seed(boot.config))
         {
             effects.violation = Some(violation);
             return node;
         }
-        if let Some(host) = boot.host().filter(|host| host.id.node().is_some())
+        if let Some(host) = host_of(boot).filter(|host| host.id.node().is_some())
             && let Some(folder) = connection.borrow().marked_copies.clone()
         {
             start["blocks"] = json!(MarkedCopies { folder, is_after_fault: host.is_after_fault });
         }
         start.sort_all_objects();
-        let mut with_log = boot
-            .host()
+        let mut with_log = host_of(boot)
             .filter(|host| !host.keeps_log && connection.borrow_mut().shares_log_of(node.id))
             .cloned();
         if let Some(host) = &mut with_log {
@@ -153,7 +155,7 @@ impl Replica for AnyReplica {
         if let Some(meter) = &mut connection.borrow_mut().meter {
             meter.on_start(node.id, now);
         }
-        let start = Start { fields: start, host: with_log.as_ref().or(boot.host()) };
+        let start = Start { fields: start, host: with_log.as_ref().or(host_of(boot)) };
         node.exchange(
             now,
             &|line| serde_json::to_writer(line, &start).expect("all keys are strings"),
@@ -195,34 +197,6 @@ impl Replica for AnyReplica {
         }
     }
 
-    fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Self>) {
-        let ends_start = events.iter().any(|event| matches!(event, HostEvent::Reseed { .. }));
-        if ends_start {
-            self.connection.borrow_mut().end_shared_start();
-        }
-        let (id, input, ends_log) =
-            (self.id, NodeInput::Events { events: &events }, ends_start && self.shares_log);
-        let write = |line: &mut Vec<u8>| {
-            input.write(line, id, now);
-            if ends_log {
-                line.pop();
-                line.extend_from_slice(br#","keeps_log":false}"#);
-            }
-        };
-        self.exchange(now, &write, effects);
-    }
-
-    fn perform(
-        &mut self,
-        now: Instant,
-        node: NodeId,
-        token: Token,
-        request: Request<Command>,
-        effects: &mut Effects<Self>,
-    ) {
-        self.request(now, Some(node), token, request, effects);
-    }
-
     fn deadline(&self) -> Instant {
         self.deadline
     }
@@ -258,6 +232,36 @@ impl Replica for AnyReplica {
 
     fn describe_message(from: NodeId, to: NodeId, message: &Message) -> MessageFacts {
         MessageFacts { kind: MessageKind::Other(message.fields.kind), ..MessageFacts::named(from, to, "") }
+    }
+}
+
+impl Server for AnyReplica {
+    fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Self>) {
+        let ends_start = events.iter().any(|event| matches!(event, HostEvent::Reseed { .. }));
+        if ends_start {
+            self.connection.borrow_mut().end_shared_start();
+        }
+        let (id, input, ends_log) =
+            (self.id, NodeInput::Events { events: &events }, ends_start && self.shares_log);
+        let write = |line: &mut Vec<u8>| {
+            input.write(line, id, now);
+            if ends_log {
+                line.pop();
+                line.extend_from_slice(br#","keeps_log":false}"#);
+            }
+        };
+        self.exchange(now, &write, effects);
+    }
+
+    fn perform(
+        &mut self,
+        now: Instant,
+        node: NodeId,
+        token: Token,
+        request: Request<Command>,
+        effects: &mut Effects<Self>,
+    ) {
+        self.request(now, Some(node), token, request, effects);
     }
 }
 
@@ -325,17 +329,18 @@ impl AnyReplica {
             if has_lines || !output.log_excerpts.is_empty() || blocks.is_some() {
                 let blocks = blocks.map(|json| serde_json::from_str(json.get())).transpose();
                 let blocks = blocks.map_err(|error| error.to_string())?.unwrap_or_default();
-                effects.features = Some(Box::new(StepFeatures {
+                ServerEffects::of(effects).features = Some(Box::new(StepFeatures {
                     lines: output.new_lines,
                     dropped_lines: output.dropped_lines,
                     excerpts: output.log_excerpts,
                     blocks,
                 }));
             }
-            effects.calls.extend(output.log.into_iter().map(|line| Call::Print { line }));
-            effects.calls.extend(output.hash.map(|hash| Call::Fingerprint { hash: hash.0 }));
-            effects.calls.extend(output.calls);
-            effects.calls.extend(ends.into_calls());
+            let calls = &mut ServerEffects::of(effects).calls;
+            calls.extend(output.log.into_iter().map(|line| Call::Print { line }));
+            calls.extend(output.hash.map(|hash| Call::Fingerprint { hash: hash.0 }));
+            calls.extend(output.calls);
+            calls.extend(ends.into_calls());
         }
         let first_write = effects.last_write().next();
         for record in output.writes {

@@ -12,11 +12,11 @@
 mod cache;
 
 use super::child::Child;
-use seaworthy_engine::base::property::{Property, Violation};
-use seaworthy_engine::base::sorted_map::SortedMap;
 pub(super) use cache::Cache;
 use cache::{Position, Step};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::property::{Property, Violation};
+use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_wire::blocks::without_blocks;
 use std::sync::Arc;
 use std::time::{Duration, Instant};

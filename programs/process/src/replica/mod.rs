@@ -7,12 +7,6 @@ use super::input::{NodeInput, Start};
 use super::message::Message;
 use super::remote_node::RemoteNode;
 use super::shared_fields::Data;
-use seaworthy_engine::base::capabilities::{Activation, Capabilities, Shows};
-use seaworthy_engine::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
-use seaworthy_engine::base::property::Violation;
-use seaworthy_engine::interface::replica::disk_content::{Disk, Write};
-use seaworthy_engine::interface::replica::kv_service::{Consensus, KvService};
-use seaworthy_engine::interface::replica::{Boot, Effects, InitialState, Input, InputOf, MessageFacts, Replica, WriteFacts};
 use crate::opaque::opaque_text;
 use crate::own_properties::Unmet;
 use seaworthy_core::config::Config;
@@ -20,6 +14,14 @@ use seaworthy_core::kv::Store;
 use seaworthy_core::raft::{Instruction, ReadMode, Refusal};
 use seaworthy_core::state_machine::Outcome;
 use seaworthy_core::types::{Instant, LogIndex, NodeId, WriteSeq};
+use seaworthy_engine::base::capabilities::{Activation, Capabilities, Shows};
+use seaworthy_engine::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
+use seaworthy_engine::base::property::Violation;
+use seaworthy_engine::interface::replica::disk_content::{Disk, Write};
+use seaworthy_engine::interface::replica::kv_service::{Consensus, KvService};
+use seaworthy_engine::interface::replica::{
+    Boot, Effects, InitialState, Input, InputOf, MessageFacts, Replica, WriteFacts,
+};
 use serde_json::Value;
 use std::collections::VecDeque;
 use std::rc::Rc;

@@ -1,11 +1,6 @@
 //! Turns the outputs of a process into writes, messages, applied entries and replies.
 
 use super::{ProcessReplica, ProcessWrite};
-use seaworthy_engine::base::property::{About, Property, Violation, rule};
-use seaworthy_engine::base::short_text::debug_up_to;
-use seaworthy_engine::interface::replica::Effects;
-use seaworthy_engine::interface::replica::disk_content::{Entry, HardState, Snapshot, Write};
-use seaworthy_engine::interface::replica::kv_service::Consensus;
 use crate::annotations::state_facts;
 use crate::hello::ProcessFeature;
 use crate::line::QUOTED_MAX;
@@ -14,6 +9,11 @@ use crate::output::{Output, Record};
 use crate::remote_node::READ_ENTRY;
 use crate::shared_fields::EntryJson;
 use seaworthy_core::types::{Bytes, EntryId, LogIndex, NodeId, Term};
+use seaworthy_engine::base::property::{About, Property, Violation, rule};
+use seaworthy_engine::base::short_text::debug_up_to;
+use seaworthy_engine::interface::replica::Effects;
+use seaworthy_engine::interface::replica::disk_content::{Entry, HardState, Snapshot, Write};
+use seaworthy_engine::interface::replica::kv_service::Consensus;
 use std::cell::Cell;
 use std::mem;
 use std::rc::Rc;

@@ -1,13 +1,13 @@
 //! Decides whether a fault explains one particular failure of a program. The program must blame something that has really happened to it.
 
-use seaworthy_engine::engine::judging::{Judge, Situation};
+use super::{ServerJudge, ServerSituation};
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::position;
-use seaworthy_printed::Reason;
 use seaworthy_engine::engine::report::excused_ends::EndExcuse;
 use seaworthy_engine::interface::custom_property::ActiveFault;
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_core::types::NodeId;
+use seaworthy_printed::Reason;
 use seaworthy_terms::Milestone;
 
 /// How long a process may take to react to a failed call. Docker gives a server as long to shut down.
@@ -46,10 +46,10 @@ impl Circumstances {
     }
 }
 
-impl<R: Replica> Situation<'_, R> {
+impl<R: Replica> ServerSituation<'_, R> {
     /// Whether one of the node's connections has failed so lately that its process may still react to that.
     pub(super) fn has_lost_connection(&self, node: NodeId) -> bool {
-        self.is_within(self.hosts[position(node)].process.connection_failed_at, REACTION_TIME)
+        self.is_within(self.machines[position(node)].process.connection_failed_at, REACTION_TIME)
     }
 
     /// Whether the node's `ready` command has yet to succeed.
@@ -57,7 +57,7 @@ impl<R: Replica> Situation<'_, R> {
         let host = &self.hosts[position(node)];
         self.declaration.roles.deployment_of(node).checks_readiness
             && 0 < host.incarnation
-            && host.milestone < Some(Milestone::Ready)
+            && self.machine(host).milestone < Some(Milestone::Ready)
     }
 
     fn is_within(&self, time: Option<Time>, span: Span) -> bool {
@@ -65,10 +65,10 @@ impl<R: Replica> Situation<'_, R> {
     }
 }
 
-impl<R: Replica> Judge<R> {
-    pub(super) fn circumstances(&mut self, run: &Situation<'_, R>, node: NodeId) -> Circumstances {
+impl<R: Replica> ServerJudge<'_, R> {
+    pub(super) fn circumstances(&mut self, run: &ServerSituation<'_, R>, node: NodeId) -> Circumstances {
         let host = &run.hosts[position(node)];
-        let process = &host.process;
+        let process = &run.machine(host).process;
         let has_lost_connection = run.has_lost_connection(node);
         let disk_fault = match () {
             () if host.disk.faults.is_damaged => Some(EndExcuse::DamagedDisk),
@@ -80,14 +80,16 @@ impl<R: Replica> Judge<R> {
         let is_own = |fault| matches!(fault, ActiveFault::Paused(it) | ActiveFault::SlowHost(it) | ActiveFault::SlowDisk(it) if it == node);
         Circumstances {
             disk_fault,
-            is_exposed: process.has_peers || has_lost_connection || self.has_had_fault(run, TIMEOUT, is_own),
+            is_exposed: process.has_peers
+                || has_lost_connection
+                || self.common.has_had_fault(run, TIMEOUT, is_own),
             has_lost_connection,
             has_met_end_of_input: run.is_within(end_of_input, REACTION_TIME)
                 || end_of_input.is_some() && process.fault_times.was_paused_within(run.now, REACTION_TIME),
             may_lack_peer: has_lost_connection
-                || process.is_stopping
+                || host.is_stopping
                 || run.hosts.iter().any(|other| other.id != node && run.is_starting(other.id))
-                || self.has_had_fault(run, TIMEOUT, |_| true),
+                || self.common.has_had_fault(run, TIMEOUT, |_| true),
         }
     }
 }

@@ -14,7 +14,7 @@ pub(crate) struct EarlyAnswers {
 
 impl EarlyAnswers {
     /// `fault` is the most severe disk fault so far.
-    pub(super) fn on_client<C, A>(&mut self, event: &HistoryEvent<C, A>, fault: Option<DiskFault>) {
+    pub(crate) fn on_client<C, A>(&mut self, event: &HistoryEvent<C, A>, fault: Option<DiskFault>) {
         if let HistoryEvent::Completed { operation, .. } = event {
             let number = operation.0 as usize;
             self.faults.resize(self.faults.len().max(number + 1), None);

@@ -5,23 +5,22 @@
 //! An end that these rules allow is still a suspect if the program blames something other than the fault.
 
 use super::circumstances::REACTION_TIME;
-use seaworthy_engine::engine::judging::{Judge, Situation};
+use super::{ServerJudge, ServerSituation};
+use crate::machine::process::Supervisor;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::excuse::Excuse;
 use seaworthy_engine::base::property::{About, Property, PropertyRule, Quoted, Violation, rule};
 use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::{Span, Time};
-use crate::machine::process::Supervisor;
 use seaworthy_engine::engine::host::storage::DiskFailure;
 use seaworthy_engine::engine::host::{Host, Standing, position};
-use seaworthy_printed::panic_signature::signature_of_threads;
-use seaworthy_printed::Reason;
-use seaworthy_printed::stack::place_of_panic;
 use seaworthy_engine::engine::report::excused_ends::{EndExcuse, ExcusedEnds};
-use seaworthy_terms::HostId;
-use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_core::types::NodeId;
-use seaworthy_terms::RestartPolicy;
+use seaworthy_printed::Reason;
+use seaworthy_printed::panic_signature::signature_of_threads;
+use seaworthy_printed::stack::place_of_panic;
+use seaworthy_terms::{HostId, RestartPolicy};
+use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 
 /// Why an exit is no violation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -52,8 +51,8 @@ enum Explanation {
     None,
 }
 
-fn explain<R: Replica>(run: &Situation<'_, R>, host: &Host<R>) -> Explanation {
-    let (process, faults) = (&host.process, &host.disk.faults);
+fn explain<R: Replica>(run: &ServerSituation<'_, R>, host: &Host<R>) -> Explanation {
+    let (process, faults) = (&run.machine(host).process, &host.disk.faults);
     let recent = |time: Option<Span>| time.filter(|time| *time <= REACTION_TIME);
     let since_sync = recent(process.fault_times.since_failed_sync(run.now));
     let since_full =
@@ -62,7 +61,7 @@ fn explain<R: Replica>(run: &Situation<'_, R>, host: &Host<R>) -> Explanation {
     // Damage lasts, and a server may read the damaged block at any time.
     let explains_any_end = faults.is_damaged || run.declaration.unchecked.names(rule::EXIT_FOLLOWS_FAULT);
     Explanation::Fault(match process.disk_fault {
-        _ if process.is_stopping => EndExcuse::Stop,
+        _ if host.is_stopping => EndExcuse::Stop,
         None if faults.is_damaged => EndExcuse::DamagedDisk,
         None => return Explanation::None,
         // Of two faults, the later one is named.
@@ -81,17 +80,17 @@ fn explain<R: Replica>(run: &Situation<'_, R>, host: &Host<R>) -> Explanation {
     })
 }
 
-fn is_forbidden_crash<R: Replica>(run: &Situation<'_, R>, end: &ProcessEnd) -> bool {
+fn is_forbidden_crash<R: Replica>(run: &ServerSituation<'_, R>, end: &ProcessEnd) -> bool {
     end.kind == EndKind::Crash && !run.declaration.unchecked.names(rule::NO_CRASH_AFTER_FAULT)
 }
 
 /// A node may go on exiting only if another one, which it may need, is down for good.
-pub(super) fn is_loop_excused<R: Replica>(run: &Situation<'_, R>) -> bool {
+pub(super) fn is_loop_excused<R: Replica>(run: &ServerSituation<'_, R>) -> bool {
     run.hosts.iter().any(|host| host.shut_down) || run.declaration.unchecked.names(rule::NO_EXIT_LOOP)
 }
 
 /// A worker may do some work and exit with 0 again and again. A node that clients ask must stay up.
-fn is_regular_exit<R: Replica>(run: &Situation<'_, R>, node: NodeId, end: &ProcessEnd) -> bool {
+fn is_regular_exit<R: Replica>(run: &ServerSituation<'_, R>, node: NodeId, end: &ProcessEnd) -> bool {
     let roles = run.declaration.roles;
     (end.kind, end.code) == (EndKind::Exit, Some(0))
         && roles.deployment_of(node).supervised == Some(true)
@@ -99,7 +98,7 @@ fn is_regular_exit<R: Replica>(run: &Situation<'_, R>, node: NodeId, end: &Proce
 }
 
 fn violation_by<R: Replica>(
-    run: &Situation<'_, R>,
+    run: &ServerSituation<'_, R>,
     end: &ProcessEnd,
     rule: Option<&'static PropertyRule>,
     id: HostId,
@@ -141,11 +140,11 @@ pub(super) fn templates_of(end: &ProcessEnd) -> Vec<String> {
     templates
 }
 
-impl<R: Replica> Judge<R> {
+impl<R: Replica> ServerJudge<'_, R> {
     /// The program of a host has ended.
     pub(crate) fn on_exit(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         id: HostId,
         end: &ProcessEnd,
     ) -> Result<Exit, Violation> {
@@ -155,8 +154,10 @@ impl<R: Replica> Judge<R> {
         let Some(node) = id.node().filter(|_| kind != EndKind::SetupError) else { return Err(violation) };
         let (host, unchecked) = (&run.hosts[position(node)], &run.declaration.unchecked);
         let deployment = run.declaration.roles.deployment_of(node);
-        let used_limit =
-            deployment.restart.and_then(RestartPolicy::limit).filter(|limit| *limit <= host.process.restarts);
+        let used_limit = deployment
+            .restart
+            .and_then(RestartPolicy::limit)
+            .filter(|limit| *limit <= run.machine(host).process.restarts);
         let is_explained_exception = used_limit.is_none() && self.may_explain_panic(run, node, end);
         // A node that cannot reach the cluster yet, or learns of its removal, may give up. The operator starts it again.
         let supervisor = match &run.declaration.server {
@@ -209,22 +210,22 @@ impl<R: Replica> Judge<R> {
             (Explanation::None, _) => return Err(violation),
         };
         if exit == Exit::Supervised && is_regular_exit(run, node, end) {
-            self.exits.supervised.remove(&node);
+            self.checks.exits.supervised.remove(&node);
         } else if exit == Exit::Supervised {
             if excuse == Some(Excuse::Supervised) && end.code != Some(0) {
                 self.note_failure(run, host, &violation);
             }
-            self.exits.supervised.insert(node, violation);
+            self.checks.exits.supervised.insert(node, violation);
         }
         if let Some(reason) = reason {
             self.excuse_or_suspect(run, node, end, reason)?;
         }
-        self.exits.excuse = self.exits.excuse.or(excuse);
+        self.checks.exits.excuse = self.checks.exits.excuse.or(excuse);
         Ok(exit)
     }
 
     /// Whether this is a panic of a supervised role that has met a fault, or another service that is not there yet.
-    fn may_explain_panic(&mut self, run: &Situation<'_, R>, node: NodeId, end: &ProcessEnd) -> bool {
+    fn may_explain_panic(&mut self, run: &ServerSituation<'_, R>, node: NodeId, end: &ProcessEnd) -> bool {
         end.kind == EndKind::Panic
             && run.declaration.roles.deployment_of(node).supervised == Some(true)
             && self.circumstances(run, node).may_lack_peer
@@ -234,7 +235,7 @@ impl<R: Replica> Judge<R> {
     /// explains its message.
     fn excuse_or_suspect(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         node: NodeId,
         end: &ProcessEnd,
         excuse: EndExcuse,
@@ -250,19 +251,19 @@ impl<R: Replica> Judge<R> {
             _ => end.kind == EndKind::Panic,
         };
         if !reports_failure || is_allowed_by_user || self.circumstances(run, node).excuse(&reason).is_some() {
-            self.exits.excused.count(excuse, &end.place, 1);
+            self.checks.exits.excused.count(excuse, &end.place, 1);
             return Ok(());
         }
-        self.logged_mistakes.note_judged_end(node, run.now, end);
+        self.checks.logged_mistakes.note_judged_end(node, run.now, end);
         let what = format!("{} ended for a reason that no fault explains", run.name_of(node.into()));
         let suspect = violation_by(run, end, Some(rule::LOGGED_EXCEPTION), node.into(), &what);
-        self.suspect(run, suspect.with_templates(templates_of(end)))
+        self.common.suspect(run, suspect.with_templates(templates_of(end)))
     }
 
     /// A process has panicked or crashed, and its node goes on. A supervisor alone is no excuse for either.
     pub(crate) fn on_child_end(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         id: HostId,
         end: &ProcessEnd,
     ) -> Result<(), Violation> {
@@ -273,7 +274,7 @@ impl<R: Replica> Judge<R> {
         });
         match excuse {
             Some((_, excuse)) if is_allowed => {
-                self.exits.excused.count(excuse, &end.place, 1);
+                self.checks.exits.excused.count(excuse, &end.place, 1);
                 Ok(())
             }
             Some((node, excuse)) => self.excuse_or_suspect(run, node, end, excuse),
@@ -290,7 +291,7 @@ impl<R: Replica> Judge<R> {
 
     /// Nothing can wake the threads of a program that tests itself.
     pub(crate) fn on_deadlock(
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         id: HostId,
         stacks: &[String],
     ) -> Result<(), Violation> {
@@ -303,28 +304,31 @@ impl<R: Replica> Judge<R> {
     }
 
     pub(crate) fn take_excused_ends(&mut self) -> ExcusedEnds {
-        std::mem::take(&mut self.exits.excused)
+        std::mem::take(&mut self.checks.exits.excused)
     }
 
     /// Whether a supervisor has lately started a node again, which may not stay up.
-    pub(super) fn has_recent_exit(&self, run: &Situation<'_, R>) -> bool {
-        !self.exits.supervised.is_empty() && run.hosts.iter().any(|host| host.supervisor.is_in_row(run.now))
+    pub(crate) fn has_recent_exit(&self, run: &ServerSituation<'_, R>) -> bool {
+        !self.checks.exits.supervised.is_empty()
+            && run.hosts.iter().any(|host| run.machine(host).supervisor.is_in_row(run.now))
     }
 
     /// Whether a run should go on after its time to recover, because a node exits too slowly to have shown a loop.
-    pub(crate) fn awaits_exit_loop(run: &Situation<'_, R>) -> bool {
+    pub(crate) fn awaits_exit_loop(run: &ServerSituation<'_, R>) -> bool {
         let end = Time::ZERO + run.scenario.duration + run.scenario.liveness.within + Supervisor::LOOP_TIME;
-        run.hosts.iter().any(|host| host.supervisor.may_be_in_loop(run.now))
+        run.hosts.iter().any(|host| run.machine(host).supervisor.may_be_in_loop(run.now))
             && run.now < end
             && !is_loop_excused(run)
     }
 
     /// The time to recover is over.
-    pub(super) fn check_exit_loops(&self, run: &Situation<'_, R>) -> Result<(), Violation> {
-        let loops =
-            run.hosts.iter().filter(|host| host.supervisor.is_in_loop(run.now) && !is_loop_excused(run));
+    pub(crate) fn check_exit_loops(&self, run: &ServerSituation<'_, R>) -> Result<(), Violation> {
+        let loops = run
+            .hosts
+            .iter()
+            .filter(|host| run.machine(host).supervisor.is_in_loop(run.now) && !is_loop_excused(run));
         loops
-            .filter_map(|host| self.exits.supervised.get(&host.id))
+            .filter_map(|host| self.checks.exits.supervised.get(&host.id))
             .next()
             .map_or(Ok(()), |last| Err(exit_loop(last)))
     }

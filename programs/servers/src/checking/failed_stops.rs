@@ -2,14 +2,14 @@
 
 use super::circumstances::REACTION_TIME;
 use super::exits::{reason_of, templates_of};
-use seaworthy_engine::engine::judging::{Judge, Situation};
+use super::{ServerJudge, ServerSituation};
 use seaworthy_engine::base::property::{About, Quoted, Sentence, Violation, rule};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::host::Host;
 use seaworthy_engine::engine::report::excused_ends::EndExcuse;
 use seaworthy_engine::interface::custom_property::ActiveFault;
-use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 use seaworthy_engine::interface::replica::Replica;
+use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 
 /// Success, and 128 plus the number of a signal that asks a program to stop: SIGHUP, SIGINT, SIGQUIT or SIGTERM.
 const CLEAN_CODES: [i64; 5] = [0, 129, 130, 131, 143];
@@ -21,27 +21,31 @@ const ABORTED: i64 = 134;
 const GRACE_PERIOD_MIN: Span = Span::seconds(1);
 
 /// Whether something other than the server's own code may have kept it from shutting down.
-fn is_hindered<R: Replica>(run: &Situation<'_, R>, host: &Host<R>) -> bool {
-    let process = &host.process;
+fn is_hindered<R: Replica>(run: &ServerSituation<'_, R>, host: &Host<R>) -> bool {
+    let process = &run.machine(host).process;
     let is_sync_pending = !process.syncs.is_empty();
     run.is_starting(host.id) || is_sync_pending || process.disk_fault.is_some() || host.disk.faults.is_damaged
 }
 
-impl<R: Replica> Judge<R> {
+impl<R: Replica> ServerJudge<'_, R> {
     /// A node's program has ended after SIGTERM.
     pub(super) fn on_stopped(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         host: &Host<R>,
         end: &ProcessEnd,
     ) -> Result<(), Violation> {
         let reason = reason_of(end);
         let is_clean = match end.kind {
             EndKind::Exit => {
-                host.process.is_ended_by_stop_signal
+                run.machine(host).process.is_ended_by_stop_signal
                     || end.code.is_none_or(|code| CLEAN_CODES.contains(&code))
             }
-            _ => host.process.is_ended_by_stop_signal && end.code == Some(ABORTED) && !reason.is_bug,
+            _ => {
+                run.machine(host).process.is_ended_by_stop_signal
+                    && end.code == Some(ABORTED)
+                    && !reason.is_bug
+            }
         };
         if is_clean {
             return Ok(());
@@ -55,7 +59,7 @@ impl<R: Replica> Judge<R> {
         // In `server | tee log`, the signal also ends the reader of the server's output.
         let is_excused = reason.names_broken_pipe() || is_explained || is_plausible && !reason.is_bug;
         if is_excused || end.kind != EndKind::Exit {
-            self.exits.excused.count(EndExcuse::Stop, &end.place, 1);
+            self.checks.exits.excused.count(EndExcuse::Stop, &end.place, 1);
         }
         if is_excused {
             return Ok(());
@@ -64,39 +68,39 @@ impl<R: Replica> Judge<R> {
         // The rest is a stack or the end of the log, and the trace has both.
         let cause = end.text.lines().next().unwrap_or_default();
         let detail = format!("{name} failed to stop cleanly after SIGTERM: {cause}");
-        self.logged_mistakes.note_judged_end(host.id, run.now, end);
+        self.checks.logged_mistakes.note_judged_end(host.id, run.now, end);
         self.suspect_stop(run, host, detail.about(&[&Quoted(cause)]), templates_of(end))
     }
 
     /// Whether a fault within this time has hit the node itself, or the peers and links that it may depend on.
-    fn is_disturbed(&mut self, run: &Situation<'_, R>, host: &Host<R>, within: Span) -> bool {
+    fn is_disturbed(&mut self, run: &ServerSituation<'_, R>, host: &Host<R>, within: Span) -> bool {
         let matters = |fault| match fault {
             ActiveFault::SlowHost(node) | ActiveFault::SlowDisk(node) if node == host.id => true,
             ActiveFault::Down(node)
             | ActiveFault::Paused(node)
             | ActiveFault::SlowHost(node)
-            | ActiveFault::SlowDisk(node) => node != host.id && host.process.has_peers,
+            | ActiveFault::SlowDisk(node) => node != host.id && run.machine(host).process.has_peers,
             ActiveFault::CutLink(..) | ActiveFault::LossyLink(..) | ActiveFault::SlowLink(..) => {
-                host.process.has_peers
+                run.machine(host).process.has_peers
             }
             _ => false,
         };
         is_hindered(run, host)
-            || host.process.fault_times.was_paused_within(run.now, within)
+            || run.machine(host).process.fault_times.was_paused_within(run.now, within)
             || run.has_lost_connection(host.id)
-            || self.has_had_fault(run, within, matters)
+            || self.common.has_had_fault(run, within, matters)
     }
 
     /// A node is about to be killed, because it is still running this long after SIGTERM.
     pub(crate) fn on_stop_deadline(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         host: &Host<R>,
         waited: Span,
     ) -> Result<(), Violation> {
         const TEMPLATE: &str = "still running at the deadline, and killed";
         if waited < GRACE_PERIOD_MIN || self.is_disturbed(run, host, waited) {
-            self.exits.excused.count(EndExcuse::Stop, TEMPLATE, 1);
+            self.checks.exits.excused.count(EndExcuse::Stop, TEMPLATE, 1);
             return Ok(());
         }
         let name = run.name_of(host.id.into());
@@ -106,7 +110,7 @@ impl<R: Replica> Judge<R> {
 
     fn suspect_stop(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         host: &Host<R>,
         detail: Sentence,
         templates: Vec<String>,
@@ -114,6 +118,6 @@ impl<R: Replica> Judge<R> {
         let mut violation = rule::FAILED_STOP.violation(host.id, detail).with_templates(templates);
         let role = run.declaration.roles.of(host.id).name;
         violation.evidence.role = (!role.is_empty()).then(|| role.to_owned());
-        self.suspect(run, violation)
+        self.common.suspect(run, violation)
     }
 }

@@ -1,24 +1,26 @@
 //! What the first start of a node waits for. A node that never gets it is a standstill.
 
-use seaworthy_engine::engine::judging::Situation;
+use super::ServerSituation;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::property::{About, Property, Quoted, Violation};
 use seaworthy_engine::engine::host::Host;
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_core::types::NodeId;
 use seaworthy_terms::Milestone;
 
-impl<R: Replica> Situation<'_, R> {
+impl<R: Replica> ServerSituation<'_, R> {
     /// A host that has not reached what the role of this node demands of it.
     pub(crate) fn awaited_by(&self, node: NodeId) -> Option<(&Host<R>, Milestone)> {
         let roles = self.declaration.roles;
         roles.deployment_of(node).after.iter().find_map(|(name, milestone)| {
-            let lags = |host: &&Host<R>| roles.of(host.id).name == name && host.milestone < Some(*milestone);
+            let lags = |host: &&Host<R>| {
+                roles.of(host.id).name == name && self.machine(host).milestone < Some(*milestone)
+            };
             Some((self.hosts.iter().find(lags)?, *milestone))
         })
     }
 
     /// Blames the first node in a chain of waiting ones.
-    pub(super) fn check_first_starts(&self) -> Result<(), Violation> {
+    pub(crate) fn check_first_starts(&self) -> Result<(), Violation> {
         let mut waits = self.hosts.iter().filter_map(|host| Some((host.id, self.awaited_by(host.id)?)));
         let Some((waiting, (awaited, milestone))) = waits.find(|(_, (awaited, _))| !awaited.awaits_others)
         else {
@@ -31,7 +33,7 @@ impl<R: Replica> Situation<'_, R> {
             Milestone::Finished => "finished",
         };
         let [name, other] = [waiting, awaited.id].map(|node| self.name_of(node.into()));
-        let failure = awaited.failure_of_check().filter(|_| milestone == Milestone::Ready);
+        let failure = self.machine(awaited).failure_of_check().filter(|_| milestone == Milestone::Ready);
         let failure = failure.map_or_else(String::new, |text| format!(". Its command `ready` {text}"));
         let detail = format!("{name} could not start, because {other} has not {what}{failure}")
             .about(&[&awaited.id, &Quoted(&failure)]);

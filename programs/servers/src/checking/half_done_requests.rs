@@ -1,18 +1,18 @@
 //! Describes a half-done request as a suspect.
 
-use seaworthy_engine::engine::judging::{Judge, Situation};
+use super::{ServerJudge, ServerSituation};
+use crate::requests::half_done::{Failure, HalfDone, WriteCount};
 use seaworthy_engine::base::property::{About, Quoted, Violation, rule};
 use seaworthy_engine::base::short_text::{listed, printable};
 use seaworthy_engine::base::time::Time;
-use crate::requests::half_done::{Failure, HalfDone, WriteCount};
 use seaworthy_engine::interface::replica::Replica;
 
 /// The most characters in the name of a request or a write.
 const NAME_MAX: usize = 100;
 
-impl<R: Replica> Judge<R> {
+impl<R: Replica> ServerJudge<'_, R> {
     /// Wherever one kind of request was interrupted, the bug is the same: its writes are not atomic. So the kind alone is its template.
-    pub(crate) fn half_done_request(run: &Situation<'_, R>, request: &HalfDone) -> Violation {
+    pub(crate) fn half_done_request(run: &ServerSituation<'_, R>, request: &HalfDone) -> Violation {
         let name = run.name_of(request.host);
         let kind = printable(&request.kind, NAME_MAX);
         let failure = match request.failure {

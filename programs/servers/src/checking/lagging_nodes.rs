@@ -4,8 +4,9 @@
 //! The verdict only changes if most nodes still return the update, and if the history is correct apart from the reads that were out of date.
 //! A node that returns a later write is not behind, but has skipped the update, so the loss stands. The run fails either way.
 
-use seaworthy_engine::engine::judging::late_answers::{CheckerInput, LateAnswers};
-use seaworthy_engine::engine::judging::{Judge, Situation};
+use super::{ServerJudge, ServerSituation};
+use seaworthy_core::Application;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{ClientId, Completion, HistoryEvent};
 use seaworthy_engine::base::property::{Evidence, PropertyRule, Subjects, Violation, rule};
 use seaworthy_engine::base::short_text::{first_items, listed, printable};
@@ -13,9 +14,8 @@ use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::base::workloads::{Answer, Carrier, Command};
 use seaworthy_engine::checking::checker_without;
 use seaworthy_engine::engine::host::position;
+use seaworthy_engine::engine::judging::late_answers::{CheckerInput, LateAnswers};
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_core::Application;
-use seaworthy_core::types::NodeId;
 use seaworthy_history::Outcome;
 use seaworthy_history::workloads::{Checker, Rule};
 use std::cmp::Ordering;
@@ -93,25 +93,25 @@ fn row_of(rule: Rule) -> &'static PropertyRule {
     PropertyRule::named(rule.name()).expect("the table has each rule of a workload")
 }
 
-impl<R: Replica> Judge<R> {
+impl<R: Replica> ServerJudge<'_, R> {
     /// Converts the commands and answers of a server with workloads.
     pub(crate) fn carrier(&self) -> Option<&Carrier<R::Application>> {
-        self.operations.late_answers.as_ref()?.carrier.as_ref()
+        self.common.operations.late_answers.as_ref()?.carrier.as_ref()
     }
 
     /// Returns `None` unless second reads could show that the violation is no loss.
-    pub(crate) fn doubt_loss(&self, run: &Situation<'_, R>, loss: &Violation) -> Option<DoubtedLoss> {
+    pub(crate) fn doubt_loss(&self, run: &ServerSituation<'_, R>, loss: &Violation) -> Option<DoubtedLoss> {
         let (rule_of_lag, rule_of_delay) = rules_instead_of(loss.evidence.anomaly?)?;
         let unchecked = &run.declaration.unchecked;
         let is_late_answer = loss.evidence.late_answer_at.is_some();
         if !run.is_healed || run.hosts.len() == 1 || unchecked.names(rule_of_lag) || is_late_answer {
             return None;
         }
-        let past = self.operations.late_answers.as_deref()?;
+        let past = self.common.operations.late_answers.as_deref()?;
         let carrier = self.carrier()?;
         let new_checker = || checker_without(run.declaration, |rule| unchecked.excuses(rule));
-        let whole = past.replay(carrier, new_checker(), &|_| false);
-        let operations = past.describe(carrier, &whole);
+        let whole = replay(past, carrier, new_checker(), &|_| false);
+        let operations = describe(past, carrier, &whole);
         let wrong = &operations[loss.evidence.operations.first()?.0 as usize];
         let (node, answer) = wrong.node.zip(wrong.answer.clone()).filter(|_| wrong.is_behind)?;
         let mut workloads = run.declaration.workloads().iter();
@@ -126,7 +126,7 @@ impl<R: Replica> Judge<R> {
             rule_of_lag,
             rule_of_delay: (!may_lag).then_some(rule_of_delay),
             whole_history: whole,
-            current_history: past.replay(carrier, new_checker(), &|number| operations[number].is_behind),
+            current_history: replay(past, carrier, new_checker(), &|number| operations[number].is_behind),
             names: run.hosts.iter().map(|host| run.name_of(host.id.into())).collect(),
             client: wrong.client,
             node,
@@ -139,69 +139,70 @@ impl<R: Replica> Judge<R> {
     }
 }
 
-impl<A: Application> LateAnswers<A> {
-    /// Tells the checker the history again, as if the operations that are `left_out` had had no answer.
-    fn replay(
-        &self,
-        carrier: &Carrier<A>,
-        mut checker: Checker,
-        left_out: &dyn Fn(usize) -> bool,
-    ) -> Checker {
-        for input in &self.inputs {
-            match input {
-                CheckerInput::Client(HistoryEvent::Invoked { client, command, .. }) => {
-                    checker.call(client.0.into(), (carrier.unpack_command)(command).checked());
-                }
-                CheckerInput::Client(HistoryEvent::Completed { operation, completion, .. }) => {
-                    let number = operation.0 as usize;
-                    let command = (carrier.unpack_command)(&self.operations[number].command);
-                    let known = carrier.unpack_completion(&command, completion).ok();
-                    let known = known.filter(|_| !left_out(number));
-                    checker.end(number, known.unwrap_or(Completion::Unknown).checked());
-                }
-                CheckerInput::Expired(take) => checker.expire(take.0 as usize),
-                CheckerInput::Waived(rule) => checker.switch_off(*rule),
-                // Without these, the checker can only be stricter.
-                CheckerInput::PowerLoss(_) | CheckerInput::Clock(_) => {}
+/// Tells the checker the history again, as if the operations that are `left_out` had had no answer.
+fn replay<A: Application>(
+    past: &LateAnswers<A>,
+    carrier: &Carrier<A>,
+    mut checker: Checker,
+    left_out: &dyn Fn(usize) -> bool,
+) -> Checker {
+    for input in &past.inputs {
+        match input {
+            CheckerInput::Client(HistoryEvent::Invoked { client, command, .. }) => {
+                checker.call(client.0.into(), (carrier.unpack_command)(command).checked());
             }
+            CheckerInput::Client(HistoryEvent::Completed { operation, completion, .. }) => {
+                let number = operation.0 as usize;
+                let command = (carrier.unpack_command)(&past.operations[number].command);
+                let known = carrier.unpack_completion(&command, completion).ok();
+                let known = known.filter(|_| !left_out(number));
+                checker.end(number, known.unwrap_or(Completion::Unknown).checked());
+            }
+            CheckerInput::Expired(take) => checker.expire(take.0 as usize),
+            CheckerInput::Waived(rule) => checker.switch_off(*rule),
+            // Without these, the checker can only be stricter.
+            CheckerInput::PowerLoss(_) | CheckerInput::Clock(_) => {}
         }
-        checker
     }
+    checker
+}
 
-    fn describe(&self, carrier: &Carrier<A>, checker: &Checker) -> Vec<PastOperation> {
-        let describe = |input: &CheckerInput<A>| {
-            let CheckerInput::Client(HistoryEvent::Invoked { operation, client, command, at, .. }) = input
-            else {
-                return None;
-            };
-            let number = operation.0 as usize;
-            let command = (carrier.unpack_command)(command);
-            let is_plain_read = command.is_read()
-                && matches!(
-                    command,
-                    Command::Read { .. } | Command::ReadCounter { .. } | Command::Transaction { .. }
-                );
-            let is_behind = is_plain_read && checker.is_behind(number);
-            let known = &self.operations[number];
-            let answer = known.answers.first().and_then(|it| (carrier.unpack_answer)(&command, it).ok());
-            Some(PastOperation {
-                client: *client,
-                command,
-                began: *at,
-                ended: None,
-                node: known.answered_by,
-                answer,
-                is_behind,
-            })
+fn describe<A: Application>(
+    past: &LateAnswers<A>,
+    carrier: &Carrier<A>,
+    checker: &Checker,
+) -> Vec<PastOperation> {
+    let describe = |input: &CheckerInput<A>| {
+        let CheckerInput::Client(HistoryEvent::Invoked { operation, client, command, at, .. }) = input else {
+            return None;
         };
-        let mut operations = Vec::from_iter(self.inputs.iter().filter_map(describe));
-        for input in &self.inputs {
-            if let CheckerInput::Client(HistoryEvent::Completed { operation, at, .. }) = input {
-                operations[operation.0 as usize].ended = Some(*at);
-            }
+        let number = operation.0 as usize;
+        let command = (carrier.unpack_command)(command);
+        let is_plain_read = command.is_read()
+            && matches!(
+                command,
+                Command::Read { .. } | Command::ReadCounter { .. } | Command::Transaction { .. }
+            );
+        let is_behind = is_plain_read && checker.is_behind(number);
+        let known = &past.operations[number];
+        let answer = known.answers.first().and_then(|it| (carrier.unpack_answer)(&command, it).ok());
+        Some(PastOperation {
+            client: *client,
+            command,
+            began: *at,
+            ended: None,
+            node: known.answered_by,
+            answer,
+            is_behind,
+        })
+    };
+    let mut operations = Vec::from_iter(past.inputs.iter().filter_map(describe));
+    for input in &past.inputs {
+        if let CheckerInput::Client(HistoryEvent::Completed { operation, at, .. }) = input {
+            operations[operation.0 as usize].ended = Some(*at);
         }
-        operations
     }
+    operations
 }
 
 /// Another key may really be lost, and the lagging node must not hide that.

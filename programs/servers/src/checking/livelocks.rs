@@ -7,10 +7,10 @@
 //! | passes | is a suspect |
 
 use super::repeated_work::{Channel, RepeatedWork};
-use seaworthy_engine::engine::judging::{Judge, Situation};
+use super::{ServerJudge, ServerSituation};
+use crate::machine::limits::ServerLimits;
 use seaworthy_engine::base::property::{About, Property, PropertyRule, Repeats, Violation, rule};
 use seaworthy_engine::base::time::Span;
-use crate::machine::limits::ServerLimits;
 use seaworthy_engine::engine::host::{Host, position};
 use seaworthy_engine::interface::replica::Replica;
 
@@ -35,11 +35,11 @@ pub(crate) enum AtLimit {
     Undecided(String),
 }
 
-impl<R: Replica> Judge<R> {
+impl<R: Replica> ServerJudge<'_, R> {
     /// Judges a run that has ended early, for the reason given in `limit`. Returns `None` if no node was repeating anything.
-    pub(crate) fn judge_limit(&self, run: &Situation<'_, R>, limit: &str) -> Option<AtLimit> {
-        let all = self.work.repeated(run);
-        let is_checked = self.checkers.is_some() && !run.declaration.unchecked.excuses(rule::NO_LIVELOCK);
+    pub(crate) fn judge_limit(&self, run: &ServerSituation<'_, R>, limit: &str) -> Option<AtLimit> {
+        let all = self.checks.work.repeated(run);
+        let is_checked = self.common.is_checking() && !run.declaration.unchecked.excuses(rule::NO_LIVELOCK);
         let is_livelock = |work: &&RepeatedWork| {
             let is_persistent = MANY_REPETITIONS <= work.fruitless_count()
                 || LONG_TIME <= work.duration()
@@ -59,7 +59,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Whether a livelock is going on that would take most of a sweep's time, if it ran until the time to recover is over.
-    pub(crate) fn has_raging_livelock(&self, run: &Situation<'_, R>) -> bool {
+    pub(crate) fn has_raging_livelock(&self, run: &ServerSituation<'_, R>) -> bool {
         let is_raging = |work: &RepeatedWork| {
             let is_fast = work.duration() * 10 < run.scenario.cluster.heartbeat_interval * work.count();
             work.is_unusual
@@ -67,17 +67,22 @@ impl<R: Replica> Judge<R> {
                 && is_fast
                 && self.is_unexplained(run, work)
         };
-        !run.declaration.unchecked.excuses(rule::NO_LIVELOCK) && self.work.repeated(run).iter().any(is_raging)
+        !run.declaration.unchecked.excuses(rule::NO_LIVELOCK)
+            && self.checks.work.repeated(run).iter().any(is_raging)
     }
 
     /// Adds to the violation of a stuck cluster what its nodes were doing instead of recovering.
-    pub(crate) fn with_repeated_work(&self, run: &Situation<'_, R>, mut violation: Violation) -> Violation {
+    pub(crate) fn with_repeated_work(
+        &self,
+        run: &ServerSituation<'_, R>,
+        mut violation: Violation,
+    ) -> Violation {
         let is_stuck = violation.property == Property::Liveness
             || violation.rule.is_some_and(|rule| rule::OF_LAGGING_NODES.contains(&rule));
         if !is_stuck || violation.evidence.repeats.is_some() {
             return violation;
         }
-        let mut all = self.work.repeated(run);
+        let mut all = self.checks.work.repeated(run);
         all.retain(|work| !work.is_routine);
         if let Some(first) = all.first() {
             let earlier = violation.detail.trim_end_matches('.');
@@ -88,8 +93,8 @@ impl<R: Replica> Judge<R> {
     }
 
     /// A run can pass although one node never catches up, because the others answer for it.
-    pub(crate) fn suspect_repeated_work(&mut self, run: &Situation<'_, R>) -> Result<(), Violation> {
-        let all = self.work.repeated(run);
+    pub(crate) fn suspect_repeated_work(&mut self, run: &ServerSituation<'_, R>) -> Result<(), Violation> {
+        let all = self.checks.work.repeated(run);
         let Some(work) = all.iter().find(|work| work.is_unusual && self.is_unexplained(run, work)) else {
             return Ok(());
         };
@@ -99,13 +104,13 @@ impl<R: Replica> Judge<R> {
             violation(rule::REPEATED_WORK, work, detail).with_templates(vec![work.channel.kind().to_owned()]);
         let role = run.declaration.roles.of(work.channel.node()).name;
         suspect.evidence.role = (!role.is_empty()).then(|| role.to_owned());
-        self.suspect(run, suspect)
+        self.common.suspect(run, suspect)
     }
 
     /// Whether neither clients nor a fault that outlasts the repair can account for the work.
-    fn is_unexplained(&self, run: &Situation<'_, R>, work: &RepeatedWork) -> bool {
+    fn is_unexplained(&self, run: &ServerSituation<'_, R>, work: &RepeatedWork) -> bool {
         // Test commands, and programs that test themselves, make requests that we cannot tell from the server's own work.
-        let shows_requests = run.declaration.has_clients && !run.counts.has_started_test;
+        let shows_requests = run.declaration.has_clients && !run.server_counts.has_started_test;
         let may_await_operator = |host: &Host<R>| {
             host.disk.faults.is_damaged || host.has_had_disk_fault && !run.declaration.operates_after_faults()
         };
@@ -115,21 +120,21 @@ impl<R: Replica> Judge<R> {
         };
         // A leader may prepare a new snapshot for each attempt to reach a node that stays down.
         let may_serve_absent_node = matches!(work.channel, Channel::Files(_))
-            && run.hosts.iter().any(|host| is_hindered(host.id) || has_stopped(host));
+            && run.hosts.iter().any(|host| is_hindered(host.id) || has_stopped(run, host));
         REPETITIONS_MIN <= work.fruitless_count()
             && shows_requests
-            && !self.cannot_recover
-            && !self.is_held_up_by_damage(run)
+            && !self.common.cannot_recover
+            && !self.common.is_held_up_by_damage(run)
             && !work.channel.nodes().into_iter().any(is_hindered)
             && !may_serve_absent_node
     }
 }
 
-fn has_stopped<R: Replica>(host: &Host<R>) -> bool {
-    0 < host.incarnation && host.replica.is_none() && !host.is_done()
+fn has_stopped<R: Replica>(run: &ServerSituation<'_, R>, host: &Host<R>) -> bool {
+    0 < host.incarnation && host.replica.is_none() && !run.machine(host).is_done(host)
 }
 
-fn text<R: Replica>(run: &Situation<'_, R>, all: &mut dyn Iterator<Item = &RepeatedWork>) -> String {
+fn text<R: Replica>(run: &ServerSituation<'_, R>, all: &mut dyn Iterator<Item = &RepeatedWork>) -> String {
     let mut texts = Vec::from_iter(all.map(|work| work.text(run)));
     if NAMED_MAX < texts.len() {
         let more = texts.split_off(NAMED_MAX).len();

@@ -6,20 +6,21 @@
 //! were judged as such. Any other failure of the run also keeps its id that way.
 
 use super::circumstances::Circumstances;
-use seaworthy_engine::engine::judging::{Judge, Situation, Stop};
-use seaworthy_printed::log_template::template;
+use super::{ServerJudge, ServerSituation};
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::property::{About, PropertyRule, Quoted, Violation, rule};
 use seaworthy_engine::base::short_text::printable;
-use seaworthy_printed::without_colors;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::position;
-use seaworthy_printed::{Mistake, MistakeKind, Reason, mistakes};
+use seaworthy_engine::engine::judging::Situation;
 use seaworthy_engine::engine::report::excused_ends::EndExcuse;
-use seaworthy_wire::process_end::{EndKind, ProcessEnd};
-use seaworthy_printed::signature::Signature;
+use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_core::types::NodeId;
+use seaworthy_printed::log_template::template;
 use seaworthy_printed::phrases::Excerpt;
+use seaworthy_printed::signature::Signature;
+use seaworthy_printed::{Mistake, MistakeKind, Reason, mistakes, without_colors};
+use seaworthy_wire::process_end::{EndKind, ProcessEnd};
 use std::collections::BTreeMap;
 
 /// Two reports on one node that are at most this far apart can be about the same event. A host keeps a process's last second of output.
@@ -158,11 +159,11 @@ fn templates_of(mistake: &Mistake) -> Vec<String> {
     }]
 }
 
-impl<R: Replica> Judge<R> {
+impl<R: Replica> ServerJudge<'_, R> {
     /// A node's program has printed something near a phrase that may report a mistake.
-    pub(crate) fn on_excerpt(&mut self, run: &Situation<'_, R>, node: NodeId, excerpt: Excerpt) {
+    pub(crate) fn on_excerpt(&mut self, run: &ServerSituation<'_, R>, node: NodeId, excerpt: Excerpt) {
         let circumstances = self.circumstances(run, node);
-        let logged = &mut self.logged_mistakes;
+        let logged = &mut self.checks.logged_mistakes;
         let key = (node, run.hosts[position(node)].incarnation, excerpt.source);
         let mut output = logged.unparsed.remove(&key).unwrap_or_default();
         // A stack is usually printed in one go, so a pause is the safest place to cut.
@@ -180,25 +181,25 @@ impl<R: Replica> Judge<R> {
     /// A process of this node has ended. If a mistake ended it, the rules for exits judge that mistake.
     pub(crate) fn note_process_end(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         node: Option<NodeId>,
         end: &ProcessEnd,
     ) {
         if let Some(node) = node.filter(|_| end.kind != EndKind::Exit) {
-            self.logged_mistakes.note_judged_end(node, run.now, end);
+            self.checks.logged_mistakes.note_judged_end(node, run.now, end);
         }
     }
 
     /// Returns how the run ends, given that it would otherwise end with `stop`. If a mistake fails it, also returns when that was logged.
     pub(crate) fn judge_logged_mistakes(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         mut stop: Stop,
     ) -> (Stop, Option<Moment>) {
         let mut failed_at = None;
-        let mut logged = std::mem::take(&mut self.logged_mistakes);
+        let mut logged = std::mem::take(&mut self.checks.logged_mistakes);
         logged.parse_rest();
-        logged.excused.iter().for_each(|(excuse, place)| self.exits.excused.count(*excuse, place, 1));
+        logged.excused.iter().for_each(|(excuse, place)| self.checks.exits.excused.count(*excuse, place, 1));
         let own_failure =
             if let Stop::Violation(violation) = &stop { violation.detail.clone() } else { String::new() };
         for (moment, node, mistake) in logged.all() {
@@ -207,7 +208,7 @@ impl<R: Replica> Judge<R> {
             // Many crashes have the same message, so the place must agree too.
             let is_own_failure = own_failure.contains(&mistake.message)
                 && mistake.site.as_ref().is_none_or(|site| own_failure.contains(&site.place));
-            if self.checkers.is_none() || is_allowed || is_own_failure {
+            if !self.common.is_checking() || is_allowed || is_own_failure {
                 continue;
             }
             if mistake.is_certain() && matches!(stop, Stop::Ended | Stop::Cutoff(_)) {
@@ -216,9 +217,11 @@ impl<R: Replica> Judge<R> {
                 continue;
             }
             // A run has only one violation. A further crash becomes a suspect, so that a known failure cannot hide it.
-            self.logged_mistakes.has_further_crash |= mistake.is_certain();
+            self.checks.logged_mistakes.has_further_crash |= mistake.is_certain();
             let suspect = violation_by(run, rule::LOGGED_EXCEPTION, node, mistake);
-            if let Err(violation) = self.suspect(&Situation { step: moment.step, ..*run }, suspect) {
+            if let Err(violation) =
+                self.common.suspect(&Situation { step: moment.step, ..run.common }, suspect)
+            {
                 return (violation.into(), Some(moment));
             }
         }
@@ -227,12 +230,12 @@ impl<R: Replica> Judge<R> {
 
     /// Whether the run has a survived crash besides its violation. Call it after [`Self::judge_logged_mistakes`].
     pub(crate) fn has_further_crash(&self) -> bool {
-        self.logged_mistakes.has_further_crash
+        self.checks.logged_mistakes.has_further_crash
     }
 }
 
 fn violation_by<R: Replica>(
-    run: &Situation<'_, R>,
+    run: &ServerSituation<'_, R>,
     rule: &'static PropertyRule,
     node: NodeId,
     mistake: &Mistake,

@@ -3,11 +3,11 @@
 //! After a failure that nothing explains, the run goes on for twice as long as the process had lived.
 
 use super::exits::{exit_loop, is_loop_excused};
-use seaworthy_engine::engine::judging::{Judge, Situation};
+use super::{ServerJudge, ServerSituation};
+use crate::machine::process::Supervisor;
 use seaworthy_engine::base::property::Violation;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::Host;
-use crate::machine::process::Supervisor;
 use seaworthy_engine::interface::replica::Replica;
 
 /// This many failures after the time to recover count as a loop.
@@ -22,13 +22,13 @@ pub(super) struct Failures {
     late: Vec<Violation>,
 }
 
-impl<R: Replica> Judge<R> {
+impl<R: Replica> ServerJudge<'_, R> {
     /// The process of this host has ended with an error, and its supervisor starts it again.
-    pub(super) fn note_failure(&mut self, run: &Situation<'_, R>, host: &Host<R>, exit: &Violation) {
-        let (process, end_of_faults) = (&host.process, Time::ZERO + run.scenario.duration);
+    pub(super) fn note_failure(&mut self, run: &ServerSituation<'_, R>, host: &Host<R>, exit: &Violation) {
+        let (process, end_of_faults) = (&run.machine(host).process, Time::ZERO + run.scenario.duration);
         let has_met_fault = run.has_lost_connection(host.id);
         if run.declaration.has_machine() && (end_of_faults <= process.started_at || !has_met_fault) {
-            let failures = self.failures.get_or_default(host.id);
+            let failures = self.checks.failures.get_or_default(host.id);
             failures.last_at = run.now;
             failures.longest_life = failures.longest_life.max(run.now - process.started_at);
             failures
@@ -38,9 +38,9 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Returns whether a node may still fail again.
-    pub(crate) fn check_slow_loops(&self, run: &Situation<'_, R>) -> Result<bool, Violation> {
+    pub(crate) fn check_slow_loops(&self, run: &ServerSituation<'_, R>) -> Result<bool, Violation> {
         let mut may_fail_again = false;
-        for failures in self.failures.values().filter(|_| !is_loop_excused(run)) {
+        for failures in self.checks.failures.values().filter(|_| !is_loop_excused(run)) {
             if let Some(last) = failures.late.get(LATE_FAILURES_MAX - 1) {
                 return Err(exit_loop(last));
             }

@@ -1,6 +1,6 @@
 //! A service that needs minutes to start without faults needs them after a fault too, so they are added to the time to recover.
 
-use seaworthy_engine::engine::judging::Situation;
+use super::ServerSituation;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::{Span, Time};
@@ -10,7 +10,7 @@ use seaworthy_engine::interface::replica::Replica;
 /// A shorter start fits into any time to recover.
 const SLOW_START: Span = Span::seconds(5);
 
-impl<R: Replica> Situation<'_, R> {
+impl<R: Replica> ServerSituation<'_, R> {
     /// The scenario's `liveness.within`, plus the time that the restarted services need to start.
     pub(crate) fn time_to_recover(&self) -> Span {
         self.scenario.liveness.within + self.time_of_restarts()
@@ -38,13 +38,16 @@ impl<R: Replica> Situation<'_, R> {
     /// When the last restarted node should have finished its start. A node that exits again and again must not postpone this forever.
     pub(crate) fn end_of_restarts(&self) -> Option<Time> {
         let end_of_faults = Time::ZERO + self.scenario.duration;
-        self.slow_restarts().map(|(host, length)| host.process.started_at.min(end_of_faults) + length).max()
+        self.slow_restarts()
+            .map(|(host, length)| self.machine(host).process.started_at.min(end_of_faults) + length)
+            .max()
     }
 
     /// Each node that starts slowly and was restarted, with the length of its first start in whole seconds.
     fn slow_restarts(&self) -> impl Iterator<Item = (&Host<R>, Span)> {
         self.hosts.iter().filter(|host| 1 < host.incarnation).filter_map(|host| {
-            let length = self.counts.start_times.get(&host.id).filter(|length| SLOW_START <= **length)?;
+            let length =
+                self.server_counts.start_times.get(&host.id).filter(|length| SLOW_START <= **length)?;
             Some((host, Span::seconds(length.0 / Span::seconds(1).0)))
         })
     }

@@ -1,16 +1,14 @@
 //! The verdicts of test commands: one that fails is an assertion of its own name, and one that hangs is a standstill.
 
-use seaworthy_engine::engine::judging::{Judge, Situation};
-use seaworthy_printed::log_template::{DualTemplates, template};
+use super::{ServerJudge, ServerSituation};
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::property::{About, Quoted, Violation, rule};
 use seaworthy_engine::base::short_text::{first_items, printable};
-use seaworthy_printed::without_colors;
 use seaworthy_engine::base::time::Span;
-use seaworthy_printed::TestTally;
-use crate::logs::{failed_tests, templates_of_failed_tests};
-use seaworthy_engine::engine::printed_cause::templates_of_exit;
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_core::types::NodeId;
+use seaworthy_printed::cause::{failed_tests, templates_of_exit, templates_of_failed_tests};
+use seaworthy_printed::log_template::{DualTemplates, template};
+use seaworthy_printed::{TestTally, without_colors};
 use seaworthy_terms::{SUITE, TestKind};
 use seaworthy_wire::test_commands::{SUITE_OUTPUT_BYTES_MAX, is_whole_output};
 use std::fmt;
@@ -111,11 +109,11 @@ impl FailedAttempts {
     }
 }
 
-impl<R: Replica> Judge<R> {
+impl<R: Replica> ServerJudge<'_, R> {
     /// A test command has ended by itself. `crash` is the sentence of one of its processes that has crashed.
     pub(crate) fn on_test_end(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         node: NodeId,
         command: String,
         (failure, output): (Option<&TestFailure>, &str),
@@ -135,7 +133,7 @@ impl<R: Replica> Judge<R> {
     /// A process of a command has crashed, but the command has not failed the run.
     pub(crate) fn on_crash_in_test(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         node: NodeId,
         command: &str,
         crash: &str,
@@ -145,13 +143,13 @@ impl<R: Replica> Judge<R> {
         }
         let detail = format!("in the test command `{command}`, {crash}");
         let violation = rule::CRASH_IN_TEST.violation(node, detail.about(&[&Quoted(crash)]));
-        self.suspect(run, violation.with_templates(vec![command.to_owned(), template(crash)]))
+        self.common.suspect(run, violation.with_templates(vec![command.to_owned(), template(crash)]))
     }
 
     /// The suite still fails when the time to recover is over, or nothing excuses its earlier failures.
     pub(crate) fn on_failed_suite(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         node: NodeId,
         attempts: &FailedAttempts,
         (failure, output): (&TestFailure, &str),
@@ -192,7 +190,7 @@ impl<R: Replica> Judge<R> {
 
     /// A command that has met no fault was killed at its time limit.
     pub(crate) fn overdue_test(
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         node: NodeId,
         (command, kind): (&str, TestKind),
         limit: Span,

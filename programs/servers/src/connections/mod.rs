@@ -13,13 +13,13 @@ mod delayed_data;
 mod keep_alive;
 mod time_wait;
 
+use keep_alive::KeepAlive;
+use packet::{EndId, ITEM_BYTES, Packet, Payload};
 use seaworthy_engine::base::host_fault::HostFault;
 use seaworthy_engine::base::sorted_map::SortedSet;
 use seaworthy_engine::base::time::{Span, Time};
-use seaworthy_wire::host::{Call, HostEvent, StreamError};
 use seaworthy_terms::HostId;
-use keep_alive::KeepAlive;
-use packet::{EndId, ITEM_BYTES, Packet, Payload};
+use seaworthy_wire::host::{Call, HostEvent, StreamError};
 use std::collections::{BTreeMap, VecDeque};
 
 #[cfg(test)]
@@ -64,7 +64,7 @@ pub(crate) enum Output {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Alarm {
+pub enum Alarm {
     Retry(EndId),
     KeepAlive(EndId),
     /// The limit of the bandwidth allows the next packet.

@@ -1,8 +1,8 @@
 //! What travels between two hosts.
 
 use seaworthy_engine::base::short_text::printable;
-use seaworthy_terms::HostId;
 use seaworthy_engine::interface::replica::MessageFacts;
+use seaworthy_terms::HostId;
 
 /// The bytes that a packet, an event or the end of a connection counts besides its data.
 pub(crate) const ITEM_BYTES: usize = 100;
@@ -15,7 +15,7 @@ pub(crate) const TEXT_MAX: usize = 70;
 
 /// A part of a stream, or a datagram. Rules, faults and traces treat it as a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Packet {
+pub struct Packet {
     /// The host and the port.
     pub(crate) from: (HostId, u16),
     pub(crate) to: (HostId, u16),
@@ -44,7 +44,7 @@ pub(crate) enum Payload {
 
 /// The position of one end of a connection. That which has connected has an even one, and its peer the next.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct EndId(pub(super) usize);
+pub struct EndId(pub(super) usize);
 
 impl EndId {
     pub(super) fn peer(self) -> Self {

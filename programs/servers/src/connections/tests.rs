@@ -1,8 +1,8 @@
 use super::*;
-use seaworthy_engine::engine::event_queue::Queue;
-use seaworthy_wire::host::LingeringPort;
-use seaworthy_terms::host_with_number;
 use proptest::prelude::*;
+use seaworthy_engine::engine::event_queue::Queue;
+use seaworthy_terms::host_with_number;
+use seaworthy_wire::host::LingeringPort;
 
 const CLIENT: HostId = host_with_number(1);
 const SERVER: HostId = host_with_number(2);

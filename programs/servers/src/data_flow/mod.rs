@@ -1,17 +1,20 @@
 //! Follows the values of clients through the packets and files of a server, while a run is recorded. Nothing here influences the run.
 
-use super::data_flow::known_additions::KnownAdditions;
-use super::data_flow::known_values::KnownValues;
-use seaworthy_engine::engine::world::recording::{Observers, World};
+mod known_additions;
+pub(crate) mod known_values;
+
+use crate::ServerRun;
+use crate::connections::packet::Packet;
+use crate::machine::files::ServerFiles;
+use known_additions::KnownAdditions;
+use known_values::KnownValues;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{Completion, HistoryEvent};
 use seaworthy_engine::base::safe_text::printable_path;
 use seaworthy_engine::base::workloads::{answer_words, command_words};
-use crate::connections::packet::Packet;
-use crate::machine::files::ServerFiles;
 use seaworthy_engine::engine::trace::{DataFlow, Detail, FileCopy};
-use seaworthy_wire::host::Call;
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_core::types::NodeId;
+use seaworthy_wire::host::Call;
 use std::collections::BTreeMap;
 use std::ops::Range;
 
@@ -118,11 +121,13 @@ impl FollowedData {
     }
 }
 
-impl<R: Replica> Observers<R> {
+impl<R: Replica> ServerRun<'_, '_, R> {
     /// Learns the values of the last event of the history, and puts its line into words.
-    #[cold]
-    pub(super) fn follow_client_event(&mut self) {
-        let (Some(followed), Some(history)) = (&mut self.followed, &self.history) else { return };
+    pub(crate) fn follow_client_event(&mut self) {
+        let (Some(followed), Some(history)) = (&mut self.world.nodes.followed, &self.world.observers.history)
+        else {
+            return;
+        };
         let Some(mut event) = history.last().cloned() else { return };
         match &mut event {
             HistoryEvent::Invoked { client, command, .. } => {
@@ -142,36 +147,35 @@ impl<R: Replica> Observers<R> {
             }
             HistoryEvent::Completed { .. } => return,
         }
-        self.trace.reword_client(&event);
+        self.world.observers.trace.reword_client(&event);
     }
-}
 
-impl<R: Replica> World<'_, R> {
     /// Notes the values in a packet that leaves or arrives.
     pub(crate) fn follow_packet(&mut self, packet: &Packet, has_arrived: bool) {
-        let (Some(followed), Some(servers)) = (&mut self.observers.followed, self.servers.as_ref()) else {
-            return;
-        };
-        let data = servers.streams.data_of(packet, usize::MAX);
+        let Some(followed) = &mut self.world.nodes.followed else { return };
+        let data = self.world.nodes.streams.data_of(packet, usize::MAX);
         let found = followed.known.find(&data);
         let values = Vec::from_iter(found.into_iter().map(|(_, value)| value));
         let (from, to) = (packet.from.0, packet.to.0);
         let additions = if to.node().is_some() { followed.additions.find(from, &data) } else { Vec::new() };
         if !additions.is_empty() {
-            self.observers
+            self.world
+                .observers
                 .note_detail(|| Detail::Data(DataFlow::Addition { from, to, has_arrived, additions }));
         }
         if !values.is_empty() || !has_arrived && to.client().is_some() && 0 < packet.bytes {
-            self.observers.note_detail(|| Detail::Data(DataFlow::Packet { from, to, has_arrived, values }));
+            self.world
+                .observers
+                .note_detail(|| Detail::Data(DataFlow::Packet { from, to, has_arrived, values }));
         }
     }
 
     /// Notes what a call on a file has done to the values.
     pub(crate) fn follow_file_call(&mut self, node: usize, call: &Call) {
-        let Some(followed) = &mut self.observers.followed else { return };
+        let Some(followed) = &mut self.world.nodes.followed else { return };
         let scope = match call {
             Call::Write { file, offset, data } => {
-                followed.add(self.hosts[node].id, *file, *offset, data);
+                followed.add(self.world.hosts[node].id, *file, *offset, data);
                 Scope::Bytes(*file, *offset..offset + data.len() as u64)
             }
             Call::Resize { file, size } => Scope::Bytes(*file, *size..u64::MAX),
@@ -184,13 +188,11 @@ impl<R: Replica> World<'_, R> {
 
     /// Notes what has changed for the values on a disk.
     pub(crate) fn follow_disk(&mut self, node: usize, scope: &Scope) {
-        if !Self::MAY_BE_SERVER {
-            return;
-        }
-        let host = &self.hosts[node];
-        let (Some(followed), Some(disk)) = (&mut self.observers.followed, &host.disk.files) else { return };
-        for change in followed.review(host.id, disk, scope) {
-            self.observers.note_detail(|| Detail::Data(change));
+        let Some(followed) = &mut self.world.nodes.followed else { return };
+        for change in
+            followed.review(self.world.hosts[node].id, &self.world.nodes.machines[node].files, scope)
+        {
+            self.world.observers.note_detail(|| Detail::Data(change));
         }
     }
 }

@@ -1,39 +1,46 @@
 //! Collects what the clients, the operator and the faults of a server have achieved in a run.
 
-use seaworthy_engine::engine::world::{Stop, World};
+use crate::ServerRun;
 use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
 use seaworthy_engine::base::host_fault::HostFault;
 use seaworthy_engine::base::service::FinalAnswers;
 use seaworthy_engine::base::shared_sort::tree_of;
 use seaworthy_engine::engine::host::Host;
 use seaworthy_engine::engine::report::{Activity, TriedSettings};
+use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_terms::Milestone;
 use std::collections::BTreeMap;
 
-impl<R: Replica> World<'_, R> {
-    /// `None` unless the system is a server.
-    pub(super) fn server_activity(&self, final_answers: &FinalAnswers, stop: &Stop) -> Option<Box<Activity>> {
-        self.servers.as_ref()?;
-        let (counts, planned) = (&self.counts, self.scenario.enabled_faults());
-        let largest = self.declaration.design.cluster_sizes.iter().copied().max().unwrap_or(u64::MAX);
+impl<R: Replica> ServerRun<'_, '_, R> {
+    pub(crate) fn server_activity(&self, final_answers: &FinalAnswers, stop: &Stop) -> Box<Activity> {
+        let servers = &self.world.nodes;
+        let counts = &servers.counts;
+        let planned = self.world.scenario.enabled_faults();
+        let largest = self.world.declaration.design.cluster_sizes.iter().copied().max().unwrap_or(u64::MAX);
         let is_unplanned = |(kind, least): &(FaultKind, u64)| {
             *least <= largest
-                && self.declaration.supports(*kind)
+                && self.world.declaration.supports(*kind)
                 && !planned.contains(kind)
-                && !counts.faults.contains_key(kind)
+                && !self.world.counts.faults.contains_key(kind)
         };
-        let of_hosts = HostFault::ALL.iter().filter(|fault| !self.scenario.host_faults.contains(fault));
+        let of_hosts = HostFault::ALL.iter().filter(|fault| !self.world.scenario.host_faults.contains(fault));
         let main = FAULT_KINDS.iter().filter_map(|kind| Some((*kind, kind.facts().main_from_nodes?)));
         let faults = main.chain(of_hosts.map(|fault| (fault.kind(), 1)));
         let unplanned = faults.filter(is_unplanned).map(|(kind, _)| kind.name().to_owned());
-        let unready = self.hosts.iter().filter(|host| host.milestone < Some(Milestone::Ready));
-        let unready = unready.filter_map(|host| Some((host.id.to_string(), host.failure_of_check()?)));
-        let names = self.declaration.names_of_services(self.hosts.len() as u64);
+        let unready = self
+            .world
+            .hosts
+            .iter()
+            .zip(&servers.machines)
+            .filter(|(_, it)| it.milestone < Some(Milestone::Ready));
+        let unready =
+            unready.filter_map(|(host, machine)| Some((host.id.to_string(), machine.failure_of_check()?)));
+        let names = self.world.declaration.names_of_services(self.world.hosts.len() as u64);
         let mut activity = Activity {
-            services: tree_of(self.hosts.iter().map(|host| host.id.to_string()).zip(names)),
+            services: tree_of(self.world.hosts.iter().map(|host| host.id.to_string()).zip(names)),
             unready_nodes: tree_of(unready),
-            operations: self.clients.tries(),
+            operations: self.world.clients.tries(),
             operator_commands: tree_of(
                 counts.operator_commands.iter().map(|(name, tries)| (name.clone(), *tries)),
             ),
@@ -42,18 +49,19 @@ impl<R: Replica> World<'_, R> {
             faults_of_services: self.faults_of_services(),
             test_hosts: self.test_hosts(),
             tests: self.test_counts(),
-            late_answers: self.observers.judge.unjudged_late_answers(),
+            late_answers: self.world.observers.judge.unjudged_late_answers(),
             exchanges: self.exchange_counts(),
             settings: self
+                .world
                 .declaration
                 .server
                 .as_ref()
-                .and_then(|server| TriedSettings::of_run(server, &self.scenario.settings)),
+                .and_then(|server| TriedSettings::of_run(server, &self.world.scenario.settings)),
             ..Activity::default()
         };
         // With clients, the answers are checked while faults last.
         if let Some(is_in_time) = counts.has_asserted_in_time
-            && !self.declaration.has_clients
+            && !self.world.declaration.has_clients
             && !planned.is_empty()
             && !counts.has_started_test
         {
@@ -68,19 +76,20 @@ impl<R: Replica> World<'_, R> {
             activity.unclear_checks.note(property, *code);
         }
         activity.note_final_answers(final_answers);
-        Some(Box::new(activity))
+        Box::new(activity)
     }
 
     fn test_hosts(&self) -> BTreeMap<String, bool> {
         let mut services = BTreeMap::<String, bool>::new();
-        let Some(servers) = self.servers.as_ref().filter(|_| self.declaration.has_services()) else {
+        if !self.world.declaration.has_services() {
             return services;
-        };
+        }
+        let servers = &self.world.nodes;
         let has_tests = |host: &&Host<R>| servers.tests.are_at(host.id.into());
         // If every node has tests, another gap already says that none is killed.
-        let is_exception = !self.hosts.iter().all(|host| has_tests(&host));
-        for host in self.hosts.iter().filter(has_tests) {
-            *services.entry(self.declaration.roles.of(host.id).name.to_owned()).or_default() |=
+        let is_exception = !self.world.hosts.iter().all(|host| has_tests(&host));
+        for host in self.world.hosts.iter().filter(has_tests) {
+            *services.entry(self.world.declaration.roles.of(host.id).name.to_owned()).or_default() |=
                 is_exception && servers.streams.is_listening(host.id.into());
         }
         services
@@ -88,10 +97,11 @@ impl<R: Replica> World<'_, R> {
 
     fn faults_of_services(&self) -> BTreeMap<String, BTreeMap<String, u64>> {
         let mut services = BTreeMap::<String, BTreeMap<String, u64>>::new();
-        for host in self.hosts.iter().filter(|_| self.declaration.has_services()) {
-            let faults = services.entry(self.declaration.roles.of(host.id).name.to_owned()).or_default();
+        for host in self.world.hosts.iter().filter(|_| self.world.declaration.has_services()) {
+            let faults =
+                services.entry(self.world.declaration.roles.of(host.id).name.to_owned()).or_default();
             for ((_, kind), count) in
-                self.counts.faults_of_nodes.iter().filter(|((node, _), _)| *node == host.id)
+                self.world.counts.faults_of_nodes.iter().filter(|((node, _), _)| *node == host.id)
             {
                 *faults.entry(kind.name().to_owned()).or_default() += count;
             }

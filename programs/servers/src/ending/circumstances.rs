@@ -1,30 +1,24 @@
 //! Adds to a server's violation what tells it apart from other bugs that break the same rule: the disk fault that came before it, and
 //! the errors that the nodes were still logging.
 
-use seaworthy_engine::engine::world::World;
-use seaworthy_printed::log_template::Masks;
+use crate::ServerRun;
+use crate::logs::FinalPeriod;
 use seaworthy_engine::base::property::{Evidence, LastingError, Property, Violation};
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::base::workloads::{Kind, KindExt};
-use crate::logs::FinalPeriod;
 use seaworthy_engine::interface::replica::Replica;
+use seaworthy_printed::log_template::Masks;
 use seaworthy_terms::TestKind;
 
-impl<R: Replica> World<'_, R> {
-    pub(super) fn with_circumstances(&mut self, mut violation: Violation) -> Violation {
-        let is_server = Self::MAY_BE_SERVER && self.servers.is_some();
-        let evidence = &mut violation.evidence;
-        evidence.has_exact_id.0 =
-            is_server || evidence.templates.0.is_some() || evidence.kind_of_fact.is_some();
-        if !is_server {
-            return violation;
-        }
+impl<R: Replica> ServerRun<'_, '_, R> {
+    pub(crate) fn with_circumstances(&mut self, mut violation: Violation) -> Violation {
+        violation.evidence.has_exact_id.0 = true;
         let (judge, run) = self.judge();
         violation = judge.with_repeated_work(&run, violation);
         let mut former = violation.clone().into_former();
         if is_wrong_answer(former.property, &former.evidence) {
             // That release also counted the faults between the wrong answer and the end of the run.
-            former.evidence.disk_fault = self.counts.gravest_disk_fault();
+            former.evidence.disk_fault = self.world.counts.gravest_disk_fault();
         }
         self.add_logs_of_standstill(former.property, &mut former.evidence, Masks::Released);
 
@@ -42,11 +36,11 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Tells the logs about a test command that has just ended, and that printed `output` if it failed.
-    pub(super) fn note_test_in_logs(&mut self, is_calm_pass_of_suite: bool, output: &str) {
-        if !self.options.record {
+    pub(crate) fn note_test_in_logs(&mut self, is_calm_pass_of_suite: bool, output: &str) {
+        if !self.world.options.record {
             return;
         }
-        let now = self.now;
+        let now = self.world.now;
         let servers = self.servers();
         servers.logs.add_output_of_test(output);
         if is_calm_pass_of_suite {
@@ -56,8 +50,8 @@ impl<R: Replica> World<'_, R> {
 
     fn add_earlier_disk_fault(&self, violation: &mut Violation) {
         let fault = match violation.evidence.first_signs.as_slice() {
-            [] => self.counts.gravest_disk_fault(),
-            operations => self.observers.judge.early_answers.disk_fault_before(operations),
+            [] => self.world.counts.gravest_disk_fault(),
+            operations => self.world.nodes.checks.early_answers.disk_fault_before(operations),
         };
         if let Some(fault) = fault {
             violation.add_disk_fault(fault);
@@ -71,8 +65,8 @@ impl<R: Replica> World<'_, R> {
             return;
         }
         evidence.depends_on_logs = true;
-        if self.options.record {
-            let since = Time(self.scenario.duration.0.min(self.now.0).midpoint(self.now.0));
+        if self.world.options.record {
+            let since = Time(self.world.scenario.duration.0.min(self.world.now.0).midpoint(self.world.now.0));
             let logged = self.servers().logs.templates_of_standstill(since, masks);
             evidence.templates.0.get_or_insert_default().extend(logged);
         }
@@ -80,18 +74,18 @@ impl<R: Replica> World<'_, R> {
 
     fn add_lasting_errors(&mut self, violation: &mut Violation) {
         let (judge, run) = self.judge();
-        let calm_since = judge.undisturbed_since(&run);
+        let calm_since = judge.common.undisturbed_since(&run);
         let kind = violation.property.custom_name().and_then(TestKind::of);
         let is_final_check = kind.is_some_and(|kind| kind.is_last() || kind == TestKind::Suite);
         let check_began = is_final_check.then(|| self.servers().tests.last_start);
-        let period = FinalPeriod { calm_since, check_began, end: self.now };
+        let period = FinalPeriod { calm_since, check_began, end: self.world.now };
         if !period.can_have_lasting_errors() {
             return;
         }
         violation.evidence.depends_on_logs = true;
         let found = self.servers().logs.lasting_errors(period);
         let mut errors = Vec::from_iter(found.into_iter().map(|(node, error)| {
-            let role = self.declaration.roles.of(node).name;
+            let role = self.world.declaration.roles.of(node).name;
             LastingError { role: (!role.is_empty()).then(|| role.to_owned()), ..error }
         }));
         // It is a matter of chance which node of a role is affected.

@@ -3,19 +3,19 @@
 //!
 //! These checks begin when the run would otherwise end, so they change nothing that another check sees.
 
-use seaworthy_engine::engine::world::{Stop, World};
-use seaworthy_engine::base::node_sets::{Nodes, only};
+use crate::ServerRun;
+use crate::checking::{ServerJudge, ServiceChecks};
+use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::node_sets::{NodeSet, only};
 use seaworthy_engine::base::property::rule;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::event::Event;
 use seaworthy_engine::engine::host::{Host, position};
-use seaworthy_engine::engine::judging::Judge;
-use crate::checking::ServiceChecks;
 use seaworthy_engine::engine::report::{Gap, gap_of_unclear_check};
-use seaworthy_wire::host::HostEvent;
+use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_core::types::NodeId;
 use seaworthy_wire::commands::services::READY_TIMEOUT;
+use seaworthy_wire::host::HostEvent;
 use seaworthy_wire::test_commands::TestOrder;
 
 /// The time between two looks at their progress.
@@ -25,25 +25,25 @@ const PERIOD: Span = Span::millis(100);
 pub(crate) struct LastChecks {
     began_at: Option<Time>,
     /// The nodes whose command `ready` must still succeed.
-    unhealthy: Nodes,
+    unhealthy: NodeSet,
     made: ServiceChecks,
 }
 
 impl LastChecks {
-    pub(super) fn on_ready(&mut self, node: NodeId) {
+    pub(crate) fn on_ready(&mut self, node: NodeId) {
         self.unhealthy &= !only(node);
     }
 }
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> ServerRun<'_, '_, R> {
     #[inline(always)]
-    pub(super) fn makes_last_checks(&self) -> bool {
-        self.servers.as_ref().is_some_and(|servers| servers.last_checks.began_at.is_some())
+    pub(crate) fn makes_last_checks(&self) -> bool {
+        self.world.nodes.last_checks.began_at.is_some()
     }
 
     /// # Errors
     /// Also if they have passed, and the run ends.
-    pub(super) fn advance_last_checks(&mut self) -> Result<(), Stop> {
+    pub(crate) fn advance_last_checks(&mut self) -> Result<(), Stop> {
         let began_at = match self.servers().last_checks.began_at {
             Some(time) => time,
             None => self.begin_last_checks()?,
@@ -56,19 +56,19 @@ impl<R: Replica> World<'_, R> {
                 || self.awaits_suite()
                 || self.awaits_clear_checks(began_at)?);
         // The result of a stop that is still under way would be lost.
-        let is_stopping = self.hosts.iter().any(|host| host.process.is_stopping && host.replica.is_some());
+        let is_stopping = self.world.hosts.iter().any(|host| host.is_stopping && host.replica.is_some());
         if !may_fail_again && !is_waiting && !is_stopping {
             return Err(Stop::Ended);
         }
-        self.queue.schedule_last(self.now + PERIOD, Event::LivenessDeadline);
+        self.world.queue.schedule_last(self.world.now + PERIOD, Event::LivenessDeadline);
         Ok(())
     }
 
     fn begin_last_checks(&mut self) -> Result<Time, Stop> {
-        let now = self.now;
+        let now = self.world.now;
         self.servers().last_checks.began_at = Some(now);
         let (judge, run) = self.judge();
-        judge.check_end(&run)?;
+        judge.common.check_end(&run)?;
         if judge.excuse_of_services(&run).is_some()
             || run.declaration.unchecked.excuses(rule::HEALTH_CHECKS_PASS)
         {
@@ -87,12 +87,12 @@ impl<R: Replica> World<'_, R> {
     fn awaits_health(&mut self, began_at: Time) -> Result<bool, Stop> {
         let unhealthy = self.servers().last_checks.unhealthy;
         let limit = self.time_to_recover();
-        let (judge, run) = self.judge();
+        let (mut judge, run) = self.judge();
         judge.check_ended_services(&run)?;
         let is_awaited = |host: &&Host<R>| unhealthy & only(host.id) != 0 && run.has_health_check(host);
         match Vec::from_iter(run.hosts.iter().filter(is_awaited)).as_slice() {
             [] => Ok(false),
-            hosts if began_at + limit <= run.now => Err(Judge::unhealthy(&run, hosts, limit).into()),
+            hosts if began_at + limit <= run.now => Err(ServerJudge::unhealthy(&run, hosts, limit).into()),
             _ => Ok(true),
         }
     }
@@ -100,35 +100,38 @@ impl<R: Replica> World<'_, R> {
     /// The `check` of a property may end in an error while its node recovers. If it still does afterwards, nobody knows whether the
     /// property holds.
     fn awaits_clear_checks(&mut self, began_at: Time) -> Result<bool, Stop> {
-        let error = self.counts.last_checks.iter().find(|((node, property), code)| {
-            let host = &self.hosts[position(*node)];
+        let error = self.world.nodes.counts.last_checks.iter().find(|((node, property), code)| {
+            let host = &self.world.hosts[position(*node)];
             !matches!(code, Some(0 | 1))
                 && host.replica.is_some()
-                && !host.is_done()
+                && !self.world.nodes.machines[position(*node)].is_done(host)
                 && !host.has_had_disk_fault
-                && !self.declaration.unchecked.has_custom(property)
+                && !self.world.declaration.unchecked.has_custom(property)
         });
         let Some(((node, property), code)) = error else { return Ok(false) };
-        let name = self.declaration.name_of(*node, self.hosts.len());
+        let name = self.world.declaration.name_of(*node, self.world.hosts.len());
         let Gap { what, remedy } = gap_of_unclear_check(property, *code, &format!(" on {name}"));
         let deadline = began_at + self.time_to_recover();
-        if self.now < deadline {
+        if self.world.now < deadline {
             return Ok(true);
         }
         Err(self.undecided(format!("{what}\n{remedy}")))
     }
 
     fn time_to_recover(&mut self) -> Span {
-        let timeouts =
-            self.hosts.iter().filter_map(|it| self.declaration.roles.deployment_of(it.id).ready_timeout);
+        let timeouts = self
+            .world
+            .hosts
+            .iter()
+            .filter_map(|it| self.world.declaration.roles.deployment_of(it.id).ready_timeout);
         // The first check may have begun too early.
         let least = Span::micros(2 * timeouts.fold(READY_TIMEOUT, u64::max));
-        let (_, run) = self.judge();
+        let run = self.situation();
         run.scenario.liveness.within.max(least) + run.time_of_restarts()
     }
 
-    pub(super) fn service_checks(&self) -> ServiceChecks {
-        let Some(servers) = self.servers.as_ref() else { return ServiceChecks::default() };
+    pub(crate) fn service_checks(&self) -> ServiceChecks {
+        let servers = &self.world.nodes;
         ServiceChecks { tests: servers.tests.checks(), ..servers.last_checks.made }
     }
 }

@@ -2,18 +2,21 @@
 //!
 //! These reads come after the report and the recording are complete. They are therefore in neither, and leave the fingerprint alone.
 
-use seaworthy_engine::engine::world::{MAX_PENDING, Stop, World};
+use crate::ServerRun;
+use crate::checking::DoubtedLoss;
+use crate::event::ServerEvent;
+use seaworthy_core::state_machine::{Operation, Outcome, Request};
+use seaworthy_core::types::{NodeId, SessionId, Token};
 use seaworthy_engine::base::history::ClientId;
 use seaworthy_engine::base::property::{Property, Violation};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::base::workloads::{Answer, Carrier, Command, Kind, KindExt};
+use seaworthy_engine::engine::agenda::Due;
 use seaworthy_engine::engine::event::Event;
-use crate::checking::DoubtedLoss;
 use seaworthy_engine::engine::judging::until_panic;
 use seaworthy_engine::engine::report::Cutoff;
+use seaworthy_engine::engine::world::{MAX_PENDING, Stop};
 use seaworthy_engine::interface::replica::{Replica, ReplyOf};
-use seaworthy_core::state_machine::{Operation, Outcome, Request};
-use seaworthy_core::types::{NodeId, SessionId, Token};
 
 /// How often a node is asked before it counts as silent, and how long each attempt may take.
 const ATTEMPTS: usize = 3;
@@ -37,34 +40,32 @@ pub(super) fn can_go_on_after(stop: &Stop) -> bool {
     }
 }
 
-impl<R: Replica> World<'_, R> {
-    pub(super) fn doubt_loss(&mut self, stop: &Stop) -> Option<DoubtedLoss> {
-        let (Stop::Violation(violation), true) = (stop, self.servers.is_some()) else { return None };
+impl<R: Replica> ServerRun<'_, '_, R> {
+    pub(crate) fn doubt_loss(&mut self, stop: &Stop) -> Option<DoubtedLoss> {
+        let Stop::Violation(violation) = stop else { return None };
         let (judge, run) = self.judge();
         judge.doubt_loss(&run, violation)
     }
 
     /// Returns the violation that replaces the loss, if there is one. Call it once the recording has been taken.
-    pub(super) fn read_again(&mut self, mut loss: DoubtedLoss) -> Option<Violation> {
-        if !Self::MAY_BE_SERVER {
-            return None;
-        }
-        let end = self.now;
-        let steps = std::mem::take(&mut self.observers.steps);
-        self.break_at = u64::MAX;
-        self.options.record = false;
-        self.descriptions = None;
-        self.observers.followed = None;
+    pub(crate) fn read_again(&mut self, mut loss: DoubtedLoss) -> Option<Violation> {
+        let end = self.world.now;
+        let steps = std::mem::take(&mut self.world.observers.steps);
+        self.world.break_at = u64::MAX;
+        self.world.options.record = false;
+        self.world.descriptions = None;
+        self.servers().inspector = None;
+        self.world.nodes.followed = None;
         // The run has failed already. If a limit or another failure cuts the reads short, the answers so far decide.
         until_panic(|| self.read_in_rounds(&mut loss).err().unwrap_or(Stop::Ended));
-        self.set_time(end);
-        self.observers.steps = steps;
+        self.world.set_time(end);
+        self.world.observers.steps = steps;
         loss.verdict()
     }
 
     fn read_in_rounds(&mut self, loss: &mut DoubtedLoss) -> Result<(), Stop> {
-        let mut nodes = self.clients.living_nodes();
-        nodes.retain(|node| self.is_up(*node));
+        let mut nodes = self.world.clients.living_nodes();
+        nodes.retain(|node| self.world.is_up(*node));
         let mut tokens = (FIRST_TOKEN..).map(Token);
         let mut round = loss.first_round(&nodes);
         loop {
@@ -73,15 +74,15 @@ impl<R: Replica> World<'_, R> {
                     continue;
                 }
                 match self.read_at(loss.client, node, &loss.reads[read], &mut tokens)? {
-                    Some(answer) => loss.on_answer((read, node), answer, self.now),
+                    Some(answer) => loss.on_answer((read, node), answer, self.world.now),
                     None => nodes.retain(|other| *other != node),
                 }
             }
-            round = loss.next_round(self.now);
+            round = loss.next_round(self.world.now);
             if round.iter().all(|(_, node)| !nodes.contains(node)) {
                 return Ok(());
             }
-            self.run_hosts(self.now + PAUSE, None)?;
+            self.run_hosts(self.world.now + PAUSE, None)?;
         }
     }
 
@@ -94,12 +95,14 @@ impl<R: Replica> World<'_, R> {
         tokens: &mut dyn Iterator<Item = Token>,
     ) -> Result<Option<Answer>, Stop> {
         let &Carrier { pack_command, unpack_answer, .. } =
-            self.observers.judge.carrier().expect("a workload has reported the loss");
+            self.judge().0.carrier().expect("a workload has reported the loss");
         for token in tokens.take(ATTEMPTS) {
             let operation = Operation::Command(pack_command(read.clone()));
             let request = Request { session: SessionId(client.0.into()), sequence: token.0, operation };
             self.perform(client, node, token, request)?;
-            if let Some(Ok(Outcome::Answer(answer))) = self.run_hosts(self.now + ATTEMPT_TIME, Some(token))? {
+            if let Some(Ok(Outcome::Answer(answer))) =
+                self.run_hosts(self.world.now + ATTEMPT_TIME, Some(token))?
+            {
                 return Ok(unpack_answer(read, &answer).ok().map(Answer::shortened));
             }
         }
@@ -108,19 +111,24 @@ impl<R: Replica> World<'_, R> {
 
     /// Lets the hosts work until the time `end`, or until the reply with the `awaited` token arrives. The run's clients stay idle.
     fn run_hosts(&mut self, end: Time, awaited: Option<Token>) -> Result<Option<ReplyOf<R>>, Stop> {
-        while self.queue.next_event_at().is_some_and(|at| at <= end) {
-            let (now, event) = self.queue.pop().expect("it has a next event");
-            self.set_time(now);
+        while self.world.queue.next_event_at().is_some_and(|at| at <= end) {
+            let (now, event) = self.world.queue.pop().expect("it has a next event");
+            self.world.set_time(now);
             match event {
-                Event::Reply { token, result, .. } if Some(token) == awaited => return Ok(Some(result)),
-                Event::Timeout { .. } | Event::Backlog { .. } | Event::Server(_) => self.handle(event)?,
+                Due::OfWorld(Event::Reply { token, result, .. }) if Some(token) == awaited => {
+                    return Ok(Some(result));
+                }
+                Due::OfNodes(ref event) if matches!(**event, ServerEvent::Request { .. }) => {}
+                Due::OfWorld(Event::Timeout { .. } | Event::Backlog { .. }) | Due::OfNodes(_) => {
+                    self.world.handle(event)?
+                }
                 _ => {}
             }
-            if STEPS_MAX <= self.observers.steps || MAX_PENDING < self.queue.len() {
+            if STEPS_MAX <= self.world.observers.steps || MAX_PENDING < self.world.queue.pending() {
                 return Err(Stop::Cutoff(Cutoff::Steps));
             }
         }
-        self.set_time(end);
+        self.world.set_time(end);
         Ok(None)
     }
 }

@@ -1,42 +1,50 @@
-//! Applies the actions that only a server has.
+//! The faults of a server's host: signals, resets, bandwidth and the wall clock.
 
-use seaworthy_engine::engine::world::faults::{Stop, World};
+use crate::ServerRun;
+use crate::connections::bandwidth::Limit;
+use crate::machine::process::Interruption;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::randomness::Stream;
 use seaworthy_engine::base::time::{Span, Time};
-use crate::connections::bandwidth::Limit;
 use seaworthy_engine::engine::host::position;
-use crate::machine::process::Interruption;
 use seaworthy_engine::engine::network::Owner;
 use seaworthy_engine::engine::trace::{Ending, HostFaultEvent};
+use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::custom_property::ActiveFault;
-use seaworthy_wire::host::HostEvent;
-use seaworthy_terms::HostId;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::model::Action;
 use seaworthy_engine::scenarios::scalar::Target;
-use seaworthy_core::types::NodeId;
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::HostEvent;
 
-impl<R: Replica> World<'_, R> {
-    pub(super) fn apply_server_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
-        assert!(
-            Self::MAY_BE_SERVER && self.servers.is_some(),
-            "validation allows these actions only for a server"
-        );
-        let targets = match action {
-            Action::Kill(targets) | Action::CutClient { from: targets, .. } => &targets[..],
-            Action::Stop(target)
-            | Action::ResetConnections(target)
-            | Action::ResetConnection { node: target, .. }
-            | Action::LimitBandwidth { node: target, .. }
-            | Action::InterruptStart { node: target, .. }
-            | Action::WallClockForward { node: target, .. }
-            | Action::WallClockBack { node: target, .. }
-            | Action::Operate { node: target, .. } => std::slice::from_ref(target),
-            _ => unreachable!("the caller passes only these actions"),
-        };
-        for node in self.resolve_targets(owner, targets) {
+/// The nodes that an action of this module hits; `None` for any other action.
+pub(super) fn targets_of(action: &Action) -> Option<&[Target]> {
+    Some(match action {
+        Action::Kill(targets) | Action::CutClient { from: targets, .. } => &targets[..],
+        Action::Stop(target)
+        | Action::ResetConnections(target)
+        | Action::ResetConnection { node: target, .. }
+        | Action::LimitBandwidth { node: target, .. }
+        | Action::InterruptStart { node: target, .. }
+        | Action::WallClockForward { node: target, .. }
+        | Action::WallClockBack { node: target, .. }
+        | Action::Operate { node: target, .. } => std::slice::from_ref(target),
+        _ => return None,
+    })
+}
+
+impl<R: Replica> ServerRun<'_, '_, R> {
+    pub(crate) fn apply_to_hosts(
+        &mut self,
+        owner: Owner,
+        action: &Action,
+        targets: &[Target],
+    ) -> Result<(), Stop> {
+        for node in self.world.resolve_targets(owner, targets) {
             if self.apply_to_host(owner, action, node)? {
-                self.counts.fault_at(&[node], action.fault_kind().expect("each of these actions is counted"));
+                self.world
+                    .counts
+                    .fault_at(&[node], action.fault_kind().expect("each of these actions is counted"));
             }
         }
         Ok(())
@@ -47,7 +55,7 @@ impl<R: Replica> World<'_, R> {
         let node = position(id);
         // The bytes for the fingerprint are those of the releases, whatever the line of the event says.
         let (event, hashed) = match action {
-            Action::Kill(_) if self.is_up(id) => {
+            Action::Kill(_) if self.world.is_up(id) => {
                 return self.end_process(node, Ending::Killed).map(|()| true);
             }
             Action::Stop(_) if self.terminate(node) => (HostFaultEvent::Sigterm, "SIGTERM".to_owned()),
@@ -80,7 +88,7 @@ impl<R: Replica> World<'_, R> {
                     return Ok(false);
                 }
                 self.servers().client_cuts.push(cut);
-                self.clients.note_broken_connections();
+                self.world.clients.note_broken_connections();
                 (HostFaultEvent::CutOffFrom(cut.1), format!("cut off from {}", cut.1))
             }
             Action::Operate { command, .. } => {
@@ -100,15 +108,15 @@ impl<R: Replica> World<'_, R> {
             }
             _ => return Ok(false),
         };
-        self.observers.touch(id);
-        self.observers.trace.note_bytes(hashed.as_bytes());
+        self.world.observers.touch(id);
+        self.world.observers.trace.note_bytes(hashed.as_bytes());
         self.note_fault_of_host(id, event);
         self.follow_streams().map(|()| true)
     }
 
     /// Returns their number. A kernel without a machine keeps those that it is opening, on which its saved runs depend.
     fn reset_connections(&mut self, id: NodeId) -> usize {
-        let (has_machine, streams) = (self.declaration.has_machine(), &mut self.servers().streams);
+        let (has_machine, streams) = (self.world.declaration.has_machine(), &mut self.servers().streams);
         streams.reset_all(id.into()) + if has_machine { streams.reset_connecting(id.into()) } else { 0 }
     }
 
@@ -119,15 +127,15 @@ impl<R: Replica> World<'_, R> {
         peers: &[Target],
         nth: Option<u32>,
     ) -> Option<[(HostId, u16); 2]> {
-        let peers = Vec::from_iter(self.resolve_targets(owner, peers).into_iter().map(HostId::from));
-        let draw = &mut |bound| self.random.below(Stream::Disk(id), bound);
-        self.servers.as_mut()?.streams.reset_one(id.into(), &peers, nth, draw)
+        let peers = Vec::from_iter(self.world.resolve_targets(owner, peers).into_iter().map(HostId::from));
+        let draw = &mut |bound| self.world.random.below(Stream::Disk(id), bound);
+        self.world.nodes.streams.reset_one(id.into(), &peers, nth, draw)
     }
 
     fn limit_bandwidth(&mut self, id: NodeId, bytes_per_second: u64, duration: Span) {
-        let limit = Limit { bytes_per_second, until: self.now + duration };
+        let limit = Limit { bytes_per_second, until: self.world.now + duration };
         self.servers().streams.limit_bandwidth(id.into(), limit);
-        for other in self.all_nodes_except(&[id]) {
+        for other in self.world.all_nodes_except(&[id]) {
             self.note_fault_for(id, ActiveFault::SlowLink(id, other), duration);
             self.note_fault_for(id, ActiveFault::SlowLink(other, id), duration);
         }
@@ -135,16 +143,17 @@ impl<R: Replica> World<'_, R> {
 
     /// Tells the judge of a fault that ends by itself, at the latest with all others.
     pub(crate) fn note_fault_for(&mut self, id: NodeId, fault: ActiveFault, duration: Span) {
-        self.observers.touch(id);
-        self.observers
+        self.world.observers.touch(id);
+        self.world
+            .observers
             .judge
-            .note_fault(fault, (self.now + duration).min(Time::ZERO + self.scenario.duration));
+            .note_fault(fault, (self.world.now + duration).min(Time::ZERO + self.world.scenario.duration));
     }
 
     /// Ends the limits of the bandwidth, and the faults that wait for a start or an exchange.
-    pub(super) fn heal_servers(&mut self) -> Result<(), Stop> {
-        let now = self.now;
-        self.hosts.iter_mut().for_each(|host| host.process.interruption = None);
+    pub(crate) fn heal_servers(&mut self) -> Result<(), Stop> {
+        let now = self.world.now;
+        self.servers().machines.iter_mut().for_each(|machine| machine.process.interruption = None);
         self.servers().interruptions.clear();
         self.servers().awaited_exchanges.clear();
         self.servers().streams.release_held(now);
@@ -153,17 +162,17 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn set_wall_clock(&mut self, id: NodeId, by: Span, sign: i64) {
-        let host = &mut self.hosts[position(id)];
-        host.wall_offset += sign * (by.0 / 1_000).cast_signed();
-        let offset = host.wall_offset;
+        let machine = &mut self.servers().machines[position(id)];
+        machine.wall_offset += sign * (by.0 / 1_000).cast_signed();
+        let offset = machine.wall_offset;
         self.show_clocks();
-        self.observers.note_fault(ActiveFault::ClockJump(id));
+        self.world.observers.note_fault(ActiveFault::ClockJump(id));
         self.tell(id.into(), HostEvent::WallClock { offset });
     }
 
     /// Ends the cuts of clients by `owner`, or all if that is the timeline. Returns their number.
-    pub(super) fn heal_clients(&mut self, owner: Owner) -> u64 {
-        let Some(servers) = self.servers.as_mut() else { return 0 };
-        servers.client_cuts.extract_if(.., |cut| owner == Owner::Timeline || cut.0 == owner).count() as u64
+    pub(crate) fn heal_clients(&mut self, owner: Owner) -> u64 {
+        self.servers().client_cuts.extract_if(.., |cut| owner == Owner::Timeline || cut.0 == owner).count()
+            as u64
     }
 }

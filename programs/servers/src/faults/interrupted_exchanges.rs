@@ -1,19 +1,20 @@
 //! The action `interrupt_exchange`. It waits for a packet, and strikes as that is about to arrive.
 
-use seaworthy_engine::engine::world::faults::{Phase, Stop, World};
-use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::time::Span;
+use crate::ServerRun;
 use crate::connections::exchanges::Part;
 use crate::connections::packet::Packet;
 use crate::event::ServerEvent;
+use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::host::position;
 use seaworthy_engine::engine::network::Owner;
 use seaworthy_engine::engine::trace::HostFaultEvent;
+use seaworthy_engine::engine::world::{Phase, Stop};
 use seaworthy_engine::interface::custom_property::ActiveFault;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::exchange::Exchange;
 use seaworthy_engine::scenarios::model::{Action, ExchangeFault};
-use seaworthy_core::types::NodeId;
 
 /// An action that waits.
 #[derive(Debug)]
@@ -56,25 +57,25 @@ impl AwaitedExchange {
     }
 }
 
-impl<R: Replica> World<'_, R> {
-    pub(super) fn await_exchange(&mut self, action: &Action) {
-        self.observers.trace.note_bytes(FaultKind::InterruptExchange.name().as_bytes());
+impl<R: Replica> ServerRun<'_, '_, R> {
+    pub(crate) fn await_exchange(&mut self, action: &Action) {
+        self.world.observers.trace.note_bytes(FaultKind::InterruptExchange.name().as_bytes());
         self.servers()
             .awaited_exchanges
             .push(AwaitedExchange { action: action.clone(), counted: Vec::new() });
     }
 
     pub(crate) fn may_interrupt_exchanges(&self) -> bool {
-        self.phase == Phase::Faults && !self.holds_faults_back()
+        self.world.phase == Phase::Faults && !self.world.holds_faults_back()
     }
 
     /// A packet is about to arrive. Returns whether a fault has taken its place.
     pub(crate) fn interrupts_exchange(&mut self, packet: &Packet) -> Result<bool, Stop> {
-        let is_kept = self.options.record || self.observers.trace.records.is_some();
-        let is_survey = is_kept && !self.options.record;
-        let now = self.now;
+        let is_kept = self.world.options.record || self.world.observers.trace.records.is_some();
+        let is_survey = is_kept && !self.world.options.record;
+        let now = self.world.now;
         let may_strike = self.may_interrupt_exchanges();
-        let is_needed = self.servers().aims_at_exchanges || is_kept && self.declaration.has_services();
+        let is_needed = self.servers().aims_at_exchanges || is_kept && self.world.declaration.has_services();
         if !is_needed {
             return Ok(false);
         }
@@ -103,13 +104,13 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn allows_in_exchange(&mut self, fault: ExchangeFault, caller: NodeId, callee: NodeId) -> bool {
-        !self.is_exempt(caller, fault.kind())
+        !self.world.is_exempt(caller, fault.kind())
             && match fault {
                 ExchangeFault::KillCaller => {
-                    self.is_up(caller)
+                    self.world.is_up(caller)
                         && !self.within_limit(vec![Action::Kill(vec![caller.into()])]).is_empty()
                 }
-                _ => !self.is_exempt(callee, fault.kind()),
+                _ => !self.world.is_exempt(callee, fault.kind()),
             }
     }
 
@@ -120,16 +121,19 @@ impl<R: Replica> World<'_, R> {
         fault: ExchangeFault,
         duration: Span,
     ) -> Result<(), Stop> {
-        let now = self.now;
-        self.counts.fault_at(&[caller, callee], FaultKind::InterruptExchange);
-        self.observers.trace.note_bytes(format!("{caller} {callee} {}", fault.kind().name()).as_bytes());
+        let now = self.world.now;
+        self.world.counts.fault_at(&[caller, callee], FaultKind::InterruptExchange);
+        self.world
+            .observers
+            .trace
+            .note_bytes(format!("{caller} {callee} {}", fault.kind().name()).as_bytes());
         self.note_fault_of_host(
             caller,
             HostFaultEvent::ExchangeInterrupted { fault, callee: callee.into(), duration },
         );
-        self.observers.judge.note_change();
-        self.observers.touch(caller);
-        self.observers.touch(callee);
+        self.world.observers.judge.note_change();
+        self.world.observers.touch(caller);
+        self.world.observers.touch(callee);
         match fault {
             ExchangeFault::LoseReply | ExchangeFault::LoseRequest => {
                 self.servers().streams.reset_instead_of(packet)
@@ -139,10 +143,10 @@ impl<R: Replica> World<'_, R> {
                 self.note_fault_for(callee, ActiveFault::SlowLink(callee, caller), duration);
             }
             ExchangeFault::KillCaller => {
-                let (node, incarnation) = (position(caller), self.hosts[position(caller)].incarnation);
+                let (node, incarnation) = (position(caller), self.world.hosts[position(caller)].incarnation);
                 self.apply_resolved_action(Owner::Timeline, &Action::Kill(vec![caller.into()]))?;
                 let end = ServerEvent::InterruptionOver { node, incarnation, pause: None };
-                self.queue.schedule(now + duration, end.into());
+                self.world.queue.schedule_for_nodes(now + duration, end);
             }
         }
         self.follow_streams()

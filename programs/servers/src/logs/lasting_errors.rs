@@ -2,10 +2,10 @@
 //!
 //! Two bugs often fail the same test in the same way. What the stuck service keeps logging tells them apart.
 
-use seaworthy_engine::engine::printed_cause::entry::{Entry, entries};
-use seaworthy_printed::log_template::{Masks, is_among};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_printed::Weight;
+use seaworthy_printed::cause::entry::{Entry, entries};
+use seaworthy_printed::log_template::{Masks, is_among};
 use std::collections::BTreeMap;
 
 /// A correct system may complain about a fault for this long after it has ended.

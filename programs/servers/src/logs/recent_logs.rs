@@ -1,14 +1,14 @@
 //! The last lines of each node of a server, which tell apart failures that look the same from outside.
 
-use seaworthy_engine::engine::printed_cause::TEMPLATES_MAX;
-use seaworthy_engine::engine::printed_cause::entry::Entry;
 use super::lasting_errors::{Alarm, FinalPeriod, alarms};
-use seaworthy_printed::log_template::Masks;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::property::LastingError;
 use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::Time;
+use seaworthy_printed::cause::TEMPLATES_MAX;
+use seaworthy_printed::cause::entry::Entry;
+use seaworthy_printed::log_template::Masks;
 use seaworthy_printed::{Weight, grouped};
-use seaworthy_core::types::NodeId;
 use std::collections::{BTreeSet, VecDeque};
 use std::ops::RangeInclusive;
 

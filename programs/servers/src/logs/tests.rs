@@ -1,7 +1,8 @@
-use seaworthy_engine::engine::printed_cause::*;
-use seaworthy_printed::log_template::Masks;
-use seaworthy_engine::base::time::Time;
+use super::*;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::time::Time;
+use seaworthy_printed::cause::*;
+use seaworthy_printed::log_template::Masks;
 
 /// The end of a log, and two texts for its `{}` that stand for different bugs.
 #[rustfmt::skip]

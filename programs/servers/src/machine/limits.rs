@@ -4,20 +4,19 @@ use std::sync::LazyLock;
 
 /// A number of bytes, which a variable of the environment sets in MiB.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Limit {
-    pub(crate) bytes: u64,
+pub struct Limit {
+    pub bytes: u64,
     variable: &'static str,
 }
 
 #[derive(Clone, Copy, Debug)]
 pub struct ServerLimits {
     /// The memory of the processes of a host, with their files in memory.
-    #[cfg_attr(not(feature = "process"), allow(dead_code, reason = "only processes have it"))]
-    pub(crate) memory: Limit,
+    pub memory: Limit,
     /// The data in the files of a host, that of one step, and that in all sockets.
-    pub(crate) data: Limit,
+    pub data: Limit,
     /// What one start of a host prints.
-    pub(crate) log: Limit,
+    pub log: Limit,
 }
 
 static OF_ENVIRONMENT: LazyLock<Result<ServerLimits, String>> = LazyLock::new(|| {
@@ -35,7 +34,7 @@ impl ServerLimits {
     }
 
     /// The limits for a run. This panics on an invalid variable, but the command line has already checked them.
-    pub(crate) fn in_force() -> Self {
+    pub fn in_force() -> Self {
         Self::of_environment().unwrap_or_else(|mistake| panic!("{mistake}"))
     }
 }
@@ -51,7 +50,7 @@ impl Limit {
     }
 
     /// `more than 128 MiB in its files (raise SEAWORTHY_MAX_DATA_MIB)`
-    pub(crate) fn exceeded(self, what: &str) -> String {
+    pub fn exceeded(self, what: &str) -> String {
         format!("more than {} MiB {what} (raise {})", self.bytes >> 20, self.variable)
     }
 }

@@ -1,9 +1,9 @@
 //! The process of a server, as far as its operating system keeps it.
 
-use seaworthy_engine::engine::host::storage::DiskFailure;
 use seaworthy_engine::base::time::{Span, Time};
-use seaworthy_wire::host::HostEvent;
+use seaworthy_engine::engine::host::storage::DiskFailure;
 use seaworthy_engine::scenarios::model::StartFault;
+use seaworthy_wire::host::HostEvent;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -47,12 +47,8 @@ pub(crate) struct Process {
     /// Whether the process has checked an assertion without listening on a port, after the `first_` of a template
     /// without drivers.
     pub(crate) is_released_test: bool,
-    /// Whether the process has received SIGTERM.
-    pub(crate) is_stopping: bool,
     /// Whether it ends with the usual exit code for a stop signal other than SIGTERM.
     pub(crate) is_ended_by_stop_signal: bool,
-    /// Whether a restart waits for its end.
-    pub(crate) is_awaited: bool,
     /// The fault that waits for one of its system calls.
     pub(crate) interruption: Option<Interruption>,
 }

@@ -2,15 +2,16 @@
 //!
 //! The operator's host repeats the command until it succeeds. All members get it at once, because one may need another.
 
-use seaworthy_engine::engine::world::operators::{Stop, World};
+use crate::ServerRun;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::property::{About, Sentence};
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::host::Standing;
 use seaworthy_engine::engine::trace::HostFaultEvent;
-use seaworthy_wire::host::HostEvent;
-use seaworthy_terms::HostId;
+use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_core::types::NodeId;
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::HostEvent;
 
 /// The progress of that command.
 #[derive(Debug, Default)]
@@ -21,12 +22,13 @@ pub(crate) struct CommandAfterFaults {
     done_at: Option<Time>,
 }
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn give_command_after_faults(&mut self) -> Result<(), Stop> {
-        if !Self::MAY_BE_SERVER || !self.declaration.operates_after_faults() {
+        if !self.world.declaration.operates_after_faults() {
             return Ok(());
         }
-        let members = self.hosts.iter().filter(|host| host.standing != Standing::Outside && !host.shut_down);
+        let members =
+            self.world.hosts.iter().filter(|host| host.standing != Standing::Outside && !host.shut_down);
         for node in Vec::from_iter(members.map(|host| host.id)) {
             self.servers().after_faults.open.push(node);
             self.note_fault_of_host(node, HostFaultEvent::OperatorCommand("after_faults".into()));
@@ -37,7 +39,7 @@ impl<R: Replica> World<'_, R> {
 
     /// The operator's host reports a success.
     pub(crate) fn on_command_after_faults_done(&mut self, host: HostId) {
-        let now = self.now;
+        let now = self.world.now;
         let command = &mut self.servers().after_faults;
         if let Some(position) = command.open.iter().position(|node| HostId::from(*node) == host) {
             command.open.remove(position);
@@ -47,21 +49,21 @@ impl<R: Replica> World<'_, R> {
 
     /// A node that still waits for the command. None waits while it is down: whether that is allowed is judged by its exit.
     pub(crate) fn node_awaiting_command(&self) -> Option<NodeId> {
-        self.servers.as_ref()?.after_faults.open.iter().copied().find(|node| self.is_up(*node))
+        self.world.nodes.after_faults.open.iter().copied().find(|node| self.world.is_up(*node))
     }
 
     /// When the operator of a server has last completed something: this command, or a step of a change of the members.
     pub(crate) fn last_success_of_operator(&self) -> Option<Time> {
-        let servers = self.servers.as_ref()?;
+        let servers = &self.world.nodes;
         servers.after_faults.done_at.max(servers.members.changed_at)
     }
 
     /// What the operator of a server has not completed, in words.
     pub(crate) fn open_task_of_operator(&self) -> Option<Sentence> {
-        let name_of = |node| self.declaration.name_of(node, self.hosts.len());
+        let name_of = |node| self.world.declaration.name_of(node, self.world.hosts.len());
         let command = |node| {
             format!("the `after_faults` command did not succeed for {}", name_of(node)).about(&[&node])
         };
-        self.members()?.outstanding(&name_of).or_else(|| self.node_awaiting_command().map(command))
+        self.world.nodes.members.outstanding(&name_of).or_else(|| self.node_awaiting_command().map(command))
     }
 }

@@ -1,19 +1,19 @@
 //! The operator who changes the members of a server's cluster: one step at a time, each repeated until the server says that it is done.
 
-use seaworthy_engine::engine::world::operators::{Stop, World};
+use crate::ServerRun;
+use crate::data_flow::Scope;
+use crate::event::ServerEvent;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::property::{About, Sentence};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::base::version::Version;
-use crate::event::ServerEvent;
 use seaworthy_engine::engine::host::{Host, Standing, position};
 use seaworthy_engine::engine::trace::{Ending, HostFaultEvent};
-use seaworthy_engine::engine::world::Phase;
-use crate::data_flow::Scope;
-use seaworthy_wire::host::HostEvent;
-use seaworthy_terms::{HostId, MemberStep};
+use seaworthy_engine::engine::world::{Phase, Stop};
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_core::types::NodeId;
+use seaworthy_terms::{HostId, MemberStep};
+use seaworthy_wire::host::HostEvent;
 use std::collections::VecDeque;
 
 /// The least time for which the operator waits for the result of an attempt. Two attempts should rarely overlap.
@@ -71,24 +71,20 @@ impl Members {
     }
 }
 
-impl<R: Replica> World<'_, R> {
-    /// The members, if the system is a server. They change only if it declares that.
-    pub(crate) fn members(&self) -> Option<&Members> {
-        self.servers.as_ref().map(|servers| &servers.members)
-    }
-
+impl<R: Replica> ServerRun<'_, '_, R> {
     /// Plans the joins, and then the removals that leave enough members.
-    pub(super) fn change_members(&mut self, add: &[NodeId], remove: &[NodeId]) -> Result<(), Stop> {
+    pub(crate) fn change_members(&mut self, add: &[NodeId], remove: &[NodeId]) -> Result<(), Stop> {
         for node in add {
             if !self.servers().members.planned().contains(node) {
-                self.counts.fault(FaultKind::ChangeMembership);
+                self.world.counts.fault(FaultKind::ChangeMembership);
                 self.plan_steps(*node, &[MemberStep::Add, MemberStep::Promote])?;
             }
         }
         for node in remove {
             let planned = self.servers().members.planned();
-            if planned.contains(node) && self.declaration.capabilities.min_voters < planned.len() as u64 {
-                self.counts.fault(FaultKind::ChangeMembership);
+            if planned.contains(node) && self.world.declaration.capabilities.min_voters < planned.len() as u64
+            {
+                self.world.counts.fault(FaultKind::ChangeMembership);
                 self.plan_steps(*node, &[MemberStep::Remove])?;
             }
         }
@@ -99,11 +95,11 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn replace_member(&mut self, node: NodeId) -> Result<(), Stop> {
         let members = &self.servers().members;
         let can_spare = members.nodes.contains(&node) && 2 < members.nodes.len() && !members.are_changing();
-        if !can_spare || self.hosts.iter().any(|host| host.shut_down) {
+        if !can_spare || self.world.hosts.iter().any(|host| host.shut_down) {
             return Ok(());
         }
-        self.counts.fault(FaultKind::Wipe);
-        self.stop_host(position(node))?;
+        self.world.counts.fault(FaultKind::Wipe);
+        self.world.stop_host(position(node))?;
         self.erase(node, HostFaultEvent::DiskLost);
         self.plan_steps(node, &[MemberStep::Remove, MemberStep::Add, MemberStep::Promote])
     }
@@ -132,12 +128,12 @@ impl<R: Replica> World<'_, R> {
         let (id, is_first) = (members.attempt, members.earlier_attempt == last);
         let others = Vec::from_iter(members.nodes.iter().copied().filter(|other| *other != node));
         let to = others[id as usize % others.len()];
-        let standing = &mut self.hosts[position(node)].standing;
+        let standing = &mut self.world.hosts[position(node)].standing;
         if step == MemberStep::Remove && *standing != Standing::Outside {
             *standing = Standing::Changing;
         }
-        self.observers.steps += 1;
-        self.observers.trace.note_bytes(&id.to_le_bytes());
+        self.world.observers.steps += 1;
+        self.world.observers.trace.note_bytes(&id.to_le_bytes());
         if is_first {
             self.note_fault_of_host(node, HostFaultEvent::MemberStep(step));
         }
@@ -149,44 +145,49 @@ impl<R: Replica> World<'_, R> {
             to,
             HostEvent::ChangeMembers { id, step, node: node.into(), to: to.into(), members },
         )?;
-        self.queue.schedule(self.now + self.attempt_time(), ServerEvent::MemberStep { after: id }.into());
+        self.world
+            .queue
+            .schedule_for_nodes(self.world.now + self.attempt_time(), ServerEvent::MemberStep { after: id });
         Ok(())
     }
 
     fn attempt_time(&self) -> Span {
-        Span(4 * self.scenario.cluster.election_timeout_max.0).max(ATTEMPT_MIN)
+        Span(4 * self.world.scenario.cluster.election_timeout_max.0).max(ATTEMPT_MIN)
     }
 
     /// Whether a fault can hold a request up for any length of time.
     pub(crate) fn are_requests_held_up(&self) -> bool {
         let is_cut_off = |from: NodeId| {
-            self.hosts.iter().any(|to| from != to.id && self.network.is_blocked(self.now, from, to.id))
+            self.world
+                .hosts
+                .iter()
+                .any(|to| from != to.id && self.world.network.is_blocked(self.world.now, from, to.id))
         };
-        self.hosts.iter().any(|host| host.paused || is_cut_off(host.id))
+        self.world.hosts.iter().any(|host| host.paused || is_cut_off(host.id))
     }
 
     /// A late removal would hit a node that has been added again, and a late addition one that is gone. So the opposite step waits
     /// until each attempt has had its time.
     fn awaits_late_attempts(&mut self, step: MemberStep, node: NodeId, after: u64) -> bool {
-        let (now, opposite) = (self.now, (node, step != MemberStep::Remove));
+        let (now, opposite) = (self.world.now, (node, step != MemberStep::Remove));
         if !self.servers().members.late_attempts.contains(&opposite) {
             return now < self.servers().members.waits_until;
         }
-        let mut next = now + self.scenario.cluster.election_timeout_min;
-        if self.phase == Phase::Healed || !self.are_requests_held_up() {
+        let mut next = now + self.world.scenario.cluster.election_timeout_min;
+        if self.world.phase == Phase::Healed || !self.are_requests_held_up() {
             next = now + self.attempt_time();
             let members = &mut self.servers().members;
             members.late_attempts.retain(|late| *late != opposite);
             (members.waits_until, members.changed_at) = (next, Some(next));
         }
-        self.queue.schedule(next, ServerEvent::MemberStep { after }.into());
+        self.world.queue.schedule_for_nodes(next, ServerEvent::MemberStep { after });
         true
     }
 
     /// A fault or a lagging member may spoil a join for good. As a real operator would, this one removes the node and tries once more.
     fn start_over_if_stuck(&mut self) {
-        let (now, half) = (self.now, Span(self.scenario.liveness.within.0 / 2));
-        let faults_end = Time::ZERO + self.scenario.duration;
+        let (now, half) = (self.world.now, Span(self.world.scenario.liveness.within.0 / 2));
+        let faults_end = Time::ZERO + self.world.scenario.duration;
         let members = &mut self.servers().members;
         if let Some(&(MemberStep::Promote, node)) = members.steps.front()
             && members.changed_at.is_some_and(|added| added.max(faults_end) + half <= now)
@@ -201,20 +202,20 @@ impl<R: Replica> World<'_, R> {
     fn start_joining(&mut self, node: NodeId) -> Result<(), Stop> {
         // An old program may be unable to join a cluster that has only new ones.
         let is_old = |host: &Host<R>| host.standing != Standing::Outside && host.next_version == Version::Old;
-        let has_old = self.hosts.iter().any(is_old);
-        let host = &mut self.hosts[position(node)];
+        let has_old = self.world.hosts.iter().any(is_old);
+        let host = &mut self.world.hosts[position(node)];
         host.standing = Standing::Changing;
         host.next_version = if has_old { host.next_version } else { Version::New };
-        self.restart(node)
+        self.world.restart(node)
     }
 
     /// The operator's host reports the result of an attempt.
     pub(crate) fn on_attempt_result(&mut self, id: u64, is_done: bool) -> Result<(), Stop> {
-        let (now, pause) = (self.now, Span(self.scenario.cluster.election_timeout_min.0 / 2));
+        let (now, pause) = (self.world.now, Span(self.world.scenario.cluster.election_timeout_min.0 / 2));
         let is_data_delayed = self.are_requests_held_up();
         let members = &mut self.servers().members;
         if !is_done {
-            self.queue.schedule(now + pause, ServerEvent::MemberStep { after: id }.into());
+            self.world.queue.schedule_for_nodes(now + pause, ServerEvent::MemberStep { after: id });
         } else if (members.earlier_attempt + 1..=members.attempt).contains(&id)
             && let Some((step, node)) = members.steps.pop_front()
         {
@@ -226,7 +227,7 @@ impl<R: Replica> World<'_, R> {
             // The second try lets all members hear of each step.
             let pause = if members.has_started_over { Span(4 * pause.0) } else { Span::ZERO };
             self.end_step(step, node)?;
-            self.queue.schedule(now + pause, ServerEvent::MemberStep { after }.into());
+            self.world.queue.schedule_for_nodes(now + pause, ServerEvent::MemberStep { after });
         }
         Ok(())
     }
@@ -241,13 +242,13 @@ impl<R: Replica> World<'_, R> {
                 return Ok(());
             }
             MemberStep::Promote => {
-                self.hosts[position(node)].standing = Standing::Member;
+                self.world.hosts[position(node)].standing = Standing::Member;
                 self.note_fault_of_host(node, HostFaultEvent::Joined);
             }
             MemberStep::Remove => {
                 members.nodes.retain(|other| *other != node);
-                self.hosts[position(node)].standing = Standing::Outside;
-                if self.is_up(node) {
+                self.world.hosts[position(node)].standing = Standing::Outside;
+                if self.world.is_up(node) {
                     self.end_process(position(node), Ending::KilledAfterRemoval)?;
                 }
                 self.erase(node, HostFaultEvent::Removed);
@@ -255,17 +256,20 @@ impl<R: Replica> World<'_, R> {
             _ => unreachable!("the lint demands an arm for each variant"),
         }
         let nodes = self.servers().members.nodes.clone();
-        self.clients.set_nodes(nodes);
+        self.world.clients.set_nodes(nodes);
         Ok(())
     }
 
     /// Erases the disk of a node that is down, and keeps it down.
     fn erase(&mut self, node: NodeId, why: HostFaultEvent) {
-        let host = &mut self.hosts[position(node)];
-        (host.standing, host.supervisor) = (Standing::Outside, Default::default());
+        let host = &mut self.world.hosts[position(node)];
+        host.standing = Standing::Outside;
         host.disk.wipe();
         host.has_had_disk_fault = false;
-        self.clients.note_broken_connections();
+        let machine = &mut self.servers().machines[position(node)];
+        machine.supervisor = Default::default();
+        machine.erase_files();
+        self.world.clients.note_broken_connections();
         self.note_fault_of_host(node, why);
         self.follow_disk(position(node), &Scope::All);
     }

@@ -4,8 +4,8 @@ use super::Owner;
 use super::protocols::plain_text::{Answer, RequestText, read_reply, read_request};
 use super::protocols::{Database, Decoded, Outcome};
 use seaworthy_engine::base::time::Time;
-use seaworthy_terms::HostId;
 use seaworthy_engine::scenarios::exchange::{Effect, REQUEST_GAP, TEXT_BYTES};
+use seaworthy_terms::HostId;
 use std::rc::Rc;
 
 /// How much of a reply is searched for an error.

@@ -11,18 +11,18 @@ mod protocols;
 #[cfg(test)]
 mod tests;
 
-use seaworthy_engine::base::short_text::printable;
-use seaworthy_engine::base::time::Time;
-use seaworthy_engine::engine::report::{ExchangeCounts, ExchangeKind};
-use seaworthy_engine::engine::trace::FingerprintHasher;
-use seaworthy_wire::host::HostEvent;
-use seaworthy_terms::HostId;
-use seaworthy_engine::scenarios::exchange::{Cause, Effect, Exchange, REPETITIONS_MAX};
 use attribution::Step;
 use link::Link;
 pub(crate) use link::Party;
 use protocols::plain_text::Answer;
 use protocols::{Change, Decoded, Outcome};
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::report::{ExchangeCounts, ExchangeKind};
+use seaworthy_engine::engine::trace::FingerprintHasher;
+use seaworthy_engine::scenarios::exchange::{Cause, Effect, Exchange, REPETITIONS_MAX};
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::HostEvent;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 

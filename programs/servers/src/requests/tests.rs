@@ -1,8 +1,8 @@
 use super::half_done::WriteCount;
 use super::*;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::engine::report::ExchangeChoice;
 use seaworthy_wire::host::StreamError;
-use seaworthy_core::types::NodeId;
 
 const TESTS: u64 = 1;
 const API: u64 = 2;

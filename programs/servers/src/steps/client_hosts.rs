@@ -1,21 +1,24 @@
 //! The hosts of the clients and of the operator. Each runs a replica of its own, from its first use on.
 
-use seaworthy_engine::engine::world::steps::{Stop, World};
+use crate::ServerRun;
+use crate::event::ServerEvent;
+use crate::server::ServerEffects;
+use seaworthy_core::Application;
+use seaworthy_core::state_machine::{Operation, Request};
+use seaworthy_core::types::{Instant, NodeId, Token};
 use seaworthy_engine::base::history::ClientId;
 use seaworthy_engine::base::randomness::Stream;
 use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::Time;
+use seaworthy_engine::base::version::Version;
 use seaworthy_engine::engine::event::Event;
-use crate::event::ServerEvent;
 use seaworthy_engine::engine::host::{PendingRequest, Timer, position};
 use seaworthy_engine::engine::trace::TraceEvent;
-use seaworthy_wire::host::{Call, HostEvent};
-use seaworthy_terms::HostId;
+use seaworthy_engine::engine::world::{Start, Stop};
 use seaworthy_engine::interface::replica::{Effects, Input, Replica};
 use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
-use seaworthy_core::Application;
-use seaworthy_core::state_machine::{Operation, Request};
-use seaworthy_core::types::{Instant, NodeId, Token};
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::{Call, HostEvent};
 
 /// No fault reaches it but those of its links, and its clock is right.
 pub(crate) struct ClientHost<R: Replica> {
@@ -35,7 +38,7 @@ impl<R: Replica> ClientHost<R> {
     }
 }
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> ServerRun<'_, '_, R> {
     /// Lets the host of a client perform a request at `node`.
     #[inline(never)]
     pub(crate) fn perform(
@@ -52,9 +55,8 @@ impl<R: Replica> World<'_, R> {
         let pending = PendingRequest { client, id: (request.session, request.sequence), is_write };
         self.client_host(host).requests.insert(token, (node, pending));
         self.note_host(node, |_| TraceEvent::Asked(host));
-        self.step_client(host, |replica, now, effects| {
-            replica.perform(now, node, token, request, effects);
-        })
+        let perform = self.world.nodes.program.perform;
+        self.step_client(host, |replica, now, effects| perform(replica, now, node, token, request, effects))
     }
 
     /// Lets the operator's host do something at `node`.
@@ -76,23 +78,26 @@ impl<R: Replica> World<'_, R> {
         }
         let (inbox, timer, requests) = (Vec::new(), Timer::default(), SortedMap::new());
         self.servers().clients.insert(host, ClientHost { replica: None, inbox, timer, peer, requests });
-        let seed =
-            self.random.word(Stream::ClientLink(host.client().expect("it is no node"))) ^ host.number() << 32;
-        self.run_client(host, |world, now| {
-            let replica = world.start_program(host, seed, world.version_of_clients(), now);
-            world.client_host(host).replica = Some(replica);
+        let seed = self.world.random.word(Stream::ClientLink(host.client().expect("it is no node")))
+            ^ host.number() << 32;
+        self.run_client(host, |server, now| {
+            let found = server.host_start(host, seed, now);
+            let id = NodeId::new(host.number());
+            let version = server.version_of_clients();
+            let replica =
+                server.world.start_replica(Start { id, seed, version, local: now, attachment: Some(&found) });
+            server.client_host(host).replica = Some(replica);
         })
     }
 
-    pub(super) fn wake_client_host(&mut self, host: HostId) -> Result<(), Stop> {
+    pub(crate) fn wake_client_host(&mut self, host: HostId) -> Result<(), Stop> {
         let events = std::mem::take(&mut self.client_host(host).inbox);
-        self.step_client(host, |replica, now, effects| {
-            replica.on_host_events(now, events, effects);
-        })
+        let on_host_events = self.world.nodes.program.on_host_events;
+        self.step_client(host, |replica, now, effects| on_host_events(replica, now, events, effects))
     }
 
-    pub(super) fn on_client_timer(&mut self, host: HostId, timer_id: u32) -> Result<(), Stop> {
-        let now = Instant(self.now.0);
+    pub(crate) fn on_client_timer(&mut self, host: HostId, timer_id: u32) -> Result<(), Stop> {
+        let now = Instant(self.world.now.0);
         let client = self.client_host(host);
         if !client.timer.fire(timer_id) {
             return Ok(());
@@ -111,55 +116,62 @@ impl<R: Replica> World<'_, R> {
         host: HostId,
         step: impl FnOnce(&mut R, Instant, &mut Effects<R>),
     ) -> Result<(), Stop> {
-        self.run_client(host, |world, now| {
-            let client = world.servers.as_mut().and_then(|servers| servers.clients.get_mut(&host));
+        self.run_client(host, |server, now| {
+            let client = server.world.nodes.clients.get_mut(&host);
             step(
                 client.and_then(|client| client.replica.as_mut()).expect("it has started"),
                 now,
-                &mut world.effects,
+                &mut server.world.effects,
             );
         })
     }
 
     /// Lets the program of a client `run`, and carries out its effects.
     fn run_client(&mut self, host: HostId, run: impl FnOnce(&mut Self, Instant)) -> Result<(), Stop> {
-        self.observers.steps += 1;
-        let (now, peer, points) = (self.now, self.client_host(host).peer, &mut self.effects.fault_points);
+        self.world.observers.steps += 1;
+        let (now, peer, points) =
+            (self.world.now, self.client_host(host).peer, &mut self.world.effects.fault_points);
         // No fault point fires here, and no question counts for a node.
         let has_ended = std::mem::replace(&mut points.ended, true);
         points.node = NodeId::new(HostId::OPERATOR.number());
         run(self, Instant(now.0));
-        (self.effects.fault_points.ended, self.effects.fault_points.node) = (has_ended, peer);
+        (self.world.effects.fault_points.ended, self.world.effects.fault_points.node) = (has_ended, peer);
         // Its notes are about single operations, and must not hide those of the nodes.
-        let notes = self.effects.logged.drain(..).map(|line| Call::Print { line });
-        let calls = Vec::from_iter(notes.chain(self.effects.calls.drain(..)));
+        let mut calls = Vec::from_iter(self.world.effects.logged.drain(..).map(|line| Call::Print { line }));
+        calls.append(&mut ServerEffects::of(&mut self.world.effects).calls);
         self.observe_marks_and_firings();
-        self.observe_diagnostics(position(peer))?;
-        self.take_stated_facts(position(peer), host.client().filter(|_| host != HostId::OPERATOR))?;
+        self.world.observe_diagnostics(position(peer))?;
+        self.world.take_stated_facts(position(peer), host.client().filter(|_| host != HostId::OPERATOR))?;
         self.carry_out(host, peer, calls)?;
-        for (token, result) in std::mem::take(&mut self.effects.replies) {
+        for (token, result) in std::mem::take(&mut self.world.effects.replies) {
             let Some((from, request)) = self.client_host(host).requests.remove(&token) else { continue };
             if result.is_ok() {
                 self.note_for_survey(from, |_| SurveyEventKind::Answer { is_update: request.is_write });
             }
             if request.is_write && result.is_ok() {
-                self.answered_last_write = Some(from);
+                self.world.answered_last_write = Some(from);
             }
             let (client, writes) = (request.client, request.is_write.then_some(request.id));
-            self.queue.schedule(now, Event::Reply { client, from, token, writes, result });
+            self.world.queue.schedule(now, Event::Reply { client, from, token, writes, result });
         }
         self.arm_client_timer(host);
         Ok(())
     }
 
     fn arm_client_timer(&mut self, host: HostId) {
-        let now = self.now;
+        let now = self.world.now;
         let client = self.client_host(host);
         let deadline =
             client.replica.as_ref().map(R::deadline).filter(|deadline| *deadline != Instant::NEVER);
         let Some(due) = deadline.map(|deadline| Time(deadline.0).max(now)) else { return };
         if let Some(timer_id) = client.timer.arm(due) {
-            self.queue.schedule(due, ServerEvent::ClientTimeout { host, timer_id }.into());
+            self.world.queue.schedule_for_nodes(due, ServerEvent::ClientTimeout { host, timer_id });
         }
+    }
+
+    /// The version of the clients of a server and of its operator. An old client must work with both versions, but a new one
+    /// may need what only a new node has.
+    fn version_of_clients(&self) -> Version {
+        if self.world.has_old_version { Version::Old } else { Version::New }
     }
 }

@@ -3,18 +3,18 @@
 //! Docker adds the records of a container before its first process starts, and removes them when that has ended, also if a restart
 //! follows. A pause, a failed health check and a fault of the network leave them as they are.
 
-use seaworthy_engine::engine::world::steps::World;
-use seaworthy_engine::base::host_fault::HostFault;
-use seaworthy_engine::base::node_sets::{Nodes, only};
-use seaworthy_engine::engine::host::position;
-use seaworthy_wire::host::HostEvent;
-use seaworthy_terms::HostId;
-use seaworthy_engine::interface::replica::Replica;
+use crate::ServerRun;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::node_sets::{NodeSet, only};
+use seaworthy_engine::engine::host::position;
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::HostEvent;
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> ServerRun<'_, '_, R> {
     fn has_container_dns(&self) -> bool {
-        Self::MAY_BE_SERVER && self.has_host_fault(HostFault::ContainerDns) && self.declaration.has_services()
+        self.has_host_fault(HostFault::ContainerDns) && self.world.declaration.has_services()
     }
 
     /// Comes before several nodes start at one instant. Each must find the others, although one boots after the other.
@@ -23,10 +23,10 @@ impl<R: Replica> World<'_, R> {
             return;
         }
         let mut starting = 0;
-        for id in Vec::from_iter(self.hosts.iter().map(|host| host.id)) {
+        for id in Vec::from_iter(self.world.hosts.iter().map(|host| host.id)) {
             if is_started(self, id)
-                && self.hosts[position(id)].can_start()
-                && self.judge().1.awaited_by(id).is_none()
+                && self.world.hosts[position(id)].can_start()
+                && self.situation().awaited_by(id).is_none()
             {
                 starting |= only(id);
             }
@@ -34,7 +34,7 @@ impl<R: Replica> World<'_, R> {
         self.change_absent_nodes(|absent| absent & !starting);
     }
 
-    pub(super) fn add_names_of(&mut self, node: NodeId) {
+    pub(crate) fn add_names_of(&mut self, node: NodeId) {
         self.change_absent_nodes(|absent| absent & !only(node));
     }
 
@@ -43,12 +43,17 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// The nodes whose names do not resolve.
-    pub(super) fn absent_nodes(&self) -> Vec<HostId> {
-        let absent = self.servers.as_ref().filter(|_| self.has_container_dns()).map_or(0, |it| it.absent);
-        self.hosts.iter().filter(|host| absent & only(host.id) != 0).map(|host| host.id.into()).collect()
+    pub(crate) fn absent_nodes(&self) -> Vec<HostId> {
+        let absent = if self.has_container_dns() { self.world.nodes.absent } else { 0 };
+        self.world
+            .hosts
+            .iter()
+            .filter(|host| absent & only(host.id) != 0)
+            .map(|host| host.id.into())
+            .collect()
     }
 
-    fn change_absent_nodes(&mut self, change: impl FnOnce(Nodes) -> Nodes) {
+    fn change_absent_nodes(&mut self, change: impl FnOnce(NodeSet) -> NodeSet) {
         if !self.has_container_dns() {
             return;
         }
@@ -59,7 +64,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn tell_all(&mut self, event: &HostEvent) {
-        let nodes = Vec::from_iter(self.hosts.iter().map(|host| HostId::from(host.id)));
+        let nodes = Vec::from_iter(self.world.hosts.iter().map(|host| HostId::from(host.id)));
         let clients = Vec::from_iter(self.servers().clients.keys().copied());
         for host in nodes.into_iter().chain(clients) {
             self.tell(host, event.clone());

@@ -1,24 +1,17 @@
 //! Notes when and where each feature of a run first appears.
 
-use seaworthy_engine::engine::world::steps::World;
-use seaworthy_engine::base::counted_faults::CountedAs;
-use crate::features::{Appearance, RunFeature, RunFeatures};
-use seaworthy_engine::engine::run::CollectedFeatures;
-use seaworthy_engine::interface::replica::{MarkOrFiring, Replica};
+use crate::ServerRun;
+use crate::features::{Appearance, RunFeature};
+use crate::server::ServerEffects;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::counted_faults::CountedAs;
+use seaworthy_engine::interface::replica::{MarkOrFiring, Replica};
 
-impl<R: Replica> World<'_, R> {
-    /// Does nothing unless the system is a server.
-    pub(crate) fn collect_features(&mut self, collected: CollectedFeatures) {
-        if let Some(servers) = self.servers.as_mut() {
-            servers.features = Some(RunFeatures::new(collected));
-        }
-    }
-
+impl<R: Replica> ServerRun<'_, '_, R> {
     /// Takes those of the step that `node` has just made.
-    pub(super) fn note_features(&mut self, node: NodeId) {
-        let Some(mut shown) = self.effects.features.take() else { return };
-        let (judge, run) = self.judge();
+    pub(crate) fn note_features(&mut self, node: NodeId) {
+        let Some(mut shown) = ServerEffects::of(&mut self.world.effects).features.take() else { return };
+        let (mut judge, run) = self.judge();
         shown.excerpts.drain(..).for_each(|excerpt| judge.on_excerpt(&run, node, excerpt));
         shown.dropped_lines.iter().for_each(|class| self.servers().dropped_lines.note(*class));
         let appearance = self.appearance_on(node);
@@ -28,28 +21,31 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Takes the marks of the last step, unless a client has made it.
-    pub(super) fn note_marks(&mut self, node: NodeId) {
-        if !self.hosts.iter().any(|host| host.id == node) {
+    pub(crate) fn note_marks(&mut self, node: NodeId) {
+        if !self.world.hosts.iter().any(|host| host.id == node) {
             return;
         }
         let appearance = self.appearance_on(node);
-        let Some(features) = self.servers.as_mut().and_then(|servers| servers.features.as_mut()) else {
+        let Some(features) = &mut self.world.nodes.features else {
             return;
         };
-        for event in &self.effects.marks_and_firings {
+        for event in &self.world.effects.marks_and_firings {
             if let MarkOrFiring::Mark(position) = event {
-                features.note(|| RunFeature::Mark(self.effects.marks.name(*position).to_owned()), appearance);
+                features.note(
+                    || RunFeature::Mark(self.world.effects.marks.name(*position).to_owned()),
+                    appearance,
+                );
             }
         }
     }
 
     fn appearance_on(&self, node: NodeId) -> Appearance {
-        Appearance { at: self.now, node, is_after_fault: self.is_after_fault() }
+        Appearance { at: self.world.now, node, is_after_fault: self.is_after_fault() }
     }
 
     /// A fault point that has fired counts too.
-    pub(super) fn is_after_fault(&self) -> bool {
-        self.counts.faults.iter().any(|(kind, _)| kind.facts().counted_as == CountedAs::Fault)
-            || self.effects.fault_points.points.iter().any(|point| 0 < point.fired)
+    pub(crate) fn is_after_fault(&self) -> bool {
+        self.world.counts.faults.iter().any(|(kind, _)| kind.facts().counted_as == CountedAs::Fault)
+            || self.world.effects.fault_points.points.iter().any(|point| 0 < point.fired)
     }
 }

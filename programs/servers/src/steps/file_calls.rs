@@ -2,33 +2,34 @@
 
 use super::calls::{Flow, mistake};
 use super::mapped_stores::Stores;
-use seaworthy_engine::engine::world::steps::{Stop, World};
+use crate::ServerRun;
+use crate::data_flow::Scope;
+use crate::event::ServerEvent;
+use crate::machine::files::{PAGE, ServerFiles, Tear};
+use crate::machine::process::PendingSync;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::randomness::Stream;
 use seaworthy_engine::base::safe_text::printable_path;
 use seaworthy_engine::base::time::Time;
-use crate::event::ServerEvent;
 use seaworthy_engine::engine::host::position;
-use crate::machine::process::PendingSync;
 use seaworthy_engine::engine::host::storage::DiskFailure;
-use crate::machine::files::{PAGE, ServerFiles, Tear};
 use seaworthy_engine::engine::trace::{FileCall, HostFaultEvent, SyncTarget, TraceEvent};
-use crate::data_flow::Scope;
+use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::custom_property::ActiveFault;
-use seaworthy_wire::host::{Call, HostEvent};
-use seaworthy_terms::HostId;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::model::{CrashPoint, FileFault};
 use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
+use seaworthy_terms::HostId;
 use seaworthy_wire::host::machine::file_of;
+use seaworthy_wire::host::{Call, HostEvent};
 
 /// The end of a sync that hangs.
 const HUNG: Time = Time(u64::MAX);
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> ServerRun<'_, '_, R> {
     /// The files of a client's host live in its program alone, because that is never stopped. `whole_length` is that of a
     /// [`Call::PartOfWrite`] before the call.
-    pub(super) fn file_call(
+    pub(crate) fn file_call(
         &mut self,
         host: HostId,
         call: Call,
@@ -49,7 +50,7 @@ impl<R: Replica> World<'_, R> {
             }
             return Ok(Flow::GoesOn);
         };
-        let (node, now, file) = (position(id), self.now, file_of(&call).unwrap_or_default());
+        let (node, now, file) = (position(id), self.world.now, file_of(&call).unwrap_or_default());
         let (before, later) = points(&call, self.files_with(node, file));
         let tear = self.due_tear(node, &call);
         let follows_growth =
@@ -60,8 +61,8 @@ impl<R: Replica> World<'_, R> {
             return Ok(Flow::ProcessEnded);
         }
         if let Call::Write { data, offset, .. } = &mut call {
-            self.observers.trace.note_bytes(data);
-            let faults = self.hosts[node].disk.faults;
+            self.world.observers.trace.note_bytes(data);
+            let faults = self.world.hosts[node].disk.faults;
             let is_interrupted =
                 faults.waits_for(CrashPoint::MidAppend) || faults.waits_for(CrashPoint::MidSegment);
             if is_interrupted && stores == Stores::Outside {
@@ -70,8 +71,8 @@ impl<R: Replica> World<'_, R> {
             }
         }
         if !grows_further(&call, next, self.files_with(node, file)) {
-            self.note_host(id, |world| {
-                TraceEvent::File(with_paths(&call, whole_length, world.files_with(node, file)))
+            self.note_host(id, |server| {
+                TraceEvent::File(with_paths(&call, whole_length, server.files_with(node, file)))
             });
         }
         if let Call::Sync { file, id: number } = call {
@@ -79,20 +80,28 @@ impl<R: Replica> World<'_, R> {
                 self.files_with(node, file).begin_sync(file).map_err(|text| mistake(host, text))?;
             let awaits_hung = |sync: &PendingSync| sync.due == HUNG && (sync.file == file || file == 0);
             let mut due = HUNG;
-            if fault == Some(FileFault::HangSync) || self.hosts[node].process.syncs.iter().any(awaits_hung) {
-                self.counts.fault(FaultKind::SlowDisk);
-                self.observers.touch(id);
-                self.note_host(id, |world| {
+            if fault == Some(FileFault::HangSync)
+                || self.world.nodes.machines[node].process.syncs.iter().any(awaits_hung)
+            {
+                self.world.counts.fault(FaultKind::SlowDisk);
+                self.world.observers.touch(id);
+                self.note_host(id, |server| {
                     TraceEvent::Fault(HostFaultEvent::SyncHangs(sync_target(
                         file,
-                        world.files_with(node, file),
+                        server.files_with(node, file),
                     )))
                 });
             } else {
                 due = self.end_of_sync(node, file);
-                self.queue.schedule(due, ServerEvent::SyncDue(node).into());
+                self.world.queue.schedule_for_nodes(due, ServerEvent::SyncDue(node));
             }
-            self.hosts[node].process.syncs.push(PendingSync { due, id: number, file, last_change, bytes });
+            self.world.nodes.machines[node].process.syncs.push(PendingSync {
+                due,
+                id: number,
+                file,
+                last_change,
+                bytes,
+            });
             return Ok(Flow::GoesOn);
         }
         self.files_with(node, file).change(now, &call).map_err(|text| mistake(host, text))?;
@@ -110,7 +119,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Carries out a fault that has waited for the end of these stores.
-    pub(super) fn end_stores(&mut self, host: HostId, stores: Stores) -> Result<Flow, Stop> {
+    pub(crate) fn end_stores(&mut self, host: HostId, stores: Stores) -> Result<Flow, Stop> {
         use CrashPoint::{AfterAppend, BeforeAppend, MidAppend, MidSegment};
         match (host.node(), stores) {
             (Some(id), Stores::Within { is_on_disk: true }) => {
@@ -122,43 +131,44 @@ impl<R: Replica> World<'_, R> {
 
     /// When a sync of this file ends that begins now.
     fn end_of_sync(&mut self, node: usize, file: u64) -> Time {
-        let id = self.hosts[node].id;
-        if let Some(length) = self.hosts[node].process.next_sync_hangs.take() {
-            self.hosts[node].process.syncs_hang_until = self.now + length;
-            self.counts.fault(FaultKind::HangSync);
+        let id = self.world.hosts[node].id;
+        if let Some(length) = self.world.nodes.machines[node].process.next_sync_hangs.take() {
+            self.world.nodes.machines[node].process.syncs_hang_until = self.world.now + length;
+            self.world.counts.fault(FaultKind::HangSync);
             self.note_fault_for(id, ActiveFault::SlowDisk(id), length);
-            self.note_host(id, |world| {
-                TraceEvent::Fault(HostFaultEvent::SyncHangs(sync_target(file, world.files_with(node, file))))
+            self.note_host(id, |server| {
+                TraceEvent::Fault(HostFaultEvent::SyncHangs(sync_target(file, server.files_with(node, file))))
             });
         }
-        let host = &self.hosts[node];
-        host.process.syncs_hang_until.max(self.now + host.disk.sync.draw(self.random, Stream::Disk(id)))
+        let takes = self.world.hosts[node].disk.sync.draw(self.world.random, Stream::Disk(id));
+        self.world.nodes.machines[node].process.syncs_hang_until.max(self.world.now + takes)
     }
 
     /// Counts a call for the fault `tear_write`. If that is due, returns where the write tears.
     fn due_tear(&mut self, node: usize, call: &Call) -> Option<Tear> {
-        let (id, disk) = (self.hosts[node].id, &mut self.hosts[node].disk);
-        let countdown = disk.countdown.as_mut().filter(|it| it.tears)?;
-        let (Call::Write { file, offset, data }, Some(files)) = (call, &disk.files) else { return None };
-        let sectors = files.sectors_after_tears(*file, *offset, data)?;
-        if !countdown.count(CrashPoint::MidAppend, &files.path(*file)) {
+        let id = self.world.hosts[node].id;
+        let machine = &mut self.world.nodes.machines[node];
+        let countdown = machine.countdown.as_mut().filter(|it| it.tears)?;
+        let Call::Write { file, offset, data } = call else { return None };
+        let sectors = machine.files.sectors_after_tears(*file, *offset, data)?;
+        if !countdown.count(CrashPoint::MidAppend, &machine.files.path(*file)) {
             return None;
         }
-        disk.countdown = None;
-        let first_lost = self.random.between(Stream::Disk(id), *sectors.start(), *sectors.end());
+        machine.countdown = None;
+        let first_lost = self.world.random.between(Stream::Disk(id), *sectors.start(), *sectors.end());
         Some(Tear { file: *file, first_lost })
     }
 
     fn tear_write(&mut self, node: usize, tear: Tear) -> Result<(), Stop> {
-        self.counts.fault(FaultKind::TearWrite);
+        self.world.counts.fault(FaultKind::TearWrite);
         self.files(node).tear = Some(tear);
         self.crash(node)
     }
 
     /// Ends the first sync of a node whose time has come.
-    pub(super) fn end_due_sync(&mut self, node: usize) -> Result<(), Stop> {
-        let (now, id) = (self.now, self.hosts[node].id);
-        let syncs = &mut self.hosts[node].process.syncs;
+    pub(crate) fn end_due_sync(&mut self, node: usize) -> Result<(), Stop> {
+        let (now, id) = (self.world.now, self.world.hosts[node].id);
+        let syncs = &mut self.world.nodes.machines[node].process.syncs;
         let Some(place) = syncs.iter().position(|sync| sync.due <= now) else {
             return Ok(());
         };
@@ -167,20 +177,20 @@ impl<R: Replica> World<'_, R> {
         let point = if is_directory { CrashPoint::AfterDirectorySync } else { CrashPoint::AfterSync };
         self.count_down(node, file, [point].iter(), |_| false, |files| synced(file, files));
         // Linux reports no error for a sync of everything.
-        let failed = file != 0 && std::mem::take(&mut self.hosts[node].disk.faults.fails_next_sync);
+        let failed = file != 0 && std::mem::take(&mut self.world.hosts[node].disk.faults.fails_next_sync);
         if failed {
-            let files = match self.volume_with(node, file).zip(self.servers.as_mut()) {
-                Some((volume, servers)) => &mut servers.volumes[volume].files,
-                None => self.hosts[node].disk.files.as_mut().expect("the system is a server"),
+            let files = match self.volume_with(node, file) {
+                Some(volume) => &mut self.world.nodes.volumes[volume].files,
+                None => &mut self.world.nodes.machines[node].files,
             };
             files.fail_sync(now, file, last_change, bytes, &mut |bound| {
-                self.random.below(Stream::Disk(id), bound)
+                self.world.random.below(Stream::Disk(id), bound)
             });
-            self.hosts[node].process.disk_fault = Some(DiskFailure::Sync);
-            self.hosts[node].process.fault_times.on_failed_sync(now);
-            self.hosts[node].has_had_disk_fault = true;
-            self.counts.fault(FaultKind::FailSync);
-            self.observers.touch(id);
+            self.world.nodes.machines[node].process.disk_fault = Some(DiskFailure::Sync);
+            self.world.nodes.machines[node].process.fault_times.on_failed_sync(now);
+            self.world.hosts[node].has_had_disk_fault = true;
+            self.world.counts.fault(FaultKind::FailSync);
+            self.world.observers.touch(id);
         } else {
             self.files_with(node, file).sync(file, last_change, bytes);
             if file == 0 {
@@ -188,7 +198,7 @@ impl<R: Replica> World<'_, R> {
             }
         }
         self.count_effects_on_files(node);
-        self.note_host(id, |world| match sync_target(file, world.files_with(node, file)) {
+        self.note_host(id, |server| match sync_target(file, server.files_with(node, file)) {
             target if failed => TraceEvent::Fault(HostFaultEvent::SyncFails(target)),
             target => TraceEvent::Synced(target),
         });
@@ -199,14 +209,14 @@ impl<R: Replica> World<'_, R> {
 
     /// Counts the host faults that have changed what the files of a node keep.
     pub(crate) fn count_effects_on_files(&mut self, node: usize) {
-        let volumes = self.servers.as_mut().into_iter().flat_map(|servers| &mut servers.volumes);
-        let all = self.hosts[node].disk.files.iter_mut().chain(volumes.map(|volume| &mut volume.files));
+        let volumes = self.world.nodes.volumes.iter_mut().map(|volume| &mut volume.files);
+        let all = [&mut self.world.nodes.machines[node].files].into_iter().chain(volumes);
         let effects = all.flat_map(|files| files.effects.drain(..));
-        effects.for_each(|fault| self.counts.fault(fault.kind()));
+        effects.for_each(|fault| self.world.counts.fault(fault.kind()));
     }
 
-    pub(super) fn files(&mut self, node: usize) -> &mut ServerFiles {
-        self.hosts[node].disk.files.as_mut().expect("the system is a server")
+    pub(crate) fn files(&mut self, node: usize) -> &mut ServerFiles {
+        &mut self.world.nodes.machines[node].files
     }
 
     /// Counts the points of one operation for a `file_fault`. If that is due, it is set for this operation, and returned.
@@ -219,27 +229,30 @@ impl<R: Replica> World<'_, R> {
         path: impl Fn(&ServerFiles) -> String,
     ) -> Option<FileFault> {
         for point in points.clone() {
-            self.note_for_survey(self.hosts[node].id, |world| {
-                SurveyEventKind::FilePoint(*point, path(world.files_with(node, file)))
+            self.note_for_survey(self.world.hosts[node].id, |server| {
+                SurveyEventKind::FilePoint(*point, path(server.files_with(node, file)))
             });
         }
-        let awaits_growth = self.hosts[node].disk.countdown.as_ref()?.awaits_growth;
+        let awaits_growth = self.world.nodes.machines[node].countdown.as_ref()?.awaits_growth;
         let files = self.files_with(node, file);
         let (path, follows_growth) = (path(files), awaits_growth && follows_growth(files));
-        let disk = &mut self.hosts[node].disk;
-        let countdown = disk.countdown.as_mut()?;
+        let countdown = self.world.nodes.machines[node].countdown.as_mut()?;
         let due = points.find(|point| match countdown.awaits_growth {
             true => follows_growth && countdown.count(**point, &path),
             false => countdown.reach(**point, &path),
         });
-        self.counts.file_operations = self.counts.file_operations.max(countdown.count);
+        self.world.nodes.counts.file_operations =
+            self.world.nodes.counts.file_operations.max(countdown.count);
         let (point, fault) = (*due?, countdown.fault);
-        disk.countdown = None;
+        self.world.nodes.machines[node].countdown = None;
+        let disk = &mut self.world.hosts[node].disk;
         match fault {
             FileFault::Crash => _ = disk.crash_at(point),
             FileFault::Kill => _ = disk.kill_at(point),
             FileFault::FailSync => _ = disk.fail_sync(),
-            FileFault::FillDisk if disk.fill(true) => self.on_change_of_space(self.hosts[node].id, true),
+            FileFault::FillDisk if disk.fill(true) => {
+                self.on_change_of_space(self.world.hosts[node].id, true)
+            }
             FileFault::FillDisk | FileFault::HangSync => {}
         }
         Some(fault)
@@ -247,9 +260,9 @@ impl<R: Replica> World<'_, R> {
 
     /// Crashes or kills a node that waits for one of these points.
     fn stop_at(&mut self, node: usize, points: &[CrashPoint]) -> Result<Flow, Stop> {
-        match points.iter().try_for_each(|point| self.hosts[node].disk.faults.reach(Some(*point))) {
+        match points.iter().try_for_each(|point| self.world.hosts[node].disk.faults.reach(Some(*point))) {
             Ok(()) => Ok(Flow::GoesOn),
-            Err(failure) => self.on_disk_failure(node, failure).map(|()| Flow::ProcessEnded),
+            Err(failure) => self.world.on_disk_failure(node, failure).map(|()| Flow::ProcessEnded),
         }
     }
 }

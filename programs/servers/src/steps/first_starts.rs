@@ -1,66 +1,69 @@
 //! Holds the first start of a node back until the roles in its `after` have come far enough.
 
-use seaworthy_engine::engine::world::steps::{Stop, World};
+use crate::ServerRun;
 use crate::event::ServerEvent;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::engine::host::position;
-use seaworthy_engine::engine::world::Phase;
+use seaworthy_engine::engine::world::{Phase, Stop};
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
-use seaworthy_core::types::NodeId;
 use seaworthy_terms::Milestone;
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> ServerRun<'_, '_, R> {
     /// Whether a node still waits for others.
     pub(crate) fn awaits_first_starts(&self) -> bool {
-        self.servers.is_some() && self.hosts.iter().any(|host| host.awaits_others)
+        self.world.hosts.iter().any(|host| host.awaits_others)
     }
 
     /// Whether the scenario still keeps a node from starting by itself.
     pub(crate) fn is_late(&self, node: NodeId) -> bool {
-        self.phase != Phase::Healed && self.scenario.late_nodes.contains(&node.get())
+        self.world.phase != Phase::Healed && self.world.scenario.late_nodes.contains(&node.get())
     }
 
-    pub(super) fn reach(&mut self, node: NodeId, milestone: Milestone) {
-        if milestone == Milestone::Ready && self.hosts[position(node)].milestone < Some(milestone) {
+    pub(crate) fn reach(&mut self, node: NodeId, milestone: Milestone) {
+        if milestone == Milestone::Ready
+            && self.world.nodes.machines[position(node)].milestone < Some(milestone)
+        {
             self.measure_start(node);
         }
-        let host = &mut self.hosts[position(node)];
-        host.milestone = host.milestone.max(Some(milestone));
+        let machine = &mut self.world.nodes.machines[position(node)];
+        machine.milestone = machine.milestone.max(Some(milestone));
         if Milestone::Ready <= milestone {
-            host.failed_check = None;
+            machine.failed_check = None;
             self.servers().last_checks.on_ready(node);
             self.note_for_survey(node, |_| SurveyEventKind::Ready);
             self.wake_tests();
         }
         if self.awaits_first_starts() {
-            self.queue.schedule(self.now, ServerEvent::FirstStarts.into());
+            self.world.queue.schedule_for_nodes(self.world.now, ServerEvent::FirstStarts);
         }
     }
 
     /// A node has become ready for the first time, or listens on a socket. Its start lasts until the last of these before any fault.
-    pub(super) fn measure_start(&mut self, node: NodeId) {
-        let is_measured = self.counts.start_times.get(&node).is_some() && self.has_had_fault();
-        if self.declaration.has_machine() && !is_measured {
-            let length = self.now - self.hosts[position(node)].process.started_at;
-            self.counts.start_times.insert(node, length);
+    pub(crate) fn measure_start(&mut self, node: NodeId) {
+        let is_measured = self.world.nodes.counts.start_times.get(&node).is_some() && self.has_had_fault();
+        if self.world.declaration.has_machine() && !is_measured {
+            let length = self.world.now - self.world.nodes.machines[position(node)].process.started_at;
+            self.world.nodes.counts.start_times.insert(node, length);
         }
     }
 
     /// A program that tests itself has exited with 0.
-    pub(super) fn on_passed(&mut self, node: NodeId) {
-        if let Some(host) = self.hosts.iter_mut().find(|host| host.id == node) {
-            host.has_passed = true;
+    pub(crate) fn on_passed(&mut self, node: NodeId) {
+        if let Some(machine) = self.world.nodes.machines.get_mut(position(node)) {
+            machine.has_passed = true;
             self.note_end_with_0(node);
         }
     }
 
     /// The program of a node has exited with 0, and never starts again.
-    pub(super) fn on_finished(&mut self, node: NodeId) {
-        let (roles, deployment) = (self.declaration.roles, self.declaration.roles.deployment_of(node));
+    pub(crate) fn on_finished(&mut self, node: NodeId) {
+        let (roles, deployment) =
+            (self.world.declaration.roles, self.world.declaration.roles.deployment_of(node));
         if !deployment.is_job && deployment.restart.is_none() {
             return;
         }
-        self.hosts[position(node)].has_finished = true;
+        self.world.hosts[position(node)].has_finished = true;
         self.remove_names_of(node);
         self.note_end_with_0(node);
         // The end of a service does not stand in for its health check.
@@ -71,17 +74,18 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn note_end_with_0(&mut self, node: NodeId) {
-        self.hosts[position(node)].process.ended_after_fault = self.has_had_fault().then_some(self.now);
+        self.world.nodes.machines[position(node)].process.ended_after_fault =
+            self.has_had_fault().then_some(self.world.now);
     }
 
-    pub(super) fn make_first_starts(&mut self) -> Result<(), Stop> {
-        self.add_names_before_starts(|world, id| {
-            world.hosts[position(id)].awaits_others && !world.is_late(id)
+    pub(crate) fn make_first_starts(&mut self) -> Result<(), Stop> {
+        self.add_names_before_starts(|server, id| {
+            server.world.hosts[position(id)].awaits_others && !server.is_late(id)
         });
-        for node in 0..self.hosts.len() {
-            let id = self.hosts[node].id;
-            if self.hosts[node].awaits_others && self.judge().1.awaited_by(id).is_none() {
-                self.hosts[node].awaits_others = false;
+        for node in 0..self.world.hosts.len() {
+            let id = self.world.hosts[node].id;
+            if self.world.hosts[node].awaits_others && self.situation().awaited_by(id).is_none() {
+                self.world.hosts[node].awaits_others = false;
                 if !self.is_late(id) {
                     self.boot(node, true)?;
                 }

@@ -1,17 +1,17 @@
 //! Carries out the calls with which a kernel reports on its machine.
 
 use super::calls::mistake;
-use seaworthy_engine::engine::world::steps::{Stop, World};
+use crate::ServerRun;
 use seaworthy_engine::engine::host::position;
-use seaworthy_wire::host::Call;
-use seaworthy_terms::HostId;
+use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_terms::Milestone;
+use seaworthy_terms::{HostId, Milestone};
+use seaworthy_wire::host::Call;
 use seaworthy_wire::host::machine::MachineChange;
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> ServerRun<'_, '_, R> {
     #[deny(clippy::wildcard_enum_match_arm)]
-    pub(super) fn machine_call(&mut self, host: HostId, change: MachineChange) -> Result<(), Stop> {
+    pub(crate) fn machine_call(&mut self, host: HostId, change: MachineChange) -> Result<(), Stop> {
         let node =
             || host.node().map(position).ok_or_else(|| mistake(host, "only a node starts again".into()));
         let file = change.file().unwrap_or_default();
@@ -28,11 +28,11 @@ impl<R: Replica> World<'_, R> {
                 files.attributes.insert(file, attributes);
             }
             MachineChange::InMemory { mount, call } => {
-                self.hosts[node()?].process.has_had_effect = true;
+                self.world.nodes.machines[node()?].process.has_had_effect = true;
                 self.files(node()?).machine.change(mount, &call).map_err(|text| mistake(host, text))?;
             }
             MachineChange::Preexisting(call) => {
-                let now = self.now;
+                let now = self.world.now;
                 self.files_with(node()?, file)
                     .add_preexisting(now, &call)
                     .map_err(|text| mistake(host, text))?;
@@ -44,34 +44,37 @@ impl<R: Replica> World<'_, R> {
             MachineChange::Shared { file, news } => self.on_use_of_volume(node()?, file, news)?,
             MachineChange::Ahead(microseconds) => self.share_time(node()?, microseconds),
             MachineChange::MetFault(name) => {
-                let mut kinds = self.scenario.host_faults.iter().map(|fault| fault.kind());
+                let mut kinds = self.world.scenario.host_faults.iter().map(|fault| fault.kind());
                 let kind = kinds.find(|kind| kind.name() == name);
-                self.counts
+                self.world
+                    .counts
                     .fault(kind.ok_or_else(|| mistake(host, format!("the run has no host fault {name:?}")))?);
             }
             MachineChange::RanPostStart => {
                 self.files(node()?).machine.has_run_post_start = true;
-                self.reach(self.hosts[node()?].id, Milestone::Started);
+                self.reach(self.world.hosts[node()?].id, Milestone::Started);
             }
             MachineChange::FailedLookup => {
                 if let Some(node) = host.node() {
-                    let process = &mut self.hosts[position(node)].process;
-                    (process.connection_failed_at, process.has_had_effect) = (Some(self.now), true);
+                    let process = &mut self.world.nodes.machines[position(node)].process;
+                    (process.connection_failed_at, process.has_had_effect) = (Some(self.world.now), true);
                 }
             }
-            MachineChange::EndedByStopSignal => self.hosts[node()?].process.is_ended_by_stop_signal = true,
+            MachineChange::EndedByStopSignal => {
+                self.world.nodes.machines[node()?].process.is_ended_by_stop_signal = true
+            }
             MachineChange::MetFullDisk => {
                 if let Some(node) = host.node() {
-                    self.hosts[position(node)].meet_full_disk();
+                    self.meet_full_disk(position(node));
                 }
             }
             MachineChange::SyncErrorReported => {
-                let times = &mut self.hosts[node()?].process.fault_times;
+                let times = &mut self.world.nodes.machines[node()?].process.fault_times;
                 times
-                    .since_failed_sync(self.now)
+                    .since_failed_sync(self.world.now)
                     .ok_or_else(|| mistake(host, "no sync has failed".into()))?;
                 // The time in which the program may give up begins when it gets the error.
-                times.on_failed_sync(self.now);
+                times.on_failed_sync(self.world.now);
             }
             // Its fault follows the whole step.
             MachineChange::MadeAwaitedCall => {}

@@ -9,7 +9,7 @@ use seaworthy_wire::host::machine::MachineChange;
 
 /// Where the calls of a step are, relative to a group of stores.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Stores {
+pub(crate) enum Stores {
     #[default]
     Outside,
     /// A group has begun, but has changed no file yet.

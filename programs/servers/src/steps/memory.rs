@@ -1,20 +1,21 @@
 //! Ends a run before the files or the sockets of a server take too much of the simulator's memory.
 
-use seaworthy_engine::engine::world::steps::{Stop, World};
+use crate::ServerRun;
 use crate::connections::packet::ITEM_BYTES;
-use seaworthy_engine::engine::event::Event;
 use crate::event::ServerEvent;
+use seaworthy_engine::engine::agenda::Due;
 use seaworthy_engine::engine::host::position;
-use seaworthy_wire::host::{Call, HostEvent};
-use seaworthy_terms::HostId;
+use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::{Call, HostEvent};
 
 /// The bytes that a call counts besides its data.
 const CALL_BYTES: u64 = 512;
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> ServerRun<'_, '_, R> {
     /// Counts a call before it is carried out. What is held is measured only after calls with an eighth of the limit.
-    pub(super) fn count_data(&mut self, host: HostId, call: &Call) -> Result<(), Stop> {
+    pub(crate) fn count_data(&mut self, host: HostId, call: &Call) -> Result<(), Stop> {
         let (written, sent) = match call {
             Call::Write { data, .. } => (data.len() as u64, 0),
             Call::Send { data, .. } | Call::Datagram { data, .. } => (0, data.len() as u64),
@@ -29,13 +30,14 @@ impl<R: Replica> World<'_, R> {
         servers.unmeasured = 0;
         // The program is the first to notice most excesses, because it can name their place.
         let max = limit.bytes + limit.bytes / 4;
-        let mut held =
-            self.hosts.iter().flat_map(|host| &host.disk.files).enumerate().map(|(node, files)| {
+        let mut held = self.world.nodes.machines.iter().map(|machine| &machine.files).enumerate().map(
+            |(node, files)| {
                 files.held_bytes() + if host.node().map(position) == Some(node) { written } else { 0 }
-            });
+            },
+        );
         if let Some(node) = held.position(|bytes| max < bytes) {
             let what = limit.exceeded("in its files, with unsynced and removed data");
-            return Err(self.unsupported(self.hosts[node].id.into(), &what));
+            return Err(self.unsupported(self.world.hosts[node].id.into(), &what));
         }
         if let Some(name) = self.volume_larger_than(max) {
             let what = limit.exceeded(&format!("in the volume {name:?}, with unsynced and removed data"));
@@ -49,16 +51,19 @@ impl<R: Replica> World<'_, R> {
 
     /// What has been sent, and has not reached a program.
     fn bytes_in_sockets(&self) -> u64 {
-        let servers = self.servers.as_ref().expect("the system is a server");
-        let in_flight = self.queue.events().filter_map(|event| {
-            let Event::Server(event) = event else { return None };
+        let servers = &self.world.nodes;
+        let in_flight = self.world.queue.events().filter_map(|event| {
+            let Due::OfNodes(event) = event else { return None };
             if let ServerEvent::Arrival(packet) = &**event { Some(packet) } else { None }
         });
         let packets = in_flight.chain(&servers.clogged).map(|packet| packet.held_bytes());
-        let unread = self.hosts.iter().flat_map(|host| &host.process.inbox).map(|event| match event {
-            HostEvent::Received { data, .. } | HostEvent::Datagram { data, .. } => ITEM_BYTES + data.len(),
-            _ => ITEM_BYTES,
-        });
+        let unread =
+            servers.machines.iter().flat_map(|machine| &machine.process.inbox).map(|event| match event {
+                HostEvent::Received { data, .. } | HostEvent::Datagram { data, .. } => {
+                    ITEM_BYTES + data.len()
+                }
+                _ => ITEM_BYTES,
+            });
         (servers.streams.held_bytes() + packets.chain(unread).sum::<usize>()) as u64
     }
 }

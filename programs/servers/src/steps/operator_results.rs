@@ -1,16 +1,19 @@
 //! Takes the calls with which a program says how a command of the operator has ended.
 
 use super::calls::mistake;
-use seaworthy_engine::engine::world::steps::{Stop, World};
-use seaworthy_wire::host::Call;
-use seaworthy_terms::HostId;
+use crate::ServerRun;
+use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::Call;
 
-impl<R: Replica> World<'_, R> {
-    pub(super) fn on_result_of_operator(&mut self, host: HostId, call: Call) -> Result<(), Stop> {
+impl<R: Replica> ServerRun<'_, '_, R> {
+    pub(crate) fn on_result_of_operator(&mut self, host: HostId, call: Call) -> Result<(), Stop> {
         match call {
-            Call::Operated { command, done } if self.declaration.operator_commands().contains(&command) => {
-                self.counts.operator_commands.get_or_default(command).count(done);
+            Call::Operated { command, done }
+                if self.world.declaration.operator_commands().contains(&command) =>
+            {
+                self.world.nodes.counts.operator_commands.get_or_default(command).count(done);
             }
             Call::Operated { .. } => {
                 return Err(mistake(host, "`operated` must name a declared command".into()));

@@ -1,21 +1,22 @@
 //! Sends the packets of streams, and datagrams, through the network.
 
 use super::calls::mistake;
-use seaworthy_engine::engine::world::steps::{Stop, World};
+use crate::ServerRun;
+use crate::connections::packet::{Packet, Payload, SEGMENT, TEXT_MAX, readable};
+use crate::connections::{Alarm, Output};
+use crate::event::ServerEvent;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::host_fault::HostFault;
 use seaworthy_engine::base::randomness::Stream;
 use seaworthy_engine::base::time::Time;
-use crate::connections::packet::{Packet, Payload, SEGMENT, TEXT_MAX, readable};
-use crate::connections::{Alarm, Output};
-use crate::event::ServerEvent;
 use seaworthy_engine::engine::host::position;
 use seaworthy_engine::engine::network::LossCause;
 use seaworthy_engine::engine::trace::{Record, TraceEvent};
-use seaworthy_wire::host::{Call, HostEvent, SEND_BUFFER};
-use seaworthy_terms::HostId;
+use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::{Call, HostEvent, SEND_BUFFER};
 
 /// The first bytes of a packet, whose text its line shows.
 const SHOWN_BYTES: usize = 256;
@@ -23,15 +24,15 @@ const SHOWN_BYTES: usize = 256;
 /// How many bytes of a packet are kept, so that an application's page can show their text.
 const WHOLE_BYTES: usize = 16 << 10;
 
-impl<R: Replica> World<'_, R> {
-    pub(super) fn socket_call(&mut self, host: HostId, mut call: Call) -> Result<(), Stop> {
+impl<R: Replica> ServerRun<'_, '_, R> {
+    pub(crate) fn socket_call(&mut self, host: HostId, mut call: Call) -> Result<(), Stop> {
         if let Call::Connect { to, .. } | Call::Datagram { to, .. } | Call::RefuseDatagram { to, .. } = call
             && (to == host || to.number() == 0)
         {
             return Err(mistake(host, "`to` must be another host; loopback stays inside the program".into()));
         }
         if let Call::Send { data, .. } | Call::Datagram { data, .. } = &call {
-            self.observers.trace.note_bytes(data);
+            self.world.observers.trace.note_bytes(data);
         }
         if let Some(node) = host.node() {
             self.show_call_to_tests(node, &call);
@@ -62,7 +63,7 @@ impl<R: Replica> World<'_, R> {
             }
             _ => None,
         };
-        let now = self.now;
+        let now = self.world.now;
         for call in [call].into_iter().chain(rest) {
             self.servers().streams.call(now, host, call).map_err(|text| mistake(host, text))?;
         }
@@ -71,34 +72,31 @@ impl<R: Replica> World<'_, R> {
 
     /// With `split_read`, mostly cuts a write between two segments, and returns its rest.
     fn split_write(&mut self, data: &mut Vec<u8>) -> Option<Vec<u8>> {
-        self.count_fault_if(
+        self.world.count_fault_if(
             FaultKind::ShortWrite,
             SEND_BUFFER <= data.len() && self.has_host_fault(HostFault::ShortWrite),
         );
         let cuts = data.len().saturating_sub(1) / SEGMENT;
-        if cuts == 0 || !self.has_host_fault(HostFault::SplitRead) || self.random.below(Stream::Swarm, 4) == 0
+        if cuts == 0
+            || !self.has_host_fault(HostFault::SplitRead)
+            || self.world.random.below(Stream::Swarm, 4) == 0
         {
             return None;
         }
-        self.counts.fault(FaultKind::SplitRead);
-        Some(data.split_off(SEGMENT * self.random.between(Stream::Swarm, 1, cuts as u64) as usize))
-    }
-
-    /// Does nothing unless the system is a server.
-    pub(crate) fn hide_refusals(&mut self) {
-        self.servers.as_mut().into_iter().for_each(|servers| servers.hides_refusals = true);
+        self.world.counts.fault(FaultKind::SplitRead);
+        Some(data.split_off(SEGMENT * self.world.random.between(Stream::Swarm, 1, cuts as u64) as usize))
     }
 
     fn refuse_datagram(&mut self, from: (HostId, u16), to: (HostId, u16)) -> Result<(), Stop> {
         if !self.has_host_fault(HostFault::RefusedDatagram) {
             return Ok(());
         }
-        self.counts.fault(FaultKind::RefusedDatagram);
+        self.world.counts.fault(FaultKind::RefusedDatagram);
         self.send_packet(Packet { from, to, kind: "Unreachable", bytes: 0, payload: Payload::Refusal })
     }
 
-    pub(super) fn wake_stream(&mut self, alarm: Alarm) -> Result<(), Stop> {
-        let (now, (host, peer)) = (self.now, self.servers().streams.hosts_of(alarm));
+    pub(crate) fn wake_stream(&mut self, alarm: Alarm) -> Result<(), Stop> {
+        let (now, (host, peer)) = (self.world.now, self.servers().streams.hosts_of(alarm));
         let is_reachable = self.has_power(peer) && !self.is_cut(host, peer) && !self.is_cut(peer, host);
         self.servers().streams.wake(now, alarm, is_reachable);
         self.follow_streams()
@@ -110,9 +108,9 @@ impl<R: Replica> World<'_, R> {
             match output {
                 Output::Send(packet) => self.send_packet(packet)?,
                 Output::Tell(host, event) => self.tell(host, event),
-                Output::Count(fault) => self.counts.fault(fault.kind()),
+                Output::Count(fault) => self.world.counts.fault(fault.kind()),
                 Output::Wake(at, alarm) => {
-                    self.queue.schedule(at.max(self.now), ServerEvent::Alarm(alarm).into());
+                    self.world.queue.schedule_for_nodes(at.max(self.world.now), ServerEvent::Alarm(alarm));
                 }
             }
         }
@@ -120,7 +118,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn send_packet(&mut self, packet: Packet) -> Result<(), Stop> {
-        let (now, from, to) = (self.now, packet.from.0, packet.to.0);
+        let (now, from, to) = (self.world.now, packet.from.0, packet.to.0);
         if !self.exists(to) {
             self.servers().streams.lose(now, &packet);
             return Ok(());
@@ -128,27 +126,27 @@ impl<R: Replica> World<'_, R> {
         self.follow_packet(&packet, false);
         let Some(facts) = packet.facts() else {
             let client = from.client().or(to.client()).expect("one end is no node");
-            match self.network.route_client(now, client, self.random) {
+            match self.world.network.route_client(now, client, self.world.random) {
                 Some(arrival) => _ = self.schedule_arrival(packet, arrival),
                 None => {
-                    self.counts.fault(FaultKind::ClientDrop);
+                    self.world.counts.fault(FaultKind::ClientDrop);
                     self.lose_packet(&packet, LossCause::Random);
                 }
             }
             return Ok(());
         };
-        let route = self.route(now, &facts)?;
+        let route = self.world.route(now, &facts)?;
         let Ok(arrival) = route.arrival.inspect_err(|cause| self.lose_packet(&packet, *cause)) else {
             return Ok(());
         };
-        let text = self.options.record.then(|| self.packet_text(&packet));
+        let text = self.world.options.record.then(|| self.packet_text(&packet));
         let copy = route.second_arrival.map(|again| (again, packet.clone()));
         let arrival = self.schedule_arrival(packet, arrival);
-        self.observers.note(Record::Sent { message: facts, arrival });
-        text.inspect(|text| self.observers.trace.add_message_text(text));
+        self.world.observers.note(Record::Sent { message: facts, arrival });
+        text.inspect(|text| self.world.observers.trace.add_message_text(text));
         if let Some((again, packet)) = copy {
-            self.note_duplicate(facts, again);
-            self.queue.schedule(again, ServerEvent::Arrival(packet).into());
+            self.world.note_duplicate(facts, again);
+            self.world.queue.schedule_for_nodes(again, ServerEvent::Arrival(packet));
         }
         Ok(())
     }
@@ -156,19 +154,19 @@ impl<R: Replica> World<'_, R> {
     fn schedule_arrival(&mut self, packet: Packet, earliest: Time) -> Time {
         self.show_departure_to_waits(&packet);
         let arrival = self.servers().streams.in_order(&packet, earliest);
-        self.queue.schedule(arrival, ServerEvent::Arrival(packet).into());
+        self.world.queue.schedule_for_nodes(arrival, ServerEvent::Arrival(packet));
         arrival
     }
 
-    pub(super) fn receive_packet(&mut self, packet: Packet) -> Result<(), Stop> {
-        let (now, (from, from_port), (to, port)) = (self.now, packet.from, packet.to);
+    pub(crate) fn receive_packet(&mut self, packet: Packet) -> Result<(), Stop> {
+        let (now, (from, from_port), (to, port)) = (self.world.now, packet.from, packet.to);
         let facts = packet.facts();
         if let Some(facts) = facts {
-            if self.network.is_clogged(facts.from, facts.to) {
+            if self.world.network.is_clogged(facts.from, facts.to) {
                 self.servers().clogged.push(packet);
                 return Ok(());
             }
-            self.network.arrived(facts.from, facts.to);
+            self.world.network.arrived(facts.from, facts.to);
         }
         if self.is_cut(from, to) || !self.has_power(to) {
             let cause = if self.has_power(to) { LossCause::Cut } else { LossCause::Down };
@@ -176,7 +174,7 @@ impl<R: Replica> World<'_, R> {
             return self.follow_streams();
         }
         if self.interrupts_exchange(&packet)? {
-            self.counts.messages.dropped += 1;
+            self.world.counts.messages.dropped += 1;
             self.note_packet(
                 &packet,
                 facts.map(|message| Record::Lost { message, cause: LossCause::Cut }),
@@ -185,9 +183,9 @@ impl<R: Replica> World<'_, R> {
             return Ok(());
         }
         if let Some(facts) = facts {
-            self.counts.messages.delivered += 1;
-            if self.observers.judge.scenario_use.watches_kinds {
-                self.observers.judge.scenario_use.note_delivered(facts.kind);
+            self.world.counts.messages.delivered += 1;
+            if self.world.observers.judge.scenario_use.watches_kinds {
+                self.world.observers.judge.scenario_use.note_delivered(facts.kind);
             }
         }
         self.note_packet(&packet, facts.map(|message| Record::Delivered { message }), None);
@@ -199,7 +197,7 @@ impl<R: Replica> World<'_, R> {
             client.peer = node;
         }
         match packet.payload {
-            Payload::Datagram(_) if to.node().is_some_and(|node| !self.is_up(node)) => {
+            Payload::Datagram(_) if to.node().is_some_and(|node| !self.world.is_up(node)) => {
                 return self.refuse_datagram(packet.to, packet.from);
             }
             Payload::Datagram(data) => {
@@ -220,8 +218,8 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn lose_packet(&mut self, packet: &Packet, cause: LossCause) {
-        let (now, record) = (self.now, packet.facts().map(|message| Record::Lost { message, cause }));
-        self.counts.messages.dropped += u64::from(record.is_some());
+        let (now, record) = (self.world.now, packet.facts().map(|message| Record::Lost { message, cause }));
+        self.world.counts.messages.dropped += u64::from(record.is_some());
         self.note_packet(packet, record, Some(cause.name()));
         self.servers().streams.lose(now, packet);
     }
@@ -230,22 +228,22 @@ impl<R: Replica> World<'_, R> {
     fn note_packet(&mut self, packet: &Packet, record: Option<Record>, loss: Option<&'static str>) {
         let (from, to) = (packet.from.0, packet.to.0);
         if let Some(record) = record {
-            self.observers.note(record);
-            if self.options.record {
+            self.world.observers.note(record);
+            if self.world.options.record {
                 let text = self.packet_text(packet);
-                self.observers.trace.add_message_text(&text);
+                self.world.observers.trace.add_message_text(&text);
                 let whole_text = self.whole_text(packet);
-                self.observers.trace.value_bytes += whole_text.as_ref().map_or(0, String::len);
-                self.observers.trace.set_event(TraceEvent::Packet { content: text, whole_text });
+                self.world.observers.trace.value_bytes += whole_text.as_ref().map_or(0, String::len);
+                self.world.observers.trace.set_event(TraceEvent::Packet { content: text, whole_text });
             }
         } else if let Some(node) = from.node().or(to.node()) {
             let is_to_client = from.node().is_some();
             let (client, kind) = (if is_to_client { to } else { from }, packet.kind);
-            self.note_host(node, |world| TraceEvent::ClientPacket {
+            self.note_host(node, |server| TraceEvent::ClientPacket {
                 client,
                 is_to_client,
                 kind,
-                content: world.packet_text(packet),
+                content: server.packet_text(packet),
                 loss,
             });
         }
@@ -257,7 +255,7 @@ impl<R: Replica> World<'_, R> {
 
     /// `None` if the line of the packet has all of it.
     fn whole_text(&mut self, packet: &Packet) -> Option<String> {
-        if !self.declaration.has_services() {
+        if !self.world.declaration.has_services() {
             return None;
         }
         let text = readable(&self.servers().streams.data_of(packet, WHOLE_BYTES + 1), WHOLE_BYTES);
@@ -266,16 +264,15 @@ impl<R: Replica> World<'_, R> {
 
     /// Lets the packets arrive that were held back. Those of links that are still clogged are held again.
     pub(crate) fn release_clogged_packets(&mut self) {
-        let Some(servers) = self.servers.as_mut() else { return };
-        for packet in std::mem::take(&mut servers.clogged) {
-            self.queue.schedule(self.now, ServerEvent::Arrival(packet).into());
+        for packet in std::mem::take(&mut self.servers().clogged) {
+            self.world.queue.schedule_for_nodes(self.world.now, ServerEvent::Arrival(packet));
         }
     }
 
     fn is_cut(&mut self, from: HostId, to: HostId) -> bool {
         match (from.node(), to.node()) {
             (Some(one), Some(other)) => {
-                self.exists(from) && self.exists(to) && self.network.is_cut(one, other)
+                self.exists(from) && self.exists(to) && self.world.network.is_cut(one, other)
             }
             _ => self.servers().client_cuts.iter().any(|cut| (cut.1, cut.2) == (from.max(to), from.min(to))),
         }
@@ -283,12 +280,35 @@ impl<R: Replica> World<'_, R> {
 
     fn exists(&mut self, host: HostId) -> bool {
         match host.node() {
-            Some(node) => position(node) < self.hosts.len(),
+            Some(node) => position(node) < self.world.hosts.len(),
             None => self.servers().clients.contains_key(&host),
         }
     }
 
     fn has_power(&mut self, host: HostId) -> bool {
-        self.exists(host) && host.node().is_none_or(|node| self.hosts[position(node)].has_power)
+        self.exists(host) && host.node().is_none_or(|node| self.world.hosts[position(node)].has_power)
+    }
+
+    fn show_departure_to_waits(&mut self, packet: &Packet) {
+        if let (Some(waits), Some(from), 1..) = (&mut self.world.waits, packet.from.0.node(), packet.bytes) {
+            waits.situations.on_data(
+                self.world.now,
+                position(from),
+                packet.to.0.node().map(position),
+                packet.bytes,
+            );
+        }
+    }
+
+    fn show_arrival_to_waits(&mut self, packet: &Packet) {
+        let (Some(waits), Some(node), 1..) = (&mut self.world.waits, packet.to.0.node(), packet.bytes) else {
+            return;
+        };
+        let client = self.world.nodes.clients.get(&packet.from.0);
+        if packet.from.0 == HostId::OPERATOR {
+            waits.situations.on_command(self.world.now, position(node));
+        } else if client.is_some_and(|client| client.has_open_update()) {
+            waits.situations.on_update(position(node));
+        }
     }
 }

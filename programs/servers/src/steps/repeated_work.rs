@@ -1,26 +1,26 @@
 //! Shows the judge what the hosts of a server send and write, so that it can recognize a livelock.
 
-use seaworthy_engine::engine::world::steps::World;
-use seaworthy_engine::engine::host::position;
-use seaworthy_wire::host::Call;
-use seaworthy_terms::HostId;
-use seaworthy_engine::interface::replica::Replica;
+use crate::ServerRun;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::engine::host::position;
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::Call;
 
 /// Datagrams belong to no stream, so they share this number.
 const DATAGRAMS: u64 = u64::MAX;
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> ServerRun<'_, '_, R> {
     /// Comes before the call is carried out.
-    pub(super) fn show_work(&mut self, host: HostId, call: &Call) {
+    pub(crate) fn show_work(&mut self, host: HostId, call: &Call) {
         let Some(node) = host.node() else {
             if matches!(call, Call::Send { .. } | Call::Datagram { .. }) {
-                self.observers.judge.work.on_request(host);
+                self.servers().checks.work.on_request(host);
             }
             return;
         };
         let (judge, run) = self.judge();
-        if !judge.work.watches(&run) {
+        if !judge.checks.work.watches(&run) {
             return;
         }
         match call {
@@ -33,7 +33,7 @@ impl<R: Replica> World<'_, R> {
             Call::Write { file, offset, data } => {
                 let path = self.files_with(position(node), *file).path(*file);
                 let (judge, run) = self.judge();
-                judge.work.on_write(&run, node, (*file, &path), *offset, data);
+                judge.checks.work.on_write(&run, node, (*file, &path), *offset, data);
             }
             _ => {}
         }
@@ -41,10 +41,11 @@ impl<R: Replica> World<'_, R> {
 
     /// Answers to clients don't count, and neither do attempts to reach a node that is down.
     fn show_send(&mut self, from: NodeId, to: HostId, flow: u64, data: &[u8]) {
-        let receiver = self.hosts.iter().find(|host| Some(host.id) == to.node() && host.replica.is_some());
+        let receiver =
+            self.world.hosts.iter().find(|host| Some(host.id) == to.node() && host.replica.is_some());
         if let Some(to) = receiver.map(|host| host.id) {
             let (judge, run) = self.judge();
-            judge.work.on_send(&run, [from, to], flow, data);
+            judge.checks.work.on_send(&run, [from, to], flow, data);
         }
     }
 }

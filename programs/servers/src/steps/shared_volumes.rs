@@ -1,21 +1,22 @@
 //! Volumes that several nodes mount. Each is stored once, and the other nodes get each change before their next step.
 
 use super::calls::mistake;
-use seaworthy_engine::engine::world::steps::{Stop, World};
+use crate::ServerRun;
+use crate::machine::files::{Losses, ServerFiles, SharedVolume};
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::randomness::Stream;
 use seaworthy_engine::engine::host::position;
-use crate::machine::files::{Losses, ServerFiles, SharedVolume};
-use seaworthy_wire::host::{Call, HostEvent, StoredFile};
+use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_core::types::NodeId;
 use seaworthy_wire::host::machine::{MachineChange, VolumeStart};
 use seaworthy_wire::host::shared_volumes::{VolumeUse, first_file_of, volume_of};
+use seaworthy_wire::host::{Call, HostEvent, StoredFile};
 use std::collections::BTreeMap;
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> ServerRun<'_, '_, R> {
     fn volumes(&self) -> &[SharedVolume] {
-        self.servers.as_ref().map_or(&[], |servers| &servers.volumes)
+        &self.world.nodes.volumes
     }
 
     /// The positions of the volumes that a node has mounted.
@@ -24,13 +25,13 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// The position of the shared volume in which a node has this file.
-    pub(super) fn volume_with(&self, node: usize, file: u64) -> Option<usize> {
+    pub(crate) fn volume_with(&self, node: usize, file: u64) -> Option<usize> {
         volume_of(file)
             .filter(|volume| self.volumes().get(*volume).is_some_and(|it| it.nodes.contains(&node)))
     }
 
     /// The shared volume in which a node has this file, or else its own disk. Either has the paths that this node sees.
-    pub(super) fn files_with(&mut self, node: usize, file: u64) -> &mut ServerFiles {
+    pub(crate) fn files_with(&mut self, node: usize, file: u64) -> &mut ServerFiles {
         let Some(volume) = self.volume_with(node, file) else { return self.files(node) };
         let mounted = self.files(node).mounted.clone();
         let files = &mut self.servers().volumes[volume].files;
@@ -40,21 +41,20 @@ impl<R: Replica> World<'_, R> {
 
     /// The other nodes that have mounted a volume, and can still run a program. A finished job can only do so for a test command.
     fn other_users(&self, volume: usize, node: usize) -> Vec<usize> {
-        let has_tests = |id: NodeId| self.servers.as_ref().is_some_and(|it| it.tests.are_at(id.into()));
+        let has_tests = |id: NodeId| self.world.nodes.tests.are_at(id.into());
         let is_user = |other: &usize| {
-            let host = &self.hosts[*other];
+            let host = &self.world.hosts[*other];
             *other != node && host.has_power && (!host.has_finished || has_tests(host.id))
         };
         self.volumes()[volume].nodes.iter().copied().filter(is_user).collect()
     }
 
     /// What a node that starts finds in its shared volumes. Call it after its disk is listed.
-    pub(super) fn mount_volumes(&mut self, id: NodeId, shares: bool) -> BTreeMap<String, VolumeStart> {
+    pub(crate) fn mount_volumes(&mut self, id: NodeId, shares: bool) -> BTreeMap<String, VolumeStart> {
         let (node, mut starts) = (position(id), BTreeMap::new());
-        let (Some(servers), Some(disk)) = (self.servers.as_mut(), &mut self.hosts[node].disk.files) else {
-            return starts;
-        };
-        for name in &self.declaration.roles.deployment_of(id).shared_volumes {
+        let servers = &mut self.world.nodes;
+        let disk = &mut servers.machines[node].files;
+        for name in &self.world.declaration.roles.deployment_of(id).shared_volumes {
             let volumes = &mut servers.volumes;
             let place = volumes.iter().position(|volume| volume.name == name).unwrap_or_else(|| {
                 let files = disk.blank_volume(first_file_of(volumes.len()));
@@ -81,23 +81,23 @@ impl<R: Replica> World<'_, R> {
             starts.insert(name.clone(), start);
         }
         // The next start may find other files, so a supervisor must not skip it.
-        self.hosts[node].process.has_had_effect |= !starts.is_empty();
+        self.world.nodes.machines[node].process.has_had_effect |= !starts.is_empty();
         starts
     }
 
     /// Passes a call of a node on to the others, if its file is in a shared volume.
-    pub(super) fn share_call(&mut self, node: usize, file: u64, call: impl Fn() -> Call) {
+    pub(crate) fn share_call(&mut self, node: usize, file: u64, call: impl Fn() -> Call) {
         let Some(volume) = self.volume_with(node, file) else { return };
         for other in self.other_users(volume, node) {
-            let event = HostEvent::Volume { node: self.hosts[node].id.get(), call: Box::new(call()) };
-            self.tell(self.hosts[other].id.into(), event);
+            let event = HostEvent::Volume { node: self.world.hosts[node].id.get(), call: Box::new(call()) };
+            self.tell(self.world.hosts[other].id.into(), event);
         }
     }
 
     /// Passes [`MachineChange::Ahead`] on to the nodes that have yet to get changes of this one.
-    pub(super) fn share_time(&mut self, node: usize, microseconds: u64) {
-        let node = self.hosts[node].id.get();
-        for inbox in self.hosts.iter_mut().map(|host| &mut host.process.inbox) {
+    pub(crate) fn share_time(&mut self, node: usize, microseconds: u64) {
+        let node = self.world.hosts[node].id.get();
+        for inbox in self.world.nodes.machines.iter_mut().map(|machine| &mut machine.process.inbox) {
             if inbox
                 .iter()
                 .rev()
@@ -110,16 +110,16 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// The changes of other nodes that a node has not got yet.
-    pub(super) fn take_changes_of_volumes(&mut self, node: usize) -> Vec<HostEvent> {
-        self.hosts[node]
+    pub(crate) fn take_changes_of_volumes(&mut self, node: usize) -> Vec<HostEvent> {
+        self.world.nodes.machines[node]
             .process
             .inbox
             .extract_if(.., |event| matches!(event, HostEvent::Volume { .. }))
             .collect()
     }
 
-    pub(super) fn on_use_of_volume(&mut self, node: usize, file: u64, news: VolumeUse) -> Result<(), Stop> {
-        let id = self.hosts[node].id;
+    pub(crate) fn on_use_of_volume(&mut self, node: usize, file: u64, news: VolumeUse) -> Result<(), Stop> {
+        let id = self.world.hosts[node].id;
         let volume = self.volume_with(node, file);
         let volume =
             volume.ok_or_else(|| mistake(id.into(), format!("file {file} is in no shared volume")))?;
@@ -132,11 +132,13 @@ impl<R: Replica> World<'_, R> {
             VolumeUse::Watch => *is_watched = true,
             VolumeUse::Notice(_) => {}
             VolumeUse::Endpoint => {
-                self.hosts[node].process.shared_endpoints.insert(file);
-                let uses_it = |other: &usize| self.hosts[*other].process.shared_endpoints.contains(&file);
+                self.world.nodes.machines[node].process.shared_endpoints.insert(file);
+                let uses_it = |other: &usize| {
+                    self.world.nodes.machines[*other].process.shared_endpoints.contains(&file)
+                };
                 if let Some(other) = self.other_users(volume, node).into_iter().find(uses_it) {
-                    let (path, other) = (self.files_with(node, file).path(file), self.hosts[other].id);
-                    let (name, other) = (self.volumes()[volume].name, self.judge().1.name_of(other.into()));
+                    let (path, other) = (self.files_with(node, file).path(file), self.world.hosts[other].id);
+                    let (name, other) = (self.volumes()[volume].name, self.situation().name_of(other.into()));
                     let what = format!(
                         "a Unix socket or a named pipe between two nodes: {other} also uses {path:?}, in the volume {name:?}. \
                          Let them talk over TCP, or run both programs on one node"
@@ -150,7 +152,7 @@ impl<R: Replica> World<'_, R> {
 
     /// The programs of a node have ended.
     pub(crate) fn release_locks_of(&mut self, node: usize) {
-        let id = self.hosts[node].id.get();
+        let id = self.world.hosts[node].id.get();
         for volume in self.volumes_of(node) {
             if 0 < self.servers().volumes[volume].locks.extract_if(.., |lock| lock.node == id).count() {
                 let file = first_file_of(volume);
@@ -161,7 +163,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Makes all shared volumes of a node durable.
-    pub(super) fn sync_volumes_of(&mut self, node: usize) {
+    pub(crate) fn sync_volumes_of(&mut self, node: usize) {
         for volume in self.volumes_of(node) {
             self.servers().volumes[volume].files.sync(0, u64::MAX, None);
         }
@@ -169,8 +171,8 @@ impl<R: Replica> World<'_, R> {
 
     /// A node loses power. A volume keeps its cache while any of its nodes has power, because their programs have seen it.
     pub(crate) fn cut_power_of_volumes(&mut self, node: usize, losses: &mut Losses) {
-        let (id, now) = (self.hosts[node].id, self.now);
-        if self.declaration.roles.deployment_of(id).rules_out(FaultKind::LostWrites) {
+        let (id, now) = (self.world.hosts[node].id, self.world.now);
+        if self.world.declaration.roles.deployment_of(id).rules_out(FaultKind::LostWrites) {
             self.sync_volumes_of(node);
         }
         for volume in self.volumes_of(node) {
@@ -179,8 +181,8 @@ impl<R: Replica> World<'_, R> {
             }
             // The losses then have the paths of this node.
             self.files_with(node, first_file_of(volume));
-            let files = &mut self.servers.as_mut().expect("the system is a server").volumes[volume].files;
-            let lost = files.lose_power(now, &mut |bound| self.random.below(Stream::Disk(id), bound));
+            let files = &mut self.world.nodes.volumes[volume].files;
+            let lost = files.lose_power(now, &mut |bound| self.world.random.below(Stream::Disk(id), bound));
             losses.kinds.writes |= lost.kinds.writes;
             losses.kinds.torn |= lost.kinds.torn;
             losses.kinds.names |= lost.kinds.names;
@@ -189,13 +191,13 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// The name of a shared volume that takes more than so many bytes of memory.
-    pub(super) fn volume_larger_than(&self, bytes: u64) -> Option<&'static str> {
+    pub(crate) fn volume_larger_than(&self, bytes: u64) -> Option<&'static str> {
         self.volumes().iter().find(|volume| bytes < volume.files.held_bytes()).map(|volume| volume.name)
     }
 
     /// The files of a node's disk, with its shared volumes.
     pub(crate) fn all_files_of(&self, node: usize) -> Vec<StoredFile> {
         let volumes = self.volumes_of(node).into_iter().map(|volume| &self.volumes()[volume].files);
-        self.hosts[node].disk.files.as_ref().map(|disk| disk.list_with_volumes(volumes)).unwrap_or_default()
+        self.world.nodes.machines[node].files.list_with_volumes(volumes)
     }
 }

@@ -1,12 +1,12 @@
 //! Follows the connections that faults have broken, because they can explain why a test fails although the application is correct.
 
-use super::World;
+use crate::ServerRun;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::position;
-use seaworthy_wire::host::{Call, HostEvent, StreamError};
-use seaworthy_terms::HostId;
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_core::types::NodeId;
+use seaworthy_terms::HostId;
+use seaworthy_wire::host::{Call, HostEvent, StreamError};
 use std::collections::BTreeMap;
 
 /// A peer that closes a connection so soon after it has sent data has just finished its answer.
@@ -36,18 +36,17 @@ impl DeadConnections {
     }
 }
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> ServerRun<'_, '_, R> {
     /// Whether a service has yet to replace a broken connection. Its pool may then fail a request without using the network.
-    pub(super) fn lacks_connection(&self, tester: NodeId) -> bool {
-        let mut unreplaced =
-            self.servers.as_ref().into_iter().flat_map(|it| &it.tests.connections.unreplaced);
+    pub(crate) fn lacks_connection(&self, tester: NodeId) -> bool {
+        let mut unreplaced = self.world.nodes.tests.connections.unreplaced.iter();
         unreplaced.any(|(program, count)| {
             program.0 != tester && 0 < *count && *program == self.program_at(program.0)
         })
     }
 
-    pub(super) fn show_call_to_connections(&mut self, node: NodeId, call: &Call) {
-        let now = self.now;
+    pub(crate) fn show_call_to_connections(&mut self, node: NodeId, call: &Call) {
+        let now = self.world.now;
         let connections = &mut self.tests().connections;
         let is_dead = match *call {
             Call::Connect { stream, to, .. } => {
@@ -65,8 +64,8 @@ impl<R: Replica> World<'_, R> {
         }
     }
 
-    pub(super) fn show_event_to_connections(&mut self, node: NodeId, event: &HostEvent) {
-        let now = self.now;
+    pub(crate) fn show_event_to_connections(&mut self, node: NodeId, event: &HostEvent) {
+        let now = self.world.now;
         let program = self.program_at(node);
         let connections = &mut self.tests().connections;
         match *event {
@@ -87,25 +86,28 @@ impl<R: Replica> World<'_, R> {
 
     /// The peer has closed a connection, or it has failed with an `error`.
     fn on_end_of_connection(&mut self, node: NodeId, stream: u64, error: Option<StreamError>) {
-        let now = self.now;
+        let now = self.world.now;
         let Some(&Connection { opened_at, received_at, peer, is_dead }) =
             self.tests().connections.open.get(&(node, stream))
         else {
             return;
         };
-        let Some(peer_node) = peer.node().filter(|peer| position(*peer) < self.hosts.len()) else { return };
+        let Some(peer_node) = peer.node().filter(|peer| position(*peer) < self.world.hosts.len()) else {
+            return;
+        };
         let (judge, run) = self.judge();
-        let has_met_fault = opened_at < judge.undisturbed_since(&run);
+        let has_met_fault = opened_at < judge.common.undisturbed_since(&run);
         let is_broken = match error {
             Some(StreamError::Refused) => {
-                1 < self.hosts[position(peer_node)].incarnation && !self.servers().streams.is_listening(peer)
+                1 < self.world.hosts[position(peer_node)].incarnation
+                    && !self.servers().streams.is_listening(peer)
             }
             _ => has_met_fault,
         };
         if !is_broken || !self.has_had_fault() {
             return;
         }
-        let is_usual_end = error.is_none() && now < received_at + CLOSING_TIME && self.is_up(peer_node);
+        let is_usual_end = error.is_none() && now < received_at + CLOSING_TIME && self.world.is_up(peer_node);
         let is_lost =
             !is_dead && !is_usual_end && !stream.is_multiple_of(2) && error != Some(StreamError::Refused);
         let program = self.program_at(node);
@@ -116,7 +118,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn program_at(&self, node: NodeId) -> (NodeId, u64) {
-        (node, self.hosts[position(node)].incarnation.into())
+        (node, self.world.hosts[position(node)].incarnation.into())
     }
 }
 

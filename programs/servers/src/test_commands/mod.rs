@@ -8,29 +8,28 @@ mod replicas;
 mod trials;
 mod dead_connections;
 
-use seaworthy_engine::engine::world::{Phase, Stop, World};
+use crate::ServerRun;
+use crate::checking::{ServerJudge, TestChecks, TestFailure};
+use crate::event::ServerEvent;
+use dead_connections::DeadConnections;
+use queue::{Queue, Running, Start};
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::fault::FaultKind;
-use seaworthy_engine::base::node_sets::{Nodes, only};
+use seaworthy_engine::base::node_sets::{NodeSet, only};
 use seaworthy_engine::base::property::rule;
 use seaworthy_engine::base::short_text::{is_name, printable};
 use seaworthy_engine::base::time::{Span, Time};
-use crate::event::ServerEvent;
 use seaworthy_engine::engine::host::{Standing, position};
-use seaworthy_engine::engine::judging::Judge;
-use crate::checking::{TestChecks, TestFailure};
-use seaworthy_printed::TestTally;
 use seaworthy_engine::engine::report::{Cutoff, TestCounts};
 use seaworthy_engine::engine::trace::{TestEvent, TraceEvent};
-use seaworthy_wire::host::{Call, HostEvent};
+use seaworthy_engine::engine::world::{Phase, Stop};
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
-use dead_connections::DeadConnections;
-use queue::{Queue, Running, Start};
-use seaworthy_core::types::NodeId;
-use seaworthy_terms::Milestone;
-use seaworthy_terms::{SUITE, TestKind, template_of};
+use seaworthy_printed::TestTally;
+use seaworthy_terms::{Milestone, SUITE, TestKind, template_of};
+use seaworthy_wire::host::{Call, HostEvent};
 use seaworthy_wire::test_commands::{TestOrder, TestReport};
 use suite::SuiteRuns;
 use time_limits::Repetition;
@@ -73,8 +72,9 @@ impl Tests {
         Self { stage: if scenario.has_setup() { Stage::Setup } else { Stage::Unused }, ..Self::default() }
     }
 
-    pub(crate) fn hold_faults_back(&self, now: Time) -> bool {
-        matches!(self.stage, Stage::Setup | Stage::First) || now < self.quiet_until
+    /// No fault may begin before this time.
+    fn hold_faults_until(&self) -> Time {
+        if matches!(self.stage, Stage::Setup | Stage::First) { Time(u64::MAX) } else { self.quiet_until }
     }
 
     pub(crate) fn are_at(&self, node: Target) -> bool {
@@ -140,19 +140,24 @@ fn template_of_run(scenario: &Scenario) -> Option<&str> {
     scenario.test_commands().min_by_key(|name| *name == SUITE).map(template_of)
 }
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica> ServerRun<'_, '_, R> {
     fn tests(&mut self) -> &mut Tests {
         &mut self.servers().tests
     }
 
     pub(crate) fn has_test_commands(&self) -> bool {
-        self.servers.as_ref().is_some_and(|servers| servers.tests.exist())
+        self.world.nodes.tests.exist()
+    }
+
+    /// Tells the world for how long the tests need calm. Call it whenever that may have changed.
+    pub(crate) fn hold_faults_for_tests(&mut self) {
+        self.world.faults.held_until = self.world.nodes.tests.hold_faults_until();
     }
 
     /// Lets the commands go on after the current event, which may be in the middle of a step.
     pub(crate) fn wake_tests(&mut self) {
-        if self.servers.as_ref().is_some_and(|servers| servers.tests.stage != Stage::Unused) {
-            self.queue.schedule(self.now, ServerEvent::Tests.into());
+        if self.tests().stage != Stage::Unused {
+            self.world.queue.schedule_for_nodes(self.world.now, ServerEvent::Tests);
         }
     }
 
@@ -178,10 +183,8 @@ impl<R: Replica> World<'_, R> {
     }
 
     pub(crate) fn lose_tests_of(&mut self, node: NodeId) {
-        if let Some(servers) = self.servers.as_mut() {
-            servers.tests.queue.lose_node(node);
-            self.wake_tests();
-        }
+        self.tests().queue.lose_node(node);
+        self.wake_tests();
     }
 
     pub(crate) fn on_test_report(&mut self, node: NodeId, report: TestReport) -> Result<(), Stop> {
@@ -199,7 +202,7 @@ impl<R: Replica> World<'_, R> {
             }
             TestReport::InvalidFolder { mistake } => {
                 let mistake = printable(&mistake, 1_000);
-                self.declaration.mistake_in_tests.get_or_init(|| mistake.clone());
+                self.world.declaration.mistake_in_tests.get_or_init(|| mistake.clone());
                 return Err(self.undecided(mistake));
             }
             TestReport::Ended { id, code, output } => self.on_test_end(node, id, code, &output)?,
@@ -210,11 +213,11 @@ impl<R: Replica> World<'_, R> {
                 }
             }
             TestReport::Unready(check) => {
-                self.hosts[position(node)].failed_check = Some(Box::new(check));
+                self.world.nodes.machines[position(node)].failed_check = Some(Box::new(check));
                 return Ok(());
             }
             TestReport::Checked { property, code } => {
-                self.counts.last_checks.insert((node, property), code);
+                self.world.nodes.counts.last_checks.insert((node, property), code);
                 return Ok(());
             }
             TestReport::Ready if self.tests().has_ready_line => return Ok(()),
@@ -227,7 +230,7 @@ impl<R: Replica> World<'_, R> {
                 self.tests().quiet_requests.push((node, Span(microseconds.saturating_mul(1_000))));
             }
         }
-        self.queue.schedule(self.now, ServerEvent::Tests.into());
+        self.world.queue.schedule_for_nodes(self.world.now, ServerEvent::Tests);
         Ok(())
     }
 
@@ -253,11 +256,14 @@ impl<R: Replica> World<'_, R> {
             return self.on_suite_end(&ended, failure, tally, output);
         }
         if let Some(limit) = ended.missed_limit {
-            let violation = Judge::overdue_test(&self.judge().1, node, (&command, kind), limit, output);
-            return Err(match self.declaration.unchecked.excuses(rule::CHECKS_END) && !kind.meets_faults() {
-                true => self.undecided(violation.detail),
-                false => violation.into(),
-            });
+            let violation =
+                ServerJudge::overdue_test(&self.situation(), node, (&command, kind), limit, output);
+            return Err(
+                match self.world.declaration.unchecked.excuses(rule::CHECKS_END) && !kind.meets_faults() {
+                    true => self.undecided(violation.detail),
+                    false => violation.into(),
+                },
+            );
         }
         if ended.is_killed { Ok(()) } else { self.on_command_exit(ended, failure, output) }
     }
@@ -286,16 +292,16 @@ impl<R: Replica> World<'_, R> {
             counts.ended += u64::from(kind != TestKind::First);
             counts.commands.entry(command.clone()).or_default().succeeded += u64::from(failure.is_none());
             counts.failed_or_ignored.extend(failure.is_some().then(|| command.clone()));
-            let (judge, run) = self.judge();
+            let (mut judge, run) = self.judge();
             judge.on_test_end(&run, node, command.clone(), (failure.as_ref(), output), crash.as_deref())?;
         }
-        let (judge, run) = self.judge();
+        let (mut judge, run) = self.judge();
         Ok(crash.map_or(Ok(()), |crash| judge.on_crash_in_test(&run, node, &command, &crash))?)
     }
 
     fn was_disturbed_since(&mut self, time: Time) -> bool {
         let (judge, run) = self.judge();
-        time < judge.undisturbed_since(&run) && self.has_had_fault()
+        time < judge.common.undisturbed_since(&run) && self.has_had_fault()
             || self.tests().connections.were_met_since(time)
     }
 
@@ -305,39 +311,43 @@ impl<R: Replica> World<'_, R> {
         if tests.stage == Stage::Drivers && tests.queue.template_has_first && !tests.queue.template_has_load {
             tests.counts.has_main_process_checked = true;
             let is_server = self.servers().streams.is_listening(node.into());
-            self.hosts[position(node)].process.is_released_test |= !is_server;
+            self.world.nodes.machines[position(node)].process.is_released_test |= !is_server;
         }
     }
 
     pub(crate) fn has_had_fault(&self) -> bool {
-        self.planned_faults().any(|kind| self.counts.faults.contains_key(&kind))
-            || self.effects.fault_points.points.iter().any(|point| 0 < point.fired)
+        self.planned_faults().any(|kind| self.world.counts.faults.contains_key(&kind))
+            || self.world.effects.fault_points.points.iter().any(|point| 0 < point.fired)
     }
 
     fn planned_faults(&self) -> impl Iterator<Item = FaultKind> {
         let is_fault =
             |kind: &FaultKind| !matches!(kind, FaultKind::Heal | FaultKind::Restart | FaultKind::Operate);
-        self.scenario.enabled_faults().into_iter().filter(is_fault)
+        self.world.scenario.enabled_faults().into_iter().filter(is_fault)
     }
 
     fn is_setup_complete(&mut self) -> bool {
         let has_ready_line = self.tests().has_ready_line;
-        let has_ready = self.declaration.server.as_ref().is_some_and(|server| server.has_ready_command);
-        let mut founders = self.hosts.iter().filter(|host| {
-            host.standing != Standing::Outside && !self.scenario.late_nodes.contains(&host.id.get())
+        let has_ready = self.world.declaration.server.as_ref().is_some_and(|server| server.has_ready_command);
+        let mut founders = self.world.hosts.iter().filter(|host| {
+            host.standing != Standing::Outside && !self.world.scenario.late_nodes.contains(&host.id.get())
         });
-        founders.all(|host| 0 < host.incarnation && (!has_ready || Some(Milestone::Ready) <= host.milestone))
-            && (has_ready_line || !self.scenario.setup.is_some_and(|setup| setup.ready_line))
+        founders.all(|host| {
+            0 < host.incarnation
+                && (!has_ready
+                    || Some(Milestone::Ready) <= self.world.nodes.machines[position(host.id)].milestone)
+        }) && (has_ready_line || !self.world.scenario.setup.is_some_and(|setup| setup.ready_line))
     }
 
     pub(crate) fn advance_tests(&mut self) -> Result<(), Stop> {
         for (node, length) in std::mem::take(&mut self.tests().quiet_requests) {
             self.note_host(node, |_| TraceEvent::Test(TestEvent::StopsFaults(length)));
             self.tests().quiet_until =
-                self.tests().quiet_until.max(Time(self.now.0.saturating_add(length.0)));
+                self.tests().quiet_until.max(Time(self.world.now.0.saturating_add(length.0)));
+            self.hold_faults_for_tests();
             self.repair_for_a_while()?;
         }
-        let scenario = std::rc::Rc::clone(&self.scenario);
+        let scenario = std::rc::Rc::clone(&self.world.scenario);
         if self.tests().stage == Stage::Setup && self.is_setup_complete() {
             self.tests().stage = Stage::First;
             self.tests().choose_template(&scenario);
@@ -351,8 +361,9 @@ impl<R: Replica> World<'_, R> {
         } else if self.tests().queue.suite_trials == 0
             && std::mem::replace(&mut self.tests().stage, Stage::Drivers) == Stage::First
         {
-            self.tests().end_of_setup = Some(self.now);
-            self.note_for_survey(self.hosts[0].id, |_| SurveyEventKind::SetupEnded);
+            self.hold_faults_for_tests();
+            self.tests().end_of_setup = Some(self.world.now);
+            self.note_for_survey(self.world.hosts[0].id, |_| SurveyEventKind::SetupEnded);
             if scenario.setup.is_some_and(|setup| setup.ends_run) {
                 return Err(Stop::Ended);
             }
@@ -367,14 +378,14 @@ impl<R: Replica> World<'_, R> {
 
     /// A last command may rely on it that all nodes return.
     fn may_end_tests(&self) -> bool {
-        self.phase == Phase::Healed
-            && self.scenario.liveness.check
-            && !self.hosts.iter().any(|host| host.disk.faults.is_damaged)
+        self.world.phase == Phase::Healed
+            && self.world.scenario.liveness.check
+            && !self.world.hosts.iter().any(|host| host.disk.faults.is_damaged)
     }
 
     fn start_tests(&mut self) {
-        let up: Nodes =
-            self.hosts.iter().filter(|host| host.replica.is_some()).map(|host| only(host.id)).sum();
+        let up: NodeSet =
+            self.world.hosts.iter().filter(|host| host.replica.is_some()).map(|host| only(host.id)).sum();
         let may_end = self.may_end_tests();
         while let Some((id, start)) = self.tests().queue.begin_next(may_end, &|node| up & only(node) != 0) {
             self.order_start(id, start);
@@ -382,9 +393,10 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn order_start(&mut self, id: u64, Start { command, node, kind }: Start) {
-        self.counts.has_started_test |= kind != TestKind::First || self.tests().queue.template_has_load;
-        self.tests().last_start = self.now;
-        self.tests().queue.running.last_mut().expect("the command has just begun").began_at = self.now;
+        self.world.nodes.counts.has_started_test |=
+            kind != TestKind::First || self.tests().queue.template_has_load;
+        self.tests().last_start = self.world.now;
+        self.tests().queue.running.last_mut().expect("the command has just begun").began_at = self.world.now;
         if self.tests().queue.running.len() == 1 {
             self.servers().requests.begin_round();
         }
@@ -393,7 +405,7 @@ impl<R: Replica> World<'_, R> {
         }
         self.note_for_survey(node, |_| SurveyEventKind::TestBegan);
         self.tests().counts.commands.entry(command.clone()).or_default().tried += 1;
-        self.observers.trace.note_bytes(command.as_bytes());
+        self.world.observers.trace.note_bytes(command.as_bytes());
         self.note_host(node, |_| TraceEvent::Test(TestEvent::Began { id, command: command.clone() }));
         self.tell(node.into(), HostEvent::Test { order: TestOrder::Start { id, command } });
     }
@@ -407,25 +419,25 @@ impl<R: Replica> World<'_, R> {
 
     /// Whether the time after the faults must go on for the test commands.
     pub(crate) fn waits_for_tests(&self) -> bool {
-        let calm = Span(self.scenario.cluster.election_timeout_max.0.saturating_mul(CALM_TIMEOUTS));
-        let is_early = self.now.0.saturating_sub(self.scenario.duration.0) < calm.0;
-        self.servers.as_ref().map(|servers| &servers.tests).is_some_and(|tests| {
-            let is_busy = !tests.requests.is_empty() || !tests.queue.running.is_empty();
-            is_busy || self.counts.has_started_test && (is_early || !tests.queue.waiting.is_empty())
-        })
+        let calm = Span(self.world.scenario.cluster.election_timeout_max.0.saturating_mul(CALM_TIMEOUTS));
+        let is_early = self.world.now.0.saturating_sub(self.world.scenario.duration.0) < calm.0;
+        let tests = &self.world.nodes.tests;
+        let is_busy = !tests.requests.is_empty() || !tests.queue.running.is_empty();
+        is_busy || self.world.nodes.counts.has_started_test && (is_early || !tests.queue.waiting.is_empty())
     }
 
-    pub(super) fn undecided(&mut self, reason: String) -> Stop {
+    pub(crate) fn undecided(&mut self, reason: String) -> Stop {
         self.servers().unsupported = Some(reason);
         Stop::Cutoff(Cutoff::Unsupported)
     }
 
     /// `None` if the verdict rests on no setup and no test command.
     pub(crate) fn test_counts(&self) -> Option<TestCounts> {
-        let tests = &self.servers.as_ref()?.tests;
+        let tests = &self.world.nodes.tests;
         // A shrunk or kept failure may need no fault.
-        let is_random =
-            self.scenario.shared_start.is_some() && !self.scenario.is_shrunk() && !self.scenario.varied_times;
+        let is_random = self.world.scenario.shared_start.is_some()
+            && !self.world.scenario.is_shrunk()
+            && !self.world.scenario.varied_times;
         let is_asked = |it: &&Start| {
             let is_sibling = |other: &&Start| template_of(&other.command) == template_of(&it.command);
             let drives = |other: &Start| other.kind.meets_faults() || other.kind == TestKind::First;
@@ -433,26 +445,30 @@ impl<R: Replica> World<'_, R> {
                 .found
                 .iter()
                 .any(|other| other.kind == TestKind::Suite || is_sibling(&other) && drives(other));
-            let is_named = self.scenario.test_commands().any(|name| name == it.command);
+            let is_named = self.world.scenario.test_commands().any(|name| name == it.command);
             is_random && lacks_driver || is_named && self.may_end_tests() && tests.queue.has_driven()
         };
         let checks = tests.found.iter().filter(|it| it.kind.is_last()).filter(is_asked);
-        let checks =
-            checks.map(|it| it.command.clone()).filter(|name| !self.declaration.unchecked.has_custom(name));
-        let ignored = tests.counts.commands.keys().filter(|name| self.declaration.unchecked.has_custom(name));
-        (tests.stage != Stage::Unused || tests.exist() && !self.declaration.has_clients).then(|| TestCounts {
-            incomplete_setups: (tests.stage == Stage::Setup).into(),
-            runs_for_faults: (is_random || self.planned_faults().next().is_some()).into(),
-            // A host reports only the first time that an assertion holds.
-            after_fault: tests.counts.after_fault
-                + u64::from(tests.counts.has_main_process_checked && self.has_had_fault()),
-            due_checks: checks.collect(),
-            failed_or_ignored: tests.counts.failed_or_ignored.iter().chain(ignored).cloned().collect(),
-            has_only_suite: !self.declaration.has_clients
-                && tests.found.iter().all(|it| it.kind == TestKind::Suite),
-            skipped_finally: tests.queue.has_skipped_finally.into(),
-            are_on_all_nodes: self.hosts.iter().all(|host| tests.are_at(host.id.into())),
-            ..tests.counts.clone()
+        let checks = checks
+            .map(|it| it.command.clone())
+            .filter(|name| !self.world.declaration.unchecked.has_custom(name));
+        let ignored =
+            tests.counts.commands.keys().filter(|name| self.world.declaration.unchecked.has_custom(name));
+        (tests.stage != Stage::Unused || tests.exist() && !self.world.declaration.has_clients).then(|| {
+            TestCounts {
+                incomplete_setups: (tests.stage == Stage::Setup).into(),
+                runs_for_faults: (is_random || self.planned_faults().next().is_some()).into(),
+                // A host reports only the first time that an assertion holds.
+                after_fault: tests.counts.after_fault
+                    + u64::from(tests.counts.has_main_process_checked && self.has_had_fault()),
+                due_checks: checks.collect(),
+                failed_or_ignored: tests.counts.failed_or_ignored.iter().chain(ignored).cloned().collect(),
+                has_only_suite: !self.world.declaration.has_clients
+                    && tests.found.iter().all(|it| it.kind == TestKind::Suite),
+                skipped_finally: tests.queue.has_skipped_finally.into(),
+                are_on_all_nodes: self.world.hosts.iter().all(|host| tests.are_at(host.id.into())),
+                ..tests.counts.clone()
+            }
         })
     }
 }

@@ -1,7 +1,7 @@
 //! The rules of the kinds of test commands. A start waits here until they allow it, so no scenario can break them.
 
-use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_terms::TestKind;
 
 /// The most commands of one kind that run at once.
@@ -15,7 +15,7 @@ pub(super) struct Start {
 }
 
 #[derive(Debug)]
-pub(super) struct Running {
+pub(crate) struct Running {
     pub(super) id: u64,
     pub(super) start: Start,
     pub(super) began_at: Time,

@@ -1,7 +1,7 @@
 //! Follows which replicas of a service the suite reaches. A pass says nothing about a replica that took no part in it.
 
-use seaworthy_engine::base::node_sets::{Nodes, members, only};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::node_sets::{NodeSet, members, only};
 
 /// Random balancing misses a replica in about 2 % of the runs that make so many passes for each one.
 const PASSES_PER_REPLICA: u32 = 4;
@@ -12,22 +12,22 @@ const STICKY_PASSES: u32 = 5;
 #[derive(Debug, Default)]
 pub(super) struct Replicas {
     /// The name and the nodes of each service that has several.
-    services: Vec<(&'static str, Nodes)>,
+    services: Vec<(&'static str, NodeSet)>,
     /// The nodes that received data since the suite last began, and during any of its executions.
-    current: Nodes,
-    ever: Nodes,
+    current: NodeSet,
+    ever: NodeSet,
     /// The nodes that took part in a failed execution, and in no passing one since.
-    doubted: Nodes,
+    doubted: NodeSet,
     /// The nodes that took part in a passing attempt after the faults.
-    verified: Nodes,
+    verified: NodeSet,
     /// The nodes of the last passing attempt, and how many attempts in a row reached just these.
-    last_passed: Nodes,
+    last_passed: NodeSet,
     repetitions: u32,
 }
 
 impl Replicas {
     pub(super) fn of(nodes: impl Iterator<Item = (&'static str, NodeId)>) -> Self {
-        let mut services = Vec::<(&'static str, Nodes)>::new();
+        let mut services = Vec::<(&'static str, NodeSet)>::new();
         for (name, node) in nodes {
             match services.iter_mut().find(|(known, _)| *known == name) {
                 Some((_, nodes)) => *nodes |= only(node),
@@ -70,7 +70,7 @@ impl Replicas {
 
     /// Demands a pass of every replica, in the services that the suite has reached so far.
     pub(super) fn doubt_all(&mut self) {
-        self.doubted |= self.in_use().map(|(_, nodes)| nodes).sum::<Nodes>();
+        self.doubted |= self.in_use().map(|(_, nodes)| nodes).sum::<NodeSet>();
     }
 
     /// Whether another attempt should try to reach a doubted replica, after a `streak` of passes.
@@ -84,20 +84,20 @@ impl Replicas {
     }
 
     /// The replicas that took part in a failed execution, and in no passing one since.
-    pub(super) fn doubted(&self) -> Nodes {
+    pub(super) fn doubted(&self) -> NodeSet {
         self.doubted
     }
 
     /// The replicas that the next attempt should reach: the doubted ones, and then those that a fault has `disturbed`.
-    pub(super) fn worth_reaching(&self, disturbed: Nodes) -> impl Iterator<Item = NodeId> {
+    pub(super) fn worth_reaching(&self, disturbed: NodeSet) -> impl Iterator<Item = NodeId> {
         members(self.doubted).chain(members(disturbed & self.all() & !self.doubted & !self.verified))
     }
 
-    fn all(&self) -> Nodes {
+    fn all(&self) -> NodeSet {
         self.services.iter().map(|(_, nodes)| nodes).sum()
     }
 
-    fn in_use(&self) -> impl Iterator<Item = (&'static str, Nodes)> {
+    fn in_use(&self) -> impl Iterator<Item = (&'static str, NodeSet)> {
         self.services.iter().copied().filter(|(_, nodes)| nodes & self.ever != 0)
     }
 }

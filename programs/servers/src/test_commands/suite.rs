@@ -7,22 +7,21 @@ use super::attempts::{Attempts, Pace};
 use super::queue::Running;
 use super::replicas::Replicas;
 use super::trials::Trials;
-use super::{Stop, World};
+use crate::ServerRun;
+use crate::checking::{FailedAttempts, ServerJudge, Shortfall, TestFailure};
+use crate::connections::packet::Packet;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::node_sets::{members, only};
 use seaworthy_engine::base::property::rule;
 use seaworthy_engine::base::randomness::Stream;
 use seaworthy_engine::base::suite_control::{DoubtedRecovery, SuiteControl, SuiteCourse};
 use seaworthy_engine::base::time::{Span, Time};
-use crate::connections::packet::Packet;
-use crate::checking::{FailedAttempts, Shortfall, TestFailure};
-use seaworthy_engine::engine::judging::Judge;
-use seaworthy_printed::TestTally;
 use seaworthy_engine::engine::report::EmptyPass;
-use seaworthy_wire::host::{Call, HostEvent};
-use seaworthy_terms::HostId;
+use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_core::types::NodeId;
-use seaworthy_terms::{SUITE, TestKind};
+use seaworthy_printed::TestTally;
+use seaworthy_terms::{HostId, SUITE, TestKind};
+use seaworthy_wire::host::{Call, HostEvent};
 use seaworthy_wire::test_commands::is_whole_output;
 
 /// A suite that trips over its own data fails only at its second run, which must not look like the effect of a fault.
@@ -79,14 +78,14 @@ impl SuiteRuns {
     }
 }
 
-impl<R: Replica> World<'_, R> {
-    pub(super) fn on_suite_begin(&mut self, node: NodeId) {
+impl<R: Replica> ServerRun<'_, '_, R> {
+    pub(crate) fn on_suite_begin(&mut self, node: NodeId) {
         if self.tests().suite.node.is_none() {
-            let roles = self.declaration.roles;
-            let nodes = self.hosts.iter().map(|host| (roles.of(host.id).name, host.id));
+            let roles = self.world.declaration.roles;
+            let nodes = self.world.hosts.iter().map(|host| (roles.of(host.id).name, host.id));
             self.tests().suite.replicas = Replicas::of(nodes);
         }
-        let now = self.now;
+        let now = self.world.now;
         let lacks_connection = self.lacks_connection(node);
         let suite = &mut self.tests().suite;
         suite.lacked_connection = lacks_connection;
@@ -102,7 +101,7 @@ impl<R: Replica> World<'_, R> {
     pub(crate) fn show_arrival_to_suite(&mut self, packet: &Packet) {
         let Some(own) = self.tests().suite.node else { return };
         let is_work = 0 < packet.bytes || packet.kind == "Connect";
-        if let Some(receiver) = packet.to.0.node().filter(|node| is_work && self.is_up(*node)) {
+        if let Some(receiver) = packet.to.0.node().filter(|node| is_work && self.world.is_up(*node)) {
             let suite = &mut self.tests().suite;
             suite.has_sent |= packet.from.0.node() == Some(own);
             suite.replicas.on_data(receiver);
@@ -111,8 +110,8 @@ impl<R: Replica> World<'_, R> {
 
     /// Returns whether the run must wait for the suite to pass.
     pub(crate) fn awaits_suite(&mut self) -> bool {
-        let now = self.now;
-        let is_off = self.declaration.unchecked.has_custom(SUITE);
+        let now = self.world.now;
+        let is_off = self.world.declaration.unchecked.has_custom(SUITE);
         let tests = self.tests();
         let start = tests.found.iter().find(|it| it.kind == TestKind::Suite).cloned();
         let Some((start, usual)) = start.zip(tests.suite.usual_length).filter(|_| !is_off) else {
@@ -141,7 +140,8 @@ impl<R: Replica> World<'_, R> {
     /// The name server may order its answers in any way, so it sends the suite to the replicas in doubt. That saves most of the attempts
     /// that chance would need. Retries after a failure are left to chance, because they measure how often the suite fails.
     fn steer_attempt(&mut self, node: NodeId) {
-        let disturbed = self.counts.faults_of_nodes.keys().fold(0, |nodes, (node, _)| nodes | only(*node));
+        let disturbed =
+            self.world.counts.faults_of_nodes.keys().fold(0, |nodes, (node, _)| nodes | only(*node));
         let suite = &self.tests().suite;
         let is_steered = suite.attempts.is_some_and(|it| it.failures == 0 || it.have_passed_enough());
         let nodes =
@@ -152,13 +152,13 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn begin_attempts(&mut self) {
-        let now = self.now;
+        let now = self.world.now;
         let load = self.tests().counts.suite_as_load;
         let has_failed_as_load = load.succeeded < load.tried;
         let has_replicas = 1 < self.tests().suite.replicas.most();
         let is_thorough = (has_failed_as_load || has_replicas) && self.has_had_fault() && self.is_thorough();
         let passes = if is_thorough && has_failed_as_load { THOROUGH_PASSES } else { 1 };
-        let attempts = match self.declaration.suite_control {
+        let attempts = match self.world.declaration.suite_control {
             Some(SuiteControl::LateStart { wait, attempts }) => Attempts::begin(now + wait, attempts),
             _ => Attempts::begin(now, passes),
         };
@@ -171,10 +171,11 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn is_thorough(&mut self) -> bool {
-        !self.scenario.samples_thorough_runs() || self.random.below(Stream::Swarm, THOROUGH_ODDS) == 0
+        !self.world.scenario.samples_thorough_runs()
+            || self.world.random.below(Stream::Swarm, THOROUGH_ODDS) == 0
     }
 
-    pub(super) fn on_suite_end(
+    pub(crate) fn on_suite_end(
         &mut self,
         ended: &Running,
         mut failure: Option<TestFailure>,
@@ -194,14 +195,14 @@ impl<R: Replica> World<'_, R> {
             return self.on_trial_end(ended, failure, tally, output);
         }
         if let Some(crash) = ended.crash.as_ref().filter(|_| !tests.suite.expects_crash) {
-            let (judge, run) = self.judge();
+            let (mut judge, run) = self.judge();
             judge.on_crash_in_test(&run, node, SUITE, crash)?;
         }
-        if let Some(SuiteControl::WithoutFaults { .. }) = self.declaration.suite_control
+        if let Some(SuiteControl::WithoutFaults { .. }) = self.world.declaration.suite_control
             && let Some(end) = failure.as_ref().map(Ok).or(ended.missed_limit.map(Err))
         {
             let suite = &mut self.tests().suite;
-            let reason = Judge::<R>::failed_control(suite.executions, end, output);
+            let reason = ServerJudge::<R>::failed_control(suite.executions, end, output);
             suite.course.failure_without_faults = Some(reason.clone());
             return Err(self.undecided(reason));
         }
@@ -223,12 +224,12 @@ impl<R: Replica> World<'_, R> {
         tally: TestTally,
         output: &str,
     ) -> Result<(), Stop> {
-        let now = self.now;
+        let now = self.world.now;
         let tests = self.tests();
         if failure.is_some() || ended.is_killed {
             let is_first = tests.queue.suite_trials == TRIALS;
             let end = failure.as_ref().ok_or(ended.missed_limit.unwrap_or_default());
-            return Err(self.undecided(Judge::<R>::failed_trial(is_first, end, output)));
+            return Err(self.undecided(ServerJudge::<R>::failed_trial(is_first, end, output)));
         }
         tests.suite.trials.on_trial_end(tally);
         tests.suite.expects_crash |= ended.crash.is_some();
@@ -241,8 +242,9 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn on_overdue_attempt(&mut self, node: NodeId, limit: Span, output: &str) -> Stop {
-        let violation = Judge::overdue_test(&self.judge().1, node, (SUITE, TestKind::Suite), limit, output);
-        if self.declaration.unchecked.excuses(rule::DRIVERS_END) {
+        let violation =
+            ServerJudge::overdue_test(&self.situation(), node, (SUITE, TestKind::Suite), limit, output);
+        if self.world.declaration.unchecked.excuses(rule::DRIVERS_END) {
             return self.undecided(violation.detail);
         }
         let suite = &mut self.tests().suite;
@@ -258,10 +260,10 @@ impl<R: Replica> World<'_, R> {
         tally: TestTally,
     ) -> Result<(), Stop> {
         let empty_pass = self.why_pass_is_empty(node, tally);
-        let control = self.declaration.suite_control;
-        let needs_streak = !self.declaration.unchecked.names(rule::SUITE_KEEPS_PASSING);
-        let end_of_faults = Time::ZERO + self.scenario.duration;
-        attempts.on_pass(self.now);
+        let control = self.world.declaration.suite_control;
+        let needs_streak = !self.world.declaration.unchecked.names(rule::SUITE_KEEPS_PASSING);
+        let end_of_faults = Time::ZERO + self.world.scenario.duration;
+        attempts.on_pass(self.world.now);
         let tests = self.tests();
         let suite = &mut tests.suite;
         suite.course.recovery.get_or_insert(suite.began_at.max(end_of_faults) - end_of_faults);
@@ -297,13 +299,13 @@ impl<R: Replica> World<'_, R> {
             tally,
             tests.suite.replicas.partly_verified(),
         );
-        let (judge, run) = self.judge();
+        let (mut judge, run) = self.judge();
         Ok(judge.on_assertion(&run, node.into(), SUITE.to_owned(), None)?)
     }
 
     /// The suite has passed in the end. Unless broken connections explain its failures, control runs must decide on them.
     fn doubt_recovery(&mut self, attempts: Attempts, node: NodeId) -> Result<(), Stop> {
-        let is_blamed = self.declaration.suite_control == Some(SuiteControl::NoExcuse);
+        let is_blamed = self.world.declaration.suite_control == Some(SuiteControl::NoExcuse);
         let tests = self.tests();
         let suite = &mut tests.suite;
         let Some(((failure, output), (_, until))) = suite.unexplained.take().zip(suite.first_failure) else {
@@ -327,17 +329,17 @@ impl<R: Replica> World<'_, R> {
             replicas: Vec::new(),
             has_passed: true,
         };
-        let (judge, run) = self.judge();
+        let (mut judge, run) = self.judge();
         Ok(judge.on_failed_suite(&run, node, &failed, (&failure, &output))?)
     }
 
     /// `None` if the execution that has just passed has tested the application.
     fn why_pass_is_empty(&mut self, node: NodeId, tally: TestTally) -> Option<EmptyPass> {
-        if self.declaration.unchecked.names(rule::SUITE_RUNS_TESTS) {
+        if self.world.declaration.unchecked.names(rule::SUITE_RUNS_TESTS) {
             return None;
         }
         // A suite can also reach a service through the files or sockets of a shared volume.
-        let shares_volume = !self.declaration.roles.deployment_of(node).shared_volumes.is_empty();
+        let shares_volume = !self.world.declaration.roles.deployment_of(node).shared_volumes.is_empty();
         EmptyPass::of(tally, self.tests().suite.has_sent || shares_volume)
     }
 
@@ -348,8 +350,8 @@ impl<R: Replica> World<'_, R> {
         failure: &TestFailure,
         output: &str,
     ) -> Result<(), Stop> {
-        let now = self.now;
-        let end_of_faults = Time::ZERO + self.scenario.duration;
+        let now = self.world.now;
+        let end_of_faults = Time::ZERO + self.world.scenario.duration;
         let (end, pace) = self.limit_and_pace(attempts.began_at);
         attempts.on_failure(now, pace);
         if let Pace::Slow = pace {
@@ -384,17 +386,17 @@ impl<R: Replica> World<'_, R> {
             replicas,
             has_passed: false,
         };
-        let (judge, run) = self.judge();
+        let (mut judge, run) = self.judge();
         Ok(judge.on_failed_suite(&run, node, &failed, (failure, output))?)
     }
 
     /// Until when attempts that began at this time may fail, and how soon the last one is retried.
     fn limit_and_pace(&mut self, began_at: Time) -> (Time, Pace) {
-        let usual_end = began_at + self.judge().1.time_to_recover();
-        let Some(SuiteControl::LongerWait { wait, watch_from }) = self.declaration.suite_control else {
+        let usual_end = began_at + self.situation().time_to_recover();
+        let Some(SuiteControl::LongerWait { wait, watch_from }) = self.world.declaration.suite_control else {
             return (usual_end, Pace::Usual);
         };
-        let end_of_faults = Time::ZERO + self.scenario.duration;
+        let end_of_faults = Time::ZERO + self.world.scenario.duration;
         let pace = match self.tests().suite.began_at {
             last if watch_from.is_some_and(|from| end_of_faults + from <= last) => Pace::Fast,
             last if usual_end <= last => Pace::Slow,
@@ -404,7 +406,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     pub(crate) fn suite_course(&self) -> Option<Box<SuiteCourse>> {
-        let suite = &self.servers.as_ref()?.tests.suite;
+        let suite = &self.world.nodes.tests.suite;
         let has_verdict = suite.attempts.is_some_and(|attempts| attempts.next_at.is_none());
         let recovery = suite.course.recovery.filter(|_| has_verdict);
         suite.node.map(|_| Box::new(SuiteCourse { recovery, ..suite.course.clone() }))

@@ -4,13 +4,14 @@
 //! still hangs, it runs once more at the end.
 
 use super::queue::{Running, Start};
-use super::{Stop, World};
+use crate::ServerRun;
 use seaworthy_engine::base::property::rule;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::event::Event;
-use seaworthy_wire::host::HostEvent;
+use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_terms::{TestKind, template_of};
+use seaworthy_wire::host::HostEvent;
 use seaworthy_wire::test_commands::TestOrder;
 
 /// A command that meets no fault gets at least so long. The last ones wait for the recovery by themselves, often for minutes.
@@ -52,9 +53,9 @@ impl Repetition {
     }
 }
 
-impl<R: Replica> World<'_, R> {
-    pub(super) fn time_without_faults(&mut self) -> Span {
-        self.scenario.liveness.within.max(TIME_LIMIT) + self.judge().1.time_of_restarts()
+impl<R: Replica> ServerRun<'_, '_, R> {
+    pub(crate) fn time_without_faults(&mut self) -> Span {
+        self.world.scenario.liveness.within.max(TIME_LIMIT) + self.situation().time_of_restarts()
     }
 
     /// The time to recover is over. Returns whether the commands get more.
@@ -67,9 +68,9 @@ impl<R: Replica> World<'_, R> {
         let of_suite = self.tests().suite.usual_length.unwrap_or_default();
         let limit = match is_alone || is_killed {
             true => self.time_without_faults(),
-            false => self.judge().1.time_to_recover() + of_suite,
+            false => self.situation().time_to_recover() + of_suite,
         };
-        if self.tests().last_start + limit <= self.now {
+        if self.tests().last_start + limit <= self.world.now {
             match () {
                 () if is_killed => {
                     return Err(self.undecided(format!(
@@ -80,7 +81,7 @@ impl<R: Replica> World<'_, R> {
                 () => self.end_overdue_drivers(),
             }
         }
-        self.queue.schedule_last(self.now + Span::seconds(1), Event::LivenessDeadline);
+        self.world.queue.schedule_last(self.world.now + Span::seconds(1), Event::LivenessDeadline);
         Ok(true)
     }
 
@@ -95,8 +96,8 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Kills a test command that has exceeded its time limit. Its node then reports the exit, along with its output.
-    pub(super) fn kill_overdue_test(&mut self, position: usize) {
-        let (limit, now) = (self.time_without_faults(), self.now);
+    pub(crate) fn kill_overdue_test(&mut self, position: usize) {
+        let (limit, now) = (self.time_without_faults(), self.world.now);
         let tests = self.tests();
         let running = &mut tests.queue.running[position];
         (running.is_killed, running.missed_limit, tests.last_start) = (true, Some(limit), now);
@@ -106,8 +107,8 @@ impl<R: Replica> World<'_, R> {
 
     /// Runs the drivers again, unless a last command has run, which nothing may follow. Returns whether the run must wait for them.
     pub(crate) fn awaits_repeated_tests(&mut self) -> bool {
-        let (now, limit) = (self.now, self.time_without_faults());
-        let is_off = self.declaration.unchecked.excuses(rule::DRIVERS_END);
+        let (now, limit) = (self.world.now, self.time_without_faults());
+        let is_off = self.world.declaration.unchecked.excuses(rule::DRIVERS_END);
         let tests = self.tests();
         let (repetition, queue) = (&mut tests.repetition, &mut tests.queue);
         if is_off || queue.has_begun_last() || repetition.commands.is_empty() {

@@ -1,8 +1,8 @@
 //! Compares an attempt with the suite's trials. A test that ran before the faults must not stay away after them.
 
-use seaworthy_printed::log_template::template;
 use crate::checking::Shortfall;
 use seaworthy_printed::TestTally;
+use seaworthy_printed::log_template::template;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most kinds of requests that one execution records, and the most bytes of the line that names one.

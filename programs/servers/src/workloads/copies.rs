@@ -3,11 +3,11 @@
 //! After two concurrent writes, either value is a right answer, so no single read shows that two copies differ for good.
 
 use super::BACKOFF;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::base::workloads::{Answer, Kind};
 use seaworthy_engine::engine::workload::retries::Backoff;
-use seaworthy_core::types::NodeId;
 
 pub(super) struct Copies {
     /// The workloads whose copies are compared.

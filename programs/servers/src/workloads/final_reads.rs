@@ -6,13 +6,13 @@
 use super::copies::Copies;
 use super::queue::{Drain, QueueTrial};
 use super::{BACKOFF, Clients, FINAL_WAIT_MS, NextFinalRead, clients_of};
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{ClientId, Completion, OperationId};
 use seaworthy_engine::base::property::{Violation, rule};
 use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::base::workloads::{Access, Answer, Command, Kind, Workload};
 use seaworthy_engine::engine::workload::retries::{Backoff, next_node};
-use seaworthy_core::types::NodeId;
 use seaworthy_history::workloads::Checker;
 use std::collections::VecDeque;
 

@@ -1,11 +1,11 @@
 //! The clients of a log: their subscriptions, and the positions that they know.
 
 use super::{Clients, FINAL_WAIT_MS, Request};
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{ClientId, Completion};
 use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::workloads::{Answer, Command, Start, Workload};
 use seaworthy_engine::scenarios::random_operations::{Dice, WAIT_MS};
-use seaworthy_core::types::NodeId;
 use seaworthy_history::workloads::OperationType;
 
 pub(super) const CLIENTS: Clients = Clients {

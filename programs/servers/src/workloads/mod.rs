@@ -12,8 +12,14 @@ mod final_reads;
 mod copies;
 mod old_keys;
 
-use seaworthy_engine::engine::workload::command_source::{Choices, CommandSource, Delays, NextFinalRead, OldKey, Sending, Wanted};
-use seaworthy_engine::engine::workload::retries::Backoff;
+use copies::Copies;
+use final_reads::FinalReads;
+use lock::Holders;
+use log::Subscriptions;
+use old_keys::OldKeys;
+use queue::{Consumers, LostTakes, QueueTrial};
+use seaworthy_core::Application;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::declaration::Declaration;
 use seaworthy_engine::base::history::{ClientId, Completion, OperationId};
 use seaworthy_engine::base::property::{PropertyRule, Violation};
@@ -24,17 +30,13 @@ use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::base::workloads::{Answer, Carrier, Command, Kind, Workload, Workloads};
 use seaworthy_engine::checking::checker_without;
+use seaworthy_engine::engine::workload::command_source::{
+    Choices, CommandSource, Delays, NextFinalRead, OldKey, Sending, Wanted,
+};
+use seaworthy_engine::engine::workload::retries::Backoff;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::Operations;
 use seaworthy_engine::scenarios::random_operations::{Dice, RandomOperations};
-use copies::Copies;
-use final_reads::FinalReads;
-use lock::Holders;
-use log::Subscriptions;
-use old_keys::OldKeys;
-use queue::{Consumers, LostTakes, QueueTrial};
-use seaworthy_core::Application;
-use seaworthy_core::types::NodeId;
 use seaworthy_history::workloads::{Checker, OperationType, Rule};
 use std::collections::BTreeMap;
 

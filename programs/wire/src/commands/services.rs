@@ -1,9 +1,10 @@
 //! The keys with which a role is a service of an application. `docs/services.md` is the guide.
 
 use super::{CommandLine, Commands, Role};
-use seaworthy_terms::RestartPolicy;
-use seaworthy_terms::HostId;
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use seaworthy_terms::HostId;
+use seaworthy_terms::Milestone;
+use seaworthy_terms::RestartPolicy;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -130,21 +131,6 @@ impl Service {
     pub fn restart_policy(&self) -> Option<RestartPolicy> {
         self.restart.or((self.supervised == Some(true)).then_some(RestartPolicy::Always))
     }
-}
-
-/// How far a node has come in a run. Each includes those before it.
-#[allow(missing_docs, reason = "with comments, the schema would not be a plain list of names")]
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum Milestone {
-    Started,
-    Ready,
-    Finished,
-}
-
-/// The name of the node at this position of its role, from 0: `db` if the role has one node, and otherwise `worker-1` and so on.
-pub fn name_in_role(role: &str, position: u64, count: u64) -> String {
-    if count == 1 { role.to_owned() } else { format!("{role}-{}", position + 1) }
 }
 
 impl Commands {

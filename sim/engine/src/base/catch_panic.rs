@@ -46,7 +46,7 @@ pub fn catch_panic<T>(work: impl FnOnce() -> T) -> Result<T, Panic> {
 
 /// Calls `work` as if outside of [`catch_panic`], for other tasks that run on this thread meanwhile.
 #[allow(dead_code, reason = "only some targets have coroutines")]
-pub(crate) fn without_catching(work: impl FnOnce()) {
+pub fn without_catching(work: impl FnOnce()) {
     let before = CATCHING.replace(false);
     work();
     CATCHING.set(before);

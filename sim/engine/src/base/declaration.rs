@@ -229,7 +229,7 @@ impl Declaration {
     }
 
     /// How long this node may take to stop, if its role or the whole server says so.
-    pub(crate) fn stop_grace_period(&self, node: NodeId) -> Option<Span> {
+    pub fn stop_grace_period(&self, node: NodeId) -> Option<Span> {
         let of_role = self.roles.deployment_of(node).stop_grace_period.map(Span::micros);
         of_role.or(self.server.as_ref().and_then(|server| server.stop_grace_period))
     }
@@ -245,7 +245,7 @@ impl Declaration {
     }
 
     /// What a report calls a node in a cluster of this size: the name of its service, or else `n1`.
-    pub(crate) fn name_of(&self, node: NodeId, nodes: usize) -> String {
+    pub fn name_of(&self, node: NodeId, nodes: usize) -> String {
         name_of_node(node, &self.names_of_services(nodes as u64))
     }
 
@@ -265,7 +265,7 @@ impl Declaration {
     }
 
     /// Whether the system is a server that may lose its most recent updates in a power loss.
-    pub(crate) fn loses_last_updates(&self) -> bool {
+    pub fn loses_last_updates(&self) -> bool {
         self.server.as_ref().is_some_and(|server| server.power_loss_keeps_prefix)
     }
 
@@ -309,7 +309,7 @@ impl Declaration {
     }
 
     /// How long the final reads wait for an update or a message, if the cluster must recover `within` this time.
-    pub(crate) fn final_reads_time_limit(&self, within: Span) -> Span {
+    pub fn final_reads_time_limit(&self, within: Span) -> Span {
         let redeliveries = self.workloads().iter().map(Workload::redelivery_time);
         redeliveries.fold(within.max(FINAL_READS_TIME_LIMIT), Span::max)
     }

@@ -147,7 +147,7 @@ excuses! {
 
 impl Excuse {
     /// Returns the excuse for a checker that had nothing to check, unless `was_fed` is true.
-    pub(crate) fn unless_fed(was_fed: bool) -> Result<(), Self> {
+    pub fn unless_fed(was_fed: bool) -> Result<(), Self> {
         if was_fed { Ok(()) } else { Err(Self::NoOccasion) }
     }
 }

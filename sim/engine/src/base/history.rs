@@ -103,7 +103,7 @@ impl<C, R> HistoryEvent<C, R> {
 
 impl<R> Completion<R> {
     /// Converts the answer, if there is one, to another type.
-    pub(crate) fn map<S>(&self, convert: impl Fn(&R) -> S) -> Completion<S> {
+    pub fn map<S>(&self, convert: impl Fn(&R) -> S) -> Completion<S> {
         match self {
             Self::Ok(answer) => Completion::Ok(convert(answer)),
             Self::Failed => Completion::Failed,

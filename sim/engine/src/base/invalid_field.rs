@@ -10,12 +10,12 @@ pub struct InvalidField {
 }
 
 impl InvalidField {
-    pub(crate) fn new(field: &'static str, message: impl Into<String>) -> Self {
+    pub fn new(field: &'static str, message: impl Into<String>) -> Self {
         Self { field, message: message.into() }
     }
 
     /// For `map_err`.
-    pub(crate) fn named(field: &'static str) -> impl Fn(String) -> Self {
+    pub fn named(field: &'static str) -> impl Fn(String) -> Self {
         move |message| Self { field, message }
     }
 }

@@ -49,13 +49,13 @@ fn is_well_formed(name: &str) -> bool {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub struct NodeRole {
-    pub(crate) name: &'static str,
+    pub name: &'static str,
     /// `None` for all remaining nodes.
     count: Option<u64>,
-    pub(crate) has_disk: bool,
-    pub(crate) has_state: bool,
-    pub(crate) has_clients: bool,
-    pub(crate) deployment: &'static Deployment,
+    pub has_disk: bool,
+    pub has_state: bool,
+    pub has_clients: bool,
+    pub deployment: &'static Deployment,
 }
 
 impl NodeRole {
@@ -105,7 +105,7 @@ pub struct NodeRoles(pub &'static [NodeRole]);
 
 impl NodeRoles {
     /// The role of a node. Its name is empty in a system without roles.
-    pub(crate) fn of(self, node: NodeId) -> NodeRole {
+    pub fn of(self, node: NodeId) -> NodeRole {
         let found = self.with_numbers(node.get()).find(|(_, numbers)| numbers.contains(&node.get()));
         found.map_or(NodeRole::rest(""), |(role, _)| role)
     }

@@ -5,7 +5,8 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::types::NodeId;
 
 /// A set of nodes: bit n - 1 stands for node n.
-pub(crate) type Nodes = u32;
+pub type Nodes = u32;
+pub type NodeSet = Nodes;
 
 /// The place of a node in a list of all nodes, which is also its bit in a set.
 #[inline]
@@ -14,12 +15,12 @@ pub fn position(node: NodeId) -> usize {
 }
 
 /// The set of this node alone.
-pub(crate) fn only(node: NodeId) -> Nodes {
+pub fn only(node: NodeId) -> Nodes {
     1 << (node.get() - 1)
 }
 
 /// The nodes of a set, ascending.
-pub(crate) fn members(set: Nodes) -> impl Iterator<Item = NodeId> {
+pub fn members(set: Nodes) -> impl Iterator<Item = NodeId> {
     (0..set.checked_ilog2().map_or(0, |last| last + 1))
         .filter(move |place| set >> place & 1 == 1)
         .map(|place| NodeId::new(u64::from(place) + 1))

@@ -13,7 +13,7 @@ pub mod broken_rules;
 
 pub use evidence::{DiskFault, Evidence, FormerFailure, LastingError, Repeats};
 pub use rule::PropertyRule;
-pub(crate) use subjects::About;
+pub use subjects::About;
 pub use subjects::{Quoted, Sentence, Subject, Subjects};
 pub(crate) use table::Need;
 pub use table::Property;
@@ -94,7 +94,7 @@ pub struct Unchecked {
     /// The properties disabled by `System::without` or `--without`, and the ones that a search is looking past.
     pub by_user: Vec<Property>,
     /// The properties in `by_user` that the run violated on its way to the violation that its scenario expects.
-    pub(crate) passed: Vec<Property>,
+    pub passed: Vec<Property>,
     /// Single rules, of the system and of the user. None is essential.
     pub rules: Vec<&'static PropertyRule>,
     /// Whether all rules are off whose violation is no harm.
@@ -104,7 +104,7 @@ pub struct Unchecked {
 }
 
 impl Unchecked {
-    pub(crate) fn contains(&self, property: Property) -> bool {
+    pub fn contains(&self, property: Property) -> bool {
         let has_no_harm = || {
             let mut rules = PropertyRule::all_of(property).peekable();
             rules.peek().is_some() && rules.all(|rule| rule.risk.is_some())
@@ -116,7 +116,7 @@ impl Unchecked {
     }
 
     /// Whether the assertion or the kind of facts with this name is switched off.
-    pub(crate) fn has_custom(&self, name: &str) -> bool {
+    pub fn has_custom(&self, name: &str) -> bool {
         self.by_system.iter().chain(&self.by_user).any(|property| property.custom_name() == Some(name))
     }
 
@@ -126,7 +126,7 @@ impl Unchecked {
     }
 
     /// Whether a rule is switched off, alone or with its property.
-    pub(crate) fn excuses(&self, rule: &PropertyRule) -> bool {
+    pub fn excuses(&self, rule: &PropertyRule) -> bool {
         !rule.is_essential && (self.names(rule) || self.contains(rule.property))
     }
 
@@ -143,7 +143,7 @@ impl Unchecked {
 
     /// Drops a violation of one of them. If other checkers rely on its rule, it stays, so that they can be stopped.
     #[inline(always)]
-    pub(crate) fn filter(&self, verdict: Result<(), Violation>) -> Result<(), Violation> {
+    pub fn filter(&self, verdict: Result<(), Violation>) -> Result<(), Violation> {
         match verdict {
             Ok(()) => Ok(()),
             Err(violation) => self.filter_violation(violation),

@@ -20,7 +20,7 @@ pub(crate) fn in_one_line(text: &str) -> String {
 }
 
 /// A path of a server's file as traces and reports have it.
-pub(crate) fn printable_path(path: &str) -> String {
+pub fn printable_path(path: &str) -> String {
     path.chars()
         .map(|character| if is_unprintable(character) { char::REPLACEMENT_CHARACTER } else { character })
         .collect()

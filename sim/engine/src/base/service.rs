@@ -13,8 +13,8 @@ use std::sync::{Arc, Mutex, PoisonError};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Service {
     /// `None` for a server with commands of its own.
-    pub(crate) workload: Option<Kind>,
-    pub(crate) is_update: bool,
+    pub workload: Option<Kind>,
+    pub is_update: bool,
 }
 
 impl Service {
@@ -23,7 +23,7 @@ impl Service {
         Kind::ALL.into_iter().map(Some).chain([None]).flat_map(Self::both_of).collect()
     }
 
-    pub(crate) fn both_of(workload: Option<Kind>) -> [Self; 2] {
+    pub fn both_of(workload: Option<Kind>) -> [Self; 2] {
         [false, true].map(|is_update| Self { workload, is_update })
     }
 }
@@ -97,7 +97,7 @@ pub struct Tries {
 }
 
 impl Tries {
-    pub(crate) fn count(&mut self, has_succeeded: bool) {
+    pub fn count(&mut self, has_succeeded: bool) {
         self.add(Self { tried: 1, succeeded: has_succeeded.into() });
     }
 

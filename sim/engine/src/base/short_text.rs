@@ -1,5 +1,6 @@
 //! Values of any size as a part of one line.
 
+pub use seaworthy_printed::{printable, printable_character};
 use std::fmt::{self, Debug, Write};
 
 /// The most bytes of a value in a line.
@@ -61,7 +62,7 @@ pub(crate) fn short_debug(value: &impl Debug) -> String {
 }
 
 /// The `Debug` form of a value, cut off after `length_max` bytes.
-pub(crate) fn debug_up_to(value: &impl Debug, length_max: usize) -> String {
+pub fn debug_up_to(value: &impl Debug, length_max: usize) -> String {
     let mut text = Limited(String::new(), length_max);
     if write!(text, "{value:?}").is_err() {
         text.0.push('…');
@@ -69,40 +70,9 @@ pub(crate) fn debug_up_to(value: &impl Debug, length_max: usize) -> String {
     text.0
 }
 
-/// Text from outside as a part of one line: without control characters, and cut after `length_max` characters.
-pub fn printable(text: &str, length_max: usize) -> String {
-    if text.len() <= length_max && text.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
-        return text.trim_end().to_owned();
-    }
-    let mut characters = text
-        .trim_end()
-        .chars()
-        .map(|character| if character.is_control() { ' ' } else { printable_character(character) });
-    let mut line: String = characters.by_ref().take(length_max).collect();
-    line.extend(characters.next().map(|_| '…'));
-    line
-}
-
 /// Whether a text can be the name of a system, a bug, a mark, an assertion or a fault point.
 pub fn is_name(name: &str) -> bool {
     (1..=100).contains(&name.len()) && !name.contains(char::is_control)
-}
-
-/// A server colors its log if it takes its output for a terminal.
-pub fn without_colors(line: &str) -> String {
-    let mut parts = line.split("\x1b[");
-    let first = parts.next();
-    let rest = parts.map(|part| part.trim_start_matches(|c: char| c.is_ascii_digit() || c == ';'));
-    first.into_iter().chain(rest.map(|part| part.strip_prefix('m').unwrap_or(part))).collect()
-}
-
-/// `character`, or a replacement if a terminal would not simply print it.
-pub fn printable_character(character: char) -> char {
-    match character {
-        '\t' => ' ',
-        _ if super::safe_text::is_unprintable(character) => char::REPLACEMENT_CHARACTER,
-        _ => character,
-    }
 }
 
 /// A text and its greatest length. Fails when it is full, so that the rest of a large value is not formatted.

@@ -32,7 +32,7 @@ impl<K, V> SortedMap<K, V> {
         self.0.is_empty()
     }
 
-    pub(crate) fn clear(&mut self) {
+    pub fn clear(&mut self) {
         self.0.clear();
     }
 
@@ -52,7 +52,7 @@ impl<K, V> SortedMap<K, V> {
         self.0.iter().map(|(_, value)| value)
     }
 
-    pub(crate) fn values_mut(&mut self) -> impl DoubleEndedIterator<Item = &mut V> {
+    pub fn values_mut(&mut self) -> impl DoubleEndedIterator<Item = &mut V> {
         self.0.iter_mut().map(|(_, value)| value)
     }
 
@@ -195,7 +195,7 @@ impl<T> SortedSet<T> {
         Some(self.0.pop_first_if(|_, ()| true)?.0)
     }
 
-    pub(crate) fn retain(&mut self, mut keeps: impl FnMut(&T) -> bool) {
+    pub fn retain(&mut self, mut keeps: impl FnMut(&T) -> bool) {
         self.0.retain(|value, ()| keeps(value));
     }
 }

@@ -6,7 +6,7 @@ use seaworthy_core::types::{NodeId, SessionId, Token};
 
 /// A request at its arrival.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct ClientRequest {
+pub struct ClientRequest {
     pub(crate) at: Time,
     pub(crate) node: NodeId,
     pub(crate) token: Token,

@@ -12,7 +12,7 @@ use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term, Token};
 
 /// Something that happened in a run, as reported to the checkers.
 #[derive(Clone, Debug)]
-pub(crate) enum Observation<'a> {
+pub enum Observation<'a> {
     /// A node booted from its durable state, either at the start of the run or after a crash. Its first
     /// [`Observation::Stepped`] follows immediately.
     ///

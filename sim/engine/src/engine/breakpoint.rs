@@ -64,9 +64,6 @@ pub(crate) fn begin_run() -> u64 {
 /// A node is about to take a step. The call of its code must follow [`stop_if_due`].
 #[cold]
 pub(crate) fn announce(number: u64, node: NodeId) {
-    if let Some(inspector) = super::inspection::current() {
-        inspector.before_step(number, node);
-    }
     if let Some(breakpoint) = OF_THIS_RUN.get().filter(|_| !WAS_REACHED.get()) {
         DUE.set(Some(NextStep { number, requested: breakpoint.step, node }));
     }
@@ -93,7 +90,7 @@ fn before_step<N, I>(stop: fn(NextStep), step: NextStep, node: &N, input: &I) {
 }
 
 /// The current step, if the caller must stop there.
-pub(crate) fn take_due() -> Option<NextStep> {
+pub fn take_due() -> Option<NextStep> {
     DUE.take().inspect(|_| WAS_REACHED.set(true))
 }
 

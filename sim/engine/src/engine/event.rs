@@ -1,9 +1,6 @@
 //! The events of the simulation.
 
 use crate::base::history::ClientId;
-use seaworthy_servers::connections::Alarm;
-use seaworthy_servers::connections::packet::Packet;
-use seaworthy_terms::HostId;
 use crate::interface::replica::{Replica, ReplyOf};
 use seaworthy_core::Application;
 use seaworthy_core::raft::{Instruction, ReadMode};
@@ -11,7 +8,7 @@ use seaworthy_core::state_machine::Request;
 use seaworthy_core::types::{NodeId, SessionId, Token};
 
 /// One event.
-pub(crate) enum Event<R: Replica> {
+pub enum Event<R: Replica> {
     /// The run starts: all nodes boot, clients and nemeses begin.
     Start,
     /// A message between nodes arrives.
@@ -120,54 +117,4 @@ pub(crate) enum Event<R: Replica> {
     DurationElapsed,
     /// The time limit of the liveness phase, or of one step of the recovery check.
     LivenessDeadline,
-    /// Boxed, because a packet would make every event of a protocol larger.
-    Server(Box<ServerEvent>),
-}
-
-/// An event that only the world of a server has.
-#[derive(Debug)]
-pub(crate) enum ServerEvent {
-    Arrival(Packet),
-    Alarm(Alarm),
-    /// A program gets the events that wait for it.
-    Wake(HostId),
-    /// The timer of a client's host fires.
-    ClientTimeout {
-        host: HostId,
-        timer_id: u32,
-    },
-    /// A sync of this node may have ended.
-    SyncDue(usize),
-    /// The time of the shared start is over.
-    SharedStartDue,
-    /// A node has come further, so others may start for the first time.
-    FirstStarts,
-    /// The setup or the test commands may go on.
-    Tests,
-    /// A supervisor starts a node again.
-    Supervision {
-        node: usize,
-        incarnation: u32,
-    },
-    /// The operator makes the next attempt to change the members, unless one has followed the attempt with this number.
-    MemberStep {
-        after: u64,
-    },
-    /// The time of an `interrupt_start` or an `interrupt_exchange` is over. `pause` is the number of its pause, if it is one.
-    InterruptionOver {
-        node: usize,
-        incarnation: u32,
-        pause: Option<u32>,
-    },
-    /// The time for an orderly stop is over.
-    StopDeadline {
-        node: usize,
-        incarnation: u32,
-    },
-}
-
-impl<R: Replica> From<ServerEvent> for Event<R> {
-    fn from(event: ServerEvent) -> Self {
-        Self::Server(Box::new(event))
-    }
 }

@@ -34,7 +34,7 @@ struct FollowedNode {
 }
 
 /// Nodes are given by their positions.
-pub(crate) struct NodeSituations {
+pub struct NodeSituations {
     nodes: Vec<FollowedNode>,
     heartbeat: Span,
     /// The length of the periods in which packets are counted, and of a command's effect.
@@ -92,7 +92,7 @@ impl NodeSituations {
     }
 
     /// A node has sent data to a peer, or to a client if `to` is `None`.
-    pub(crate) fn on_data(&mut self, now: Time, from: usize, to: Option<usize>, bytes: usize) {
+    pub fn on_data(&mut self, now: Time, from: usize, to: Option<usize>, bytes: usize) {
         self.nodes[from].first_sent_at.get_or_insert(now);
         let Some(to) = to else { return };
         if self.period_began + self.period <= now {
@@ -104,12 +104,12 @@ impl NodeSituations {
         self.nodes[to].packets[0] += 1;
     }
 
-    pub(crate) fn on_update(&mut self, node: usize) {
+    pub fn on_update(&mut self, node: usize) {
         let node = &mut self.nodes[node];
         node.updates_while_cut_off += u64::from(!node.state.is_connected);
     }
 
-    pub(crate) fn on_command(&mut self, now: Time, node: usize) {
+    pub fn on_command(&mut self, now: Time, node: usize) {
         self.nodes[node].commanded_at = Some(now);
     }
 

@@ -5,15 +5,18 @@ use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
 use crate::engine::call_watcher::CallWatcher;
 use crate::engine::erased::Erased;
-use crate::engine::run::CollectedFeatures;
+use crate::engine::expected_violation::run_to_expected_violation;
 use crate::engine::report::RunReport;
 use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::{Recording, RecordingLimit};
-use crate::engine::world::{Options, World};
-use crate::interface::replica::{Replica, ReplicaType};
+use crate::engine::world::{Blueprint, Options, World};
+use crate::interface::replica::{Replica, ReplicaType, Runtime};
 use crate::scenarios::Scenario;
+use crate::scenarios::model::Expectation;
+use seaworthy_core::Application;
 use seaworthy_core::kv::Store;
 use std::any::Any;
+use std::borrow::Cow;
 
 /// The default limit on the steps in a run. The longest swarm runs take a few hundred thousand.
 pub const DEFAULT_MAX_STEPS: u64 = 20_000_000;
@@ -50,6 +53,15 @@ pub enum ProcessUse {
     KeptOutputs { seed: u64, fingerprint: u64 },
 }
 
+/// Which features a run collects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CollectedFeatures {
+    /// The first appearance of each template and block.
+    First,
+    /// The first appearances, and also the first after a fault.
+    AlsoAfterFault,
+}
+
 impl<'a> Settings<'a> {
     /// All checkers of the system, and no recording.
     pub fn of(declaration: &'a Declaration) -> Self {
@@ -65,12 +77,43 @@ impl<'a> Settings<'a> {
             hides_refusals: false,
         }
     }
+
+    pub fn blueprint<'w, 's, R: Replica>(
+        &self,
+        replica_type: &'static ReplicaType<R>,
+        context: &'w dyn Any,
+        specification: &'s Specification<R::Application>,
+        scenario: &'w Scenario,
+        random: &'w mut Randomness,
+    ) -> Blueprint<'w, 's, R> {
+        Blueprint {
+            replica_type,
+            declaration: self.declaration.clone(),
+            context,
+            specification,
+            scenario: Cow::Borrowed(scenario),
+            random,
+            options: self.options,
+        }
+    }
 }
 
 impl Default for Options {
     /// All checkers, and no recording.
     fn default() -> Self {
         Self { record: false, details: true, check: true, max_steps: DEFAULT_MAX_STEPS }
+    }
+}
+
+/// Runs a scenario in a world with another kind of nodes. The arguments are those of [`run_replica`].
+pub struct RunScenario<A: Application>(pub RunFunction<A>);
+
+type RunFunction<A> =
+    fn(&dyn Any, &Specification<A>, &Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording);
+
+impl<A: Application> RunScenario<A> {
+    pub const fn runtime(&'static self) -> Runtime {
+        Runtime(Some(self))
     }
 }
 
@@ -86,7 +129,16 @@ pub fn run_replica<R: Replica<Application: TestedApplication>>(
     settings: Settings<'_>,
 ) -> (RunReport, Recording) {
     // The compiler skips what only a false constant leads to.
-    if !HAS_SHARED_WORLD {
+    if const { R::RUNTIME.0.is_some() } {
+        let run = R::RUNTIME.0.and_then(<dyn Any>::downcast_ref::<RunScenario<R::Application>>);
+        run.expect("`Replica::RUNTIME` is made for its own replica").0(
+            context,
+            specification,
+            scenario,
+            random,
+            settings,
+        )
+    } else if !HAS_SHARED_WORLD {
         run_world(ReplicaType::<R>::OWN, context, specification, scenario, random, settings)
     } else {
         by_application(
@@ -144,7 +196,7 @@ fn run_world_of_store(
     run_world(replica_type, context, specification, scenario, random, settings)
 }
 
-/// Runs a scenario in a `World<R>`, which the crate of the caller compiles.
+/// Runs a scenario in a world of the state machines `R`, which the crate of the caller compiles.
 pub fn run_world<R: Replica>(
     replica_type: &'static ReplicaType<R>,
     context: &dyn Any,
@@ -153,21 +205,31 @@ pub fn run_world<R: Replica>(
     random: &mut Randomness,
     settings: Settings<'_>,
 ) -> (RunReport, Recording) {
-    let Settings { options, visibility, declaration, keeps_records, watcher, limit, hides_refusals, .. } =
-        settings;
-    let (scenario, declaration) = (declaration.design.in_force(scenario), declaration.clone());
-    let mut world =
-        World::with_declaration(replica_type, declaration, context, specification, scenario, random, options);
-    if keeps_records {
-        world.keep_records();
-    }
-    if let Some(collected) = settings.features {
-        world.collect_features(collected);
-    }
-    if hides_refusals {
-        world.hide_refusals();
-    }
-    world.watcher = watcher;
-    world.limit_recording(limit);
-    world.with_visibility(visibility).run()
+    run_to_verdict(scenario, random, settings, &mut |scenario, random, settings| {
+        let blueprint = settings.blueprint(replica_type, context, specification, scenario, random);
+        World::from_blueprint(blueprint).observed(settings).run()
+    })
+}
+
+/// Builds a world and runs it to its first stop.
+pub type RunOnce<'a> = dyn FnMut(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + 'a;
+
+/// Fits the scenario to the system's design, and runs it. If it expects a violation but another one ends the run first, the
+/// run is repeated to look behind that one.
+pub fn run_to_verdict(
+    scenario: &Scenario,
+    random: &mut Randomness,
+    settings: Settings<'_>,
+    run: &mut RunOnce<'_>,
+) -> (RunReport, Recording) {
+    let scenario = settings.declaration.design.in_force(scenario);
+    let at_start = scenario.expect.iter().any(Expectation::is_violation).then(|| random.clone());
+    let first = run(&scenario, random, settings);
+    let Settings { options, visibility, limit, .. } = settings;
+    let repeat = &mut |declaration: &Declaration, random: &mut Randomness| {
+        run(&scenario, random, Settings { options, visibility, limit, ..Settings::of(declaration) })
+    };
+    at_start
+        .and_then(|random| run_to_expected_violation(&first.0, settings.declaration.clone(), &random, repeat))
+        .unwrap_or(first)
 }

@@ -11,7 +11,7 @@ use crate::checking::{
     LinearizableStore,
 };
 use crate::engine::workload::{
-    ApplicationCommands, CommandSource, Generate, StoreCommands, Wanted, WorkloadCommands, mostly_small,
+    ApplicationCommands, CommandSource, Generate, StoreCommands, Wanted, mostly_small,
 };
 use crate::interface::custom_property::CustomProperty;
 use crate::scenarios::{CommandText, Scenario, json_text, shown};
@@ -73,17 +73,17 @@ type MakeChecker<A> = dyn Fn(&Scenario, Shows) -> Box<dyn ApplicationChecker<A>>
 /// How an application is tested.
 #[derive(Clone)]
 pub struct Specification<A: Application> {
-    pub(crate) text: TextForm<A>,
+    pub text: TextForm<A>,
     /// Whether the application uses the key-value store's commands, in which bundled and random scenarios are written.
-    pub(crate) has_store_commands: bool,
+    pub has_store_commands: bool,
     /// The key of a command, for histories; empty if the application has no keys.
-    pub(crate) key: fn(&A::Command) -> String,
-    pub(crate) commands: Arc<MakeCommands<A>>,
-    pub(crate) linearizability: Arc<MakeChecker<A>>,
-    pub(crate) mistakes: Option<Arc<MakeChecker<A>>>,
-    pub(crate) properties: Vec<CustomProperty<A>>,
+    pub key: fn(&A::Command) -> String,
+    pub commands: Arc<MakeCommands<A>>,
+    pub linearizability: Arc<MakeChecker<A>>,
+    pub mistakes: Option<Arc<MakeChecker<A>>>,
+    pub properties: Vec<CustomProperty<A>>,
     /// `None` unless its commands are those of the workloads of servers.
-    pub(crate) carrier: Option<Carrier<A>>,
+    pub carrier: Option<Carrier<A>>,
 }
 
 /// Converts commands and answers to and from the text used in scenario files, traces and histories.
@@ -156,11 +156,7 @@ impl<A: Application> Specification<A> {
 impl<A: Application> Specification<A> {
     /// The specification for a server with workloads. The server's declaration determines which commands it gets, and
     /// what must hold.
-    pub(crate) fn of_workloads(
-        text: TextForm<A>,
-        key: fn(&A::Command) -> String,
-        carrier: Carrier<A>,
-    ) -> Self {
+    pub fn of_workloads(text: TextForm<A>, key: fn(&A::Command) -> String, carrier: Carrier<A>) -> Self {
         const MISTAKE: &str =
             "the application `Workloads` needs a server that declares a `ServerDesign::workload`";
         Self {
@@ -176,22 +172,15 @@ impl<A: Application> Specification<A> {
     }
 
     /// `None` unless the system declares workloads.
-    pub(crate) fn carrier_for(&self, declaration: &Declaration) -> Option<Carrier<A>> {
+    pub fn carrier_for(&self, declaration: &Declaration) -> Option<Carrier<A>> {
         let carrier =
             || self.carrier.clone().expect("a server with workloads needs the application `Workloads`");
         (!declaration.workloads().is_empty()).then(carrier)
     }
 
-    /// The commands of the clients in one run.
-    pub(crate) fn command_source(
-        &self,
-        scenario: &Scenario,
-        declaration: &Declaration,
-    ) -> Box<dyn CommandSource<A>> {
-        match self.carrier_for(declaration) {
-            Some(carrier) => Box::new(WorkloadCommands::new(carrier, scenario, declaration)),
-            None => (self.commands)(scenario),
-        }
+    /// The commands of the clients in one run, unless the system declares workloads.
+    pub fn command_source(&self, scenario: &Scenario) -> Box<dyn CommandSource<A>> {
+        (self.commands)(scenario)
     }
 
     /// A random read or write, as text.

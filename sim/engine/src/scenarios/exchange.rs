@@ -5,13 +5,13 @@ use crate::base::time::{Span, Time};
 use seaworthy_core::types::NodeId;
 
 /// The first bytes of a request and of a reply that are kept.
-pub(crate) const KEPT_BYTES: usize = 256;
+pub const KEPT_BYTES: usize = 256;
 
 /// The most bytes in the text of a request.
-pub(crate) const TEXT_BYTES: usize = 16 << 10;
+pub const TEXT_BYTES: usize = 16 << 10;
 
 /// After a pause of this length, further data is a new request, even if the last one got no reply.
-pub(crate) const REQUEST_GAP: Span = Span::millis(50);
+pub const REQUEST_GAP: Span = Span::millis(50);
 
 /// If a service repeats a call for one request, as in a loop, this many repetitions are told apart.
 pub const REPETITIONS_MAX: u32 = 8;

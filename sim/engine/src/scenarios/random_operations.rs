@@ -26,7 +26,7 @@ const SIZE_MIN: u64 = 32;
 const GENERATION: u64 = 40;
 
 /// How long a subscriber or a consumer waits, unless it only takes what is there.
-pub(crate) const WAIT_MS: u32 = 300;
+pub const WAIT_MS: u32 = 300;
 
 /// How a generator begins the name of a key that no other write may use. A read of it stands for a read of what was updated last.
 pub const COLD_KEY: &str = "cold";
@@ -35,14 +35,14 @@ pub const COLD_KEY: &str = "cold";
 const RECENT_KEYS: usize = 3;
 
 /// The random numbers of one client.
-pub(crate) struct Dice<'a>(pub(crate) &'a mut Randomness, pub(crate) Stream);
+pub struct Dice<'a>(pub &'a mut Randomness, pub Stream);
 
 impl Dice<'_> {
-    pub(crate) fn below(&mut self, bound: u64) -> u64 {
+    pub fn below(&mut self, bound: u64) -> u64 {
         self.0.below(self.1, bound)
     }
 
-    pub(crate) fn any_of<'a, T>(&mut self, choices: &'a [T]) -> &'a T {
+    pub fn any_of<'a, T>(&mut self, choices: &'a [T]) -> &'a T {
         &choices[self.below(choices.len() as u64) as usize]
     }
 }
@@ -65,7 +65,7 @@ pub struct RandomOperations {
 
 impl RandomOperations {
     /// `declared` is not empty.
-    pub(crate) fn for_clients(declared: &[Workload], settings: &Operations) -> Self {
+    pub fn for_clients(declared: &[Workload], settings: &Operations) -> Self {
         let is_chosen =
             |it: &&Workload| settings.workloads.is_empty() || settings.workloads.contains(&it.kind);
         Self {
@@ -121,18 +121,18 @@ impl RandomOperations {
         }
     }
 
-    pub(crate) fn change_settings(&mut self, declared: &[Workload], settings: &Operations) {
+    pub fn change_settings(&mut self, declared: &[Workload], settings: &Operations) {
         Self { workloads: self.workloads, settings: self.settings, .. } =
             Self::for_clients(declared, settings);
     }
 
-    pub(crate) fn any_workload(&mut self, dice: &mut Dice<'_>) -> Workload {
+    pub fn any_workload(&mut self, dice: &mut Dice<'_>) -> Workload {
         self.count += 1;
         dice.any_of(&self.workloads).clone()
     }
 
     /// An operation that shows data.
-    pub(crate) fn read(&mut self, workload: &Workload, dice: &mut Dice<'_>) -> Command {
+    pub fn read(&mut self, workload: &Workload, dice: &mut Dice<'_>) -> Command {
         match workload.kind {
             Kind::Register => Command::Read { key: self.old_key(Kind::Register, dice) },
             Kind::Counter => Command::ReadCounter { key: self.current("counter", dice) },
@@ -156,12 +156,12 @@ impl RandomOperations {
     }
 
     /// The next part of a subscription.
-    pub(crate) fn receive(dice: &mut Dice<'_>) -> Command {
+    pub fn receive(dice: &mut Dice<'_>) -> Command {
         Command::Receive { wait_ms: *dice.any_of(&[1, 1, WAIT_MS]) }
     }
 
     /// An operation that changes data.
-    pub(crate) fn update(&mut self, workload: &Workload, dice: &mut Dice<'_>) -> Command {
+    pub fn update(&mut self, workload: &Workload, dice: &mut Dice<'_>) -> Command {
         match workload.kind {
             Kind::Register => self.update_register(workload, dice),
             Kind::Counter => {
@@ -223,7 +223,7 @@ impl RandomOperations {
     }
 
     /// An update of a new key, which hides no earlier one.
-    pub(crate) fn harmless_update(&mut self, workload: &Workload, dice: &mut Dice<'_>) -> Command {
+    pub fn harmless_update(&mut self, workload: &Workload, dice: &mut Dice<'_>) -> Command {
         let value = self.number(dice).to_string();
         match workload.kind {
             Kind::Register => Command::Write { key: self.fresh_key(Kind::Register, &value), value },

@@ -4,6 +4,4 @@
 //! runs its worlds from this crate.
 
 pub mod builtin;
-#[cfg(feature = "process")]
-pub mod process;
 pub mod replicas;

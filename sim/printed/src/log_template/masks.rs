@@ -7,7 +7,7 @@ use super::{Context, Masks, is_among};
 use crate::log_lines::{CODE_DIGITS_MAX, CODE_NAMES};
 
 /// The extensions by which a word is the name of a source file.
-pub(crate) const SOURCE_EXTENSIONS: &str =
+pub const SOURCE_EXTENSIONS: &str =
     "rs py go java kt scala clj js mjs cjs ts mts c cc cpp h hpp cs rb ex exs erl ml hs zig swift lua";
 
 /// The folders whose content has other paths on another machine.

@@ -12,11 +12,11 @@ mod varying_words;
 mod telling_words;
 
 pub use level::Level;
-pub(crate) use masks::SOURCE_EXTENSIONS;
-pub(crate) use telling_words::{is_non_latin, with_non_latin_words};
+pub use masks::SOURCE_EXTENSIONS;
+pub use telling_words::{is_non_latin, with_non_latin_words};
 
-use seaworthy_engine::base::short_text::printable;
 use super::without_colors;
+use crate::printable;
 use fields::Fields;
 
 /// The most characters of a template.
@@ -55,18 +55,18 @@ pub enum Masks {
 
 /// The templates that explain a failure, along with those that 0.1.6 chose for it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct DualTemplates {
-    pub(crate) current: Vec<String>,
-    pub(crate) released: Vec<String>,
+pub struct DualTemplates {
+    pub current: Vec<String>,
+    pub released: Vec<String>,
 }
 
 impl DualTemplates {
-    pub(crate) fn of(templates: impl Fn(Masks) -> Vec<String>) -> Self {
+    pub fn of(templates: impl Fn(Masks) -> Vec<String>) -> Self {
         Self { current: templates(Masks::Current), released: templates(Masks::Released) }
     }
 
     /// Puts a fixed line before the templates.
-    pub(crate) fn after(mut self, line: &str) -> Self {
+    pub fn after(mut self, line: &str) -> Self {
         self.current.insert(0, line.to_owned());
         self.released.insert(0, line.to_owned());
         self
@@ -104,7 +104,7 @@ impl LogLine {
 }
 
 /// Whether a list with spaces between its words has this one, in any case.
-pub(crate) fn is_among(word: &str, list: &str) -> bool {
+pub fn is_among(word: &str, list: &str) -> bool {
     list.split(' ').any(|listed| listed.eq_ignore_ascii_case(word))
 }
 

@@ -14,13 +14,13 @@ const ACRONYM_MAX: usize = 5;
 const LETTERS_MIN: usize = 6;
 
 /// Whether a character is a letter of another script. The micro sign is not, because it belongs to units such as `12µs`.
-pub(crate) fn is_non_latin(character: char) -> bool {
+pub fn is_non_latin(character: char) -> bool {
     let is_latin = matches!(character, '\0'..='\u{2ff}' | '\u{1e00}'..='\u{1eff}');
     character.is_alphabetic() && !is_latin && character != 'μ'
 }
 
 /// Masks only the numbers and ids within a word. Chinese, Japanese and Thai have no spaces, so one word can be a whole sentence.
-pub(crate) fn with_non_latin_words(word: &str) -> String {
+pub fn with_non_latin_words(word: &str) -> String {
     let mut result = String::new();
     let mut rest = word;
     while !rest.is_empty() {

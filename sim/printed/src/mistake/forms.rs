@@ -3,10 +3,10 @@
 use super::{Mistake, MistakeKind, NESTING_MAX, inner_texts, own_words, site_of_stack};
 use crate::exception::Exception;
 use crate::frame::{is_at_frame, place_in};
+use crate::phrases::{ASSERTION_ERROR, DATA_RACE, RECOVERIES, SANITIZER, UNDEFINED_BEHAVIOR};
 use crate::quotes::{Content, content_after, quotes, reports_catching};
 use crate::reason::with_causes;
 use crate::{Site, go, is_crash, jvm, native, python, rust, traceback};
-use crate::phrases::{ASSERTION_ERROR, DATA_RACE, RECOVERIES, SANITIZER, UNDEFINED_BEHAVIOR};
 
 /// The most lines of one message, such as that of an assertion which shows both of its values.
 const MESSAGE_LINES_MAX: usize = 20;

@@ -23,21 +23,21 @@ const PHRASES_MAX: usize = 16;
 const KEYWORDS: &str = "new raise except catch instanceof throws";
 
 #[derive(Debug)]
-pub(crate) struct Mistake {
+pub struct Mistake {
     /// The position of its first line.
-    pub(crate) line: usize,
-    pub(crate) kind: MistakeKind,
+    pub line: usize,
+    pub kind: MistakeKind,
     /// The name of the exception, the fixed part of the crash's message, or the name of the form.
-    pub(crate) phrase: &'static str,
-    pub(crate) message: String,
+    pub phrase: &'static str,
+    pub message: String,
     /// `None` if the program printed neither a stack nor a place.
-    pub(crate) site: Option<Site>,
+    pub site: Option<Site>,
     /// For a [`MistakeKind::Panic`], its message and those of its causes.
-    pub(crate) reason: String,
+    pub reason: String,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum MistakeKind {
+pub enum MistakeKind {
     /// A sanitizer or Go's race detector has proved a bug.
     Finding,
     /// A Go, Rust or C runtime has reported something that no program does on purpose.
@@ -55,7 +55,7 @@ impl Mistake {
     }
 
     /// Whether no correct program reports it.
-    pub(crate) fn is_certain(&self) -> bool {
+    pub fn is_certain(&self) -> bool {
         matches!(self.kind, MistakeKind::Finding | MistakeKind::Crash)
     }
 
@@ -70,7 +70,7 @@ impl Mistake {
 }
 
 /// The mistakes in these lines, none of which is blank.
-pub(crate) fn mistakes(lines: &[&str]) -> Vec<Mistake> {
+pub fn mistakes(lines: &[&str]) -> Vec<Mistake> {
     let mut found = Search { lines, nesting: 0, floor: 0 }.all();
     let mut of_forms = forms::reports(lines, 0);
     of_forms.retain(|report| !found.iter().any(|known| report.repeats(known)));

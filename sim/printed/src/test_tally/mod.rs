@@ -11,16 +11,16 @@ use crate::without_colors;
 
 /// The sum over all runners in one output. Where a runner reports only packages or tasks, each counts as one test.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct TestTally {
+pub struct TestTally {
     /// This includes the expected failures.
-    pub(crate) passed: u64,
-    pub(crate) failed: u64,
-    pub(crate) skipped: u64,
-    pub(crate) cached: u64,
+    pub passed: u64,
+    pub failed: u64,
+    pub skipped: u64,
+    pub cached: u64,
     /// Whether any runner was recognized. If not, the numbers mean nothing.
-    pub(crate) has_summary: bool,
+    pub has_summary: bool,
     /// Whether a runner has reported a pass without saying which of its tests ran, as `go test` does without `-v`.
-    pub(crate) hides_skips: bool,
+    pub hides_skips: bool,
 }
 
 /// The result of one execution of a runner.
@@ -33,12 +33,12 @@ struct Summary {
 }
 
 impl TestTally {
-    pub(crate) fn in_output(output: &str) -> Self {
+    pub fn in_output(output: &str) -> Self {
         Self::sum(summaries(output).iter())
     }
 
     /// For a script that may retry its runner until it passes: a summary doesn't count if a later one seems to be of the same tests.
-    pub(crate) fn of_last_tries(output: &str) -> Self {
+    pub fn of_last_tries(output: &str) -> Self {
         let all = summaries(output);
         let is_last_try = |(position, summary): &(usize, &Summary)| {
             summary.tally.failed == 0 || !all[position + 1..].iter().any(|later| later.repeats(summary))

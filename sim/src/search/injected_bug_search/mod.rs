@@ -4,7 +4,6 @@ pub(crate) mod results;
 pub(crate) mod shrunk_sizes;
 pub(crate) mod detection_study;
 
-use crate::base::interleaving::{Need, run_tasks};
 use crate::base::property::Property;
 use crate::checking::Visibility;
 use crate::engine::report::{FoundViolation, RunReport};
@@ -14,6 +13,7 @@ use crate::scenarios::Scenario;
 use crate::search::sweep::{Mix, Panic, SWARM, Source, SourceError, catch_panic};
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
+use seaworthy_process::interleaving::{Need, run_tasks};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Range;

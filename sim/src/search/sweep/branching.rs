@@ -5,10 +5,10 @@
 use super::features::{Moment, RareFeatures, StoredRareFeatures};
 use super::{Batch, RunsInTurns, Source, source_in};
 use crate::base::time::Span;
-use seaworthy_servers::features::RunFeatures;
 use crate::engine::report::{RunReport, Verdict};
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::{BranchPoint, has_fault_in_first_start};
+use seaworthy_servers::features::RunFeatures;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};

@@ -9,9 +9,9 @@ use crate::base::fault::FaultKind;
 use crate::base::missing_checks::MissingChecks;
 use crate::base::short_text::{first_items, grouped, printable};
 use crate::engine::report::{ExchangeChoice, Gap};
-use seaworthy_wire::host::machine::ADVICE_ON_MARKS;
 use crate::search::generators::{EACH_EXCHANGE, Generator, LATE_MESSAGES};
 use seaworthy_wire::commands::STALL_POINTS;
+use seaworthy_wire::host::machine::ADVICE_ON_MARKS;
 use std::collections::BTreeMap;
 
 /// How the host of Linux programs begins the name of a mark for a feature that it lacks.

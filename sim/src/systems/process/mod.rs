@@ -13,7 +13,6 @@ mod images;
 pub(crate) mod system_file;
 pub(crate) mod conformance;
 
-use crate::base::interleaving;
 use crate::base::internal_error;
 use crate::base::property::{Property, Violation};
 use crate::base::randomness::Randomness;
@@ -37,8 +36,12 @@ use hello::Hello;
 pub(crate) use input::HELLO;
 use kind::Kind;
 use pool::Pool;
+use seaworthy_process::interleaving;
 use seaworthy_process::time_meter::TimeMeter;
-use seaworthy_process::{any_system, batch, child, design, hello, input, kind, line, output, pool, promises, shared_fields, workloads};
+use seaworthy_process::{
+    any_system, batch, child, design, hello, input, kind, line, output, pool, promises, shared_fields,
+    workloads,
+};
 pub(crate) use seaworthy_process::{connection, debugger};
 use seaworthy_wire::inputs::Lookup;
 use std::cell::RefCell;

@@ -6,15 +6,15 @@
 mod chunks;
 mod tally;
 
-use seaworthy_engine::engine::judging::Situation;
+use super::ServerSituation;
+use seaworthy_core::Application;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{Completion, HistoryEvent};
 use seaworthy_engine::base::short_text::{grouped, printable};
 use seaworthy_engine::base::sorted_map::SortedSet;
 use seaworthy_engine::base::time::{Span, Time};
-use seaworthy_terms::HostId;
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_core::Application;
-use seaworthy_core::types::NodeId;
+use seaworthy_terms::HostId;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 use tally::{Output, Repetition, Rhythm, Tally};
@@ -60,7 +60,7 @@ pub(super) struct RepeatedWork {
 }
 
 impl WorkLog {
-    pub(super) fn on_client<A: Application>(&mut self, event: &HistoryEvent<A::Command, A::Answer>) {
+    pub(crate) fn on_client<A: Application>(&mut self, event: &HistoryEvent<A::Command, A::Answer>) {
         match event {
             HistoryEvent::Invoked { command, .. } if A::is_read(command) => {}
             HistoryEvent::Invoked { client, .. } => _ = self.updating.insert(HostId::of_client(client.0)),
@@ -77,7 +77,7 @@ impl WorkLog {
     }
 
     /// Whether the nodes' output matters at this moment, which is before the first fault or after the last one.
-    pub(crate) fn watches<R: Replica>(&mut self, run: &Situation<'_, R>) -> bool {
+    pub(crate) fn watches<R: Replica>(&mut self, run: &ServerSituation<'_, R>) -> bool {
         if run.is_healed {
             return true;
         }
@@ -91,7 +91,7 @@ impl WorkLog {
     /// A node sends data to another running node, on the stream with the number `flow`.
     pub(crate) fn on_send<R: Replica>(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         [from, to]: [NodeId; 2],
         flow: u64,
         data: &[u8],
@@ -102,7 +102,7 @@ impl WorkLog {
 
     pub(crate) fn on_write<R: Replica>(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         node: NodeId,
         (file, path): (u64, &str),
         offset: u64,
@@ -122,7 +122,7 @@ impl WorkLog {
     }
 
     /// The work that nodes are repeating now, transfers first.
-    pub(super) fn repeated<R: Replica>(&self, run: &Situation<'_, R>) -> Vec<RepeatedWork> {
+    pub(super) fn repeated<R: Replica>(&self, run: &ServerSituation<'_, R>) -> Vec<RepeatedWork> {
         let current =
             self.after_faults.iter().filter_map(|(at, tally)| Some((*at, tally.repetition(run.now)?)));
         let current = BTreeMap::from_iter(current);
@@ -232,7 +232,7 @@ impl RepeatedWork {
     }
 
     /// `n1 sent n3 the same 264 KiB 593 times in 12.4s`
-    pub(super) fn text<R: Replica>(&self, run: &Situation<'_, R>) -> String {
+    pub(super) fn text<R: Replica>(&self, run: &ServerSituation<'_, R>) -> String {
         let name = |node: NodeId| run.name_of(node.into());
         let data = format!("the same {} KiB", grouped((self.repetition.bytes + 512) >> 10));
         let duration = Span::millis(self.duration().0 / Span::millis(1).0);

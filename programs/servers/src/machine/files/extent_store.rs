@@ -9,8 +9,8 @@ use std::io::{Seek, SeekFrom, Write};
 use std::sync::{LazyLock, Mutex, MutexGuard};
 
 /// The name under which `/proc` shows the file.
-#[cfg(all(unix, feature = "process"))]
-pub(crate) const NAME: &str = "seaworthy-extents";
+#[cfg(target_os = "linux")]
+pub const NAME: &str = "seaworthy-extents";
 
 /// The last slot still begins at a position that a file can have.
 const SLOT_BITS: u32 = 44;
@@ -36,8 +36,7 @@ fn store() -> Option<MutexGuard<'static, Store>> {
 }
 
 /// The path by which another process opens the store.
-#[cfg_attr(not(feature = "process"), expect(dead_code))]
-pub(crate) fn path() -> Option<String> {
+pub fn path() -> Option<String> {
     Some(store()?.path.clone())
 }
 
@@ -72,7 +71,7 @@ impl Drop for Slot {
     }
 }
 
-#[cfg(all(target_os = "linux", feature = "process"))]
+#[cfg(target_os = "linux")]
 mod system {
     use super::{File, NAME, SLOT_SIZE};
     use rustix::fs::{FallocateFlags, MemfdFlags};
@@ -96,7 +95,7 @@ mod system {
     }
 }
 
-#[cfg(not(all(target_os = "linux", feature = "process")))]
+#[cfg(not(target_os = "linux"))]
 mod system {
     use super::File;
 

@@ -4,10 +4,9 @@
 //! changes before its start, and each sync ends separately. `power_loss` decides about the rest.
 
 mod content;
-pub(crate) mod extent_store;
+pub mod extent_store;
 mod syncs;
 mod own_names;
-pub(crate) mod loss;
 mod power_loss;
 mod damage;
 mod machine;
@@ -20,13 +19,13 @@ pub(crate) use damage::FindValues;
 pub(crate) use power_loss::{Losses, Tear};
 pub(crate) use volumes::SharedVolume;
 
+use content::{Content, SECTOR, Sector, SharedPart};
+use machine::Machine;
 use seaworthy_engine::base::host_fault::HostFault;
 use seaworthy_engine::base::shared_sort::tree_of;
 use seaworthy_engine::base::time::Time;
-use seaworthy_wire::host::{Call, FileKind, ROOT, StoredFile};
-use content::{Content, SECTOR, Sector, SharedPart};
-use machine::Machine;
 use seaworthy_wire::host::machine::FileAttributes;
+use seaworthy_wire::host::{Call, FileKind, ROOT, StoredFile};
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 

@@ -1,13 +1,13 @@
 //! What a power loss keeps of the changes that were not synced.
 
 use super::content::{self, SECTOR};
-use super::loss::{Loss, Zeros};
 use super::{Change, DirtySector, Entry, Inode, PAGE, ServerFiles};
 use seaworthy_engine::base::host_fault::HostFault;
 use seaworthy_engine::base::safe_text::printable_path;
 use seaworthy_engine::base::shared_sort::tree_of;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::storage::file_system::{CrashLosses, Draw};
+use seaworthy_engine::engine::trace::{Loss, Zeros};
 use seaworthy_wire::host::FileKind;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;

@@ -2,8 +2,8 @@
 
 use super::ServerFiles;
 use seaworthy_engine::base::time::Time;
-use seaworthy_wire::host::{Call, FileKind, ROOT, StoredFile};
 use seaworthy_wire::host::shared_volumes::FileLock;
+use seaworthy_wire::host::{Call, FileKind, ROOT, StoredFile};
 
 pub(crate) struct SharedVolume {
     pub(crate) name: &'static str,

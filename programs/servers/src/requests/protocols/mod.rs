@@ -10,9 +10,9 @@ mod reader;
 #[cfg(test)]
 mod tests;
 
-use seaworthy_engine::scenarios::exchange::Effect;
 use postgres::Postgres;
 use redis::Redis;
+use seaworthy_engine::scenarios::exchange::Effect;
 
 /// The most writes that the label of a commit names.
 const NAMED_WRITES_MAX: usize = 4;
@@ -26,7 +26,7 @@ pub(super) enum Database {
 
 /// What a write changes, without its values.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Change {
+pub(super) struct Change {
     /// Such as `INSERT INTO orders`.
     pub(super) label: String,
     /// The table or the pattern of the key. Empty for HTTP, where any request may undo any other.

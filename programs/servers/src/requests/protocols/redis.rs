@@ -3,8 +3,8 @@
 use super::reader::Reader;
 use super::redis_commands::{ARGUMENT_BYTES_MAX, Command, Reply};
 use super::{Change, Decoded, Statement};
-use seaworthy_printed::log_template::is_among;
 use seaworthy_engine::scenarios::exchange::Effect;
+use seaworthy_printed::log_template::is_among;
 use std::collections::VecDeque;
 
 /// A client that sends plain lines instead of arrays is recognized only on this port.

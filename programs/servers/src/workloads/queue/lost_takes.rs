@@ -4,11 +4,11 @@
 //! has had the answer to a later take at the same node, and either no process is left that could have it, or nothing has been held up
 //! for as long as a server may take to settle.
 
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{ClientId, Completion};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::base::workloads::Answer;
 use seaworthy_engine::engine::workload::command_source::Delays;
-use seaworthy_core::types::NodeId;
 
 pub(crate) struct LostTakes {
     takes: Vec<Take>,

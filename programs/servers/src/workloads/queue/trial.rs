@@ -3,12 +3,12 @@
 //! A fault explains such a take, but not takes that go on swallowing messages. The first loss of the trial may still follow from a
 //! fault, such as a dead connection. So the server then gets its time to settle, and only a second loss is a violation.
 
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{Completion, OperationId};
 use seaworthy_engine::base::property::{Evidence, PropertyRule, Violation};
 use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::base::workloads::{Answer, Command};
-use seaworthy_core::types::NodeId;
 use seaworthy_history::workloads::Rule;
 
 /// The messages that are put before the next take. They are few, because each lost one costs the timeout of a client.

@@ -37,7 +37,7 @@ pub(crate) enum LinkGrade {
 
 /// The grades of a whole cluster, until a fault begins or ends.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Grades {
+pub struct Grades {
     /// Each with the usual longest time of a sync. Node n is at position n - 1.
     pub(crate) hosts: Vec<(HostGrade, Span)>,
     /// Each with the usual longest time of a message; by sender, then receiver.
@@ -52,7 +52,7 @@ pub(crate) struct Grades {
 
 /// Something that has gone wrong once, which the grade of its host or link does not promise.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Mishap {
+pub enum Mishap {
     LostMessage {
         from: NodeId,
         to: NodeId,

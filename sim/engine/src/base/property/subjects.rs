@@ -31,7 +31,7 @@ pub struct Subjects {
 /// The text of a violation or a part of it, with its subjects.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Sentence {
-    pub(crate) text: String,
+    pub text: String,
     pub(crate) subjects: Box<Subjects>,
 }
 
@@ -45,7 +45,7 @@ pub trait Subject {
 }
 
 #[easy_ext::ext(About)]
-pub(crate) impl String {
+pub impl String {
     /// The node that broke the property need not be listed.
     fn about(self, named: &[&dyn Subject]) -> Sentence {
         Sentence { text: self, subjects: Box::new(Subjects::of(named)) }
@@ -69,7 +69,7 @@ impl Subjects {
         subjects
     }
 
-    pub(crate) fn add(&mut self, named: &[&dyn Subject]) {
+    pub fn add(&mut self, named: &[&dyn Subject]) {
         named.add_to(self);
     }
 }

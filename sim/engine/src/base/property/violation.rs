@@ -2,8 +2,8 @@
 
 use super::{DiskFault, Evidence, FormerFailure, Property, PropertyRule, Sentence};
 use crate::base::history::OperationId;
-use seaworthy_printed::log_template::DualTemplates;
 use seaworthy_core::types::NodeId;
+use seaworthy_printed::log_template::DualTemplates;
 use seaworthy_printed::signature::Signature;
 
 /// A property does not hold.
@@ -11,21 +11,21 @@ use seaworthy_printed::signature::Signature;
 pub struct Violation {
     pub property: Property,
     /// `None` if the property has only one condition.
-    pub(crate) rule: Option<&'static PropertyRule>,
+    pub rule: Option<&'static PropertyRule>,
     /// The node that broke it; `None` if it was not a single one.
-    pub(crate) node: Option<NodeId>,
+    pub node: Option<NodeId>,
     /// The facts that contradict each other, without the name of the rule.
     pub detail: String,
     /// The declaration with which the same events would be no violation of this rule.
-    pub(crate) declaration: Option<&'static str>,
+    pub declaration: Option<&'static str>,
     /// Boxed to keep the `Result` that every check returns small.
-    pub(crate) evidence: Box<Evidence>,
+    pub evidence: Box<Evidence>,
 }
 
 impl Violation {
     /// A violation that is not that of a single node, of a property with one condition.
     #[cold]
-    pub(crate) fn new(property: Property, detail: impl Into<Sentence>) -> Self {
+    pub fn new(property: Property, detail: impl Into<Sentence>) -> Self {
         let Sentence { text: detail, subjects } = detail.into();
         let evidence = Box::new(Evidence { subjects: *subjects, ..Evidence::default() });
         Self { property, rule: None, node: None, detail, declaration: None, evidence }
@@ -37,36 +37,36 @@ impl Violation {
     }
 
     /// Replaces the evidence, but keeps the existing subjects.
-    pub(crate) fn with_evidence(mut self, evidence: Evidence) -> Self {
+    pub fn with_evidence(mut self, evidence: Evidence) -> Self {
         *self.evidence = Evidence { subjects: std::mem::take(&mut self.evidence.subjects), ..evidence };
         self
     }
 
-    pub(crate) fn with_unanswered(mut self, operation: Option<OperationId>) -> Self {
+    pub fn with_unanswered(mut self, operation: Option<OperationId>) -> Self {
         self.evidence.unanswered = operation;
         self
     }
 
     /// Adds the file and the line of a panic.
-    pub(crate) fn at_place(mut self, place: Option<String>) -> Self {
+    pub fn at_place(mut self, place: Option<String>) -> Self {
         self.evidence.place = place;
         self
     }
 
     /// Adds the template of the message of a panic or an exit.
-    pub(crate) fn with_message(mut self, template: String) -> Self {
+    pub fn with_message(mut self, template: String) -> Self {
         self.evidence.message = Some(template);
         self
     }
 
     /// Adds the templates of the printed lines that say why it has happened.
-    pub(crate) fn with_templates(mut self, templates: Vec<String>) -> Self {
+    pub fn with_templates(mut self, templates: Vec<String>) -> Self {
         self.evidence.templates.0 = Some(templates);
         self
     }
 
     /// Adds templates, and keeps the id that the released ones give. Call this once all other evidence is there.
-    pub(crate) fn with_dual_templates(self, DualTemplates { current, released }: DualTemplates) -> Self {
+    pub fn with_dual_templates(self, DualTemplates { current, released }: DualTemplates) -> Self {
         if current == released {
             return self.with_templates(current);
         }
@@ -76,13 +76,13 @@ impl Violation {
 
     /// Notes that 0.1.6 reported this failure as `former`, so that the id from that release keeps matching. Call this once `former`
     /// is complete, because later changes to this violation do not reach it.
-    pub(crate) fn formerly(mut self, former: Self) -> Self {
+    pub fn formerly(mut self, former: Self) -> Self {
         self.evidence.former.0 = Some(former.into_former());
         self
     }
 
     /// Describes this violation as 0.1.6 did.
-    pub(crate) fn into_former(mut self) -> Box<FormerFailure> {
+    pub fn into_former(mut self) -> Box<FormerFailure> {
         self.evidence.former.0.take().unwrap_or_else(|| {
             self.evidence.rule = self.named_rule();
             Box::new(FormerFailure { property: self.property, evidence: *self.evidence })
@@ -95,20 +95,19 @@ impl Violation {
     }
 
     /// Adds what tells a panic from others after a rebuild.
-    pub(crate) fn with_signature(mut self, signature: Signature) -> Self {
+    pub fn with_signature(mut self, signature: Signature) -> Self {
         self.evidence.signature = Some(signature);
         self
     }
 
     /// Notes that its text quotes the input of a process.
-    #[cfg_attr(not(feature = "process"), allow(dead_code))]
-    pub(crate) fn quoting_input(mut self) -> Self {
+    pub fn quoting_input(mut self) -> Self {
         self.evidence.quotes_input = true;
         self
     }
 
     /// Adds a fault that came before it, to its evidence and to its text.
-    pub(crate) fn add_disk_fault(&mut self, fault: DiskFault) {
+    pub fn add_disk_fault(&mut self, fault: DiskFault) {
         self.evidence.disk_fault = Some(fault);
         let stop = if self.detail.ends_with('.') { "" } else { "." };
         self.detail += &format!("{stop} {}", fault.words().0);
@@ -136,7 +135,7 @@ impl PropertyRule {
 
     /// A violation of this rule.
     #[cold]
-    pub(crate) fn violation(
+    pub fn violation(
         &'static self,
         node: impl Into<Option<NodeId>>,
         detail: impl Into<Sentence>,
@@ -152,7 +151,7 @@ impl PropertyRule {
 
 impl FormerFailure {
     /// Whether the two differ in anything that an id is made from, apart from lasting errors.
-    pub(crate) fn gives_other_id_than(&self, violation: &Violation) -> bool {
+    pub fn gives_other_id_than(&self, violation: &Violation) -> bool {
         let [former, current] = [&self.evidence, &*violation.evidence];
         self.property != violation.property
             || self.property != Property::NoPanic && former.rule != violation.named_rule()

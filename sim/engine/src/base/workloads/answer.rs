@@ -54,7 +54,7 @@ pub struct Entries {
     /// Whether the subscription ended for any other reason.
     pub has_ended: bool,
     /// The position at which it has begun, in its first answer.
-    pub(crate) from: Option<u64>,
+    pub from: Option<u64>,
 }
 
 /// An entry of the log.
@@ -76,7 +76,7 @@ impl Entry {
 
 impl Answer {
     /// Reads the answer to a command. Any number may be a text, and null may be an empty one.
-    pub(crate) fn read(command: &Command, json: &Json) -> Result<Self, String> {
+    pub fn read(command: &Command, json: &Json) -> Result<Self, String> {
         let kind = match command {
             Command::Use { .. } => AnswerKind::Accepted,
             _ => command.operation().map_or(AnswerKind::Done, |row| row.answer),
@@ -118,7 +118,7 @@ impl Answer {
     }
 
     /// The form in histories, which [`Answer::read`] reads.
-    pub(crate) fn to_json(&self) -> Json {
+    pub fn to_json(&self) -> Json {
         let value = |value: &Option<String>| json!(value.as_deref().map(to_json));
         match self {
             Self::Done => "ok".into(),
@@ -147,7 +147,7 @@ impl Answer {
     }
 
     /// Replaces each large value with its short form.
-    pub(crate) fn shortened(mut self) -> Self {
+    pub fn shortened(mut self) -> Self {
         match &mut self {
             Self::Value(value) => value.iter_mut().for_each(values::shorten),
             Self::Lists(lists) => lists.iter_mut().flatten().for_each(values::shorten),
@@ -166,7 +166,7 @@ impl Answer {
     }
 
     /// The form that the checkers take.
-    pub(crate) fn checked(&self) -> checked::Answer {
+    pub fn checked(&self) -> checked::Answer {
         use checked::Answer as Checked;
         let value = |value: &Option<String>| value.as_deref().map_or(Value::Nil, checked_value);
         match self {

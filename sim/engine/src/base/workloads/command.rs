@@ -117,7 +117,6 @@ pub enum Command {
 
 /// Where a subscription starts. A server's client only ever receives [`Start::Position`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub enum Start {
     /// The first entry at or after this position.
     Position(u64),
@@ -158,7 +157,7 @@ impl Command {
     }
 
     /// Empty unless it is about a single key.
-    pub(crate) fn key(&self) -> &str {
+    pub fn key(&self) -> &str {
         match self {
             Self::Read { key }
             | Self::Write { key, .. }
@@ -175,14 +174,14 @@ impl Command {
     }
 
     /// Pads each value to its full size.
-    pub(crate) fn padded(mut self) -> Self {
+    pub fn padded(mut self) -> Self {
         self.values_mut().into_iter().for_each(values::pad);
         self
     }
 
     /// The form that the checkers take.
     #[deny(clippy::wildcard_enum_match_arm)]
-    pub(crate) fn checked(&self) -> checked::Command {
+    pub fn checked(&self) -> checked::Command {
         use checked::Command as Checked;
         let name = |key: &String| Value::Text(key.as_str().into());
         match self {

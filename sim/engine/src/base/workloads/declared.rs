@@ -66,17 +66,16 @@ fn option_names(kind: Kind) -> &'static [&'static str] {
 /// A workload to pass to [`ServerDesign::workload`](crate::base::server_design::ServerDesign::workload). Start with a
 /// constructor such as [`register`](Self::register), and then adjust it with the methods that apply to that kind.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 #[must_use]
 pub struct Workload {
-    pub(crate) kind: Kind,
-    pub(crate) options: Options,
+    pub kind: Kind,
+    pub options: Options,
 }
 
 /// Each field stands for the method of [`Workload`] with the same name.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(deny_unknown_fields, default, expecting = "options, as in {\"stale_reads\":true}")]
-pub(crate) struct Options {
+pub struct Options {
     without: Vec<String>,
     pub(crate) stale_reads: bool,
     isolation: Isolation,
@@ -85,13 +84,13 @@ pub(crate) struct Options {
     pub(crate) starts_ahead: bool,
     repeated_deliveries: bool,
     repeated_appends: bool,
-    pub(crate) redelivers: bool,
+    pub redelivers: bool,
     /// In microseconds. Only `hello` has this field and the following ones.
     redelivers_within: Option<NonZeroU64>,
     /// In microseconds.
     lease: Option<u64>,
     held_messages: Option<NonZeroU8>,
-    pub(crate) confirms_anywhere: bool,
+    pub confirms_anywhere: bool,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
@@ -191,24 +190,24 @@ impl Workload {
         self
     }
 
-    pub(crate) fn lacks(&self, operation: &str) -> bool {
+    pub fn lacks(&self, operation: &str) -> bool {
         self.options.without.iter().any(|name| name == operation)
     }
 
     /// The most messages that a consumer holds at a time.
-    pub(crate) fn held_messages(&self) -> usize {
+    pub fn held_messages(&self) -> usize {
         self.options.held_messages.map_or(1, |count| count.get().into())
     }
 
     /// The command with which a client asks for this lock.
-    pub(crate) fn acquire(&self, key: String) -> Command {
+    pub fn acquire(&self, key: String) -> Command {
         let millis = u32::try_from(self.options.lease.unwrap_or(USUAL_LEASE) / 1_000).ok();
         let lease_ms = millis.and_then(NonZeroU32::new).expect("the lease has been validated");
         Command::Acquire { key, owner: None, lease_ms }
     }
 
     /// Whether a read may miss what was acknowledged before it began, or a lock may still be held.
-    pub(crate) fn may_lag(&self) -> bool {
+    pub fn may_lag(&self) -> bool {
         self.has_stale_reads() || self.kind.row().read_name.is_none()
     }
 

@@ -9,14 +9,13 @@ mod words;
 
 pub use answer::{Answer, Entries, Entry};
 pub use command::{Command, Start};
-#[cfg(feature = "process")]
-pub(crate) use declared::Options;
+pub use declared::Options;
 pub use declared::{KindExt, Workload, promises};
 pub use seaworthy_history::workloads::Workload as Kind;
 pub use seaworthy_history::workloads::json::Access;
 pub use values::without_size;
 pub(crate) use values::{SIZE_MAX, with_size};
-pub(crate) use words::answer_text;
+pub use words::answer_text;
 pub use words::{answer_words, command_words};
 
 use super::history::Completion;
@@ -44,16 +43,16 @@ impl Application for Workloads {
 
 /// How the commands and answers of the application `A` hold those of the workloads.
 #[derive(Clone)]
-pub(crate) struct Carrier<A: Application> {
-    pub(crate) pack_command: fn(Command) -> A::Command,
-    pub(crate) unpack_command: fn(&A::Command) -> Command,
-    pub(crate) pack_answer: fn(Answer) -> A::Answer,
+pub struct Carrier<A: Application> {
+    pub pack_command: fn(Command) -> A::Command,
+    pub unpack_command: fn(&A::Command) -> Command,
+    pub pack_answer: fn(Answer) -> A::Answer,
     /// The error says what the answer to this command must be.
-    pub(crate) unpack_answer: fn(&Command, &A::Answer) -> Result<Answer, String>,
+    pub unpack_answer: fn(&Command, &A::Answer) -> Result<Answer, String>,
 }
 
 impl<A: Application> Carrier<A> {
-    pub(crate) fn unpack_completion(
+    pub fn unpack_completion(
         &self,
         command: &Command,
         completion: &Completion<A::Answer>,
@@ -77,7 +76,7 @@ impl Carrier<Workloads> {
 
 impl Completion<Answer> {
     /// The form that the checkers take.
-    pub(crate) fn checked(&self) -> Outcome<seaworthy_history::workloads::Answer> {
+    pub fn checked(&self) -> Outcome<seaworthy_history::workloads::Answer> {
         self.map(Answer::checked).into()
     }
 }

@@ -19,7 +19,7 @@ pub fn command_words(command: &str) -> String {
 }
 
 /// An answer in a history. A text has no quotes there, as in expectations, unless it would read as no value.
-pub(crate) fn answer_text(mut json: serde_json::Value) -> String {
+pub fn answer_text(mut json: serde_json::Value) -> String {
     json.sort_all_objects();
     match json {
         serde_json::Value::String(text) if text != "null" => text,

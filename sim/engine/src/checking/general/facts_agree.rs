@@ -1,11 +1,11 @@
 //! Facts agree: all nodes state the same value for a key, for the whole run.
 
-use seaworthy_printed::log_template::{Masks, is_non_latin, with_non_latin_words};
 use crate::base::property::{About, Evidence, Property, Quoted, Violation};
 use crate::base::short_text::printable;
 use crate::base::time::Time;
 use crate::checking::violation;
 use seaworthy_core::types::NodeId;
+use seaworthy_printed::log_template::{Masks, is_non_latin, with_non_latin_words};
 use std::collections::BTreeMap;
 
 /// The most characters of a key or a value in a line.
@@ -118,7 +118,7 @@ impl Disagreement {
 
 /// What the keys of one kind have in common: `the leader of term #`. Numbers, quoted words and single letters tell the facts of a
 /// kind apart.
-pub(crate) fn kind_of_fact(key: &str, masks: Masks) -> String {
+pub fn kind_of_fact(key: &str, masks: Masks) -> String {
     let key = printable(key, LENGTH_MAX);
     let is_fixed =
         |word: &str| 1 < word.len() && !word.contains(|c: char| c.is_ascii_digit() || "\"'`".contains(c));

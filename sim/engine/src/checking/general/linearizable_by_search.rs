@@ -15,7 +15,7 @@ use seaworthy_history::{Budget, Model, OnlineChecker, OpenOperation, Outcome};
 const BUDGET: Budget = Budget { steps: 20_000_000 };
 
 /// The search, and the operations that have not ended.
-pub(crate) struct LinearizableBySearch<M: Model> {
+pub struct LinearizableBySearch<M: Model> {
     model: M,
     checker: OnlineChecker<M>,
     /// The number of events so far. It serves as their time, since several can happen at the same virtual time.
@@ -27,7 +27,7 @@ pub(crate) struct LinearizableBySearch<M: Model> {
 }
 
 impl<M: Model + Clone> LinearizableBySearch<M> {
-    pub(crate) fn new(model: M) -> Self {
+    pub fn new(model: M) -> Self {
         let checker = OnlineChecker::new(model.clone(), BUDGET);
         Self {
             model,

@@ -63,7 +63,7 @@ impl Settings {
 }
 
 /// The checker for the promises of a server, without the rules that are `off`.
-pub(crate) fn checker_without(declaration: &Declaration, off: impl Fn(&PropertyRule) -> bool) -> Checker {
+pub fn checker_without(declaration: &Declaration, off: impl Fn(&PropertyRule) -> bool) -> Checker {
     Settings::new(declaration, off).checker()
 }
 

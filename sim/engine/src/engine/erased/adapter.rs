@@ -5,7 +5,6 @@
 use super::{AnyDisk, AnyMessage, AnyNode, AnyWrite, Erased, ErasedDisk, ErasedMessage, ErasedWrite};
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
 use crate::engine::breakpoint;
-use seaworthy_wire::host::HostEvent;
 use crate::interface::replica::{
     Boot, Effects, Input, InputOf, MessageFacts, Replica, ReplicaType, Service, SparseFile, StorageFormat,
     Work, WriteFacts,
@@ -13,8 +12,7 @@ use crate::interface::replica::{
 use seaworthy_core::Application;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::journal::{DiskOperation, File, Identity, JournalConfig, RecoveryError};
-use seaworthy_core::state_machine::Request;
-use seaworthy_core::types::{Instant, NodeId, Token, WriteSeq};
+use seaworthy_core::types::{Instant, NodeId, WriteSeq};
 use std::any::Any;
 use std::fmt::{self, Debug};
 
@@ -40,6 +38,19 @@ impl<A: Application> Erased<A> {
                 is_erased: true,
             }
         }
+    }
+
+    /// Gives the node an input that [`Replica`] has no method for. `step` gets the node and the effects in their own types.
+    pub fn step_with<R: Replica<Application = A>, I>(
+        &mut self,
+        input: I,
+        effects: &mut Effects<Self>,
+        step: impl FnOnce(&mut R, I, &mut Effects<R>),
+    ) {
+        let boxed: &mut dyn Any = &mut *self.0;
+        let own = boxed.downcast_mut::<NodeOf<R>>().expect(ONE_TYPE);
+        breakpoint::stop_if_due(&own.node, &input);
+        step(&mut own.node, input, LentEffects::new(&mut own.effects, effects).of_node);
     }
 }
 
@@ -101,22 +112,6 @@ impl<A: Application, R: Replica<Application = A>> AnyNode<A> for NodeOf<R> {
         };
         breakpoint::stop_if_due(&self.node, &input);
         self.node.step(now, input, LentEffects::new(&mut self.effects, effects).of_node);
-    }
-
-    fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Erased<A>>) {
-        breakpoint::stop_if_due(&self.node, &events);
-        self.node.on_host_events(now, events, LentEffects::new(&mut self.effects, effects).of_node);
-    }
-
-    fn perform(
-        &mut self,
-        now: Instant,
-        node: NodeId,
-        token: Token,
-        request: Request<A::Command>,
-        effects: &mut Effects<Erased<A>>,
-    ) {
-        self.node.perform(now, node, token, request, LentEffects::new(&mut self.effects, effects).of_node);
     }
 
     fn deadline(&self) -> Instant {

@@ -6,15 +6,13 @@
 mod adapter;
 
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
-use seaworthy_wire::host::HostEvent;
 use crate::interface::replica::{
     Boot, DebugForms, Effects, InputOf, MessageFacts, Replica, Service, StorageFormat, Work, WriteFacts,
 };
 use seaworthy_core::Application;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::journal::{Identity, JournalConfig};
-use seaworthy_core::state_machine::Request;
-use seaworthy_core::types::{Instant, NodeId, Token};
+use seaworthy_core::types::{Instant, NodeId};
 use std::any::Any;
 use std::fmt::{self, Debug};
 
@@ -26,18 +24,9 @@ pub struct ErasedWrite(Box<dyn AnyWrite>);
 pub struct ErasedDisk<A: Application>(Box<dyn AnyDisk<A>>);
 
 /// The methods of [`Replica`] that get a node.
-trait AnyNode<A: Application> {
+trait AnyNode<A: Application>: Any {
     fn own(&self) -> &dyn Any;
     fn step(&mut self, now: Instant, input: InputOf<Erased<A>>, effects: &mut Effects<Erased<A>>);
-    fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Erased<A>>);
-    fn perform(
-        &mut self,
-        now: Instant,
-        node: NodeId,
-        token: Token,
-        request: Request<A::Command>,
-        effects: &mut Effects<Erased<A>>,
-    );
     fn deadline(&self) -> Instant;
     fn state_text(&self) -> Option<String>;
     fn service(&self) -> Option<&Service<A>>;
@@ -105,21 +94,6 @@ impl<A: Application> Replica for Erased<A> {
 
     fn persist(disk: &mut ErasedDisk<A>, write: ErasedWrite) {
         disk.0.persist(write);
-    }
-
-    fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Self>) {
-        self.0.on_host_events(now, events, effects);
-    }
-
-    fn perform(
-        &mut self,
-        now: Instant,
-        node: NodeId,
-        token: Token,
-        request: Request<A::Command>,
-        effects: &mut Effects<Self>,
-    ) {
-        self.0.perform(now, node, token, request, effects);
     }
 
     fn state_text(&self) -> Option<String> {

@@ -2,9 +2,7 @@
 
 pub mod clock;
 pub mod cpu;
-pub(crate) mod process;
 pub mod storage;
-pub mod limits;
 
 use crate::base::history::ClientId;
 pub use crate::base::node_sets::position;
@@ -20,34 +18,31 @@ use crate::engine::host::cpu::Cpu;
 use crate::engine::host::storage::Disk;
 use crate::interface::replica::{Replica, ReplyOf, WriteFacts};
 use crate::scenarios::model::Scenario;
-use seaworthy_servers::machine::process::{Process, Supervisor};
 use seaworthy_core::types::{LogIndex, NodeId, SessionId, Token, WriteSeq};
-use seaworthy_terms::Milestone;
-use seaworthy_wire::test_commands::FailedCheck;
 use std::collections::VecDeque;
 
 /// The machine on which a node runs. It stays when the node crashes and restarts.
-pub(crate) struct Host<R: Replica> {
-    pub(crate) id: NodeId,
+pub struct Host<R: Replica> {
+    pub id: NodeId,
     /// `None` while the node is down.
-    pub(crate) replica: Option<R>,
-    /// The node's process, which is only used for servers.
-    pub(crate) process: Process,
-    pub(crate) supervisor: Supervisor,
-    pub(crate) has_power: bool,
+    pub replica: Option<R>,
+    pub has_power: bool,
+    /// Whether the node has been asked to stop, and whether a restart waits until it has.
+    pub is_stopping: bool,
+    pub is_awaited: bool,
     /// Whether this is one of the limited number of hosts that may lose power.
     pub(crate) loses_power: bool,
     /// Whether a sync has failed on the disk of a server, or it has been full or damaged, since it was last blank.
-    pub(crate) has_had_disk_fault: bool,
+    pub has_had_disk_fault: bool,
     /// Frozen: events that arrive wait in `backlog`.
-    pub(crate) paused: bool,
+    pub paused: bool,
     /// The number of pauses that have begun.
-    pub(crate) pauses: u32,
+    pub pauses: u32,
     /// The node crashes in the middle of its next step that has effects.
-    pub(crate) crash_mid_step: bool,
+    pub crash_mid_step: bool,
     /// Events that arrived during a pause and are not handled yet, in order.
-    pub(crate) backlog: VecDeque<Event<R>>,
-    pub(crate) disk: Disk<R>,
+    pub backlog: VecDeque<Event<R>>,
+    pub disk: Disk<R>,
     /// Whether the node is a Raft founder whose first disk had no snapshot. Until that disk is lost, it counts as
     /// having a snapshot of the empty log.
     pub(crate) implies_snapshot: bool,
@@ -57,9 +52,7 @@ pub(crate) struct Host<R: Replica> {
     /// The node works on its latest step until then. What arrives meanwhile waits in `backlog`, and the effects of the
     /// step follow at its end.
     pub(crate) busy_until: Time,
-    pub(crate) clock: Clock,
-    /// The microseconds by which the wall clock of a server is ahead of `clock`.
-    pub(crate) wall_offset: i64,
+    pub clock: Clock,
     pub(crate) timer: Timer,
     /// Messages whose write is not durable yet, oldest first.
     pub(crate) held: Vec<(WriteSeq, NodeId, R::Message)>,
@@ -80,30 +73,23 @@ pub(crate) struct Host<R: Replica> {
     /// The number of pieces of work that the node does beside its steps.
     pub(crate) background_work: usize,
     /// The number of starts of the node.
-    pub(crate) incarnation: u32,
+    pub incarnation: u32,
     /// The version as which the node starts.
-    pub(crate) next_version: Version,
+    pub next_version: Version,
     /// Whether the disk has ever lost durable data, so that the node can't count as a member under its id.
     pub(crate) wiped: bool,
     /// Whether the node is down for good, because it was shut down after its removal or its disk was refused.
-    pub(crate) shut_down: bool,
-    pub(crate) standing: Standing,
-    /// The furthest that the node of a server has come in this run.
-    pub(crate) milestone: Option<Milestone>,
-    /// Whether the node is a self-testing program that has exited with 0 at some point. The host stays up, and a fault
-    /// may restart the program.
-    pub(crate) has_passed: bool,
+    pub shut_down: bool,
+    pub standing: Standing,
     /// Whether the program has exited with 0 and won't start again, because it is a job or its restart policy says so.
-    pub(crate) has_finished: bool,
-    /// How the command `ready` has last failed, unless it has succeeded since.
-    pub(crate) failed_check: Option<Box<FailedCheck>>,
+    pub has_finished: bool,
     /// Whether the node's first start waits for other nodes.
-    pub(crate) awaits_others: bool,
+    pub awaits_others: bool,
 }
 
 /// The place of a server's node in its cluster. That of any other node is in its state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Standing {
+pub enum Standing {
     Member,
     /// The node is joining or being removed, and may exit in the meantime.
     Changing,
@@ -113,17 +99,17 @@ pub(crate) enum Standing {
 
 /// A request of a client that has no reply yet.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct PendingRequest {
-    pub(crate) client: ClientId,
+pub struct PendingRequest {
+    pub client: ClientId,
     /// The session and the sequence number of the request.
-    pub(crate) id: (SessionId, u64),
-    pub(crate) is_write: bool,
+    pub id: (SessionId, u64),
+    pub is_write: bool,
 }
 
 /// The timer of a node. When the deadline moves to a later time the timer is left as it is: it fires too early once,
 /// and is armed again.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Timer {
+pub struct Timer {
     armed: Option<Time>,
     timer_id: u32,
 }
@@ -142,23 +128,17 @@ impl<R: Replica> Host<R> {
 
     /// Whether a crash would change anything: the host of a server can lose power after its process has ended.
     pub(crate) fn can_crash(&self) -> bool {
-        self.replica.is_some() || self.has_power && self.disk.files.is_some()
+        self.replica.is_some() || self.has_power && self.disk.holds_only_faults
     }
 
     /// Whether the node is down, and isn't meant to stay down.
-    pub(crate) fn can_start(&self) -> bool {
+    pub fn can_start(&self) -> bool {
         self.replica.is_none() && !self.has_finished && !self.shut_down && self.standing != Standing::Outside
     }
 
     /// Whether the node can no longer be a member under its id. A server loses its disk only if it claims to survive that.
     pub(crate) fn is_unusable(&self) -> bool {
-        self.wiped && self.disk.files.is_none() || self.shut_down
-    }
-
-    /// Whether the program runs only once, and has exited with 0. Such a node serves nothing, but doesn't count as
-    /// down.
-    pub(crate) fn is_done(&self) -> bool {
-        self.has_passed || self.has_finished
+        self.wiped && !self.disk.holds_only_faults || self.shut_down
     }
 
     /// The log of the node, with entries that are not durable yet.
@@ -188,16 +168,10 @@ impl<R: Replica> Host<R> {
         log.entries
     }
 
-    /// Records that the process ran out of disk space. That is no excuse if the process filled the disk itself.
-    pub(crate) fn meet_full_disk(&mut self) {
-        if self.process.disk_fault.is_some() {
-            (self.process.has_met_full_disk, self.has_had_disk_fault) = (true, true);
-        }
-    }
-
-    /// Stops the replica. The disk keeps its content, and faults that were to happen in the next step are cancelled.
-    pub(crate) fn go_down(&mut self) {
-        (self.replica, self.process) = (None, Process::default());
+    /// Stops the replica, and returns it. The disk keeps its content, and faults that were to happen in the next step are cancelled.
+    pub fn go_down(&mut self) -> Option<R> {
+        self.is_stopping = false;
+        self.is_awaited = false;
         self.busy_until = Time::ZERO;
         self.paused = false;
         self.crash_mid_step = false;
@@ -208,6 +182,7 @@ impl<R: Replica> Host<R> {
         self.held_replies.clear();
         self.pending_requests.clear();
         self.background_work = 0;
+        self.replica.take()
     }
 }
 
@@ -215,7 +190,7 @@ impl Timer {
     /// Makes the timer fire at `at` or earlier. Returns the id for the event to schedule; `None` if the timer is
     /// already armed early enough.
     #[inline]
-    pub(crate) fn arm(&mut self, at: Time) -> Option<u32> {
+    pub fn arm(&mut self, at: Time) -> Option<u32> {
         if self.armed.is_some_and(|armed| armed <= at) {
             return None;
         }
@@ -225,7 +200,7 @@ impl Timer {
     }
 
     /// Disarms the timer if `timer_id` is its newest id. Returns whether it was armed with that id.
-    pub(crate) fn fire(&mut self, timer_id: u32) -> bool {
+    pub fn fire(&mut self, timer_id: u32) -> bool {
         let counts = self.armed.is_some() && timer_id == self.timer_id;
         if counts {
             self.armed = None;

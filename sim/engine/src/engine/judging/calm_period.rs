@@ -8,20 +8,22 @@ use crate::interface::custom_property::When;
 use crate::interface::replica::Replica;
 
 impl<R: Replica> Judge<R> {
-    pub(crate) fn is_in_calm_period(&self) -> bool {
+    pub fn is_in_calm_period(&self) -> bool {
         self.calm_since.is_some()
     }
 
-    /// Until when a run that waits for nothing else must go on.
+    /// Until when a run that waits for nothing else must go on. If it `has_answers`, those have already shown the recovery.
     ///
     /// # Errors
     /// If it ends now.
-    pub(crate) fn end_of_calm_period(&mut self, run: &Situation<'_, R>) -> Result<Time, Stop> {
+    pub(crate) fn end_of_calm_period(
+        &mut self,
+        run: &Situation<'_, R>,
+        has_answers: bool,
+    ) -> Result<Time, Stop> {
         if self.cannot_recover {
             return Err(Stop::Ended);
         }
-        // Test commands show the recovery as answers do.
-        let has_answers = run.declaration.has_clients || run.counts.has_started_test;
         if has_answers && self.calm_since.is_none() {
             if !self.has_custom(When::EventuallyAlways) {
                 return Err(Stop::Ended);

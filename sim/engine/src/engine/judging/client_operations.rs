@@ -14,7 +14,7 @@ use seaworthy_history::workloads::Rule;
 use std::collections::BTreeMap;
 
 /// The operations of a run, and their checkers.
-pub(crate) struct ClientOperations<A: Application> {
+pub struct ClientOperations<A: Application> {
     checkers: Vec<Box<dyn ApplicationChecker<A>>>,
     unchecked: Unchecked,
     /// Whether the fields below are filled.
@@ -28,7 +28,7 @@ pub(crate) struct ClientOperations<A: Application> {
     indexes: Vec<LogIndex>,
     pub(super) answered: Vec<(A::Command, A::Answer)>,
     /// `None` unless the system is a server.
-    pub(super) late_answers: Option<Box<LateAnswers<A>>>,
+    pub late_answers: Option<Box<LateAnswers<A>>>,
 }
 
 struct OpenOperation<A: Application> {
@@ -93,7 +93,7 @@ impl<A: Application> ClientOperations<A> {
     }
 
     /// Whether some attempt at a read of a server has no reply yet.
-    pub(crate) fn await_read(&self) -> bool {
+    pub fn await_read(&self) -> bool {
         self.late_answers.as_ref().is_some_and(|late_answers| late_answers.await_read())
     }
 
@@ -141,7 +141,7 @@ impl<A: Application> ClientOperations<A> {
     }
 
     /// An operation without an answer can no longer take effect.
-    pub(crate) fn on_expired(&mut self, operation: OperationId) {
+    pub fn on_expired(&mut self, operation: OperationId) {
         self.keep_input(|| CheckerInput::Expired(operation));
         self.checkers.iter_mut().for_each(|checker| checker.on_expired(operation));
     }
@@ -151,13 +151,13 @@ impl<A: Application> ClientOperations<A> {
         self.checkers.iter_mut().for_each(|checker| checker.waive(rule));
     }
 
-    pub(crate) fn on_power_loss(&mut self, at: Time) {
+    pub fn on_power_loss(&mut self, at: Time) {
         self.keep_input(|| CheckerInput::PowerLoss(at));
         self.checkers.iter_mut().for_each(|checker| checker.on_power_loss(at));
     }
 
     /// A clock of a node is so many nanoseconds ahead.
-    pub(crate) fn on_clock(&mut self, ahead: i64) {
+    pub fn on_clock(&mut self, ahead: i64) {
         self.keep_input(|| CheckerInput::Clock(ahead));
         self.checkers.iter_mut().for_each(|checker| checker.on_clock(ahead));
     }

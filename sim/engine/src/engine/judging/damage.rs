@@ -36,7 +36,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Whether the cluster depends on a node that may refuse to answer.
-    pub(crate) fn is_held_up_by_damage(&self, run: &Situation<'_, R>) -> bool {
+    pub fn is_held_up_by_damage(&self, run: &Situation<'_, R>) -> bool {
         let leads = |host: &Host<R>| host.replica.is_some() && host.view.role == Role::Leader;
         self.has_lost_needed_data
             || run.declaration.detects_damage()

@@ -1,7 +1,6 @@
 //! Collects the excuses of a run: the properties and rules that apply to the system, and that the run has not judged.
 
 use super::{Judge, Situation, Stop};
-use seaworthy_servers::checking::ServiceChecks;
 use crate::base::capabilities::Shows;
 use crate::base::declaration::Declaration;
 use crate::base::excuse::Excuse;
@@ -16,18 +15,28 @@ use crate::interface::custom_property::When;
 use crate::interface::replica::Replica;
 use seaworthy_core::types::NodeId;
 
-type Judged = Result<(), Excuse>;
+/// Whether a run has judged a property or a rule, or else why not.
+pub type Judged = Result<(), Excuse>;
 
 /// Who has asked the cluster for something after the last fault, and has insisted on the result.
-pub(crate) struct LastRequests {
+pub struct LastRequests {
     pub(crate) of_clients: bool,
-    pub(crate) of_operators: bool,
+    pub of_operators: bool,
     /// Whether an operator has never got a change of the membership.
-    pub(crate) has_open_change: bool,
+    pub has_open_change: bool,
     /// The workloads with an update that nobody has read back.
     pub(crate) unread: Vec<Kind>,
-    pub(crate) final_answers: FinalAnswers,
-    pub(crate) services: ServiceChecks,
+    pub final_answers: FinalAnswers,
+    pub further: FurtherChecks,
+}
+
+/// The checks that the nodes of a run have added to those of the judge.
+#[derive(Default)]
+pub struct FurtherChecks {
+    /// Why a node was allowed to end by itself, if one was.
+    pub excuse_of_ends: Option<Excuse>,
+    pub liveness_rules: Vec<(&'static PropertyRule, Judged)>,
+    pub properties: Vec<(&'static str, Judged)>,
 }
 
 /// A run that has ended.
@@ -51,6 +60,17 @@ impl<R: Replica> Judge<R> {
         })
     }
 
+    /// Whether a run that has ended with `stop` has waited for the cluster to recover after its last fault.
+    pub fn was_recovery_judged(&self, run: &Situation<'_, R>, stop: &Stop) -> Judged {
+        match stop {
+            _ if !run.scenario.liveness.check => Err(Excuse::Settings),
+            _ if self.cannot_recover && self.is_held_up_by_damage(run) => Err(Excuse::Damage),
+            _ if self.cannot_recover => Err(Excuse::NoQuorum),
+            Stop::Ended | Stop::Missed(_) if run.is_healed => Ok(()),
+            _ => Err(early_end(stop)),
+        }
+    }
+
     /// What a run has not judged that has ended for this reason.
     pub(crate) fn not_judged(
         &self,
@@ -70,7 +90,7 @@ impl<R: Replica> Judge<R> {
             results.push((row.name, ending.built_in(row)));
         }
         results.extend(ending.custom());
-        results.extend(self.judged_assertions(run, stop));
+        results.extend(ending.last_requests.further.properties.iter().copied());
         let (property, rule) = match stop {
             Stop::Violation(found) => (found.property.name(), found.rule.map_or("", |rule| rule.name)),
             _ => ("", ""),
@@ -101,7 +121,7 @@ impl<R: Replica> Ending<'_, R> {
     fn by_checker(&self, property: Property) -> Judged {
         let Self { judge, run, .. } = *self;
         match property {
-            Property::NoPanic => judge.exits.excuse.map_or(Ok(()), Err),
+            Property::NoPanic => self.last_requests.further.excuse_of_ends.map_or(Ok(()), Err),
             Property::ProcessProtocol if run.declaration.is_linked => Err(Excuse::NotApplicable),
             Property::ProcessProtocol | Property::SUSPECT => Ok(()),
             Property::DeterministicApplication | Property::CompleteEncoding if !judge.checks_application => {
@@ -134,21 +154,8 @@ impl<R: Replica> Ending<'_, R> {
         self.checkers.was_judged(property, self.run.now.min(Time::ZERO + self.run.scenario.duration))
     }
 
-    /// Whether the run has waited for the cluster to recover after its last fault.
     fn recovery(&self) -> Judged {
-        match self.stop {
-            _ if !self.run.scenario.liveness.check => Err(Excuse::Settings),
-            _ if self.judge.cannot_recover && self.judge.is_held_up_by_damage(self.run) => {
-                Err(Excuse::Damage)
-            }
-            _ if self.judge.cannot_recover => Err(Excuse::NoQuorum),
-            Stop::Ended | Stop::Missed(_) if self.run.is_healed => Ok(()),
-            _ => Err(self.early_end()),
-        }
-    }
-
-    fn early_end(&self) -> Excuse {
-        if matches!(self.stop, Stop::Cutoff(_)) { Excuse::Undecided } else { Excuse::ShortRun }
+        self.judge.was_recovery_judged(self.run, self.stop)
     }
 
     /// Whether any of its rules was judged that a node which is stuck would break.
@@ -163,7 +170,8 @@ impl<R: Replica> Ending<'_, R> {
         match () {
             () if shows_progress && self.by_nodes(Property::Liveness).is_ok() => self.recovery(),
             () if !declaration.has_clients && !shows_progress => {
-                let of_rules = self.rules_of_application().into_iter().filter(|(rule, _)| is_on(rule));
+                let of_rules =
+                    self.last_requests.further.liveness_rules.iter().copied().filter(|(rule, _)| is_on(rule));
                 let applicable =
                     of_rules.map(|(_, result)| result).filter(|it| *it != Err(Excuse::NotApplicable));
                 applicable.min().unwrap_or(Err(Excuse::NotApplicable))
@@ -206,29 +214,6 @@ impl<R: Replica> Ending<'_, R> {
         silent.map(|(node, _)| excuse(*node)).min().map_or(Ok(()), Err)
     }
 
-    /// Empty unless the system is a system file.
-    fn rules_of_application(&self) -> Vec<(&'static PropertyRule, Judged)> {
-        let (declaration, made) = (self.run.declaration, self.last_requests.services);
-        if !declaration.has_machine() {
-            return Vec::new();
-        }
-        let after_recovery = |was_fed: Option<bool>| {
-            let was_fed = was_fed.ok_or(Excuse::NotApplicable)?;
-            self.recovery()?;
-            self.judge.excuse_of_services(self.run).map_or(Excuse::unless_fed(was_fed), Err)
-        };
-        let has_health_check = declaration.roles.any_deployment(|it| it.checks_readiness);
-        vec![
-            (rule::SERVICES_RUN, after_recovery(declaration.has_services().then_some(true))),
-            (rule::HEALTH_CHECKS_PASS, after_recovery(has_health_check.then_some(made.has_checked_health))),
-            (rule::DRIVERS_END, after_recovery(made.tests.has_repeated_driver)),
-            (
-                rule::CHECKS_END,
-                made.tests.has_run_check.map_or(Err(Excuse::NotApplicable), Excuse::unless_fed),
-            ),
-        ]
-    }
-
     /// `None` if the system has no operator.
     fn operators(&self) -> Option<Judged> {
         self.run.declaration.has_operator().then(|| match () {
@@ -266,7 +251,14 @@ impl<R: Replica> Ending<'_, R> {
                     self.final_node_check(self.run.scenario.has_last_updates()),
                 ));
             }
-            results.extend(self.rules_of_application().into_iter().map(|(rule, result)| (rule.name, result)));
+            results.extend(
+                self.last_requests
+                    .further
+                    .liveness_rules
+                    .iter()
+                    .copied()
+                    .map(|(rule, result)| (rule.name, result)),
+            );
             results.extend(self.operators().map(|result| (rule::OPERATORS_ARE_OBEYED.name, result)));
         }
         results
@@ -280,9 +272,13 @@ impl<R: Replica> Ending<'_, R> {
                 When::Always => Ok(()),
                 When::Eventually | When::EventuallyAlways => self.recovery(),
                 When::AtEnd if self.judge.has_checked_end => Ok(()),
-                When::AtEnd => Err(self.early_end()),
+                When::AtEnd => Err(early_end(self.stop)),
             };
             (property.name(), result)
         })
     }
+}
+
+fn early_end(stop: &Stop) -> Excuse {
+    if matches!(stop, Stop::Cutoff(_)) { Excuse::Undecided } else { Excuse::ShortRun }
 }

@@ -80,7 +80,7 @@ impl<R: Replica> Judge<R> {
         })
     }
 
-    pub(crate) fn on_final_reads(&mut self, run: &Situation<'_, R>) {
+    pub fn on_final_reads(&mut self, run: &Situation<'_, R>) {
         self.expectations.before_final_reads = Some(self.answers(run));
     }
 

@@ -17,7 +17,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Notes a fault that may be over before the event is.
-    pub(crate) fn note_fault(&mut self, fault: ActiveFault, end: Time) {
+    pub fn note_fault(&mut self, fault: ActiveFault, end: Time) {
         if let Some(custom) = &mut self.custom {
             custom.faults.add_until(fault, end);
         }
@@ -41,7 +41,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// Whether any host or link has had a fault that `matters` within this time. A drift lasts for the whole run, and does not count.
-    pub(super) fn has_had_fault(
+    pub fn has_had_fault(
         &mut self,
         run: &Situation<'_, R>,
         within: Span,

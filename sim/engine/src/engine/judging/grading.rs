@@ -162,12 +162,12 @@ impl Grading {
 
 impl<R: Replica> Judge<R> {
     /// Notes something that may have changed the grade of a host.
-    pub(crate) fn note_change(&mut self) {
+    pub fn note_change(&mut self) {
         self.grading.due_at = Time::ZERO;
     }
 
     /// Notes something that may have changed the grade of a link.
-    pub(crate) fn note_change_of_links(&mut self) {
+    pub fn note_change_of_links(&mut self) {
         (self.grading.due_at, self.grading.links_due_at) = (Time::ZERO, Time::ZERO);
     }
 
@@ -182,7 +182,7 @@ impl<R: Replica> Judge<R> {
     }
 
     /// When the last fault ended and the last node started. This lies in the future if a fault is still in effect.
-    pub(crate) fn undisturbed_since(&self, run: &Situation<'_, R>) -> Time {
+    pub fn undisturbed_since(&self, run: &Situation<'_, R>) -> Time {
         let end_of_faults = Time::ZERO + run.scenario.duration;
         let healthy_since =
             self.grading.healthy_since.map_or(end_of_faults, |since| since.min(end_of_faults));

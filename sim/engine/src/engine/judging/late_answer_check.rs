@@ -112,7 +112,9 @@ impl<R: Replica> Judge<R> {
             let mut checkers = setup::operations(&late.specification, run.scenario, run.declaration, true);
             checkers.late_answers = None;
             let verdict = late.check_round(&round, &mut checkers);
-            verdict.map_err(|violation| late.explain(&round, violation, &|node| run.name_of(node.into())))?;
+            verdict.map_err(|violation| {
+                late.explain(&round, violation, &|node| run.declaration.name_of(node, run.hosts.len()))
+            })?;
             if checkers.is_undecided() {
                 late.rounds.push(round);
             }
@@ -120,7 +122,7 @@ impl<R: Replica> Judge<R> {
         Ok(())
     }
 
-    pub(crate) fn unjudged_late_answers(&self) -> LateAnswerCounts {
+    pub fn unjudged_late_answers(&self) -> LateAnswerCounts {
         self.operations.late_answers.as_ref().map_or_else(LateAnswerCounts::default, |late| {
             LateAnswerCounts {
                 reads: late.rounds.iter().map(|round| round.len() as u64).sum(),

@@ -16,13 +16,13 @@ use seaworthy_history::workloads::Rule;
 use std::collections::BTreeMap;
 
 /// What the checkers of a server's operations were told, and the answers that they missed.
-pub(super) struct LateAnswers<A: Application> {
+pub struct LateAnswers<A: Application> {
     pub(super) specification: Specification<A>,
-    pub(super) carrier: Option<Carrier<A>>,
-    pub(super) inputs: Vec<CheckerInput<A>>,
+    pub carrier: Option<Carrier<A>>,
+    pub inputs: Vec<CheckerInput<A>>,
     clocks: Option<(i64, i64)>,
     /// By the number of the operation.
-    pub(super) operations: Vec<KnownOperation<A>>,
+    pub operations: Vec<KnownOperation<A>>,
     pub(super) last_of_clients: SortedMap<ClientId, OperationId>,
     /// The attempts whose host has not replied.
     attempts: BTreeMap<Token, OperationId>,
@@ -34,7 +34,7 @@ pub(super) struct LateAnswers<A: Application> {
     pub(super) total: u64,
 }
 
-pub(super) enum CheckerInput<A: Application> {
+pub enum CheckerInput<A: Application> {
     Client(ClientEvent<A>),
     Expired(OperationId),
     Waived(Rule),
@@ -42,13 +42,13 @@ pub(super) enum CheckerInput<A: Application> {
     Clock(i64),
 }
 
-pub(super) struct KnownOperation<A: Application> {
+pub struct KnownOperation<A: Application> {
     pub(super) client: ClientId,
-    pub(super) command: A::Command,
+    pub command: A::Command,
     has_ended: bool,
     /// The node whose answer has ended the operation.
-    pub(super) answered_by: Option<NodeId>,
-    pub(super) answers: Vec<A::Answer>,
+    pub answered_by: Option<NodeId>,
+    pub answers: Vec<A::Answer>,
     late_answers: usize,
 }
 

@@ -13,8 +13,6 @@ impl<R: Replica> Judge<R> {
     pub(crate) fn has_converged(&self, run: &Situation<'_, R>) -> bool {
         self.checkers.as_ref().is_none_or(Checkers::has_converged)
             && !self.has_custom(When::Eventually)
-            && !self.has_recent_exit(run)
-            && !run.hosts.iter().any(|host| host.awaits_others)
             && self.have_values_converged(run)
     }
 
@@ -43,27 +41,14 @@ impl<R: Replica> Judge<R> {
             run.declaration.unchecked.filter(verdict)
         };
         // Operators send their instructions only when all else holds.
-        self.check_exit_loops(run)
-            .and_then(|()| run.check_first_starts())
-            .and_then(|()| liveness(self.missing_for_convergence(open)))
+        liveness(self.missing_for_convergence(open))
             .and_then(|()| self.check_convergence(run))
             .and_then(|()| self.check_custom(run, When::Eventually))
             .and_then(|()| liveness(instruction.map(|text| (rule::OPERATORS_ARE_OBEYED, text))))
-            .map_err(|violation| {
-                let within = run.time_to_recover();
-                let is_calm = run.declaration.server.is_some() && run.scenario.enabled_faults().is_empty();
-                let when = if is_calm { "the end of a run without faults" } else { "the last fault" };
-                let detail = format!("{within} after {when}: {}", violation.detail);
-                Violation { detail, ..violation }
-            })
     }
 
     /// The clients have given up a request of the final reads or of the final node check.
-    pub(crate) fn on_standstill(
-        &mut self,
-        run: &Situation<'_, R>,
-        standstill: Violation,
-    ) -> Result<(), Violation> {
+    pub fn on_standstill(&mut self, run: &Situation<'_, R>, standstill: Violation) -> Result<(), Violation> {
         let verdict = run.declaration.unchecked.filter(Err(standstill));
         if self.checkers.is_none() || self.excuses_standstill(run) { Ok(()) } else { verdict }
     }

@@ -22,10 +22,10 @@ use std::fmt::Debug;
 
 /// What a run has used of its scenario so far.
 #[derive(Debug)]
-pub(crate) struct ScenarioUse {
+pub struct ScenarioUse {
     unused: Unused,
     /// Whether the kinds of messages are noted.
-    pub(crate) watches_kinds: bool,
+    pub watches_kinds: bool,
     /// `None` unless the scenario names a kind that Raft does not have, or a search reads the records of the run.
     pub(crate) inner_kinds: Option<InnerKinds>,
     pub(crate) watches_snapshots: bool,
@@ -69,7 +69,7 @@ impl ScenarioUse {
         add_once(&mut self.unused.kinds_sent, kind);
     }
 
-    pub(crate) fn note_delivered(&mut self, kind: MessageKind) {
+    pub fn note_delivered(&mut self, kind: MessageKind) {
         add_once(&mut self.kinds_delivered, kind);
     }
 
@@ -192,9 +192,6 @@ impl<R: Replica> Judge<R> {
         let declaration = run.declaration;
         (!declaration.has_clients && !declaration.capabilities.shows_raft_state()).then(|| {
             self.facts.is_empty()
-                && self.assertions.is_empty()
-                // One service that ends says nothing about the others.
-                && !(run.hosts.iter().all(|host| host.is_done()) && run.hosts.iter().any(|host| host.has_passed))
                 && !self.custom.as_ref().is_some_and(|custom| custom.was_checked)
                 && !(declaration.checks(Property::CONVERGENCE) && run.scenario.liveness.check)
                 && run.scenario.expect.iter().all(|expected| run.not_shown(&expected.that).is_some())

@@ -14,7 +14,7 @@ impl<R: Replica> Judge<R> {
     ///
     /// # Errors
     /// With the same violation, if the scenario's `fail_on_suspects` names it.
-    pub(crate) fn suspect(&mut self, run: &Situation<'_, R>, violation: Violation) -> Result<(), Violation> {
+    pub fn suspect(&mut self, run: &Situation<'_, R>, violation: Violation) -> Result<(), Violation> {
         assert_eq!(violation.property, Property::SUSPECT, "any other violation fails the run");
         let rule = violation.rule.expect("each suspect has a rule");
         if self.checkers.is_none() || run.declaration.unchecked.excuses(rule) {

@@ -39,14 +39,14 @@ pub struct Activity {
     /// The commands of the operator whose result is known, by name.
     pub operator_commands: BTreeMap<String, Tries>,
     /// For each node, the runs in which it received requests after the last fault but answered none.
-    pub(crate) silent_nodes: BTreeMap<String, u64>,
+    pub silent_nodes: BTreeMap<String, u64>,
     /// The runs in which nodes that served again after the last fault left most requests unanswered, and those requests.
-    pub(crate) unreliable_runs: u64,
-    pub(crate) unreliable_requests: Tries,
+    pub unreliable_runs: u64,
+    pub unreliable_requests: Tries,
     /// The runs whose faults were all left out, because the first answer came after them.
-    pub(crate) late_starts: u64,
+    pub late_starts: u64,
     /// The runs with faults that checked an assertion, and how many of them did so before the faults ended.
-    pub(crate) runs_with_assertions: Tries,
+    pub runs_with_assertions: Tries,
     /// The faults that the system supports, but that no run planned.
     pub unplanned_faults: BTreeSet<String>,
     /// The nodes on which the `ready` command failed in every run, each with how it ended in one of them.
@@ -54,7 +54,7 @@ pub struct Activity {
     pub unready_nodes: BTreeMap<String, String>,
     /// The name of each node that is a service, such as `db` for `n1`.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) services: BTreeMap<String, String>,
+    pub services: BTreeMap<String, String>,
     /// For each service, how often each fault was aimed at one of its nodes.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub faults_of_services: BTreeMap<String, BTreeMap<String, u64>>,
@@ -62,20 +62,20 @@ pub struct Activity {
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub test_hosts: BTreeMap<String, bool>,
     #[serde(skip_serializing_if = "UnclearChecks::is_empty")]
-    pub(crate) unclear_checks: UnclearChecks,
+    pub unclear_checks: UnclearChecks,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tests: Option<TestCounts>,
     #[serde(skip_serializing_if = "LateAnswerCounts::is_empty")]
-    pub(crate) late_answers: LateAnswerCounts,
+    pub late_answers: LateAnswerCounts,
     #[serde(skip_serializing_if = "ExchangeCounts::is_empty")]
-    pub(crate) exchanges: ExchangeCounts,
+    pub exchanges: ExchangeCounts,
     /// `None` unless the system file lists settings.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) settings: Option<TriedSettings>,
+    pub settings: Option<TriedSettings>,
 }
 
 impl Activity {
-    pub(crate) fn note_final_answers(&mut self, final_answers: &FinalAnswers) {
+    pub fn note_final_answers(&mut self, final_answers: &FinalAnswers) {
         for node in final_answers.absent.iter().filter(|_| final_answers.is_complete) {
             self.silent_nodes.insert(node.to_string(), 1);
         }

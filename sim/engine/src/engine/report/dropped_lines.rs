@@ -21,7 +21,7 @@ impl DroppedLines {
     }
 
     /// A host has dropped a line in the current run.
-    pub(crate) fn note(&mut self, class: LineClass) {
+    pub fn note(&mut self, class: LineClass) {
         self.runs = 1;
         if class == LineClass::PossibleError {
             self.runs_with_errors = 1;

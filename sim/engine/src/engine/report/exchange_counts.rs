@@ -16,7 +16,7 @@ const NAMES_WIDTH: usize = 300;
 /// The counts of one run, or the sum of several.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct ExchangeCounts {
+pub struct ExchangeCounts {
     /// The kinds of exchanges that services have made while faults were allowed.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     kinds: BTreeMap<String, ExchangeKind>,
@@ -32,9 +32,9 @@ pub(crate) struct ExchangeCounts {
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct ExchangeKind {
-    pub(crate) writes: bool,
-    pub(crate) was_interrupted: bool,
+pub struct ExchangeKind {
+    pub writes: bool,
+    pub was_interrupted: bool,
 }
 
 /// How runs chose the exchanges to interrupt, which decides the advice about the other exchanges.
@@ -67,7 +67,7 @@ impl ExchangeCounts {
         *self == Self::default()
     }
 
-    pub(crate) fn note_exchange(&mut self, name: String, kind: ExchangeKind) {
+    pub fn note_exchange(&mut self, name: String, kind: ExchangeKind) {
         let known = self.kinds.entry(name).or_default();
         known.writes |= kind.writes;
         known.was_interrupted |= kind.was_interrupted;
@@ -77,20 +77,20 @@ impl ExchangeCounts {
         }
     }
 
-    pub(crate) fn note_unreadable(&mut self, traffic: String) {
+    pub fn note_unreadable(&mut self, traffic: String) {
         self.unreadable.insert(traffic);
     }
 
-    pub(crate) fn note_uncompared(&mut self, (service, kind): (&str, &str)) {
+    pub fn note_uncompared(&mut self, (service, kind): (&str, &str)) {
         insert_within_limit(&mut self.uncompared, format!("`{}` at {service}", printable(kind, 100)));
     }
 
-    pub(crate) fn note_background_writes(&mut self, service: &str) {
+    pub fn note_background_writes(&mut self, service: &str) {
         self.background_writers.insert(service.to_owned());
     }
 
     /// Forgets what only matters to the check for half-done requests.
-    pub(crate) fn forget_unchecked_writes(&mut self) {
+    pub fn forget_unchecked_writes(&mut self) {
         *self = Self { kinds: std::mem::take(&mut self.kinds), ..Self::default() };
     }
 

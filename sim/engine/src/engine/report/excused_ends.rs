@@ -36,7 +36,7 @@ impl EndExcuse {
 pub struct ExcusedEnds(BTreeMap<EndExcuse, BTreeMap<String, u64>>);
 
 impl ExcusedEnds {
-    pub(crate) fn count(&mut self, excuse: EndExcuse, place: &str, count: u64) {
+    pub fn count(&mut self, excuse: EndExcuse, place: &str, count: u64) {
         let sum = self.0.entry(excuse).or_default().entry(place.to_owned()).or_default();
         *sum = sum.saturating_add(count);
     }

@@ -1,13 +1,13 @@
 //! The violation that ended a run, with the moment at which it was found and the evidence for it.
 
 use crate::base::catch_panic::{Panic, UNKNOWN_LOCATION};
-use seaworthy_printed::log_template::template;
 use crate::base::property::{About, Evidence, Property, PropertyRule, Quoted, Subjects, Violation};
 use crate::base::time::Time;
+use seaworthy_core::types::NodeId;
+use seaworthy_printed::cause::templates_of_text;
+use seaworthy_printed::log_template::template;
 use seaworthy_printed::panic_signature::signature_of;
 use seaworthy_printed::stack::place_of_panic;
-use crate::engine::printed_cause::templates_of_text;
-use seaworthy_core::types::NodeId;
 use serde::Deserialize;
 use std::fmt;
 

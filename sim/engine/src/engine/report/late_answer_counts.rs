@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct LateAnswerCounts {
+pub struct LateAnswerCounts {
     /// Answers to reads that differ from the answer which the client took.
     pub(crate) reads: u64,
     /// Answers to other operations, which their client had given up.

@@ -56,7 +56,7 @@ impl NotJudged {
     }
 
     /// What looked like a violation has turned out to be a limit, which is then why the run was too short.
-    pub(crate) fn blame_limit(&mut self) {
+    pub fn blame_limit(&mut self) {
         for counts in self.excuses.values_mut() {
             if let Some(count) = counts.remove(&Excuse::ShortRun) {
                 counts.insert(Excuse::Undecided, count);

@@ -4,13 +4,13 @@
 //! wrote, and never change.
 
 use super::{FoundViolation, Missed, RunRecord};
-use seaworthy_printed::log_template::Masks;
 use crate::base::property::{
     DiskFault, Evidence, Property, PropertyRule, Quoted, Sentence, Subjects, Violation,
 };
 use crate::base::time::Time;
 use crate::base::workloads::{Kind, KindExt};
 use crate::checking::kind_of_fact;
+use seaworthy_printed::log_template::Masks;
 use seaworthy_printed::stack::place_in_violation;
 
 const DISK_FAULTS: [(&str, DiskFault); 5] = [

@@ -47,7 +47,7 @@ pub struct Reached {
     pub overrun: Option<String>,
     /// What the nodes' repeated work means if the run's violation turns out to be such an overrun.
     #[serde(skip)]
-    pub(crate) after_overrun: Option<Box<AfterOverrun>>,
+    pub after_overrun: Option<Box<AfterOverrun>>,
     #[serde(flatten)]
     #[doc(hidden)]
     pub not_judged: NotJudged,
@@ -115,7 +115,7 @@ pub struct Reached {
 
 /// The judge cannot tell an overrun from another broken process, so it leaves its verdict for that case in the report.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum AfterOverrun {
+pub enum AfterOverrun {
     Livelock {
         verdict: Verdict,
         violation: FoundViolation,

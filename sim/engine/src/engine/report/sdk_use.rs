@@ -16,10 +16,10 @@ pub struct SdkUse {
     /// For each assertion, the runs that have checked it.
     pub assertions: BTreeMap<String, u64>,
     /// The assertions that at least one run should check.
-    pub(crate) required: BTreeSet<String>,
+    pub required: BTreeSet<String>,
     /// The declared marks of a run, with what its table of marks has had no room for. Empty for a sweep.
     #[serde(skip)]
-    pub(crate) marks: BTreeMap<String, u64>,
+    pub marks: BTreeMap<String, u64>,
     /// By the ids of their causes. Empty for a run.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub hidden_failures: BTreeMap<String, HiddenFailure>,

@@ -10,7 +10,7 @@ use std::collections::BTreeMap;
 /// Each number counts runs, unless its comment says otherwise.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct SuiteCounts {
+pub struct SuiteCounts {
     /// The suite exited with 0 after the faults, but tested nothing.
     empty_passes: BTreeMap<EmptyPass, u64>,
     /// The suite passed, but skipped some tests, or took their results from a cache.
@@ -30,7 +30,7 @@ pub(crate) struct SuiteCounts {
 /// Why an exit code of 0 says nothing about the application. The most specific reason comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum EmptyPass {
+pub enum EmptyPass {
     Cached,
     Skipped,
     NoTests,
@@ -39,7 +39,7 @@ pub(crate) enum EmptyPass {
 
 impl EmptyPass {
     /// `None` if the suite has tested something. `has_sent` says whether it can have reached another service.
-    pub(crate) fn of(tally: TestTally, has_sent: bool) -> Option<Self> {
+    pub fn of(tally: TestTally, has_sent: bool) -> Option<Self> {
         match tally {
             TestTally { passed: 0, cached: 1.., .. } => Some(Self::Cached),
             TestTally { passed: 0, skipped: 1.., .. } => Some(Self::Skipped),
@@ -86,12 +86,12 @@ impl SuiteCounts {
         *self == Self::default()
     }
 
-    pub(crate) fn count_empty_pass(&mut self, why: EmptyPass) {
+    pub fn count_empty_pass(&mut self, why: EmptyPass) {
         *self.empty_passes.entry(why).or_default() += 1;
     }
 
     /// The suite has ended with a `streak` of passes, after so many `failures`. `tally` is that of the last pass.
-    pub(crate) fn count_pass<'a>(
+    pub fn count_pass<'a>(
         &mut self,
         streak: u32,
         failures: u32,

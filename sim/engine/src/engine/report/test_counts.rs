@@ -21,7 +21,7 @@ pub struct TestCounts {
     pub commands: BTreeMap<String, Tries>,
     /// The commands that need not pass for a sweep to have exercised them: each has failed, or the user has switched it off.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) failed_or_ignored: BTreeSet<String>,
+    pub failed_or_ignored: BTreeSet<String>,
     /// The starts of the suite as load, and those that have ended with 0.
     #[serde(skip_serializing_if = "is_unused")]
     pub suite_as_load: Tries,
@@ -29,32 +29,32 @@ pub struct TestCounts {
     #[serde(skip_serializing_if = "is_unused")]
     pub suite_after_faults: Tries,
     #[serde(skip_serializing_if = "SuiteCounts::is_empty")]
-    pub(crate) suite: SuiteCounts,
+    pub suite: SuiteCounts,
     /// Whether no client and no other command checks what happens during the faults.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) has_only_suite: bool,
+    pub has_only_suite: bool,
     /// For each command, how often it was still running when the time to recover was over.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) killed_at_limit: BTreeMap<String, u64>,
+    pub killed_at_limit: BTreeMap<String, u64>,
     /// For each command, how often it failed at the end of a run in which an earlier command had been killed.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) excused_failures: BTreeMap<String, u64>,
+    pub excused_failures: BTreeMap<String, u64>,
     /// The runs whose `finally_` was left out for the same reason.
-    pub(crate) skipped_finally: u64,
+    pub skipped_finally: u64,
     /// Whether a program has checked an assertion after the `first_` of a template without drivers.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(crate) has_main_process_checked: bool,
+    pub has_main_process_checked: bool,
     /// The commands that have ended by themselves, without `first_`.
-    pub(crate) ended: u64,
+    pub ended: u64,
     /// The commands that have run during or after a fault.
-    pub(crate) after_fault: u64,
+    pub after_fault: u64,
     /// The runs that were meant to have a fault.
-    pub(crate) runs_for_faults: u64,
+    pub runs_for_faults: u64,
     pub incomplete_setups: u64,
     /// The last commands that a run should have begun.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) due_checks: BTreeSet<String>,
-    pub(crate) are_on_all_nodes: bool,
+    pub due_checks: BTreeSet<String>,
+    pub are_on_all_nodes: bool,
 }
 
 impl TestCounts {

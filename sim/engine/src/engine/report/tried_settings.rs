@@ -24,7 +24,7 @@ type Values = BTreeMap<String, BTreeSet<String>>;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct TriedSettings {
+pub struct TriedSettings {
     /// The values that the system file lists.
     declared: Values,
     /// For each setting and each value that a run has used: the values of the later settings that were used together with it.
@@ -39,7 +39,7 @@ pub(crate) struct TriedSettings {
 
 impl TriedSettings {
     /// The values of a run whose scenario has `chosen` some of them. `None` if the server has no settings.
-    pub(crate) fn of_run(server: &DeclaredServer, chosen: &BTreeMap<String, String>) -> Option<Self> {
+    pub fn of_run(server: &DeclaredServer, chosen: &BTreeMap<String, String>) -> Option<Self> {
         let mut settings = Self { overridden: server.overridden_settings.clone(), ..Self::default() };
         let mut later = Values::new();
         for (name, values) in server.settings.iter().rev() {
@@ -52,7 +52,7 @@ impl TriedSettings {
     }
 
     /// Notes that the only run so far is undecided. Its settings may be the cause, for example if they break a suite.
-    pub(crate) fn note_undecided(&mut self) {
+    pub fn note_undecided(&mut self) {
         let used = self.tried.iter().flat_map(|(name, values)| values.keys().map(|value| named(name, value)));
         self.undecided.insert(printable(&listed(used), LIST_WIDTH));
     }

@@ -13,7 +13,7 @@ const NAME_MAX: usize = 60;
 
 /// By the name of the property.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct UnclearChecks(BTreeMap<String, UnclearCheck>);
+pub struct UnclearChecks(BTreeMap<String, UnclearCheck>);
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 struct UnclearCheck {
@@ -24,7 +24,7 @@ struct UnclearCheck {
 
 impl UnclearChecks {
     /// Notes the last check on one node of a run. `code` is `None` if it timed out.
-    pub(crate) fn note(&mut self, property: &str, code: Option<i32>) {
+    pub fn note(&mut self, property: &str, code: Option<i32>) {
         let check = self.0.entry(property.to_owned()).or_default();
         *check = UnclearCheck { runs: 1, code: check.code.max(code) };
     }
@@ -51,7 +51,7 @@ impl UnclearChecks {
 }
 
 /// `place` says where or how often it happened, and `code` is `None` if the check timed out.
-pub(crate) fn gap_of_unclear_check(property: &str, code: Option<i32>, place: &str) -> Gap {
+pub fn gap_of_unclear_check(property: &str, code: Option<i32>, place: &str) -> Gap {
     let property = printable(property, NAME_MAX);
     Gap {
         what: format!("the last check of the property \"{property}\" was neither true nor false{place}"),

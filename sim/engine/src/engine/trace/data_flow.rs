@@ -1,7 +1,7 @@
 //! Where the values of clients are in the packets and files of a server, as details of a recording.
 
-use seaworthy_terms::HostId;
 use seaworthy_core::types::NodeId;
+use seaworthy_terms::HostId;
 
 /// What has happened to some values at the line before it.
 #[derive(Clone, Debug)]

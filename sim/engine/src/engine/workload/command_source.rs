@@ -125,19 +125,19 @@ pub trait CommandSource<A: Application> {
 /// An update of a key that has had one before.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OldKey {
-    pub(crate) kind: Kind,
-    pub(crate) key: String,
+    pub kind: Kind,
+    pub key: String,
     /// One of the workload's optional operations; `None` for its usual update.
-    pub(crate) operation: Option<OperationType>,
+    pub operation: Option<OperationType>,
 }
 
 /// What may keep a request waiting.
 #[derive(Clone, Copy)]
 pub struct Delays {
     /// Whether a fault can hold a request up at the moment.
-    pub(crate) is_any: bool,
+    pub is_any: bool,
     /// When the oldest process of a node has started.
-    pub(crate) oldest_process: Time,
+    pub oldest_process: Time,
 }
 
 /// The kind of command that a client needs.
@@ -154,9 +154,9 @@ pub enum Wanted {
 /// What a source needs to choose the node of an operation.
 pub struct Choices<'a> {
     /// The node that the timeline names, or the final reads.
-    pub(crate) named: Option<NodeId>,
-    pub(crate) nodes: &'a [NodeId],
-    pub(crate) random: &'a mut Randomness,
+    pub named: Option<NodeId>,
+    pub nodes: &'a [NodeId],
+    pub random: &'a mut Randomness,
 }
 
 /// How an operation is sent.

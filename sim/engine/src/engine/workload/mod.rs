@@ -8,17 +8,15 @@
 //! Clients have no network and no clock. The caller carries out their effects and calls them back.
 
 mod client;
-mod command_source;
+pub mod command_source;
 mod store_commands;
 mod generator;
 mod application_commands;
-mod of_servers;
 mod final_node_check;
-mod retries;
+pub mod retries;
 
 pub(crate) use application_commands::{ApplicationCommands, Generate, mostly_small};
-pub(crate) use command_source::{CommandSource, Delays, Wanted};
-pub(crate) use seaworthy_servers::workloads::WorkloadCommands;
+pub use command_source::{CommandSource, Delays, Wanted};
 pub(crate) use store_commands::StoreCommands;
 
 use crate::base::declaration::{Declaration, Requests};
@@ -40,7 +38,7 @@ use seaworthy_core::types::{Bytes, NodeId, Token};
 use std::sync::LazyLock;
 
 /// An effect that a client asks for.
-pub(crate) enum ClientEffect<A: Application> {
+pub enum ClientEffect<A: Application> {
     /// Send a request to a node. It may be lost.
     Send {
         /// The client.
@@ -73,7 +71,7 @@ pub(crate) enum ClientEffect<A: Application> {
 /// - a client has at most one open operation, and each operation is completed at most once;
 /// - within a session a sequence number stands for one request, however often it is sent;
 /// - virtual time advances between two requests of one client, unless the second one is a copy of the first.
-pub(crate) struct Clients<A: Application> {
+pub struct Clients<A: Application> {
     clients: SortedMap<ClientId, Client<A>>,
     shared: Shared<A>,
     /// The time at which the workload begins.
@@ -212,16 +210,16 @@ impl<A: Application> Clients<A> {
     }
 
     /// No node runs before this time.
-    pub(crate) fn rest_until(&mut self, time: Time) {
+    pub fn rest_until(&mut self, time: Time) {
         self.shared.rests_until = time;
     }
 
-    pub(crate) fn end_shared_start(&mut self) {
+    pub fn end_shared_start(&mut self) {
         self.shared.commands.end_shared_start();
     }
 
     /// From now on, these nodes take requests. They are ascending.
-    pub(crate) fn set_nodes(&mut self, nodes: Vec<NodeId>) {
+    pub fn set_nodes(&mut self, nodes: Vec<NodeId>) {
         self.clients.values_mut().for_each(|client| client.forget_other_nodes(&nodes));
         self.shared.nodes = nodes;
     }
@@ -305,7 +303,7 @@ impl<A: Application> Clients<A> {
 
     /// The number of operations that are not completed. This includes those of the timeline that wait for their client,
     /// and the last ones of each client after [`Clients::stop`].
-    pub(crate) fn open(&self) -> usize {
+    pub fn open(&self) -> usize {
         self.clients.values().map(Client::open).sum()
     }
 }

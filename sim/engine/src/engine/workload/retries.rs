@@ -7,17 +7,17 @@ const FIRST_PAUSE: Span = Span::millis(50);
 
 /// Pauses of which each is twice as long as the one before, up to a limit.
 #[derive(Clone, Copy)]
-pub(super) struct Backoff {
+pub struct Backoff {
     next: Span,
     longest: Span,
 }
 
 impl Backoff {
-    pub(super) const fn up_to(longest: Span) -> Self {
+    pub const fn up_to(longest: Span) -> Self {
         Self { next: FIRST_PAUSE, longest }
     }
 
-    pub(super) fn next_pause(&mut self) -> Span {
+    pub fn next_pause(&mut self) -> Span {
         let pause = self.next;
         self.next = Span(2 * pause.0).min(self.longest);
         pause
@@ -26,6 +26,6 @@ impl Backoff {
 
 /// Of these ascending nodes the one after `node`, or else the first.
 #[inline]
-pub(super) fn next_node(nodes: &[NodeId], node: NodeId) -> NodeId {
+pub fn next_node(nodes: &[NodeId], node: NodeId) -> NodeId {
     nodes.iter().copied().find(|next| node < *next).unwrap_or(nodes[0])
 }

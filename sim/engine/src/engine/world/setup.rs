@@ -8,8 +8,6 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::engine::host::clock::Clock;
 use crate::engine::host::cpu::Cpu;
-use seaworthy_servers::machine::process::{Process, Supervisor};
-use seaworthy_servers::machine::files::ServerFiles;
 use crate::engine::host::storage::{Disk, Settings};
 use crate::engine::host::{Host, Standing, Timer, base_sync};
 use crate::interface::replica::{InitialState, Replica, ReplicaType};
@@ -57,18 +55,14 @@ pub(super) fn host<R: Replica>(
     Host {
         id,
         replica: None,
-        process: Process::default(),
         // A connection to a node that waits is refused.
         has_power: awaits_others,
         awaits_others,
-        milestone: None,
-        has_passed: false,
         has_finished: false,
-        failed_check: None,
+        is_stopping: false,
+        is_awaited: false,
         loses_power: false,
         has_had_disk_fault: false,
-        wall_offset: 0,
-        supervisor: Supervisor::default(),
         paused: false,
         pauses: 0,
         crash_mid_step: false,
@@ -82,14 +76,7 @@ pub(super) fn host<R: Replica>(
             if founds { (replica_type.founding_disk)(&founder) } else { (replica_type.blank_disk)() },
             base_sync(scenario, id),
         )
-        .with_blank(replica_type.blank_disk)
-        .with_files(declaration.server.as_ref().map(|server| {
-            let faults =
-                scenario.host_faults.iter().copied().filter(|fault| !deployment.rules_out(fault.kind()));
-            ServerFiles::new(server.posix_names, &Vec::from_iter(faults))
-                .mounted_at(&server.mount)
-                .for_linux(declaration.has_machine())
-        })),
+        .with_blank(replica_type.blank_disk),
         clock: Clock::new(clock.map_or(Span::ZERO, |clock| clock.offset), drift),
         timer: Timer::default(),
         held: Vec::new(),
@@ -105,7 +92,7 @@ pub(super) fn host<R: Replica>(
         next_version: scenario.first_version_of(id.get()),
         wiped: false,
         shut_down: false,
-        standing: if founds || declaration.server.is_none() { Standing::Member } else { Standing::Outside },
+        standing: Standing::Member,
     }
 }
 

@@ -1,16 +1,14 @@
 //! Carries out `wait_until`. While a wait lasts, the scenario's own clock stands still, so its later events happen that much later.
 
-use super::{Phase, Stop, World};
+use super::{Nodes, Phase, Stop, World};
 use crate::base::serialized_name::serialized_name;
 use crate::base::time::{Span, Time};
-use seaworthy_servers::connections::packet::Packet;
 use crate::engine::event::Event;
 use crate::engine::host::{Standing, position};
 use crate::engine::network::Owner;
 use crate::engine::node_situations::{NodeSituations, NodeState};
 use crate::engine::report::WaitCounts;
 use crate::engine::trace::TraceEvent;
-use seaworthy_terms::HostId;
 use crate::interface::replica::Replica;
 use crate::scenarios::UnusedPart;
 use crate::scenarios::model::{EndedWait, NodeNames, Scenario, Wait};
@@ -18,7 +16,6 @@ use crate::scenarios::scalar::Target;
 use seaworthy_core::Application;
 use seaworthy_core::state_machine::{Operation, Request};
 use seaworthy_core::types::NodeId;
-use std::borrow::Cow;
 use std::rc::Rc;
 
 /// The position of the timeline event that stands for the end of a wait's time.
@@ -32,8 +29,8 @@ pub(super) enum Scheduled {
     EndOfFaults,
 }
 
-pub(super) struct Waits {
-    pub(super) situations: NodeSituations,
+pub struct Waits {
+    pub situations: NodeSituations,
     pub(super) names: NodeNames,
     pub(super) ended: Vec<EndedWait>,
     pub(super) counts: WaitCounts,
@@ -69,7 +66,7 @@ impl Waits {
     }
 }
 
-impl<'a, R: Replica> World<'a, R> {
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     fn waits(&mut self) -> &mut Waits {
         self.waits.as_mut().expect("the scenario waits")
     }
@@ -80,15 +77,6 @@ impl<'a, R: Replica> World<'a, R> {
             let longest = Span(self.scenario.waits().map(|wait| wait.within.0).sum());
             Rc::make_mut(&mut self.scenario).to_mut().duration += longest;
         }
-    }
-
-    /// The scenario without the room for its waits.
-    pub(super) fn written_scenario(&self) -> Rc<Cow<'a, Scenario>> {
-        let mut scenario = Rc::clone(&self.scenario);
-        if let Some(waits) = &self.waits {
-            Rc::make_mut(&mut scenario).to_mut().duration = waits.written_duration;
-        }
-        scenario
     }
 
     /// Whether a wait keeps this from happening now. If so, it comes due again later.
@@ -149,7 +137,7 @@ impl<'a, R: Replica> World<'a, R> {
     pub(super) fn follow_waits(&mut self) -> Result<(), Stop> {
         let now = self.now;
         let states = self.node_states();
-        let guesses_leader = self.servers.is_some() && self.counts.elections == 0;
+        let guesses_leader = !N::SHOW_TERMS_AND_MEMBERS && self.counts.elections == 0;
         let has_healed = self.phase == Phase::Healed;
         let Waits { situations, current, .. } = self.waits();
         situations.update(now, states, guesses_leader);
@@ -186,20 +174,19 @@ impl<'a, R: Replica> World<'a, R> {
         }
         let situation = serialized_name(&wait.situation);
         let line_node = node.or(candidates.first().copied()).unwrap_or(self.hosts[0].id);
-        self.note_host(line_node, |_| TraceEvent::WaitEnded {
-            situation,
-            is_reached: node.is_some(),
-            name: wait.name,
-        });
+        if self.options.record {
+            let event = TraceEvent::WaitEnded { situation, is_reached: node.is_some(), name: wait.name };
+            self.observers.trace.note_limited(self.now, self.observers.steps, line_node, event);
+        }
     }
 
     fn node_states(&self) -> Vec<NodeState> {
         let status = self.status();
         let leader = status.leader();
         let runs = |node: NodeId| status.nodes[position(node)].up && !status.nodes[position(node)].paused;
-        let is_member = |node: NodeId| match self.servers.is_some() {
-            true => self.hosts[position(node)].standing != Standing::Outside,
-            false => status.membership.voters.contains(node),
+        let is_member = |node: NodeId| match N::SHOW_TERMS_AND_MEMBERS {
+            true => status.membership.voters.contains(node),
+            false => self.hosts[position(node)].standing != Standing::Outside,
         };
         let is_open = |from, to| !self.network.is_cut(from, to) && !self.network.is_clogged(from, to);
         let role = |node| self.declaration.roles.of(node).name;
@@ -221,36 +208,16 @@ impl<'a, R: Replica> World<'a, R> {
         self.hosts.iter().map(|host| state(host.id)).collect()
     }
 
-    /// A request reaches a node that isn't a server.
+    /// A request reaches a node through the world's own network.
+    #[inline(always)]
     pub(super) fn show_request_to_waits(
         &mut self,
         node: NodeId,
         request: &Request<<R::Application as Application>::Command>,
     ) {
-        if matches!(&request.operation, Operation::Command(command) if !R::Application::is_read(command)) {
-            self.waits().situations.on_update(position(node));
-        }
-    }
-
-    pub(super) fn show_departure_to_waits(&mut self, packet: &Packet) {
-        if let (Some(waits), Some(from), 1..) = (&mut self.waits, packet.from.0.node(), packet.bytes) {
-            waits.situations.on_data(
-                self.now,
-                position(from),
-                packet.to.0.node().map(position),
-                packet.bytes,
-            );
-        }
-    }
-
-    pub(super) fn show_arrival_to_waits(&mut self, packet: &Packet) {
-        let (Some(waits), Some(node), 1..) = (&mut self.waits, packet.to.0.node(), packet.bytes) else {
-            return;
-        };
-        let client = self.servers.as_ref().and_then(|servers| servers.clients.get(&packet.from.0));
-        if packet.from.0 == HostId::OPERATOR {
-            waits.situations.on_command(self.now, position(node));
-        } else if client.is_some_and(|client| client.has_open_update()) {
+        if let Some(waits) = &mut self.waits
+            && matches!(&request.operation, Operation::Command(command) if !R::Application::is_read(command))
+        {
             waits.situations.on_update(position(node));
         }
     }

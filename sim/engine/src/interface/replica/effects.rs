@@ -3,17 +3,14 @@
 use super::Replica;
 use super::fault_points::{FaultPoints, Firing};
 use super::marks::Marks;
+use crate::base::attachment::Attachment;
 use crate::base::observation::View;
-use crate::base::property::{Property, Violation};
-use seaworthy_wire::host::Call;
+use crate::base::property::Violation;
 use seaworthy_core::Application;
 use seaworthy_core::journal::DiskOperation;
 use seaworthy_core::raft::{AppliedEntry, Refusal};
 use seaworthy_core::state_machine::Outcome;
 use seaworthy_core::types::{NodeId, Token, WriteSeq};
-use seaworthy_wire::blocks::BlockReport;
-use seaworthy_printed::log_lines::{LineClass, NewLine};
-use seaworthy_printed::phrases::Excerpt;
 use std::fmt::{Debug, Display};
 
 /// The reply that the replica `R` sends to a client or an operator.
@@ -32,43 +29,30 @@ pub struct Effects<R: Replica> {
     pub applied: Vec<AppliedEntry>,
     /// Work to run in the background while the replica keeps taking steps. The simulator decides when it finishes.
     pub background_work: Vec<BackgroundWork>,
-    /// The calls of a server, in order.
-    pub(crate) calls: Vec<Call>,
+    /// The further effects of a node that has another [`Runtime`](super::Runtime).
+    #[doc(hidden)]
+    pub attachment: Attachment,
     /// States in the middle of the step, each with the numbers of writes, applied entries and replies before it.
     pub(crate) shown: Vec<([usize; 3], View)>,
     /// Lines for the trace.
-    pub(crate) logged: Vec<String>,
+    pub logged: Vec<String>,
     /// Whether the run is recorded, so that these lines are needed.
     pub(crate) is_recorded: bool,
     /// A mistake that the replica has found in the system behind it. It ends the run before any effect.
-    pub(crate) violation: Option<Violation>,
-    /// The text of a [`Call::InternalError`].
-    pub(crate) internal_error: Option<String>,
+    pub violation: Option<Violation>,
     /// The last write of the node before this step.
     pub(crate) written: WriteSeq,
     /// The marks of the whole run.
-    pub(crate) marks: Marks,
+    pub marks: Marks,
     /// The fault points of the whole run.
-    pub(crate) fault_points: FaultPoints,
+    pub fault_points: FaultPoints,
     /// The marks reached and fault points fired in this step, in order, for the trace.
-    pub(crate) marks_and_firings: Vec<MarkOrFiring>,
+    pub marks_and_firings: Vec<MarkOrFiring>,
     /// The facts of this step: the write that must be durable before one counts, its key and its value.
     pub(crate) facts: Vec<(WriteSeq, String, String)>,
-    /// The coverage that this step reported, which is `None` for most steps.
-    pub(crate) features: Option<Box<StepFeatures>>,
 }
 
-/// What the Linux programs of a node have shown in one step, for the first time since its start.
-pub(crate) struct StepFeatures {
-    pub(crate) lines: Vec<NewLine>,
-    /// The classes of the new lines that a cap has kept out of `lines`.
-    pub(crate) dropped_lines: Vec<LineClass>,
-    /// The output around anything that may report a programming mistake, whether or not it is new.
-    pub(crate) excerpts: Vec<Excerpt>,
-    pub(crate) blocks: Vec<BlockReport>,
-}
-
-pub(crate) enum MarkOrFiring {
+pub enum MarkOrFiring {
     /// The position of a mark in [`Marks`].
     Mark(usize),
     Firing(Firing),
@@ -114,15 +98,6 @@ impl<R: Replica> Effects<R> {
         self.replies.push((token, result));
     }
 
-    /// Makes a call to a server's [host](seaworthy_wire::host). Only servers may use this, because other systems have
-    /// no sockets or files.
-    pub fn call(&mut self, call: Call) {
-        let Call::InternalError { text } = call else { return self.calls.push(call) };
-        // The violation only stops the run, which gets no report.
-        self.violation = Some(Violation::new(Property::NoPanic, text.clone()));
-        self.internal_error.get_or_insert(text);
-    }
-
     /// Reports a Raft node's intermediate state to the checkers, as if the step ended here. Without this, a node that
     /// becomes leader, appends and steps down in a single step would appear to have appended as a follower.
     pub fn show(&mut self, view: View) {
@@ -152,7 +127,7 @@ impl<R: Replica> Effects<R> {
     }
 
     /// As [`Effects::mark`], with a name that is only known at run time.
-    pub(crate) fn mark_by_text(&mut self, name: &str) {
+    pub fn mark_by_text(&mut self, name: &str) {
         let position = self.marks.count(name);
         self.marks_and_firings.push(MarkOrFiring::Mark(position));
     }
@@ -188,7 +163,7 @@ impl<R: Replica> Effects<R> {
     ///
     /// A process cannot ask in the middle of a step. It is told with its input the points for which
     /// [`FaultPoints::would_fire`] holds, and each point that it has asked is passed here, once per step.
-    pub(crate) fn fault_point_by_text(&mut self, name: &str) -> bool {
+    pub fn fault_point_by_text(&mut self, name: &str) -> bool {
         let Some(firing) = self.fault_points.ask(name) else { return false };
         self.marks_and_firings.push(MarkOrFiring::Firing(firing));
         true
@@ -207,8 +182,8 @@ impl<R: Replica> Effects<R> {
                 $(std::mem::swap($field, &mut other.$field);)+
             };
         }
-        swap!(replies applied background_work calls shown logged is_recorded violation internal_error written marks
-            fault_points marks_and_firings facts features);
+        swap!(replies applied background_work attachment shown logged is_recorded violation written marks
+            fault_points marks_and_firings facts);
     }
 
     #[inline]
@@ -225,18 +200,16 @@ impl<R: Replica> Default for Effects<R> {
             replies: Vec::new(),
             applied: Vec::new(),
             background_work: Vec::new(),
-            calls: Vec::new(),
+            attachment: Attachment::default(),
             shown: Vec::new(),
             logged: Vec::new(),
             is_recorded: false,
             violation: None,
-            internal_error: None,
             written: WriteSeq::ZERO,
             marks: Marks::default(),
             fault_points: FaultPoints::default(),
             marks_and_firings: Vec::new(),
             facts: Vec::new(),
-            features: None,
         }
     }
 }

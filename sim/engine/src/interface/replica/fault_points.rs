@@ -12,7 +12,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// When a fault point fires: a rule of the scenario.
 #[derive(Debug)]
-pub(crate) struct Trigger {
+pub struct Trigger {
     pub(crate) name: String,
     pub(crate) node: Option<u64>,
     pub(crate) times: Range<Time>,
@@ -22,10 +22,9 @@ pub(crate) struct Trigger {
     /// The questions so far that name, node and time match.
     pub(crate) matched: u64,
     pub(crate) fired: bool,
-    #[cfg_attr(not(feature = "process"), allow(dead_code))]
-    pub(crate) place: Option<CodePlace>,
+    pub place: Option<CodePlace>,
     /// The best that a host has reported about that place.
-    pub(crate) place_use: Option<PlaceUse>,
+    pub place_use: Option<PlaceUse>,
 }
 
 impl Trigger {
@@ -36,11 +35,11 @@ impl Trigger {
 
 /// A fault point that was asked.
 #[derive(Debug)]
-pub(crate) struct Point {
+pub struct Point {
     pub(crate) name: String,
     /// The questions of each node, by its number.
     pub(crate) asked: Vec<u64>,
-    pub(crate) fired: u64,
+    pub fired: u64,
 }
 
 /// A question that was answered with yes.
@@ -55,17 +54,17 @@ pub struct Firing {
 
 /// The fault points of a run. By default none fires.
 #[derive(Debug)]
-pub(crate) struct FaultPoints {
-    pub(crate) triggers: Vec<Trigger>,
+pub struct FaultPoints {
+    pub triggers: Vec<Trigger>,
     pub(crate) seed: u64,
     /// Whether faults have not begun yet. Questions are counted all the same.
     pub(crate) withheld: bool,
     /// Whether all faults have ended.
-    pub(crate) ended: bool,
+    pub ended: bool,
     /// The node that takes the current step.
-    pub(crate) node: NodeId,
+    pub node: NodeId,
     pub(crate) now: Time,
-    pub(crate) points: Vec<Point>,
+    pub points: Vec<Point>,
 }
 
 impl Default for FaultPoints {
@@ -99,19 +98,18 @@ impl FaultPoints {
     }
 
     /// Whether the next question of the current node at this point gets a yes.
-    #[cfg_attr(not(feature = "process"), allow(dead_code))]
-    pub(crate) fn would_fire(&self, name: &str) -> bool {
+    pub fn would_fire(&self, name: &str) -> bool {
         self.next_to_fire(name).next().is_some()
     }
 
     /// The triggers that answer that question with yes.
-    pub(crate) fn next_to_fire(&self, name: &str) -> impl Iterator<Item = &Trigger> {
+    pub fn next_to_fire(&self, name: &str) -> impl Iterator<Item = &Trigger> {
         let nth = self.questions(name) + 1;
         self.triggers.iter().filter(move |trigger| self.fires(trigger, name, nth))
     }
 
     /// How often the current node has asked at this point.
-    pub(crate) fn questions(&self, name: &str) -> u64 {
+    pub fn questions(&self, name: &str) -> u64 {
         let point = self.points.iter().find(|point| point.name == name);
         point.and_then(|point| point.asked.get(self.node.get() as usize)).map_or(0, |asked| *asked)
     }

@@ -82,12 +82,7 @@ impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
     }
 
     /// For a convergent system that may leave out its value, or what identifies an update.
-    #[cfg(feature = "process")]
-    pub(crate) fn limited_to_shown(
-        self,
-        shows_value: fn(&R) -> bool,
-        can_follow: fn(&A::Answer) -> bool,
-    ) -> Self {
+    pub fn limited_to_shown(self, shows_value: fn(&R) -> bool, can_follow: fn(&A::Answer) -> bool) -> Self {
         let shows_value = Box::new(shows_value);
         Self { state: self.state.map(|state| ConvergentState { shows_value, can_follow, ..state }), ..self }
     }

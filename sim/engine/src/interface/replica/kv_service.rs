@@ -299,12 +299,7 @@ impl KvService {
     }
 
     /// Refuses the confirmed reads whose index is not applied yet, because the next leader's log may never reach it.
-    #[cfg(feature = "process")]
-    pub(crate) fn fail_reads_of_unapplied_entries(
-        &mut self,
-        leader: Option<NodeId>,
-        replies: &mut Vec<Reply>,
-    ) {
+    pub fn fail_reads_of_unapplied_entries(&mut self, leader: Option<NodeId>, replies: &mut Vec<Reply>) {
         for (key @ (index, _), read) in std::mem::take(&mut self.ready) {
             if self.applied < index {
                 replies.push((read.token, Err(Refusal::NotLeader { leader })));

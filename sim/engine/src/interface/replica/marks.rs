@@ -8,7 +8,7 @@ pub(crate) const MARKS_MAX: usize = 1_000;
 
 /// The count of each mark that was reached, in the order of first use. A system has few, so a search is quick.
 #[derive(Debug, Default)]
-pub(crate) struct Marks(Vec<(String, u64)>);
+pub struct Marks(Vec<(String, u64)>);
 
 impl Marks {
     /// Counts a mark, and returns its position.
@@ -31,11 +31,11 @@ impl Marks {
         self.0.len() - 1
     }
 
-    pub(crate) fn is_half_full(&self) -> bool {
+    pub fn is_half_full(&self) -> bool {
         MARKS_MAX / 2 <= self.0.len()
     }
 
-    pub(crate) fn name(&self, position: usize) -> &str {
+    pub fn name(&self, position: usize) -> &str {
         &self.0[position].0
     }
 

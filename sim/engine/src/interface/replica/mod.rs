@@ -12,13 +12,14 @@ mod message_name;
 mod raft_message;
 mod storage_format;
 mod replica_type;
+mod runtime;
 pub mod guarantees;
 pub mod disk_content;
 pub mod kv_service;
 
 pub use debug_forms::DebugForms;
+pub use effects::MarkOrFiring;
 pub use effects::{BackgroundWork, Effects, ReplyOf};
-pub(crate) use effects::{MarkOrFiring, StepFeatures};
 pub use fault_points::Firing;
 pub(crate) use fault_points::Trigger;
 pub(crate) use injected_bug::deviations;
@@ -28,6 +29,7 @@ pub use message_name::MessageName;
 pub use no_clients::NoClients;
 pub use raft_message::RaftMessage;
 pub use replica_type::ReplicaType;
+pub use runtime::Runtime;
 pub use seaworthy_core::raft::{Input, Instruction};
 pub use service::Service;
 pub use storage_format::{SparseFile, StorageFormat};
@@ -37,16 +39,14 @@ use crate::base::design::{DeclaredDesign, Design};
 use crate::base::node_role::{NodeRole, NodeRoles};
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
 use crate::base::version::Version;
-use seaworthy_wire::host::{HostEvent, HostStart};
 use guarantees::Guarantees;
 use seaworthy_core::Application;
 use seaworthy_core::config::Config;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::journal::{Identity, JournalConfig};
 use seaworthy_core::membership::Membership;
-use seaworthy_core::raft::ReadMode;
-use seaworthy_core::state_machine::{Limits, Request};
-use seaworthy_core::types::{Instant, LogIndex, NodeId, Term, Token};
+use seaworthy_core::state_machine::Limits;
+use seaworthy_core::types::{Instant, LogIndex, NodeId, Term};
 use std::any::Any;
 use std::fmt::Debug;
 use std::ops::AddAssign;
@@ -81,7 +81,7 @@ use std::ops::AddAssign;
 /// | start with data on the disk | [`founding_disk`](Self::founding_disk) |
 /// | simulate CPU time | [`message_work`](Self::message_work), [`write_work`](Self::write_work), [`state_size`](Self::state_size) |
 /// | test a file format | [`format`](Self::format) |
-/// | use [sockets and files](seaworthy_wire::host) | [`design`](Self::design), [`on_host_events`](Self::on_host_events), [`perform`](Self::perform) |
+/// | use sockets and files, as a server | [`RUNTIME`](Self::RUNTIME), [`design`](Self::design) and the trait `host::Server` |
 ///
 /// # Raft implementations
 /// To check Raft's own properties, declare [`Shows::RaftState`](crate::base::capabilities::Shows::RaftState) and
@@ -108,6 +108,8 @@ pub trait Replica: Sized + 'static {
     const DEBUG_FORMS: DebugForms<Self> = DebugForms::NONE;
     /// Set this to run each simulation on a new thread, if your nodes keep state in thread-local variables.
     const NEEDS_NEW_THREAD: bool = false;
+    /// What runs the nodes. A server sets this to `host::runtime::<Self>()`.
+    const RUNTIME: Runtime = Runtime::STATE_MACHINE;
 
     /// The state machine that the system replicates. [`Store`](seaworthy_core::kv::Store) comes with a workload and a
     /// model. Use [`NoClients`] if the system takes no requests.
@@ -183,24 +185,6 @@ pub trait Replica: Sized + 'static {
     /// }
     /// ```
     fn persist(durable: &mut Self::DurableState, write: Self::Write);
-
-    /// Handles the events that have occurred on a [server's host](seaworthy_wire::host) since its last step.
-    fn on_host_events(&mut self, _now: Instant, _events: Vec<HostEvent>, _effects: &mut Effects<Self>) {
-        panic!("a server must implement `Replica::on_host_events`");
-    }
-
-    /// Starts sending a request to `node`. This is called on the client hosts of a [server](seaworthy_wire::host),
-    /// and a later step should [reply](Effects::reply) to `token`.
-    fn perform(
-        &mut self,
-        now: Instant,
-        _node: NodeId,
-        token: Token,
-        request: Request<<Self::Application as Application>::Command>,
-        effects: &mut Effects<Self>,
-    ) {
-        self.step(now, Input::Request { token, request, mode: ReadMode::Leader }, effects);
-    }
 
     /// Summarizes the node's state in one line, which traces, reports and the viewer display. This is only called in
     /// recorded runs, after each step. Anything after a blank line, such as a stack, is shown only at the end of the
@@ -356,20 +340,15 @@ pub struct Boot<'a> {
     /// The injected bugs that belong to `seaworthy-core`.
     pub bugs: InjectedBugs,
     /// The connection to the process, for a system in another one.
-    #[cfg_attr(not(feature = "process"), expect(dead_code))]
-    pub(crate) context: &'a dyn Any,
-    pub(crate) roles: NodeRoles,
+    pub context: &'a dyn Any,
+    pub roles: NodeRoles,
     pub(crate) design: &'a DeclaredDesign,
-    pub(crate) host: Option<&'a HostStart>,
-    pub(crate) version: Version,
+    /// What a node that has another [`Runtime`] starts with.
+    pub attachment: Option<&'a dyn Any>,
+    pub version: Version,
 }
 
 impl Boot<'_> {
-    /// Returns the host and files that a [server](seaworthy_wire::host) starts with, or `None` for any other system.
-    pub fn host(&self) -> Option<&HostStart> {
-        self.host
-    }
-
     /// Returns whether the node should run the old version, in a system that declares [`Design::upgrades`]. A node
     /// keeps its disk when it changes version.
     pub fn is_old_version(&self) -> bool {

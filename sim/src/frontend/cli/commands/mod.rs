@@ -37,8 +37,8 @@ use super::arguments::{
 use super::output_file::OutputKind;
 use super::terminal::output;
 use super::{Error, Exit, Output, debugger};
-use seaworthy_servers::machine::limits::ServerLimits;
 use crate::simulator::Simulator;
+use seaworthy_servers::machine::limits::ServerLimits;
 
 /// Runs the command of `arguments`.
 #[cfg_attr(not(feature = "process"), allow(unused_mut, reason = "only a pack changes them"))]

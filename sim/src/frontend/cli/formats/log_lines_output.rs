@@ -4,9 +4,9 @@ use super::human_output::{counted, grouped};
 use crate::base::program::program;
 use crate::base::short_text::printable;
 use crate::base::time::Span;
-use seaworthy_servers::features::Severity;
 use crate::frontend::cli::terminal::output::{FAINT, Output, is_quiet};
 use crate::search::sweep::{LineUnderFaults, Summary};
+use seaworthy_servers::features::Severity;
 use std::io;
 
 /// Without `--all-rows`.

@@ -3,16 +3,16 @@
 use super::repetition::{Tool, give_order};
 use crate::base::safe_text::safe_text;
 use crate::base::time::Time;
-use seaworthy_servers::inspection::Cluster;
 use crate::engine::trace::Recording;
 use crate::frontend::cli::arguments::inspection::{InspectionArguments, Moment};
 use crate::frontend::cli::terminal::interrupt::{TICK, is_interrupted};
 use crate::frontend::cli::terminal::output::note;
 use crate::frontend::cli::{Error, Exit};
-use seaworthy_terms::HostId;
 use crate::systems::process::debugger::set_least_timeout;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use seaworthy_core::types::NodeId;
+use seaworthy_servers::inspection::Cluster;
+use seaworthy_terms::HostId;
 use seaworthy_wire::inspection::{InputNeed, Observed, Order};
 use std::cell::{Cell, RefCell};
 use std::io::{self, IsTerminal, Write};

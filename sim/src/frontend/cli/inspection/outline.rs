@@ -3,12 +3,12 @@
 use super::Run;
 use crate::base::node_role::name_of_node;
 use crate::base::time::Time;
-use seaworthy_servers::inspection::{Cluster, Inspector, inspect};
 use crate::engine::report::RunReport;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::inspection::Moment;
-use seaworthy_terms::HostId;
 use seaworthy_core::types::NodeId;
+use seaworthy_servers::inspection::{Cluster, Inspector, inspect};
+use seaworthy_terms::HostId;
 use seaworthy_wire::inspection::{Activity, Observed, Order};
 use std::cell::RefCell;
 use std::collections::BTreeMap;

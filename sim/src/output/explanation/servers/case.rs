@@ -5,8 +5,8 @@ use super::operations::Operation;
 use super::trail::Trail;
 use crate::base::shared_sort::SharedSort;
 use crate::engine::trace::{DataFlow, Recording, TraceLine};
-use seaworthy_terms::HostId;
 use seaworthy_core::types::NodeId;
+use seaworthy_terms::HostId;
 
 /// The most values and the most operations whose trails are tried.
 const TRIED_MAX: usize = 4;

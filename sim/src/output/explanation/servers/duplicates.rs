@@ -12,8 +12,8 @@ use crate::base::time::{Span, Time};
 use crate::base::workloads::Command;
 use crate::engine::trace::long_values::{CommandValues, long_value};
 use crate::engine::trace::{DataFlow, Recording};
-use seaworthy_terms::HostId;
 use seaworthy_history::workloads::Rule;
+use seaworthy_terms::HostId;
 use std::cmp::Reverse;
 
 /// A leader replicates a request at once. A follower only sends it on if it is elected later.

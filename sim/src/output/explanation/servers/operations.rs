@@ -4,9 +4,9 @@ use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use crate::base::workloads::{Command, answer_words, command_words};
 use crate::engine::trace::long_values::{CommandValues, values_of_answer};
 use crate::engine::trace::{DataFlow, Recording, TraceEvent};
-use seaworthy_terms::HostId;
 use seaworthy_core::kv;
 use seaworthy_core::types::NodeId;
+use seaworthy_terms::HostId;
 use std::collections::BTreeSet;
 
 /// An operation of the history.

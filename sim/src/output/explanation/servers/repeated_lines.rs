@@ -1,10 +1,10 @@
 //! Quotes the lines that nodes logged along with the work that they kept repeating.
 
 use super::services::with_names;
-use seaworthy_printed::log_template::template;
 use crate::base::property::Evidence;
 use crate::base::short_text::{grouped, printable};
 use crate::engine::trace::{TraceEvent, TraceLine};
+use seaworthy_printed::log_template::template;
 use std::collections::BTreeMap;
 
 const LINES_PER_NODE: usize = 3;

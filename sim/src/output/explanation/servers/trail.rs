@@ -4,8 +4,8 @@ use super::lines::is_power_loss;
 use super::operations::Operation;
 use crate::base::sorted_map::{SortedMap, SortedSet};
 use crate::engine::trace::{DataFlow, FileCopy, Recording};
-use seaworthy_terms::HostId;
 use seaworthy_core::types::NodeId;
+use seaworthy_terms::HostId;
 use std::ops::RangeInclusive;
 
 /// All of it is before the wrong answer. A time is the position of a line in the trace.

@@ -5,12 +5,12 @@
 
 use super::SweepFeatures;
 use crate::base::catch_panic::catch_panic;
-use seaworthy_engine::engine::run::CollectedFeatures;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Purpose;
 use crate::search::sweep::{Batch, runs};
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
+use seaworthy_engine::engine::run::CollectedFeatures;
 
 /// A sweep gets one for so many of its runs,
 const RUNS_PER_CALM_RUN: u64 = 16;

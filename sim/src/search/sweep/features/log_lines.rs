@@ -4,8 +4,8 @@ use crate::base::safe_text::path_argument;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::printable;
 use crate::base::time::{Span, Time};
-use seaworthy_servers::features::{RunFeatures, Severity, Template};
 use seaworthy_printed::phrases::contains_phrase;
+use seaworthy_servers::features::{RunFeatures, Severity, Template};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use xxhash_rust::xxh3::xxh3_64;
@@ -163,9 +163,9 @@ impl From<LogLines> for Vec<CountedTemplate> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use seaworthy_servers::features::Appearance;
     use seaworthy_core::types::NodeId;
     use seaworthy_printed::log_lines::NewLine;
+    use seaworthy_servers::features::Appearance;
 
     /// Each run has one error in common with all others, and 500 lines of its own.
     fn sum_of(seeds: impl Iterator<Item = u64>) -> LogLines {

@@ -4,14 +4,16 @@ use super::copy_folder::CopyFolder;
 use super::reached_code::{ReachedCode, unmatched_in_all};
 use crate::base::catch_panic::catch_panic;
 use crate::base::time::Span;
-use seaworthy_engine::engine::run::CollectedFeatures;
-use seaworthy_servers::features::{RunFeature, RunFeatures};
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent};
 use crate::scenarios::scalar::Target;
 use crate::simulator::RunRequest;
 use crate::simulator::{CodeObserver, Simulator};
-use seaworthy_wire::blocks::{Block, DescribeCode, ProgramCode, ProgramId, ProgramKind, dependencies_file, marked_copy};
+use seaworthy_engine::engine::run::CollectedFeatures;
+use seaworthy_servers::features::{RunFeature, RunFeatures};
+use seaworthy_wire::blocks::{
+    Block, DescribeCode, ProgramCode, ProgramId, ProgramKind, dependencies_file, marked_copy,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Seek, SeekFrom, Write};

@@ -29,10 +29,10 @@ pub(crate) use marked_programs::MarkedPrograms;
 pub(crate) use rare_features::{Moment, RareFeatures, StoredRareFeatures};
 
 use crate::base::short_text::{listed, printable};
-use seaworthy_servers::features::RunFeatures;
 use crate::engine::report::Gap;
 use log_lines::LogLines;
 use reached_code::ReachedCode;
+use seaworthy_servers::features::RunFeatures;
 use seaworthy_wire::blocks::ProgramId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

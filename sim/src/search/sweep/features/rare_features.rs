@@ -2,9 +2,9 @@
 
 use super::reached_code::RUNS_MAX;
 use crate::base::time::{Span, Time};
-use seaworthy_servers::features::{RunFeature, RunFeatures};
 use crate::search::generators::language::draw::Draw;
 use seaworthy_core::types::NodeId;
+use seaworthy_servers::features::{RunFeature, RunFeatures};
 use seaworthy_wire::blocks::ProgramId;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};

@@ -3,16 +3,16 @@
 use crate::base::node_role::name_of_node;
 use crate::base::property::Property;
 use crate::base::short_text::printable;
-use seaworthy_printed::without_colors;
 use crate::base::time::Span;
 use crate::base::version::Version;
 use crate::engine::report::RunReport;
 use crate::engine::run::Settings;
-use seaworthy_terms::HostId;
 use crate::scenarios::Scenario;
 use crate::simulator::skipped_starts::with_skipped_starts;
 use crate::systems::process::line::quote;
 use crate::systems::process::{ProcessSystem, TRANSCRIPT_BYTES_MAX};
+use seaworthy_printed::without_colors;
+use seaworthy_terms::HostId;
 use seaworthy_wire::inputs::Lookup;
 use serde::Deserialize;
 use serde_json::Value;

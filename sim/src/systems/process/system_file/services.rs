@@ -7,9 +7,9 @@ use crate::base::fault::FAULT_KINDS;
 use crate::base::nearest_name::right_spelling;
 use crate::base::quorums::MAX_NODES;
 use seaworthy_terms::Milestone;
+use seaworthy_terms::RestartPolicy;
 use seaworthy_wire::commands::services::Service;
 use seaworthy_wire::commands::{Commands, Role, STALL_POINTS};
-use seaworthy_terms::RestartPolicy;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 

@@ -1,9 +1,9 @@
 mod linux;
 
 use super::*;
+use proptest::prelude::*;
 use seaworthy_engine::base::randomness::{Randomness, Stream};
 use seaworthy_engine::base::time::Span;
-use proptest::prelude::*;
 
 const A: u64 = 2;
 const B: u64 = 3;
@@ -320,7 +320,7 @@ fn a_tail_of_zeros_ends_where_a_write_has_ended() {
     assert_eq!(outcomes_by_fault(HostFault::ZeroTail, &[&start, &[sync(A)]], Span::ZERO), [["a=122"]; 2]);
 }
 
-#[cfg(all(target_os = "linux", feature = "process"))]
+#[cfg(target_os = "linux")]
 #[test]
 fn shared_extents_have_the_bytes_of_their_start_until_the_next_one() {
     use seaworthy_wire::host::shared_extents::SLOT_SIZE;

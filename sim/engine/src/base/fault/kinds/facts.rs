@@ -15,7 +15,7 @@ pub struct KindFacts {
     pub counted_as: CountedAs,
     /// If users would miss this fault in a sweep, the smallest cluster in which it has an effect. Variants such as `crash_at` have
     /// none, because they would only make the list of untested faults longer.
-    pub(crate) main_from_nodes: Option<u64>,
+    pub main_from_nodes: Option<u64>,
     /// Whether the fault is an unlikely cause of a failure, because it mostly just shifts a run's later events.
     pub mostly_shifts_events: bool,
     /// Whether the generators use the fault, in the words of `docs/faults.md`.

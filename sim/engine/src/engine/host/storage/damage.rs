@@ -4,14 +4,14 @@ use seaworthy_core::journal::File;
 use std::fmt;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Damage<F = File> {
-    pub(super) file: F,
-    pub(super) kind: DamageKind,
+pub struct Damage<F = File> {
+    pub file: F,
+    pub kind: DamageKind,
 }
 
 /// Bytes and bits are numbered from 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum DamageKind {
+pub enum DamageKind {
     Flipped { byte: usize, bit: u64 },
     Zeroed { start: usize, end: usize },
     Cut { from: usize, to: usize },

@@ -62,27 +62,27 @@ pub enum StartFailure {
 
 /// The faults of one disk, whatever it stores.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct DiskFaults {
+pub struct DiskFaults {
     /// Whether durable data may be damaged.
-    pub(crate) is_damaged: bool,
+    pub is_damaged: bool,
     /// There is no space: every write fails.
-    pub(crate) is_full: bool,
-    pub(crate) fails_next_sync: bool,
+    pub is_full: bool,
+    pub fails_next_sync: bool,
     /// The host crashes when an operation reaches this point.
-    pub(crate) crash_at: Option<CrashPoint>,
+    pub crash_at: Option<CrashPoint>,
     /// The process is killed when an operation reaches this point.
-    pub(crate) kill_at: Option<CrashPoint>,
+    pub kill_at: Option<CrashPoint>,
 }
 
 impl DiskFaults {
     /// Whether a crash or a kill waits for this point.
-    pub(crate) fn waits_for(&self, point: CrashPoint) -> bool {
+    pub fn waits_for(&self, point: CrashPoint) -> bool {
         [self.crash_at, self.kill_at].contains(&Some(point))
     }
 
     /// An operation reaches a point. The error is the fault that has waited for it.
     #[inline]
-    pub(crate) fn reach(&mut self, point: Option<CrashPoint>) -> Result<(), DiskFailure> {
+    pub fn reach(&mut self, point: Option<CrashPoint>) -> Result<(), DiskFailure> {
         let take = |armed: &mut Option<CrashPoint>| armed.take_if(|at| Some(*at) == point);
         let crash = take(&mut self.crash_at).map(DiskFailure::Crash);
         crash.or_else(|| take(&mut self.kill_at).map(DiskFailure::Kill)).map_or(Ok(()), Err)

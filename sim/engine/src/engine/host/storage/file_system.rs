@@ -14,7 +14,7 @@ use std::fmt::Write;
 const NAME_MAX: usize = 42;
 
 /// Draws a number below its argument. 0 is the answer that disturbs least.
-pub(super) type Draw<'a> = &'a mut dyn FnMut(u64) -> u64;
+pub type Draw<'a> = &'a mut dyn FnMut(u64) -> u64;
 
 /// The files of one node.
 ///

@@ -5,8 +5,6 @@
 //! recovery. For `seaworthy-core` that is [`seaworthy_core::journal::Journal`], the code that also runs on real disks.
 //! Without a format, or with `"files": false` in the scenario, the disk stores whole records.
 //!
-//! A server has [`files`] instead, which its own calls change. The rest of this page is about the other systems.
-//!
 //! Read `file_system` first, then `crash_point`, then `faulty_storage`, which adds the faults.
 //!
 //! # When a write can be lost
@@ -44,24 +42,19 @@
 //!
 //! A disk of whole records loses less: a crash keeps a prefix of the pending writes.
 
-mod file_system;
-mod damage;
+pub mod file_system;
+pub mod damage;
 mod crash_point;
 mod faulty_storage;
-pub(crate) mod files;
-pub(crate) mod countdown;
 
 pub use faulty_storage::{DiskFailure, StartFailure};
 pub use file_system::CrashLosses;
 
 use crate::base::randomness::{Randomness, Stream};
-use crate::base::time::Time;
 use crate::engine::duration_sampler::Sampler;
 use crate::interface::replica::Replica;
 use crate::scenarios::model::{CrashPoint, Disks};
-use seaworthy_servers::machine::countdown::Countdown;
 use faulty_storage::{DiskFaults, FaultyStorage};
-use seaworthy_servers::machine::files::{Losses, ServerFiles};
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::journal::{DiskOperation, File, Identity, JournalConfig};
 use seaworthy_core::types::{NodeId, WriteSeq};
@@ -88,11 +81,9 @@ pub struct Disk<R: Replica> {
     synced: WriteSeq,
     /// `None` if the disk stores whole records.
     storage: Option<FaultyStorage<R>>,
-    /// `None` unless the node is a server.
-    pub(crate) files: Option<ServerFiles>,
-    pub(crate) faults: DiskFaults,
-    /// The fault that waits for a file operation of a server.
-    pub(crate) countdown: Option<Countdown>,
+    /// Whether the node's data is kept elsewhere, so that this disk only says how fast it is, and which faults it has.
+    pub holds_only_faults: bool,
+    pub faults: DiskFaults,
     /// How long a sync takes.
     pub sync: Sampler,
 }
@@ -134,9 +125,6 @@ impl Settings {
 }
 
 impl<R: Replica> Disk<R> {
-    /// A Raft is no server, so it is compiled without the faults of `files`.
-    const MAY_BE_OF_SERVER: bool = !R::CAPABILITIES.shows.is_raft_state();
-
     /// A disk that holds `durable`.
     pub fn new(settings: Settings, durable: R::DurableState, sync: Sampler) -> Self {
         Self {
@@ -149,19 +137,14 @@ impl<R: Replica> Disk<R> {
             syncing: 0,
             written: WriteSeq::ZERO,
             synced: WriteSeq::ZERO,
-            files: None,
+            holds_only_faults: false,
             faults: DiskFaults::default(),
-            countdown: None,
             sync,
         }
     }
 
     pub(crate) fn with_blank(self, blank: fn() -> R::DurableState) -> Self {
         Self { blank, ..self }
-    }
-
-    pub(crate) fn with_files(self, files: Option<ServerFiles>) -> Self {
-        Self { files, ..self }
     }
 
     /// The state that is known to be durable. While the node is down, more writes may have survived.
@@ -273,7 +256,7 @@ impl<R: Replica> Disk<R> {
     /// the next start.
     pub fn draw_surviving_writes(&self, random: &mut Randomness, stream: Stream) -> usize {
         match self.storage {
-            None if self.files.is_none() => {
+            None => {
                 let count = random.below(stream, self.pending.len() as u64 + 1) as usize;
                 // The records of an atomic write are lost together.
                 self.pending
@@ -297,16 +280,6 @@ impl<R: Replica> Disk<R> {
         };
         self.stop();
         losses
-    }
-
-    /// As [`Disk::crash`], for any kind of disk.
-    pub(crate) fn lose_power(&mut self, now: Time, random: &mut Randomness, stream: Stream) -> Losses {
-        match &mut self.files {
-            Some(files) if Self::MAY_BE_OF_SERVER => {
-                files.lose_power(now, &mut |bound| random.below(stream, bound))
-            }
-            _ => Losses { kinds: self.crash(random, stream), changes: Vec::new() },
-        }
     }
 
     /// The process stops, but not its host: written data stays readable, durable or not.
@@ -339,7 +312,6 @@ impl<R: Replica> Disk<R> {
     /// Deletes all data. The disk is blank afterwards.
     pub fn wipe(&mut self) {
         self.durable = (self.blank)();
-        self.files = self.files.as_ref().map(ServerFiles::blank);
         (self.storage, self.faults) = (self.settings.storage(&self.durable), DiskFaults::default());
     }
 
@@ -362,25 +334,11 @@ impl<R: Replica> Disk<R> {
         (self.storage, self.faults) = (self.settings.storage(&self.durable), DiskFaults::default());
     }
 
-    /// Damages durable data while the node is down. Returns false if there is none to damage.
-    pub fn corrupt(&mut self, random: &mut Randomness, stream: Stream) -> bool {
-        self.damage(None, random, stream).is_some()
-    }
-
-    /// As [`Disk::corrupt`], but says what was damaged. In the files of a server, it aims at the values of clients.
-    pub(crate) fn damage(
-        &mut self,
-        values: Option<files::FindValues<'_>>,
-        random: &mut Randomness,
-        stream: Stream,
-    ) -> Option<String> {
-        let draw = &mut |bound| random.below(stream, bound);
-        let text = match &mut self.files {
-            Some(files) if Self::MAY_BE_OF_SERVER => files.damage(values, draw)?.to_string(),
-            _ => self.storage.as_mut()?.corrupt(draw)?.to_string(),
-        };
+    /// Damages durable data while the node is down, and says what was damaged. Returns `None` if there is no such data.
+    pub fn corrupt(&mut self, random: &mut Randomness, stream: Stream) -> Option<String> {
+        let damage = self.storage.as_mut()?.corrupt(&mut |bound| random.below(stream, bound))?;
         self.faults.is_damaged = true;
-        Some(text)
+        Some(damage.to_string())
     }
 
     /// Makes the next sync fail. Returns false if it was to fail already, or if the disk stores whole records.
@@ -395,26 +353,25 @@ impl<R: Replica> Disk<R> {
 
     /// Makes the host crash when it reaches this point. Returns whether this changed anything.
     pub fn crash_at(&mut self, point: CrashPoint) -> bool {
-        let kill_at = self.faults.kill_at.filter(|_| self.files.is_none());
+        let kill_at = self.faults.kill_at.filter(|_| !self.holds_only_faults);
         self.arm(DiskFaults { crash_at: Some(point), kill_at, ..self.faults })
     }
 
     /// Kills the process when it reaches this point. Returns whether this changed anything.
     pub fn kill_at(&mut self, point: CrashPoint) -> bool {
-        let crash_at = self.faults.crash_at.filter(|_| self.files.is_none());
+        let crash_at = self.faults.crash_at.filter(|_| !self.holds_only_faults);
         self.arm(DiskFaults { crash_at, kill_at: Some(point), ..self.faults })
     }
 
     /// Returns whether the action counts. At a server, each does, and a point replaces that of the other kind.
     fn arm(&mut self, faults: DiskFaults) -> bool {
-        let counts = self.files.is_some() || self.storage.is_some() && self.faults != faults;
+        let counts = self.holds_only_faults || self.storage.is_some() && self.faults != faults;
         self.faults = if counts { faults } else { self.faults };
         counts
     }
 
     /// Cancels a failing sync, a crash and a kill that have not happened yet.
     pub fn disarm(&mut self) {
-        self.countdown.take_if(|countdown| !countdown.counts_all);
         self.faults = DiskFaults { fails_next_sync: false, crash_at: None, kill_at: None, ..self.faults };
     }
 }

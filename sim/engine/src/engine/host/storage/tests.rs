@@ -203,7 +203,7 @@ fn a_corrupted_disk_is_refused_or_loses_nothing() {
         node.write(&mut random).expect("the disk has no faults");
         node.disk.begin_sync();
         node.disk.crash(&mut random, STREAM);
-        assert!(node.disk.corrupt(&mut random, STREAM));
+        assert!(node.disk.corrupt(&mut random, STREAM).is_some());
         match node.recover() {
             Ok(()) => {}
             Err(StartFailure::Refused { why: RecoveryError::Unformatted, .. }) => {
@@ -242,6 +242,8 @@ fn a_disk_of_whole_records_keeps_any_prefix_of_the_pending_writes() {
     let kept: std::collections::BTreeSet<_> =
         (0..100).map(|_| node.disk.draw_surviving_writes(&mut random, STREAM)).collect();
     assert_eq!(kept, (0..4).collect());
-    assert!(!node.disk.corrupt(&mut random, STREAM) && !node.disk.fail_sync() && !node.disk.fill(true));
+    assert!(
+        !node.disk.corrupt(&mut random, STREAM).is_some() && !node.disk.fail_sync() && !node.disk.fill(true)
+    );
     assert!(!node.disk.crash_at(CrashPoint::BeforeSync) && !node.disk.kill_at(CrashPoint::BeforeSync));
 }

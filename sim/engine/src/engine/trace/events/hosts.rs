@@ -3,8 +3,8 @@
 use super::SyncTarget;
 use crate::base::time::Span;
 use crate::base::version::Version;
-use seaworthy_terms::{HostId, MemberStep};
 use crate::scenarios::model::ExchangeFault;
+use seaworthy_terms::{HostId, MemberStep};
 use std::fmt;
 
 /// How the process of a server has ended.

@@ -5,6 +5,7 @@
 
 mod files;
 mod hosts;
+mod loss;
 mod test_commands;
 mod notes;
 
@@ -14,10 +15,10 @@ pub use notes::{Note, Stall};
 pub use test_commands::TestEvent;
 
 use crate::base::history::ClientId;
-use seaworthy_terms::HostId;
 use seaworthy_core::types::NodeId;
+use seaworthy_terms::HostId;
 
-pub use seaworthy_servers::machine::files::loss::Loss;
+pub use loss::{Loss, Zeros};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TraceEvent {

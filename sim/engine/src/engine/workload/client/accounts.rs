@@ -15,7 +15,7 @@ const COMMAND_MAX: usize = 80;
 
 impl<A: Application> Clients<A> {
     /// The last operation of the first client that still waits, and a sentence about it. `text` writes a command as in scenarios.
-    pub(crate) fn waiting_text(
+    pub fn waiting_text(
         &self,
         text: fn(&A::Command) -> String,
         name_of: &dyn Fn(NodeId) -> String,
@@ -36,22 +36,22 @@ impl<A: Application> Clients<A> {
     }
 
     /// A sentence about the updates that were last seen missing.
-    pub(crate) fn missing_text(&self) -> Option<String> {
+    pub fn missing_text(&self) -> Option<String> {
         self.shared.commands.missing_text()
     }
 
     /// Whether a take without an answer may still get a message.
-    pub(crate) fn have_lost_takes(&self) -> bool {
+    pub fn have_lost_takes(&self) -> bool {
         self.shared.commands.has_lost_takes()
     }
 
     /// Returns those that no longer can.
-    pub(crate) fn expire_takes(&mut self, now: Time, delays: Delays) -> Vec<OperationId> {
+    pub fn expire_takes(&mut self, now: Time, delays: Delays) -> Vec<OperationId> {
         self.shared.commands.expire_takes(now, delays)
     }
 
     /// The operations that were sent and answered, by their type.
-    pub(crate) fn tries(&self) -> BTreeMap<String, Tries> {
+    pub fn tries(&self) -> BTreeMap<String, Tries> {
         self.shared.commands.tries()
     }
 

@@ -17,17 +17,17 @@ use seaworthy_core::types::NodeId;
 impl<A: Application> Clients<A> {
     /// Whether the scenario asks for final reads that have not begun.
     #[inline(always)]
-    pub(crate) fn await_final_reads(&self) -> bool {
+    pub fn await_final_reads(&self) -> bool {
         self.are_final_reads_due
     }
 
     /// Whether faults should end now, so that no update hides what the final reads are to show.
-    pub(crate) fn need_early_final_reads(&self) -> bool {
+    pub fn need_early_final_reads(&self) -> bool {
         self.are_final_reads_due && self.shared.commands.has_doubt()
     }
 
     /// Drops the operations that have not begun, for the same reason.
-    pub(crate) fn drop_waiting_operations(&mut self) {
+    pub fn drop_waiting_operations(&mut self) {
         for client in self.clients.values_mut() {
             client.scripts.clear();
             client.probes.clear();
@@ -35,7 +35,7 @@ impl<A: Application> Clients<A> {
     }
 
     /// Begins the final reads, in which no operation begins after `end`. No operation may be open.
-    pub(crate) fn begin_final_reads(&mut self, now: Time, end: Time, effects: &mut Vec<ClientEffect<A>>) {
+    pub fn begin_final_reads(&mut self, now: Time, end: Time, effects: &mut Vec<ClientEffect<A>>) {
         self.are_final_reads_due = false;
         let living = self.shared.living_nodes();
         self.shared.commands.begin_final_reads(now, &living);
@@ -43,12 +43,12 @@ impl<A: Application> Clients<A> {
     }
 
     /// Whether a stage of the final node check is still to come.
-    pub(crate) fn await_final_node_check(&self) -> bool {
+    pub fn await_final_node_check(&self) -> bool {
         self.shared.final_node_check.as_ref().is_some_and(|final_node_check| final_node_check.has_stages())
     }
 
     /// Begins its next stage, in which no operation begins after `end`. The `excused` nodes need not serve.
-    pub(crate) fn go_on_with_final_node_check(
+    pub fn go_on_with_final_node_check(
         &mut self,
         now: Time,
         end: Time,
@@ -82,16 +82,16 @@ impl<A: Application> Clients<A> {
     }
 
     /// The nodes that the final reads ask.
-    pub(crate) fn living_nodes(&self) -> Vec<NodeId> {
+    pub fn living_nodes(&self) -> Vec<NodeId> {
         self.shared.living_nodes()
     }
 
-    pub(crate) fn are_in_final_reads(&self) -> bool {
+    pub fn are_in_final_reads(&self) -> bool {
         self.clients.values().any(|client| client.final_reads_until.is_some())
     }
 
     /// The request of the final reads or the final node check that was given up. A second call returns `None`.
-    pub(crate) fn take_standstill(&mut self, name_of: &dyn Fn(NodeId) -> String) -> Option<Violation> {
+    pub fn take_standstill(&mut self, name_of: &dyn Fn(NodeId) -> String) -> Option<Violation> {
         self.shared
             .commands
             .take_standstill()
@@ -104,11 +104,11 @@ impl<A: Application> Clients<A> {
     }
 
     /// A fault may have left their connections silent for good.
-    pub(crate) fn note_broken_connections(&mut self) {
+    pub fn note_broken_connections(&mut self) {
         self.shared.commands.note_broken_connections();
     }
 
-    pub(crate) fn note_power_loss(&mut self) {
+    pub fn note_power_loss(&mut self) {
         self.shared.commands.note_power_loss();
         self.note_broken_connections();
     }

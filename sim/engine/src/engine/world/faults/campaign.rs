@@ -1,6 +1,6 @@
 //! Tells a node to campaign. If it ignores that input, its clock jumps forward until its timer has expired.
 
-use super::{Stop, World};
+use super::{Nodes, Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::engine::trace::Record;
@@ -22,15 +22,15 @@ struct Activity {
     deadline: Instant,
 }
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     pub(crate) fn campaign(&mut self, node: usize) -> Result<(), Stop> {
         self.observers.note(Record::Campaign { node: self.hosts[node].id });
         if self.replica_type.shows_raft_state() {
             // A Raft handles the input, and has reasons to do nothing: it is a learner, or it installs a snapshot.
-            return self.step_replica(node, Input::Campaign);
+            return self.step_node(node, Input::Campaign);
         }
         let before = self.activity(node);
-        self.step_replica(node, Input::Campaign)?;
+        self.step_node(node, Input::Campaign)?;
         let had_effect = self.activity(node) != before || self.expire_timer(node)?;
         self.count_fault_if(FaultKind::Campaign, had_effect);
         Ok(())
@@ -74,7 +74,7 @@ impl<R: Replica> World<'_, R> {
             self.observers.note_fault(ActiveFault::ClockJump(id));
         }
         self.note(Record::Timeout { node: id });
-        self.step_replica(node, Input::Timeout)
+        self.step_node(node, Input::Timeout)
     }
 
     /// The nanoseconds until the node's clock reads `deadline`.

@@ -1,7 +1,7 @@
 //! Keeps a fault from the nodes whose role rules it out, and all faults from a job that has finished. So neither a scenario nor a
 //! generator needs to know them.
 
-use super::World;
+use super::{Nodes, World};
 use crate::base::fault::FaultKind;
 use crate::engine::host::position;
 use crate::interface::replica::Replica;
@@ -9,11 +9,9 @@ use crate::scenarios::model::Action;
 use crate::scenarios::scalar::Target;
 use seaworthy_core::types::NodeId;
 
-impl<R: Replica> World<'_, R> {
-    pub(crate) fn is_exempt(&self, node: NodeId, fault: FaultKind) -> bool {
-        self.servers.is_some()
-            && (self.hosts[position(node)].has_finished
-                || self.declaration.roles.deployment_of(node).rules_out(fault))
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
+    pub fn is_exempt(&self, node: NodeId, fault: FaultKind) -> bool {
+        self.hosts[position(node)].has_finished || self.declaration.roles.deployment_of(node).rules_out(fault)
     }
 
     /// Removes the exempt nodes from the targets of aimed actions.

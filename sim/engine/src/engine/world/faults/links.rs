@@ -1,6 +1,6 @@
 //! Applies actions on links: cuts, held messages, loss, duplicates and latency.
 
-use super::World;
+use super::{Nodes, World};
 use crate::base::fault::FaultKind;
 use crate::engine::event::Event;
 use crate::engine::network::Owner;
@@ -10,7 +10,7 @@ use crate::scenarios::model::Action;
 use crate::scenarios::scalar::Target;
 use seaworthy_core::types::NodeId;
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Cuts or restores links, or holds messages back.
     pub(super) fn apply_link_action(&mut self, owner: Owner, action: &Action) {
         self.observers.judge.note_change_of_links();
@@ -47,13 +47,17 @@ impl<R: Replica> World<'_, R> {
                 self.note(Record::Unclogged);
                 self.release_clogged();
             }
-            Action::Heal {} => {
-                let links = self.network.heal(owner) + self.heal_clients(owner);
-                self.note(Record::LinksHealed { links, owner });
-                self.count_fault_if(FaultKind::Heal, links > 0);
-            }
+            Action::Heal {} => self.heal_links(owner, 0),
             _ => unreachable!("the caller passes only these actions"),
         }
+    }
+
+    /// Ends the cuts of `owner`. The caller has already restored so many `other_links`, outside the network of the nodes.
+    pub fn heal_links(&mut self, owner: Owner, other_links: u64) {
+        self.observers.judge.note_change_of_links();
+        let links = self.network.heal(owner) + other_links;
+        self.note(Record::LinksHealed { links, owner });
+        self.count_fault_if(FaultKind::Heal, links > 0);
     }
 
     /// Changes loss, duplicates or latency of the whole network.
@@ -123,9 +127,8 @@ impl<R: Replica> World<'_, R> {
 
     /// Delivers all held messages now, in order. Those of links that are still clogged are held again.
     pub(super) fn release_clogged(&mut self) {
-        for (from, to, message) in std::mem::take(&mut self.clogged) {
+        for (from, to, message) in std::mem::take(&mut self.faults.clogged) {
             self.queue.schedule(self.now, Event::Deliver { from, to, message });
         }
-        self.release_clogged_packets();
     }
 }

@@ -1,22 +1,19 @@
 //! Applies actions of the timeline and of nemeses. Actions on links are in `links`, those
 //! of operators in `operators`.
 
+mod schedule;
 mod links;
-mod processes;
+mod crashes;
 mod disks;
-mod servers;
-mod interrupted_starts;
-pub(super) mod interrupted_exchanges;
 mod campaign;
 mod upgrades;
-mod first_answer;
-mod nodes_down;
 mod exempt_nodes;
-mod shared_start;
 mod repair;
 
+pub(super) use schedule::Faults;
+
 use super::waits::{self, Scheduled};
-use super::{Phase, Stop, World};
+use super::{Admission, Nodes, Phase, Stop, World};
 use crate::base::capabilities::Activation;
 use crate::base::fault::FaultKind;
 use crate::base::history::ClientId;
@@ -41,7 +38,7 @@ use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 use std::rc::Rc;
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Applies an action of the timeline, unless all faults have ended.
     pub(super) fn apply_timeline_action(&mut self, position: usize) -> Result<(), Stop> {
         // The world looks at a wait after every event, so its timeout needs no handling.
@@ -51,7 +48,7 @@ impl<R: Replica> World<'_, R> {
         match position.checked_sub(self.scenario.timeline.len()) {
             None if self.postpones(Scheduled::Action(position)) => Ok(()),
             None => self.apply_watched_action(position),
-            Some(later) => self.end_pause(self.ending_pauses[later]),
+            Some(later) => self.end_pause(self.faults.ending_pauses[later]),
         }
     }
 
@@ -64,14 +61,17 @@ impl<R: Replica> World<'_, R> {
             return Ok(());
         }
         if self.leaves_out(action) {
-            let part =
-                if self.tests_hold_faults_back() { UnusedPart::HeldByTests } else { UnusedPart::TooEarly };
+            let part = if self.now < self.faults.held_until {
+                UnusedPart::HeldByTests
+            } else {
+                UnusedPart::TooEarly
+            };
             self.observers.judge.scenario_use.note_unused(part(position));
             return Ok(());
         }
         let faults =
             |world: &Self| action.fault_kind().and_then(|kind| world.counts.faults.get(&kind).copied());
-        let traces = |world: &Self| (world.observers.trace.fingerprint(), world.queue.len());
+        let traces = |world: &Self| (world.observers.trace.fingerprint(), world.queue.pending());
         let before = (faults(self), traces(self));
         let was_clogged = matches!(action, Action::Unclog {})
             && self
@@ -82,7 +82,7 @@ impl<R: Replica> World<'_, R> {
         let has_target = !aimed.is_empty();
         let aimed = self.without_exempt(aimed);
         let is_exempt = aimed.is_empty();
-        let aimed = self.within_limit(aimed);
+        let Admission { actions: aimed, refusal } = N::admit(self, aimed);
         let dead_nodes_left_out = self.operators.dead_nodes_left_out;
         self.apply_aimed_actions(Owner::Timeline, &aimed)?;
         let has_changed = match action {
@@ -98,8 +98,7 @@ impl<R: Replica> World<'_, R> {
             let part = match (has_target, aimed.is_empty()) {
                 (false, _) => UnusedPart::NoTarget,
                 _ if is_exempt => UnusedPart::Exempt,
-                (true, true) if self.has_test_commands() => UnusedPart::HeldByTests,
-                (true, true) => UnusedPart::TooManyDown,
+                (true, true) => refusal,
                 (true, false) => UnusedPart::NoChange,
             };
             self.observers.judge.scenario_use.note_unused(part(position));
@@ -113,19 +112,18 @@ impl<R: Replica> World<'_, R> {
         }
         let now = self.now;
         if self.holds_faults_back() {
-            let next = self.skip_fault(position);
+            let next = self.faults.skip(position, now, self.random);
             self.queue.schedule(next, Event::NemesisWake { position });
             return Ok(());
         }
         self.observers.steps += 1;
         let status = self.status();
-        let mut actions = std::mem::take(&mut self.actions);
-        let next = self.nemeses.wake(position, now, &status, self.random, &mut actions);
+        let mut actions = Vec::new();
+        let next = self.faults.nemeses.wake(position, now, &status, self.random, &mut actions);
         // `rival_campaign` also crashes and pauses nodes, and makes requests of an operator.
         actions.retain(|action| self.declaration.supports_action(action));
         let done =
             actions.drain(..).try_for_each(|action| self.apply_action(Owner::Nemesis(position), &action));
-        self.actions = actions;
         if let Some(next) = next {
             self.queue.schedule(next.max(now), Event::NemesisWake { position });
         }
@@ -139,8 +137,7 @@ impl<R: Replica> World<'_, R> {
         let nodes = self.hosts.iter().map(|host| {
             let up = host.replica.is_some();
             let stands_in = self.counts.elections == 0 && stand_in == Some(host.id);
-            // A server shows no term, so its newest leader counts.
-            let term = if self.servers.is_some() { Term(host.election) } else { host.view.term };
+            let term = if N::SHOW_TERMS_AND_MEMBERS { host.view.term } else { Term(host.election) };
             let leads = (up && (host.view.role == Role::Leader || stands_in)).then_some(term);
             NodeStatus { node: host.id, up, paused: host.paused, leads, unusable: host.is_unusable() }
         });
@@ -162,8 +159,9 @@ impl<R: Replica> World<'_, R> {
     /// Applies an action to the nodes that its targets stand for now.
     pub(super) fn apply_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
         let aimed = self.aim(owner, action);
-        let aimed = self.within_limit(self.without_exempt(aimed));
-        self.apply_aimed_actions(owner, &aimed)
+        let aimed = self.without_exempt(aimed);
+        let admitted = N::admit(self, aimed).actions;
+        self.apply_aimed_actions(owner, &admitted)
     }
 
     /// The action with the numbers of the nodes that its targets stand for now.
@@ -183,7 +181,7 @@ impl<R: Replica> World<'_, R> {
             if !matches!(action, Action::Invoke { .. } | Action::Test { .. }) {
                 self.observers.judge.note_change();
             }
-            self.apply_resolved_action(owner, action)
+            N::apply(self, owner, action)
         })
     }
 
@@ -193,8 +191,8 @@ impl<R: Replica> World<'_, R> {
         let node = NodeId::new(number);
         let (paused, pauses) = (self.hosts[position(node)].paused, self.hosts[position(node)].pauses);
         if self.is_up(node) && !paused {
-            let position = self.scenario.timeline.len() + self.ending_pauses.len();
-            self.ending_pauses.push((node, pauses + 1));
+            let position = self.scenario.timeline.len() + self.faults.ending_pauses.len();
+            self.faults.ending_pauses.push((node, pauses + 1));
             self.queue.schedule(self.now + duration, Event::Timeline { position });
         }
         Action::Pause(target)
@@ -208,7 +206,8 @@ impl<R: Replica> World<'_, R> {
         }
     }
 
-    fn apply_resolved_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
+    /// Applies an action that any kind of node can have.
+    pub fn apply_common_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
         match action {
             Action::Crash(targets) => {
                 for node in self.resolve_targets(owner, targets) {
@@ -219,9 +218,7 @@ impl<R: Replica> World<'_, R> {
                 }
             }
             Action::Restart(targets) => {
-                let nodes = self.resolve_targets(owner, targets);
-                self.add_names_before_starts(|_, id| nodes.contains(&id));
-                for node in nodes {
+                for node in self.resolve_targets(owner, targets) {
                     self.restart(node)?;
                 }
             }
@@ -238,9 +235,6 @@ impl<R: Replica> World<'_, R> {
             | Action::CorruptDisk(target)
             | Action::CrashAt { node: target, .. }
             | Action::KillAt { node: target, .. }
-            | Action::FileFault { node: target, .. }
-            | Action::TearWrite { node: target, .. }
-            | Action::HangSync { node: target, .. }
             | Action::FailSync(target)
             | Action::FillDisk(target)
             | Action::FreeDisk(target)
@@ -272,19 +266,10 @@ impl<R: Replica> World<'_, R> {
             | Action::TransferLeadership(_)
             | Action::StepDown {}
             | Action::TakeSnapshot(_) => self.apply_operator_action(owner, action)?,
-            Action::Kill(_)
-            | Action::Stop(_)
-            | Action::ResetConnections(_)
-            | Action::ResetConnection { .. }
-            | Action::LimitBandwidth { .. }
-            | Action::InterruptStart { .. }
-            | Action::CutClient { .. }
-            | Action::WallClockForward { .. }
-            | Action::WallClockBack { .. }
-            | Action::Operate { .. } => self.apply_server_action(owner, action)?,
-            Action::InterruptExchange { .. } => self.await_exchange(action),
-            Action::Test { command, node } => self.request_test(command, *node),
-            Action::Upgrade(_) | Action::Downgrade(_) => self.change_version(owner, action)?,
+            Action::Upgrade(_) | Action::Downgrade(_) => {
+                self.change_version(owner, action, |_, _, _| Ok(false))?
+            }
+            _ => panic!("validation allows this action only for another kind of node: {action:?}"),
         }
         Ok(())
     }
@@ -303,7 +288,6 @@ impl<R: Replica> World<'_, R> {
             }
             Action::Pause(_) if up && !host.paused => {
                 (host.paused, host.pauses) = (true, host.pauses + 1);
-                host.process.fault_times.on_pause(self.now);
                 self.note(Record::Paused { node });
                 self.counts.fault_at(&[node], FaultKind::Pause);
             }
@@ -328,22 +312,23 @@ impl<R: Replica> World<'_, R> {
     }
 
     fn invoke(&mut self, client: ClientId, script: ScriptedOperation<R::Application>) -> Result<(), Stop> {
-        self.clients.invoke(self.now, client, script, self.random, &mut self.client_effects);
+        self.clients.invoke(self.now, client, script, self.random, &mut self.buffers.client_effects);
         self.apply_client_effects()
     }
 
     pub(super) fn resume(&mut self, node: NodeId) {
-        let host = &mut self.hosts[position(node)];
-        if host.paused {
-            host.paused = false;
-            host.process.fault_times.on_resume(self.now);
-            self.note(Record::Resumed { node });
-            if Self::MAY_BE_SERVER && self.servers.is_some() {
-                self.resume_process(node);
-            } else {
-                self.queue.schedule(self.now, Event::Backlog { node });
-            }
+        if self.end_pause_of(node) {
+            self.queue.schedule(self.now, Event::Backlog { node });
         }
+    }
+
+    /// Returns whether the node was paused. The caller must then let it catch up on its events.
+    pub fn end_pause_of(&mut self, node: NodeId) -> bool {
+        let was_paused = std::mem::take(&mut self.hosts[position(node)].paused);
+        if was_paused {
+            self.note(Record::Resumed { node });
+        }
+        was_paused
     }
 
     /// The last configuration that a node has written, durable or not.
@@ -356,16 +341,17 @@ impl<R: Replica> World<'_, R> {
     /// Shuts down servers permanently, in random order, as long as the others form a quorum of every configuration that
     /// may be in force: those that a server uses now, those to which it returns when it restarts from its disk, and those
     /// that a message or an accepted request may still bring.
-    fn shut_down_all_but_a_quorum(&mut self) -> Result<(), Stop> {
+    pub fn shut_down_all_but_a_quorum(&mut self) -> Result<(), Stop> {
         let shown = self.hosts.iter().map(|host| Membership::clone(&host.view.membership));
         let on_disks = self.hosts.iter().filter_map(|host| membership_on::<R>(host.disk.durable()));
         let mut configurations: Vec<Membership> = shown.chain(on_disks).collect();
         // A leader sends a configuration before it is durable, and may have lost it since.
         let commit = self.hosts.iter().map(|host| host.view.commit).max();
-        let uncommitted = self.written_configurations.iter().filter(|(index, _)| commit < Some(*index));
+        let uncommitted =
+            self.operators.written_configurations.iter().filter(|(index, _)| commit < Some(*index));
         configurations.extend(uncommitted.map(|(_, membership)| membership.clone()));
         let running = self.hosts.iter().filter(|host| host.replica.is_some());
-        configurations.extend(running.flat_map(|host| self.unwritten_changes.results(&host.view)));
+        configurations.extend(running.flat_map(|host| self.operators.unwritten_changes.results(&host.view)));
         // Such a node does not show a configuration that it is still writing, but may commit it later.
         if self.declaration.capabilities.activation == Activation::WhenApplied {
             let pending = self.hosts.iter().flat_map(|host| host.disk.pending());
@@ -390,23 +376,23 @@ impl<R: Replica> World<'_, R> {
             }
         }
         for node in self.all_nodes_except(&survivors) {
-            if !self.within_limit(vec![Action::Crash(vec![node.into()])]).is_empty() {
+            if !N::admit(self, vec![Action::Crash(vec![node.into()])]).actions.is_empty() {
                 self.shut_down(node)?;
             }
         }
         Ok(())
     }
 
-    pub(super) fn is_up(&self, node: NodeId) -> bool {
+    pub fn is_up(&self, node: NodeId) -> bool {
         self.hosts[position(node)].replica.is_some()
     }
 
-    pub(super) fn all_nodes_except(&self, nodes: &[NodeId]) -> Vec<NodeId> {
+    pub fn all_nodes_except(&self, nodes: &[NodeId]) -> Vec<NodeId> {
         self.hosts.iter().map(|host| host.id).filter(|node| !nodes.contains(node)).collect()
     }
 
     /// The nodes that a target stands for now.
-    pub(super) fn resolve_target(&mut self, owner: Owner, target: Target) -> Vec<NodeId> {
+    pub fn resolve_target(&mut self, owner: Owner, target: Target) -> Vec<NodeId> {
         let resolved = self.waits.as_ref().map_or(Some(target), |waits| waits.names.resolve(target));
         let Some(target) = resolved else { return Vec::new() };
         // Most targets are numbers, which need no status of the cluster.
@@ -421,7 +407,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// The nodes that the targets stand for now, without duplicates.
-    pub(super) fn resolve_targets(&mut self, owner: Owner, targets: &[Target]) -> Vec<NodeId> {
+    pub fn resolve_targets(&mut self, owner: Owner, targets: &[Target]) -> Vec<NodeId> {
         let mut nodes = Vec::new();
         for target in targets {
             let more = self.resolve_target(owner, *target);
@@ -438,7 +424,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     /// Counts a fault if it had an effect.
-    pub(super) fn count_fault_if(&mut self, kind: FaultKind, did: bool) {
+    pub fn count_fault_if(&mut self, kind: FaultKind, did: bool) {
         if did {
             self.counts.fault(kind);
         }

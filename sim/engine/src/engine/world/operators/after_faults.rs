@@ -6,7 +6,7 @@
 //! same numbers.
 
 use super::MembershipGoal;
-use super::{Stop, World};
+use super::{Nodes, Stop, World};
 use crate::base::property::{About, Sentence};
 use crate::base::time::{Span, Time};
 use crate::engine::event::Event;
@@ -88,31 +88,33 @@ impl RecoveryCheck {
     }
 }
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Continues the recovery check of a cluster that has converged. Ends the run after the last step, once no
     /// node owes a reply.
     pub(crate) fn continue_recovery_check(&mut self) -> Result<(), Stop> {
-        if self.recovery_check.remaining.is_empty() && self.recovery_check.pending.is_none() {
+        if self.operators.recovery_check.remaining.is_empty()
+            && self.operators.recovery_check.pending.is_none()
+        {
             let (judge, run) = self.judge();
             let goes_on = judge.awaits_reply() || judge.needs_full_recovery(&run);
             return if goes_on { Ok(()) } else { Err(Stop::Ended) };
         }
-        if let Some(PendingInstruction { expected, retry_at }) = self.recovery_check.pending {
+        if let Some(PendingInstruction { expected, retry_at }) = self.operators.recovery_check.pending {
             if !self.is_done(expected) {
                 if retry_at <= self.now {
                     self.instruct_and_wait(expected);
                 }
                 return Ok(());
             }
-            self.recovery_check.pending = None;
-        } else if self.recovery_check.due.is_none() {
+            self.operators.recovery_check.pending = None;
+        } else if self.operators.recovery_check.due.is_none() {
             // Goals from the time of the faults no longer count.
             self.operators.clear_goals();
             self.allow_time();
         }
         let status = self.status();
         let Some(leader) = status.leader().filter(|_| status.settled) else { return Ok(()) };
-        while let Some(step) = self.recovery_check.remaining.pop() {
+        while let Some(step) = self.operators.recovery_check.remaining.pop() {
             if let Some(expected) = self.begin(step, leader, &status)? {
                 self.allow_time();
                 self.instruct_and_wait(expected);
@@ -126,7 +128,7 @@ impl<R: Replica> World<'_, R> {
     fn allow_time(&mut self) {
         let due = self.now + self.scenario.liveness.within;
         self.queue.schedule_last(due, Event::LivenessDeadline);
-        self.recovery_check.due = Some(due);
+        self.operators.recovery_check.due = Some(due);
     }
 
     /// The state that a step must reach; `None` if the cluster lacks the servers for it.
@@ -152,7 +154,7 @@ impl<R: Replica> World<'_, R> {
                 let add: Vec<NodeId> = status.all().into_iter().filter(ready).take(1).collect();
                 let expected = self.request_membership(add, vec![leader], status)?;
                 if expected.is_some() {
-                    self.recovery_check.remaining.push(CheckStep::AddBack(leader));
+                    self.operators.recovery_check.remaining.push(CheckStep::AddBack(leader));
                 }
                 Ok(expected)
             }
@@ -213,7 +215,8 @@ impl<R: Replica> World<'_, R> {
         }
         // Twice the time that a leader spends on a transfer.
         let retry_after = Span(2 * self.scenario.cluster.election_timeout_max.0);
-        self.recovery_check.pending = Some(PendingInstruction { expected, retry_at: self.now + retry_after });
+        self.operators.recovery_check.pending =
+            Some(PendingInstruction { expected, retry_at: self.now + retry_after });
     }
 }
 

@@ -1,11 +1,9 @@
 //! Operators, who request changes of the membership and repeat them until they are done, also after a new election.
 
 pub(super) mod after_faults;
-pub(super) mod command_after_faults;
-pub(super) mod members;
 pub(super) mod unwritten_changes;
 
-use super::{Phase, Stop, World};
+use super::{Nodes, Phase, Stop, World};
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::observation::knows_of_removal;
@@ -17,11 +15,15 @@ use crate::engine::network::Owner;
 use crate::engine::trace::Record;
 use crate::interface::replica::Replica;
 use crate::scenarios::model::Action;
+use crate::scenarios::model::Scenario;
 use crate::scenarios::scalar::Target;
+use after_faults::RecoveryCheck;
 use seaworthy_core::membership::{Change, Membership};
 use seaworthy_core::raft::Instruction;
+use seaworthy_core::types::LogIndex;
 use seaworthy_core::types::{NodeId, Token};
 use std::collections::BTreeSet;
+use unwritten_changes::UnwrittenChanges;
 
 #[cfg(test)]
 mod tests;
@@ -29,8 +31,12 @@ mod tests;
 /// The membership changes that operators work on.
 ///
 /// Invariant: each owner has at most one goal. A new one replaces it.
-#[derive(Debug, Default)]
 pub(super) struct Operators {
+    pub(super) recovery_check: RecoveryCheck,
+    /// Every configuration that a node has written, with its index. Both this and `unwritten_changes` are only kept if
+    /// the scenario asks for a surviving quorum, which must be one in every configuration that may still take effect.
+    pub(super) written_configurations: Vec<(LogIndex, Membership)>,
+    pub(super) unwritten_changes: UnwrittenChanges,
     goals: Vec<MembershipGoal>,
     /// Whether a goal was dropped or replaced before it was reached.
     has_given_up: bool,
@@ -86,6 +92,21 @@ impl MembershipGoal {
 }
 
 impl Operators {
+    pub(super) fn new(scenario: &Scenario) -> Self {
+        let liveness = &scenario.liveness;
+        Self {
+            recovery_check: RecoveryCheck::new(liveness.recovery_check && !liveness.surviving_quorum),
+            written_configurations: Vec::new(),
+            unwritten_changes: UnwrittenChanges::default(),
+            goals: Vec::new(),
+            has_given_up: false,
+            count: 0,
+            instructions: 0,
+            removed: BTreeSet::new(),
+            dead_nodes_left_out: 0,
+        }
+    }
+
     /// Whether there are no goals.
     pub(super) fn are_idle(&self) -> bool {
         self.goals.is_empty()
@@ -103,14 +124,10 @@ impl Operators {
     }
 }
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Applies an action of an operator.
     pub(super) fn apply_operator_action(&mut self, owner: Owner, action: &Action) -> Result<(), Stop> {
         match action {
-            Action::ChangeMembership { add, remove, .. } if Self::MAY_BE_SERVER && self.servers.is_some() => {
-                let [add, remove] = [add, remove].map(|targets| self.resolve_targets(owner, targets));
-                self.change_members(&add, &remove)?;
-            }
             Action::ChangeMembership { add, learn, remove, node } => {
                 let [add, learn, remove] =
                     [add, learn, remove].map(|targets| self.resolve_targets(owner, targets));

@@ -18,7 +18,11 @@ fn scenario(fields: &str) -> Scenario {
 }
 
 /// Runs to the end. Returns what `look` finds in the world there, and the report.
-fn look<T>(scenario: &Scenario, seed: u64, look: impl FnOnce(&World<'_, Raft>) -> T) -> (T, RunReport) {
+fn look<T>(
+    scenario: &Scenario,
+    seed: u64,
+    look: impl FnOnce(&ReplicaWorld<'_, Raft>) -> T,
+) -> (T, RunReport) {
     let mut random = Randomness::seeded(seed);
     let mut world = World::new(scenario, &mut random, CHECKED);
     let stop = loop {
@@ -32,7 +36,7 @@ fn look<T>(scenario: &Scenario, seed: u64, look: impl FnOnce(&World<'_, Raft>) -
 
 fn trace(scenario: &Scenario, seed: u64) -> Vec<TraceLine> {
     let options = Options { record: true, ..CHECKED };
-    World::<Raft>::new(scenario, &mut Randomness::seeded(seed), options).run().1.trace
+    ReplicaWorld::<Raft>::new(scenario, &mut Randomness::seeded(seed), options).run().1.trace
 }
 
 /// The leader itself is replaced, and crashes right after it received the change.

@@ -1,6 +1,6 @@
 //! Asks a system for its writes and states in its own words, while a run is recorded. Nothing here influences the run.
 
-use super::{Observers, World};
+use super::{Nodes, Observers, World};
 use crate::base::catch_panic::catch_panic;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::{debug_up_to, printable};
@@ -23,7 +23,7 @@ const HISTORY_BYTES: usize = 8 << 20;
 const APPENDIX_MAX: (usize, usize) = (24, 1_000);
 
 /// What the descriptions of a run need to remember.
-pub(crate) struct Descriptions<R: Replica> {
+pub struct Descriptions<R: Replica> {
     /// The last [`Replica::state_text`] of each node, since its start.
     states: Vec<Option<String>>,
     /// The changes of the disks, each with the position of its [`Detail::Disk`]. To describe a disk takes as long as the
@@ -88,13 +88,12 @@ impl<R: Replica> Descriptions<R> {
     }
 }
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     pub(crate) fn begin_descriptions(&mut self) {
         self.effects.is_recorded = self.options.record;
         if !self.declaration.capabilities.shows_raft_state() {
             self.observers.trace.use_system_text();
         }
-        self.observers.followed = (self.options.record && self.servers.is_some()).then(Box::default);
         if self.observers.details.is_some() {
             self.descriptions = Some(Descriptions {
                 states: vec![None; self.hosts.len()],
@@ -102,7 +101,7 @@ impl<R: Replica> World<'_, R> {
                 writes: vec![0; self.hosts.len()],
                 write_size: self.replica_type.write_size,
                 disks: vec![(self.replica_type.blank_disk)(); self.hosts.len()],
-                shows_disks: self.observers.trace.has_system_text() && !self.servers.is_some(),
+                shows_disks: self.observers.trace.has_system_text() && !self.hosts[0].disk.holds_only_faults,
             });
         }
     }
@@ -165,7 +164,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Describes the nodes at the end of the run, and the history of their disks.
     #[cold]
-    pub(crate) fn describe_end(&mut self) {
+    pub fn describe_end(&mut self) {
         let Some(Descriptions { states, changes, disks: first_disks, shows_disks, .. }) =
             self.descriptions.take()
         else {

@@ -1,23 +1,14 @@
 //! Keeps the recording of a long run within its limit. Nothing here influences the run.
 
-use super::World;
+use super::{Nodes, World};
 use crate::engine::trace::{Recording, RecordingLimit};
 use crate::interface::replica::Replica;
 use std::mem::take;
 
-impl<R: Replica> World<'_, R> {
-    /// Sets the limit of a run that is recorded with its details.
-    pub(crate) fn limit_recording(&mut self, limit: Option<RecordingLimit>) {
-        self.observers.limit = limit;
-        self.observers.trace.values.are_whole = limit.is_some_and(|limit| limit.has_whole_values);
-        if let Some(start) = &mut self.start {
-            start.limit = limit;
-        }
-    }
-
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Leaves out the older half of the recording if that is too large. Call it between two events.
     #[cold]
-    pub(crate) fn keep_recording_within(&mut self, limit: RecordingLimit) {
+    pub fn keep_recording_within(&mut self, limit: RecordingLimit) {
         let observers = &mut self.observers;
         let lines = observers.trace.line_count() - observers.omitted.carried_lines;
         if lines <= limit.lines && observers.trace.value_bytes <= RecordingLimit::VALUE_BYTES {

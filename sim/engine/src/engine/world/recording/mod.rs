@@ -1,12 +1,9 @@
 //! Passes everything that happens to the judge, the trace and the history.
 
 pub(super) mod descriptions;
-pub(super) mod data_flow;
-pub(super) mod known_values;
-mod known_additions;
 mod limit;
 
-use super::{Options, Stop, World};
+use super::{Nodes, Options, Stop, World};
 use crate::base::history::{CommandText, HistoryEvent, RecordedEvent};
 use crate::base::node_sets::only;
 use crate::base::time::Time;
@@ -27,16 +24,16 @@ use seaworthy_core::types::NodeId;
 type Command<R> = <<R as Replica>::Application as Application>::Command;
 
 /// The recipients of all facts and records. They never influence the run.
-pub(super) struct Observers<R: Replica> {
+pub struct Observers<R: Replica> {
     /// A copy of the world's time, with which they stamp what they hear.
     pub(super) now: Time,
-    pub(super) steps: u64,
-    pub(super) judge: Judge<R>,
+    pub steps: u64,
+    pub judge: Judge<R>,
     pub(super) text: TextForm<R::Application>,
     key: fn(&Command<R>) -> String,
-    pub(super) trace: Trace,
+    pub trace: Trace,
     /// The events of clients; `None` unless the run is recorded.
-    pub(super) history: Option<Vec<RecordedEvent>>,
+    pub history: Option<Vec<RecordedEvent>>,
     /// The applied actions; `None` unless the run is recorded.
     pub(super) actions: Option<Vec<AppliedAction>>,
     /// The firings of fault points; empty unless the run is recorded.
@@ -45,10 +42,8 @@ pub(super) struct Observers<R: Replica> {
     pub(super) starts: Vec<NodeStart>,
     /// The details for explanations; `None` unless the run is recorded.
     pub(super) details: Option<Vec<PlacedDetail>>,
-    /// `None` unless the run is recorded, and that of a server.
-    pub(super) followed: Option<Box<data_flow::FollowedData>>,
     /// `None` if all of the recording is kept.
-    pub(super) limit: Option<RecordingLimit>,
+    pub limit: Option<RecordingLimit>,
     pub(super) omitted: Omitted,
 }
 
@@ -70,7 +65,6 @@ impl<R: Replica> Observers<R> {
             details: (record && details).then(Vec::new),
             firings: Vec::new(),
             starts: Vec::new(),
-            followed: None,
             limit: None,
             omitted: Omitted::default(),
         }
@@ -94,17 +88,17 @@ impl<R: Replica> Observers<R> {
     }
 
     /// See [`Judge::touch`].
-    pub(super) fn touch(&mut self, node: NodeId) {
+    pub fn touch(&mut self, node: NodeId) {
         self.judge.touch(only(node), self.now);
     }
 
     /// Notes a fault that may be over before the event is.
-    pub(super) fn note_fault(&mut self, fault: ActiveFault) {
+    pub fn note_fault(&mut self, fault: ActiveFault) {
         self.judge.note_fault(fault, self.now);
     }
 
     #[inline]
-    pub(super) fn note(&mut self, record: Record) {
+    pub fn note(&mut self, record: Record) {
         self.trace.note(self.now, self.steps, record);
     }
 
@@ -123,7 +117,7 @@ impl<R: Replica> Observers<R> {
 
     /// Records a detail. It is only made if the run is recorded.
     #[inline(always)]
-    pub(super) fn note_detail(&mut self, make: impl FnOnce() -> Detail) {
+    pub fn note_detail(&mut self, make: impl FnOnce() -> Detail) {
         if self.details.is_some() {
             self.add_detail(|| Some(make()));
         }
@@ -161,7 +155,7 @@ impl<R: Replica> Observers<R> {
         }
     }
 
-    pub(super) fn record_client_event(
+    pub fn record_client_event(
         &mut self,
         event: &HistoryEvent<Command<R>, <R::Application as Application>::Answer>,
     ) {
@@ -172,12 +166,9 @@ impl<R: Replica> Observers<R> {
             history.last()
         });
         self.trace.note_client(self.steps, event, recorded);
-        if World::<R>::MAY_BE_SERVER && self.followed.is_some() {
-            self.follow_client_event();
-        }
     }
 
-    pub(super) fn command_text(&self, command: &Command<R>) -> CommandText {
+    pub fn command_text(&self, command: &Command<R>) -> CommandText {
         CommandText { key: (self.key)(command), text: (self.text.command)(command) }
     }
 }

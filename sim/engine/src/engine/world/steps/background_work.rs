@@ -1,6 +1,6 @@
 //! Work that nodes do beside their steps, such as encoding their state for a snapshot.
 
-use super::{Stop, World};
+use super::{Nodes, Stop, World};
 use crate::base::time::Span;
 use crate::checking::Observation;
 use crate::engine::event::Event;
@@ -16,7 +16,7 @@ fn duration(bytes: u64) -> Span {
     Span(DELAY.0 + NANOS_PER_BYTE * bytes)
 }
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Schedules the end of the work that a node has begun in this step.
     pub(super) fn begin_background_work(&mut self, node: usize) -> Result<(), Stop> {
         if self.effects.background_work.is_empty() {
@@ -55,7 +55,7 @@ impl<R: Replica> World<'_, R> {
         self.hosts[node].background_work -= 1;
         self.observe_background_work(node)?;
         self.observers.note_detail(|| Detail::WorkFinished(self.hosts[node].id));
-        self.step_replica(node, Input::WorkFinished(id))
+        self.step_node(node, Input::WorkFinished(id))
     }
 
     fn observe_background_work(&mut self, node: usize) -> Result<(), Stop> {

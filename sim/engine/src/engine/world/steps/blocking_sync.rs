@@ -3,12 +3,12 @@
 //! Checkers see a step when it begins, and its sync follows. That is exact as long as the node decides nothing by the writes
 //! of that step. A node that needs no other does, so its sync takes no time, and no crash interrupts it.
 
-use super::{Stop, World};
+use super::{Nodes, Stop, World};
 use crate::engine::event::Event;
 use crate::interface::replica::Replica;
 use seaworthy_core::role::Role;
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Whether a node takes no input, because it has writes that are not durable.
     #[inline]
     pub(super) fn waits_for_disk(&self, node: usize) -> bool {

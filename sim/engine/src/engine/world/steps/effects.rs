@@ -1,6 +1,6 @@
 //! Carries out the effects of a step: writes, messages and replies.
 
-use super::{Stop, World};
+use super::{Nodes, Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::observation::CarriedEntries;
 use crate::base::randomness::Stream;
@@ -14,23 +14,16 @@ use crate::engine::world::faults::memberships_in;
 use crate::interface::replica::{MessageFacts, Replica};
 use seaworthy_core::types::NodeId;
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Carries out the effects of a step: writes, messages that wait for no write, then replies. If `crash_mid_step` is
     /// set the node crashes after a random number of them.
     pub(crate) fn apply_effects(&mut self, node: usize) -> Result<(), Stop> {
-        if !self.effects.facts.is_empty() {
-            self.take_stated_facts(node, None)?;
-        }
-        if Self::MAY_BE_SERVER && self.servers.is_some() {
-            return self.apply_server_effects(node);
-        }
-        assert!(self.effects.calls.is_empty(), "only a server can make calls: see `Design::server`");
         self.hold_back_messages(node);
         let blocks = self.declaration.design.blocking_sync;
         let syncs_at_once = blocks && self.relies_on_own_writes(node);
         let host = &mut self.hosts[node];
         let effects = &mut self.effects;
-        let count = effects.writes.len() + self.outgoing.len() + effects.replies.len();
+        let count = effects.writes.len() + self.buffers.outgoing.len() + effects.replies.len();
         let crashes = host.crash_mid_step && count > 0 && !syncs_at_once;
         if crashes {
             let stream = Stream::Disk(host.id);
@@ -41,15 +34,15 @@ impl<R: Replica> World<'_, R> {
             }
             effects.writes.truncate(left);
             left -= effects.writes.len();
-            self.outgoing.truncate(left);
-            left -= self.outgoing.len();
+            self.buffers.outgoing.truncate(left);
+            left -= self.buffers.outgoing.len();
             effects.replies.truncate(left);
         }
         for (seq, write) in effects.writes.drain(..) {
             if self.scenario.liveness.surviving_quorum {
                 for configuration in memberships_in::<R>(&write) {
-                    self.unwritten_changes.on_write(&host.view);
-                    self.written_configurations.push(configuration);
+                    self.operators.unwritten_changes.on_write(&host.view);
+                    self.operators.written_configurations.push(configuration);
                 }
             }
             host.disk.write(seq, write);
@@ -84,7 +77,7 @@ impl<R: Replica> World<'_, R> {
         let durable = host.disk.synced();
         for (after, to, message) in self.effects.sends.drain(..) {
             if after <= durable {
-                self.outgoing.push((to, message));
+                self.buffers.outgoing.push((to, message));
             } else {
                 self.observers.note_detail(|| Detail::Held(R::describe_message(host.id, to, &message)));
                 host.held.push((after, to, message));
@@ -93,13 +86,13 @@ impl<R: Replica> World<'_, R> {
     }
 
     pub(super) fn send_outgoing(&mut self, node: usize) -> Result<(), Stop> {
-        if self.outgoing.is_empty() {
+        if self.buffers.outgoing.is_empty() {
             return Ok(());
         }
-        let mut outgoing = std::mem::take(&mut self.outgoing);
+        let mut outgoing = std::mem::take(&mut self.buffers.outgoing);
         let done =
             outgoing.drain(..).try_for_each(|(to, message)| self.send(self.hosts[node].id, to, message));
-        self.outgoing = outgoing;
+        self.buffers.outgoing = outgoing;
         done
     }
 
@@ -110,7 +103,7 @@ impl<R: Replica> World<'_, R> {
         let mut replies = std::mem::take(&mut self.effects.replies);
         for (token, result) in replies.drain(..) {
             if result.is_err() {
-                self.unwritten_changes.on_refusal(token);
+                self.operators.unwritten_changes.on_refusal(token);
             }
             self.send_reply(node, token, result);
         }
@@ -164,7 +157,7 @@ impl<R: Replica> World<'_, R> {
 
     /// Lets the network decide about a message that is sent `now`, and counts the faults in that.
     #[inline(always)]
-    pub(super) fn route(&mut self, now: Time, facts: &MessageFacts) -> Result<Route, Stop> {
+    pub fn route(&mut self, now: Time, facts: &MessageFacts) -> Result<Route, Stop> {
         self.counts.messages.sent += 1;
         if self.observers.judge.scenario_use.watches_kinds {
             self.observers.judge.scenario_use.note_sent(facts.kind);
@@ -185,7 +178,7 @@ impl<R: Replica> World<'_, R> {
         Ok(route)
     }
 
-    pub(super) fn note_duplicate(&mut self, message: MessageFacts, arrival: Time) {
+    pub fn note_duplicate(&mut self, message: MessageFacts, arrival: Time) {
         self.counts.messages.duplicated += 1;
         self.counts.fault(FaultKind::Duplicate);
         self.observers.note(Record::Duplicated { message, arrival });

@@ -1,20 +1,15 @@
 //! Gives the fault points their rules, and reports their firings and the marks.
 
-use super::World;
+use super::{Nodes, World};
 use crate::base::randomness::Stream;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Time;
 use crate::engine::report::Reached;
 use crate::interface::custom_property::ActiveFault;
-use seaworthy_wire::process_end::FINISHED;
 use crate::interface::replica::{MarkOrFiring, Replica, Trigger};
 use crate::scenarios::scalar::Ppm;
-use crate::scenarios::survey_event::SurveyEventKind;
-use seaworthy_wire::commands::READY;
-use seaworthy_wire::commands::services::JOB_FINISHED;
-use seaworthy_terms::Milestone;
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Takes the rules for fault points from the scenario.
     pub(crate) fn arm_fault_points(&mut self) {
         let (rules, points) = (&self.scenario.fault_points, &mut self.effects.fault_points);
@@ -46,42 +41,17 @@ impl<R: Replica> World<'_, R> {
 
     /// Adds the marks and the firings of the last step to the trace.
     #[inline(always)]
-    pub(crate) fn observe_marks_and_firings(&mut self) {
+    pub fn observe_marks_and_firings(&mut self) {
         if !self.effects.marks_and_firings.is_empty() {
             self.trace_marks_and_firings();
         }
     }
 
-    /// Whether the last step of a server has stated this mark.
-    fn has_just_marked(&self, name: &str) -> bool {
-        let is_it =
-            |event: &_| matches!(event, MarkOrFiring::Mark(it) if self.effects.marks.name(*it) == name);
-        self.servers.is_some() && self.effects.marks_and_firings.iter().any(is_it)
-    }
-
     #[inline(never)]
     fn trace_marks_and_firings(&mut self) {
-        let node = self.effects.fault_points.node;
-        if Self::MAY_BE_SERVER && self.servers.is_some() {
-            self.note_marks(node);
-        }
-        if Self::MAY_BE_SERVER && self.has_just_marked(READY) {
-            self.reach(node, Milestone::Ready);
-        }
-        if Self::MAY_BE_SERVER && self.has_just_marked(FINISHED) {
-            self.note_for_survey(node, |_| SurveyEventKind::Check);
-            self.on_passed(node);
-        }
-        if Self::MAY_BE_SERVER && self.has_just_marked(JOB_FINISHED) {
-            self.on_finished(node);
-        }
-        // Such a node counts as ready when it starts. The trace must not say that a command has succeeded.
-        let roles = self.declaration.roles;
-        let lacks_command = self.declaration.has_services() && !roles.deployment_of(node).checks_readiness;
         let (observers, effects, mut fired) = (&mut self.observers, &mut self.effects, false);
         for event in effects.marks_and_firings.drain(..) {
             match event {
-                MarkOrFiring::Mark(position) if lacks_command && effects.marks.name(position) == READY => {}
                 MarkOrFiring::Mark(position) => {
                     let (node, name) = (effects.fault_points.node, effects.marks.name(position));
                     observers.trace.note_mark(observers.now, observers.steps, node, name);
@@ -107,16 +77,8 @@ impl<R: Replica> World<'_, R> {
         let (judge, run) = self.judge();
         let (unused, nothing_checked) =
             (judge.scenario_use.take_unused(&run), judge.has_checked_nothing(&run));
-        let excused_ends = judge.take_excused_ends();
         let suspects = judge.take_suspects();
-        let mut marks = std::mem::take(&mut self.effects.marks).into_counts();
-        if let Some(count) = marks.get_mut(FINISHED).filter(|_| self.servers.is_some()) {
-            *count = 1.min(*count);
-        }
-        let sdk = self.counts.sdk.take();
-        for (name, count) in sdk.iter().flat_map(|sdk| &sdk.marks).filter(|(_, count)| 0 < **count) {
-            *marks.entry(name.clone()).or_default() += count;
-        }
+        let marks = std::mem::take(&mut self.effects.marks).into_counts();
         let points = self.effects.fault_points.points.iter();
         Reached {
             nothing_checked,
@@ -126,9 +88,7 @@ impl<R: Replica> World<'_, R> {
             fault_points_fired: tree_of(points.map(|point| (point.name.clone(), point.fired))),
             marks,
             unused,
-            excused_ends,
             suspects,
-            sdk,
             ..Reached::default()
         }
     }

@@ -1,31 +1,16 @@
 //! Turns the events that reach a node into its steps.
 
-mod starts;
-mod first_starts;
-mod container_dns;
-mod shared_volumes;
+pub(super) mod starts;
 mod effects;
 mod observations;
 mod stated_facts;
 mod marks_and_fault_points;
-mod sdk_notices;
-mod features;
 mod client_messages;
 mod syncs;
 mod blocking_sync;
 mod background_work;
-pub(super) mod calls;
-mod packets;
-mod requests;
-mod file_calls;
-mod mapped_stores;
-mod machine_calls;
-mod operator_results;
-mod client_hosts;
-mod memory;
-mod repeated_work;
 
-use super::{Stop, World};
+use super::{Nodes, Stop, World};
 use crate::base::observation::RequestKind;
 use crate::checking::{ClientRequest, Observation};
 use crate::engine::breakpoint;
@@ -41,7 +26,22 @@ use seaworthy_core::raft::Instruction;
 use seaworthy_core::state_machine::{Operation, Request};
 use seaworthy_core::types::{Instant, NodeId};
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
+    /// A message reaches the end of its link, which may have been clogged or cut since it was sent.
+    #[inline(always)]
+    pub(super) fn deliver(&mut self, from: NodeId, to: NodeId, message: R::Message) -> Result<(), Stop> {
+        if self.network.is_clogged(from, to) {
+            self.faults.clogged.push((from, to, message));
+            return Ok(());
+        }
+        self.network.arrived(from, to);
+        if self.network.is_cut(from, to) {
+            self.record_lost_message(from, to, &message, LossCause::Cut);
+            return Ok(());
+        }
+        self.handle_node_event(to, Event::Deliver { from, to, message })
+    }
+
     /// Handles an event at a node. It is lost if the node is down, and waits if the node is paused or busy.
     #[inline]
     pub(super) fn handle_node_event(&mut self, node: NodeId, event: Event<R>) -> Result<(), Stop> {
@@ -105,7 +105,7 @@ impl<R: Replica> World<'_, R> {
                 if self.options.record {
                     self.describe_delivery(facts.kind, &message);
                 }
-                self.step_replica(node, Input::Message(message))
+                self.step_node(node, Input::Message(message))
             }
             Event::Request { node: at, client, token, request, mode } => {
                 self.observers.note(Record::RequestDelivered { client, node: at });
@@ -119,7 +119,7 @@ impl<R: Replica> World<'_, R> {
                 let arrival = ClientRequest { at: now, node: at, token, client, id, is_write };
                 self.observers.judge.observe(&Observation::Request(arrival))?;
                 self.hosts[node].pending_requests.insert(token, PendingRequest { client, id, is_write });
-                self.step_replica(node, Input::Request { token, request, mode })
+                self.step_node(node, Input::Request { token, request, mode })
             }
             // Such an instruction was sent before the other servers were shut down, and relies on them.
             Event::Instruct { .. } if self.operators_have_stopped() => Ok(()),
@@ -134,14 +134,14 @@ impl<R: Replica> World<'_, R> {
                 if let Instruction::ChangeMembership(changes) = &instruction {
                     self.observers.trace.add_remark(&changes_text(changes));
                     if self.scenario.liveness.surviving_quorum {
-                        self.unwritten_changes.on_request(&self.hosts[node].view, token, changes);
+                        self.operators.unwritten_changes.on_request(&self.hosts[node].view, token, changes);
                     }
                 }
                 if let Instruction::TransferLeadership(successor) = instruction {
                     self.observers.trace.add_to_line(&format_args!(" to {successor}"));
                     self.observers.judge.observe(&Observation::TransferRequest { node: at })?;
                 }
-                self.step_replica(node, Input::Instruct { token, instruction })
+                self.step_node(node, Input::Instruct { token, instruction })
             }
             Event::Timeout { timer_id, .. } => self.on_timer(node, timer_id),
             Event::Synced { incarnation, .. } => {
@@ -181,11 +181,11 @@ impl<R: Replica> World<'_, R> {
         }
         self.observers.judge.on_timeout(host.id, self.now, host.view.applied)?;
         self.observers.note(Record::Timeout { node: host.id });
-        self.step_replica(node, Input::Timeout)
+        self.step_node(node, Input::Timeout)
     }
 
     /// Arms the node's timer, so that it fires at the deadline or earlier.
-    pub(super) fn arm_timer(&mut self, node: usize) {
+    pub fn arm_timer(&mut self, node: usize) {
         let host = &mut self.hosts[node];
         let Some(replica) = &host.replica else { return };
         let Some(due) = host.clock.earliest(replica.deadline()) else { return };
@@ -195,32 +195,25 @@ impl<R: Replica> World<'_, R> {
         }
     }
 
-    /// Lets a node handle an input.
-    pub(super) fn step_replica(&mut self, node: usize, input: InputOf<R>) -> Result<(), Stop> {
-        if Self::MAY_BE_SERVER && self.servers.is_some() && matches!(input, Input::Timeout) {
-            let changes = self.take_changes_of_volumes(node);
-            if !changes.is_empty() {
-                // A Linux host handles its timers in each step.
-                return self.step_program(node, changes, None, R::on_host_events);
-            }
-        }
+    /// Passes an input to [`Replica::step`].
+    #[inline(always)]
+    pub fn give_input(&mut self, node: usize, input: InputOf<R>) {
         let received = self.hosts[node].cpu.takes_time().then(|| match &input {
             Input::Message(message) => R::message_work(message),
             _ => Work::default(),
         });
-        self.step_program(node, input, received, R::step)
+        self.call_replica(node, input, received, R::step);
     }
 
-    /// Runs one checked step: the replica handles an input, checkers see the resulting facts, and its effects follow. The step
-    /// takes time only with the work that it has `received`.
+    /// Counts a step, and calls the replica's code for it. The step takes time only with the work that it has `received`.
     #[inline(always)]
-    fn step_program<I>(
+    pub fn call_replica<I>(
         &mut self,
         node: usize,
         input: I,
         received: Option<Work>,
         step: impl FnOnce(&mut R, Instant, I, &mut Effects<R>),
-    ) -> Result<(), Stop> {
+    ) {
         self.observers.begin_step(self.hosts[node].id);
         self.begin_effects(node);
         let host = &mut self.hosts[node];
@@ -238,9 +231,6 @@ impl<R: Replica> World<'_, R> {
             let (judge, run) = self.judge();
             judge.scenario_use.note_installed_snapshot(&run, node);
         }
-        self.observe_marks_and_firings();
-        self.observe_step(node)?;
-        self.apply_effects(node)
     }
 
     /// Keeps a node busy in proportion to what its step did. `work` is that of its input.

@@ -1,6 +1,6 @@
 //! Reports a step of a node to the judge and the trace.
 
-use super::{Stop, World};
+use super::{Nodes, Stop, World};
 use crate::base::observation::View;
 use crate::base::short_text::short_debug;
 use crate::checking::Observation;
@@ -11,7 +11,7 @@ use seaworthy_core::role::Role;
 use seaworthy_core::state_machine::Outcome;
 use seaworthy_core::types::{Instant, LogIndex};
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Reports the effects of a step, the states that the node has shown between them, and its state after them.
     pub(crate) fn observe_step(&mut self, node: usize) -> Result<(), Stop> {
         if !self.effects.logged.is_empty() || self.effects.violation.is_some() {
@@ -35,7 +35,7 @@ impl<R: Replica> World<'_, R> {
     }
 
     #[cold]
-    pub(super) fn observe_diagnostics(&mut self, node: usize) -> Result<(), Stop> {
+    pub fn observe_diagnostics(&mut self, node: usize) -> Result<(), Stop> {
         for line in self.effects.logged.drain(..) {
             self.observers.trace.note_logged(self.now, self.observers.steps, self.hosts[node].id, &line);
         }
@@ -47,19 +47,19 @@ impl<R: Replica> World<'_, R> {
     fn observe_effects(&mut self, node: usize, start: [usize; 3], end: [usize; 3]) -> Result<(), Stop> {
         let (node, requests) = (self.hosts[node].id, &self.hosts[node].pending_requests);
         for (_, write) in &self.effects.writes[start[0]..end[0]] {
-            self.log.clear();
-            self.observers.observe(&match R::describe_write(write, &mut self.log) {
+            self.buffers.log.clear();
+            self.observers.observe(&match R::describe_write(write, &mut self.buffers.log) {
                 WriteFacts::HardState(hard_state) => Observation::HardStateWritten { node, hard_state },
                 WriteFacts::Append => {
                     assert!(
-                        !self.log.entries.is_empty(),
+                        !self.buffers.log.entries.is_empty(),
                         "an append has entries: see `WriteFacts::Truncate`"
                     );
-                    Observation::Appended { node, log: &self.log }
+                    Observation::Appended { node, log: &self.buffers.log }
                 }
                 WriteFacts::Truncate { after } => {
-                    self.log.base.index = after;
-                    Observation::Appended { node, log: &self.log }
+                    self.buffers.log.base.index = after;
+                    Observation::Appended { node, log: &self.buffers.log }
                 }
                 WriteFacts::Snapshot { snapshot, compacted } => {
                     Observation::SnapshotWritten { node, snapshot, compacted }

@@ -1,15 +1,15 @@
 //! Holds the facts that nodes state until their writes are durable, and then passes them to the judge.
 
-use super::{Stop, World};
+use super::{Nodes, Stop, World};
 use crate::base::property::Property;
 use crate::checking::Statement;
 use crate::engine::trace::Detail;
 use crate::interface::replica::Replica;
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Takes the facts of the step that a node has just taken, or a `client` that asks it.
     #[inline(never)]
-    pub(super) fn take_stated_facts(&mut self, node: usize, client: Option<u32>) -> Result<(), Stop> {
+    pub fn take_stated_facts(&mut self, node: usize, client: Option<u32>) -> Result<(), Stop> {
         if !self.options.check || !self.declaration.checks(Property::FACTS_AGREE) {
             self.effects.facts.clear();
         }

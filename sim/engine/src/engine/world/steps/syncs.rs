@@ -1,16 +1,15 @@
 //! The disk of a node: syncs begin, end and fail.
 
-use super::{Stop, World};
+use super::{Nodes, Stop, World};
 use crate::base::randomness::Stream;
 use crate::checking::Observation;
 use crate::engine::duration_sampler::Sampler;
 use crate::engine::event::Event;
-use seaworthy_servers::event::ServerEvent;
 use crate::engine::host::position;
 use crate::engine::trace::Record;
 use crate::interface::replica::{Input, Replica, WriteFacts};
 
-impl<R: Replica> World<'_, R> {
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     pub(super) fn begin_sync(&mut self, node: usize) -> Result<(), Stop> {
         let host = &mut self.hosts[node];
         if host.disk.begin_sync() {
@@ -33,11 +32,6 @@ impl<R: Replica> World<'_, R> {
             let event = Event::Synced { node: host.id, incarnation: host.incarnation };
             self.queue.schedule(latest, event);
         }
-        host.process.syncs_hang_until = host.process.syncs_hang_until.min(latest);
-        for sync in host.process.syncs.iter_mut().filter(|sync| latest < sync.due) {
-            sync.due = latest;
-            self.queue.schedule(latest, ServerEvent::SyncDue(node).into());
-        }
     }
 
     /// Ends a sync. A message that waits for a write is sent as soon as that write is durable, and before the next one
@@ -54,11 +48,11 @@ impl<R: Replica> World<'_, R> {
             let durable = host.disk.synced();
             self.observers.note(Record::Synced { node: host.id, seq: durable });
             let released = host.held.extract_if(.., |(after, ..)| *after <= durable);
-            self.outgoing.extend(released.map(|(_, to, message)| (to, message)));
+            self.buffers.outgoing.extend(released.map(|(_, to, message)| (to, message)));
             self.send_outgoing(node)?;
         }
         let seq = self.hosts[node].disk.synced();
-        self.step_replica(node, Input::Persisted { seq })
+        self.step_node(node, Input::Persisted { seq })
     }
 
     /// Makes the oldest pending write of a node durable.
@@ -68,8 +62,8 @@ impl<R: Replica> World<'_, R> {
             descriptions.on_durable(host, &mut self.observers);
         }
         let node = host.id;
-        self.log.clear();
-        let (log, observers) = (&mut self.log, &mut self.observers);
+        self.buffers.log.clear();
+        let (log, observers) = (&mut self.buffers.log, &mut self.observers);
         let mut is_snapshot = false;
         host.disk.persist_next(|write| {
             let facts = R::describe_write(write, log);

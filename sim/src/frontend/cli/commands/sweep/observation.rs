@@ -1,7 +1,6 @@
 //! What a sweep of a system file observes besides its verdicts: the lines of the logs, and on request the blocks of the programs.
 
 use crate::base::time::Span;
-use seaworthy_servers::features::RunFeatures;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::terminal::interrupt;
@@ -11,6 +10,7 @@ use crate::search::sweep::{
     unmatched_text,
 };
 use crate::simulator::Simulator;
+use seaworthy_servers::features::RunFeatures;
 use seaworthy_wire::blocks::{ProgramId, ProgramKind};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;

@@ -6,8 +6,6 @@ use super::live_output::LiveOutput;
 use super::progress::{Ending, ProgressKeeper};
 use crate::base::interruption::{end_started_runs, has_ended_a_run};
 use crate::base::time::{Span, Time};
-use seaworthy_engine::engine::run::CollectedFeatures;
-use seaworthy_servers::features::RunFeatures;
 use crate::engine::report::{Reached, RunReport};
 use crate::engine::run::ProcessUse;
 use crate::engine::trace::Recording;
@@ -28,6 +26,8 @@ use crate::search::sweep::{
 };
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
+use seaworthy_engine::engine::run::CollectedFeatures;
+use seaworthy_servers::features::RunFeatures;
 use std::borrow::Cow;
 use std::io;
 use std::num::NonZeroU64;

@@ -3,31 +3,27 @@
 //! The last line often says only that the program ends. So the errors before it count too. An unrelated error may then give one bug a
 //! second id, which costs less than one id for two bugs.
 
-mod entry;
+pub mod entry;
 mod failing_code;
-mod recent_logs;
-mod lasting_errors;
 mod failed_tests;
 
-pub(crate) use entry::messages;
-pub(crate) use seaworthy_servers::logs::failed_tests::{failed_tests, templates_of_failed_tests};
-pub(crate) use seaworthy_servers::logs::lasting_errors::FinalPeriod;
-pub(crate) use seaworthy_servers::logs::recent_logs::RecentLogs;
+pub use entry::messages;
+pub use failed_tests::{failed_tests, templates_of_failed_tests};
 
-use seaworthy_printed::Weight;
-use seaworthy_printed::log_template::DualTemplates;
+use crate::Weight;
+use crate::log_template::DualTemplates;
 use entry::{Entry, entries};
 
 /// How many entries before the last one are searched.
 const ENTRIES_MAX: usize = 40;
 
-const TEMPLATES_MAX: usize = 6;
+pub const TEMPLATES_MAX: usize = 6;
 
 /// How many unrelated entries may separate an error from an earlier one that explains it.
 const GAP_MAX: usize = 3;
 
 /// For a program that has exited after it has printed `text`.
-pub(crate) fn templates_of_exit(text: &str) -> DualTemplates {
+pub fn templates_of_exit(text: &str) -> DualTemplates {
     DualTemplates::of(|masks| {
         let entries = entries(&Vec::from_iter(text.lines()), masks);
         entries.split_last().map_or_else(Vec::new, |(last, earlier)| with_causes(last, earlier, true))
@@ -35,8 +31,7 @@ pub(crate) fn templates_of_exit(text: &str) -> DualTemplates {
 }
 
 /// For a program that has aborted after it has printed `text`. Its stack is known, so an ordinary line adds nothing.
-#[cfg_attr(not(feature = "process"), allow(dead_code))]
-pub(crate) fn templates_of_abort(text: &str) -> DualTemplates {
+pub fn templates_of_abort(text: &str) -> DualTemplates {
     DualTemplates::of(|masks| {
         let entries = entries(&Vec::from_iter(text.lines()), masks);
         let last_error = entries.iter().rposition(|entry| entry.weight == Weight::Error);
@@ -46,14 +41,14 @@ pub(crate) fn templates_of_abort(text: &str) -> DualTemplates {
 }
 
 /// For a panic or an exception, with the lines that were printed `before` and `after` its message.
-pub(crate) fn templates_of_panic(before: &[&str], message: &str, after: &[&str]) -> DualTemplates {
+pub fn templates_of_panic(before: &[&str], message: &str, after: &[&str]) -> DualTemplates {
     DualTemplates::of(|masks| {
         with_causes(&Entry::of_panic(message, after, masks), &entries(before, masks), false)
     })
 }
 
 /// Like `templates_of_panic`, for a single text that contains a message followed by its stack.
-pub(crate) fn templates_of_text(text: &str) -> DualTemplates {
+pub fn templates_of_text(text: &str) -> DualTemplates {
     let lines = Vec::from_iter(text.lines());
     let of_panic = |(message, after): (&&str, &[&str])| templates_of_panic(&[], message, after);
     lines.split_first().map(of_panic).unwrap_or_default()
@@ -116,6 +111,3 @@ fn reach(entry: &Entry) -> usize {
         _ => GAP_MAX,
     }
 }
-
-#[cfg(test)]
-mod tests;

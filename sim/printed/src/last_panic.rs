@@ -1,42 +1,44 @@
 //! Finds the panic that has ended a process, in what its runtime has printed to stderr.
 
-use super::line::QUOTED_MAX;
-use seaworthy_printed::log_template::DualTemplates;
-use seaworthy_engine::base::short_text::printable;
-use seaworthy_printed::panic_signature::signature_of;
-use seaworthy_printed::{Form, Panic, panics};
-use seaworthy_engine::engine::printed_cause::{templates_of_exit, templates_of_panic};
-use seaworthy_printed::signature::Signature;
+use crate::cause::{templates_of_exit, templates_of_panic};
+use crate::log_template::DualTemplates;
+use crate::panic_signature::signature_of;
+use crate::printable;
+use crate::signature::Signature;
+use crate::{Form, Panic, panics};
+
+/// The most characters of a panic's message.
+const MESSAGE_MAX: usize = 300;
 
 /// `KeyError: 3 (raft.py:12)`, its place and its signature. Each repetition of a run must give the same text, so it has no address, thread or date.
-pub(super) fn last_panic(stderr: &str) -> Option<(String, Option<String>, Signature)> {
+pub fn last_panic(stderr: &str) -> Option<(String, Option<String>, Signature)> {
     panics(&Vec::from_iter(stderr.lines()))
         .next()
         .map(|panic| (panic.text(), panic.place.clone(), panic.signature()))
 }
 
 /// The templates of that panic, or else of the last lines.
-pub(super) fn templates_of_end(stderr: &str) -> DualTemplates {
+pub fn templates_of_end(stderr: &str) -> DualTemplates {
     let lines = Vec::from_iter(stderr.lines());
     let panic = panics(&lines).find(|panic| panic.form != Form::GoLog);
     panic.map_or_else(|| templates_of_exit(stderr), |panic| panic.templates(&lines))
 }
 
 impl Panic<'_> {
-    pub(super) fn signature(&self) -> Signature {
+    pub fn signature(&self) -> Signature {
         // Rust has its place in the first line, and prints a stack only on request.
         let stack = if self.form == Form::Rust { std::slice::from_ref(&self.first) } else { self.rest };
         signature_of(self.message, self.place.as_deref(), stack)
     }
 
     /// `lines` are those in which it was found.
-    pub(super) fn templates(&self, lines: &[&str]) -> DualTemplates {
+    pub fn templates(&self, lines: &[&str]) -> DualTemplates {
         let before = &lines[..lines.len().saturating_sub(self.rest.len() + 1)];
         templates_of_panic(if self.form == Form::Sanitizer { &[] } else { before }, self.message, self.rest)
     }
 
-    pub(super) fn text(&self) -> String {
-        let message = printable(&without_addresses(self.message), QUOTED_MAX);
+    pub fn text(&self) -> String {
+        let message = printable(&without_addresses(self.message), MESSAGE_MAX);
         self.place.as_ref().map_or_else(|| message.clone(), |place| format!("{message} ({place})"))
     }
 }

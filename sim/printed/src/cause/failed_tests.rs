@@ -1,7 +1,7 @@
 //! Reads the names of the failed tests from the output of the usual test runners.
 
-use seaworthy_printed::log_template::{Context, DualTemplates, LogLine, Masks, SOURCE_EXTENSIONS, is_among};
-use seaworthy_printed::without_colors;
+use crate::log_template::{Context, DualTemplates, LogLine, Masks, SOURCE_EXTENSIONS, is_among};
+use crate::without_colors;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
@@ -59,7 +59,7 @@ const JEST_NOTICES: [&str; 6] =
 const JEST_BROKEN_FILE: &str = "Test suite failed to run";
 
 /// In the order of the alphabet, since tests that run at once may fail in any order.
-pub(crate) fn failed_tests(output: &str) -> Vec<String> {
+pub fn failed_tests(output: &str) -> Vec<String> {
     let mut names = named_on_their_own(output);
     names.extend(top_level_tests_of_jest(&without_colors(output)));
     names.into_iter().collect()
@@ -67,7 +67,7 @@ pub(crate) fn failed_tests(output: &str) -> Vec<String> {
 
 /// The names as an id contains them. Only what says where a test is stored is removed, because that changes with an edit or a checkout.
 /// Release 0.1.6 masked them like lines of a log, and missed some of Jest's.
-pub(crate) fn templates_of_failed_tests(output: &str) -> DualTemplates {
+pub fn templates_of_failed_tests(output: &str) -> DualTemplates {
     let masked = |name: &String| LogLine::read_in(Context::None, Masks::Released, name).template;
     let without_place = |name: String| {
         if let Some((place, description)) = name.split_once(" # ")

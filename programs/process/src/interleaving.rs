@@ -4,8 +4,6 @@
 //! A thread begins with one task at a time, on its own stack. Only after a task has asked for it are the later ones
 //! interleaved. Tasks share no state, so that their results do not depend on it.
 
-#![cfg_attr(not(feature = "process"), allow(dead_code, reason = "only processes need all of it"))]
-
 use std::cell::Cell;
 
 /// Gives the number of the next task; `None` if there is none.
@@ -75,11 +73,11 @@ fn with_mode<T>(mode: Mode, work: impl FnOnce() -> T) -> T {
     work()
 }
 
-#[cfg(all(feature = "process", unix, any(target_arch = "x86_64", target_arch = "aarch64")))]
+#[cfg(all(unix, any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod coroutines {
     use super::{Mode, Need, NextTask, with_mode};
-    use crate::base::catch_panic::without_catching;
     use generator::{Generator, Gn};
+    use seaworthy_engine::base::catch_panic::without_catching;
 
     /// The other process displaces our code from the caches, and each round of the tasks must load it again. But more tasks
     /// delay the first result. So their number grows from the first limit to the second, by two with each that ends.
@@ -125,17 +123,17 @@ mod coroutines {
     }
 }
 
-#[cfg(not(all(feature = "process", unix, any(target_arch = "x86_64", target_arch = "aarch64"))))]
+#[cfg(not(all(unix, any(target_arch = "x86_64", target_arch = "aarch64"))))]
 mod coroutines {
     pub(super) fn interleave(_: super::NextTask<'_>, _: &(dyn Fn(u64) + Sync)) {}
 
     pub(super) fn suspend() {}
 }
 
-#[cfg(all(test, feature = "process", unix, any(target_arch = "x86_64", target_arch = "aarch64")))]
+#[cfg(all(test, unix, any(target_arch = "x86_64", target_arch = "aarch64")))]
 mod tests {
     use super::*;
-    use crate::base::catch_panic::catch_panic;
+    use seaworthy_engine::base::catch_panic::catch_panic;
     use std::sync::Mutex;
 
     /// What three tasks after a first one have noted, in order.

@@ -1,29 +1,28 @@
-//! The assertions of a server, and the kinds of its facts. Each is a cause of its own, with its own switch.
+//! The assertions of a server. Each is a cause of its own, with its own switch.
 
-use super::{Judge, Situation, Stop};
-use crate::base::declaration::Declaration;
-use crate::base::excuse::Excuse;
-use seaworthy_printed::log_template::{Masks, template};
-use crate::base::property::{About, Property, Quoted, Violation};
-use crate::base::short_text::printable;
-use crate::checking::{Disagreement, Statement, kind_of_fact};
+use super::{ServerJudge, ServerSituation};
+use seaworthy_engine::base::excuse::Excuse;
+use seaworthy_engine::base::property::{About, Property, Quoted, Violation};
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_engine::engine::world::Stop;
+use seaworthy_engine::interface::replica::Replica;
+use seaworthy_printed::log_template::template;
 use seaworthy_terms::HostId;
-use crate::interface::replica::Replica;
 
 /// The most characters of an assertion's text in a report.
 const TEXT_MAX: usize = 500;
 
-impl<R: Replica> Judge<R> {
+impl<R: Replica> ServerJudge<'_, R> {
     /// A host has reached an assertion. `failure` is its text, if it does not hold.
     pub(crate) fn on_assertion(
         &mut self,
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         host: HostId,
         name: String,
         failure: Option<&str>,
     ) -> Result<(), Violation> {
         let verdict = match failure.map(|text| printable(text, TEXT_MAX)) {
-            Some(text) if self.checkers.is_some() && !run.declaration.unchecked.has_custom(&name) => {
+            Some(text) if self.common.is_checking() && !run.declaration.unchecked.has_custom(&name) => {
                 let detail = format!(
                     "{} finds the assertion false{}{text}",
                     run.name_of(host),
@@ -36,14 +35,14 @@ impl<R: Replica> Judge<R> {
             }
             _ => Ok(()),
         };
-        self.assertions.insert(name);
+        self.checks.assertions.insert(name);
         verdict
     }
 
     /// Each declared assertion, and whether the run has judged it.
     pub(super) fn judged_assertions(
         &self,
-        run: &Situation<'_, R>,
+        run: &ServerSituation<'_, R>,
         stop: &Stop,
     ) -> Vec<(&'static str, Result<(), Excuse>)> {
         let Some(server) = &run.declaration.server else { return Vec::new() };
@@ -52,7 +51,7 @@ impl<R: Replica> Judge<R> {
                 Err(Excuse::SwitchedOff)
             } else if let Some(excuse) = server.idle_checks.get(name) {
                 Err(*excuse)
-            } else if self.assertions.contains(name) {
+            } else if self.checks.assertions.contains(name) {
                 Ok(())
             } else if *stop == Stop::Ended && server.forbidden_lines.contains(name) {
                 Err(Excuse::NothingLogged)
@@ -62,26 +61,5 @@ impl<R: Replica> Judge<R> {
         };
         let names = server.assertions.iter().chain(server.idle_checks.keys());
         names.map(|name| (Property::custom(name).name(), judged(name))).collect()
-    }
-
-    /// Whether a node has stated this fact before.
-    pub(crate) fn is_repeated(&self, key: &str, statement: &Statement) -> bool {
-        self.facts.is_repeated(key, statement)
-    }
-
-    /// A fact that a node has stated waits for no write any more. The error comes with its evidence.
-    pub(crate) fn on_statement(
-        &mut self,
-        declaration: &Declaration,
-        nodes: usize,
-        key: String,
-        statement: Statement,
-    ) -> Result<(), (Violation, Box<Disagreement>)> {
-        let Err(disagreement) = self.facts.count(key, statement) else { return Ok(()) };
-        let kinds = [Masks::Current, Masks::Released].map(|masks| kind_of_fact(&disagreement.key, masks));
-        if kinds.iter().any(|kind| declaration.unchecked.has_custom(kind)) {
-            return Ok(());
-        }
-        Err((disagreement.violation(&|node| declaration.name_of(node, nodes)), disagreement))
     }
 }

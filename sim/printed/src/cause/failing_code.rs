@@ -1,11 +1,11 @@
 //! Finds in a stack what tells two failures at one place apart, and outlasts edits of other lines.
 
-use seaworthy_printed::log_template::is_among;
-use crate::base::short_text::printable;
-use seaworthy_printed::panic_signature::{is_own, signature_of};
-use seaworthy_printed::frame::{is_in_package, place_in};
-use seaworthy_printed::stack::place_in_stack;
-use seaworthy_printed::{jvm, python, rust};
+use crate::frame::{is_in_package, place_in};
+use crate::log_template::is_among;
+use crate::panic_signature::{is_own, signature_of};
+use crate::printable;
+use crate::stack::place_in_stack;
+use crate::{jvm, python, rust};
 
 /// The most characters of one part.
 const LENGTH_MAX: usize = 200;

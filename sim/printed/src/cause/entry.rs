@@ -1,29 +1,26 @@
 //! Turns each record of a log into an **entry**: its template, and how much it says about a failure.
 
 use super::failing_code::{failing_code, has_message};
-use seaworthy_printed::log_template::{Context, Level, LogLine, Masks};
-use seaworthy_printed::panic_signature::signature_of;
-use seaworthy_printed::stack::place_in_stack;
-use seaworthy_printed::{Record, Weight, begins_record, causes_in, grouped, vocabulary};
+use crate::log_template::{Context, Level, LogLine, Masks};
+use crate::panic_signature::signature_of;
+use crate::stack::place_in_stack;
+use crate::{Record, Weight, begins_record, causes_in, grouped, vocabulary};
 
 /// Of a longer entry, so many lines count at each end.
 const END_LINES: usize = 8;
 
-pub(super) struct Entry {
+pub struct Entry {
     /// The patterns of the entry's lines, joined with ` | `. For a stack, it includes only the innermost function in
     /// the program's own code.
-    pub(super) template: String,
-    pub(super) weight: Weight,
-    pub(super) has_stack: bool,
-    pub(super) is_fatal: bool,
-    pub(super) specific_words: usize,
+    pub template: String,
+    pub weight: Weight,
+    pub has_stack: bool,
+    pub is_fatal: bool,
+    pub specific_words: usize,
 }
 
 /// The position, the template and the weight of each wanted line that begins an entry. Any line of the log may be missing.
-pub(crate) fn messages(
-    lines: &[&str],
-    mut is_wanted: impl FnMut(&str) -> bool,
-) -> Vec<(usize, String, Weight)> {
+pub fn messages(lines: &[&str], mut is_wanted: impl FnMut(&str) -> bool) -> Vec<(usize, String, Weight)> {
     let begins_entry = |at: &usize| begins_record(&lines[*at..]);
     let message = |at: usize| {
         let LogLine { template, level, .. } = LogLine::read(lines[at]);
@@ -33,7 +30,7 @@ pub(crate) fn messages(
     (0..lines.len()).filter(|at| is_wanted(lines[*at])).filter(begins_entry).filter_map(message).collect()
 }
 
-pub(super) fn entries(lines: &[&str], masks: Masks) -> Vec<Entry> {
+pub fn entries(lines: &[&str], masks: Masks) -> Vec<Entry> {
     grouped(lines)
         .iter()
         .map(|lines| Entry::of(lines, masks))
@@ -47,7 +44,7 @@ fn without_values<'a>(message: &'a str, code: &str) -> &'a str {
 }
 
 impl Entry {
-    pub(super) fn of(lines: &[String], masks: Masks) -> Self {
+    pub fn of(lines: &[String], masks: Masks) -> Self {
         let entry = Self::read_in(Context::None, masks, lines);
         let code = failing_code(&Vec::from_iter(lines.iter().map(String::as_str)));
         if entry.has_stack { Self::read_in(Context::KnownPlace { code: &code }, masks, lines) } else { entry }
@@ -85,7 +82,7 @@ impl Entry {
     }
 
     /// Of the lines after its message, only its causes and its code count: the others may be a dump of any state. Its signature has its place.
-    pub(super) fn of_panic(message: &str, after: &[&str], masks: Masks) -> Self {
+    pub fn of_panic(message: &str, after: &[&str], masks: Masks) -> Self {
         let code = failing_code(after);
         let lines = message.lines().take(1).map(|line| without_values(line, &code)).chain(causes_in(after));
         let lines = Vec::from_iter(lines.map(str::to_owned));
@@ -97,31 +94,31 @@ impl Entry {
     }
 
     /// Whether the entry is so generic that different bugs could print it, such as `fatal error, shutting down`.
-    pub(super) fn is_vague(&self) -> bool {
+    pub fn is_vague(&self) -> bool {
         self.specific_words
             <= if self.reports_end() { 2 } else { usize::from(self.weight != Weight::Unknown) }
     }
 
-    pub(super) fn reports_end(&self) -> bool {
+    pub fn reports_end(&self) -> bool {
         vocabulary::reports_end(&self.template)
     }
 
     /// Whether the entry includes its own value, stack or cause, so it is unlikely to be a catch-all message.
-    pub(super) fn has_details(&self) -> bool {
+    pub fn has_details(&self) -> bool {
         self.has_stack || 3 <= self.specific_words && self.template.contains(['#', '=', ':'])
     }
 
     /// Whether the entry is a non-fatal error that network faults would cause in any program.
-    pub(super) fn is_noise(&self) -> bool {
+    pub fn is_noise(&self) -> bool {
         self.is_of_network() && !self.has_stack && !self.is_fatal && !vocabulary::reports_exit(&self.template)
     }
 
-    pub(super) fn is_of_network(&self) -> bool {
+    pub fn is_of_network(&self) -> bool {
         vocabulary::is_of_network(&self.template) || vocabulary::is_passing(&self.template)
     }
 
     /// Whether the entry only says that the program is exiting.
-    pub(super) fn is_farewell(&self) -> bool {
+    pub fn is_farewell(&self) -> bool {
         match self.weight {
             _ if self.has_stack => false,
             Weight::Error => self.is_vague() && self.reports_end(),
@@ -129,7 +126,7 @@ impl Entry {
         }
     }
 
-    pub(super) fn is_passing(&self) -> bool {
+    pub fn is_passing(&self) -> bool {
         !self.has_stack && vocabulary::is_passing(&self.template)
     }
 }

@@ -1,0 +1,177 @@
+//! Waits until a healed server has recovered: its operator and its tests are done, and its clients have made their final reads.
+
+use crate::ServerRun;
+use crate::checking::ServerJudge;
+use seaworthy_engine::base::node_sets::{NodeSet, only};
+use seaworthy_engine::base::property::{Violation, rule};
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::event::Event;
+use seaworthy_engine::engine::world::{Step, Stop};
+use seaworthy_engine::interface::replica::Replica;
+
+impl<R: Replica> ServerRun<'_, '_, R> {
+    pub(crate) fn check_settled(&mut self) -> Step {
+        self.slow_down_livelock();
+        if self.makes_last_checks() || self.waits_for_server()? {
+            return Ok(());
+        }
+        let awaits_starts = self.awaits_first_starts();
+        let (judge, run) = self.judge();
+        let are_steady = !awaits_starts && !judge.has_recent_exit(&run);
+        self.world.check_settled(are_steady)
+    }
+
+    pub(crate) fn on_liveness_deadline(&mut self) -> Step {
+        if self.world.observers.judge.is_in_calm_period() || self.makes_last_checks() {
+            return Err(Stop::Ended);
+        }
+        if self.extend_time_of_tests()? {
+            return Ok(());
+        }
+        let within = self.world.scenario.liveness.within;
+        if self.world.clients.are_in_final_reads() {
+            return self.move_deadline(self.world.now + within.max(Span::seconds(1)));
+        }
+        if !self.world.is_recovery_due()? {
+            return Ok(());
+        }
+        // Each task of the operator gets its own time.
+        let due = self.last_success_of_operator().map(|time| time + within);
+        if let Some(due) = due.filter(|due| self.world.now < *due) {
+            return self.move_deadline(due);
+        }
+        match self.check_recovery() {
+            Ok(()) if ServerJudge::awaits_exit_loop(&self.situation()) => {
+                self.move_deadline(self.world.now + Span::seconds(1))
+            }
+            Ok(()) => Err(Stop::Ended),
+            Err(violation) => self.world.on_missed_recovery(violation).map_err(|stop| match stop {
+                Stop::Violation(standstill) => self.with_notes_of_clients(*standstill).into(),
+                other => other,
+            }),
+        }
+    }
+
+    fn move_deadline(&mut self, to: Time) -> Step {
+        self.world.queue.schedule_last(to, Event::LivenessDeadline);
+        Ok(())
+    }
+
+    /// A node that keeps exiting, or that never starts, explains a standstill better than the world's checks can.
+    fn check_recovery(&mut self) -> Result<(), Violation> {
+        let open_task = self.open_task_of_operator();
+        let (judge, run) = self.judge();
+        let within = run.time_to_recover();
+        let of_processes = judge.check_exit_loops(&run).and_then(|()| run.check_first_starts());
+        of_processes.and_then(|()| self.world.check_recovery(open_task)).map_err(|violation| {
+            let is_calm = self.world.scenario.enabled_faults().is_empty();
+            let when = if is_calm { "the end of a run without faults" } else { "the last fault" };
+            Violation { detail: format!("{within} after {when}: {}", violation.detail), ..violation }
+        })
+    }
+
+    /// A system file gets its last checks when nothing else keeps its run going.
+    pub(crate) fn end_or_go_on(&mut self) -> Step {
+        if self.makes_last_checks() {
+            return self.advance_last_checks();
+        }
+        // Test commands show the recovery as answers do.
+        let has_answers = self.world.declaration.has_clients || self.world.nodes.counts.has_started_test;
+        match self.world.extend_calm_period(has_answers) {
+            Err(Stop::Ended) if self.world.declaration.has_machine() => self.advance_last_checks(),
+            result => result,
+        }
+    }
+
+    /// Begins the final reads once all else has ended, and then the final node check. Returns whether the run must wait for these, or
+    /// for the operator.
+    fn waits_for_server(&mut self) -> Result<bool, Stop> {
+        if self.world.nodes.members.are_changing()
+            || self.node_awaiting_command().is_some()
+            || self.waits_for_tests()
+            || self.waits_for_slow_start()
+            || self.waits_for_late_read()
+        {
+            return Ok(true);
+        }
+        if let Some(standstill) = self
+            .world
+            .clients
+            .take_standstill(&|node| self.world.declaration.name_of(node, self.world.hosts.len()))
+        {
+            let standstill = self.with_notes_of_clients(standstill);
+            let (judge, run) = self.judge();
+            judge.common.on_standstill(&run, standstill)?;
+        }
+        if self.world.scenario.has_final_reads()
+            && self.world.clients.open() == 0
+            && !self.world.clients.are_in_final_reads()
+        {
+            // Enough for a server that lags, after subscribers and slow nodes have taken their time.
+            let end = self.world.now
+                + Span(
+                    3 * self.world.declaration.final_reads_time_limit(self.world.scenario.liveness.within).0,
+                );
+            if self.world.clients.await_final_reads() {
+                let (judge, run) = self.judge();
+                judge.common.on_final_reads(&run);
+                self.world.clients.begin_final_reads(
+                    self.world.now,
+                    end,
+                    &mut self.world.buffers.client_effects,
+                );
+            } else if self.world.clients.await_final_node_check() {
+                let excused = self.nodes_that_may_await_operator();
+                self.world.clients.go_on_with_final_node_check(
+                    self.world.now,
+                    end,
+                    excused,
+                    &mut self.world.buffers.client_effects,
+                );
+            }
+            self.world.apply_client_effects()?;
+        }
+        Ok(self.world.clients.are_in_final_reads())
+    }
+
+    /// A node that is still starting would look stuck to the final reads.
+    fn waits_for_slow_start(&mut self) -> bool {
+        let now = self.world.now;
+        self.world.clients.await_final_reads()
+            && self.situation().end_of_restarts().is_some_and(|end| now < end)
+    }
+
+    /// Without final reads, a run could end while a repeated read still has time for its answer.
+    fn waits_for_late_read(&self) -> bool {
+        !self.world.scenario.has_final_reads()
+            && self.world.declaration.has_machine()
+            && !self.world.declaration.unchecked.names(rule::LATE_READS_ARE_RIGHT)
+            && self.world.observers.judge.operations.await_read()
+    }
+
+    /// None does if the operator has had a command for it, unless it may refuse its damaged disk.
+    fn nodes_that_may_await_operator(&self) -> NodeSet {
+        let hosts = self.world.hosts.iter().filter(|host| {
+            !self.world.declaration.operates_after_faults()
+                || self.world.declaration.detects_damage() && host.disk.faults.is_damaged
+        });
+        hosts.filter(|host| host.has_had_disk_fault).map(|host| only(host.id)).sum()
+    }
+
+    /// Adds to the standstill of a server which operation waits, and which updates the final reads would have looked for.
+    fn with_notes_of_clients(&self, mut standstill: Violation) -> Violation {
+        if standstill.rule == Some(rule::OPERATIONS_END) {
+            let name_of = |node| self.world.declaration.name_of(node, self.world.hosts.len());
+            let waiting = self.world.clients.waiting_text(self.world.observers.judge.text.command, &name_of);
+            let waiting = waiting
+                .filter(|_| self.world.clients.await_final_reads() || !self.world.scenario.has_final_reads());
+            let (operation, waiting) = waiting.unzip();
+            standstill.evidence.unanswered = standstill.evidence.unanswered.or(operation);
+            standstill.evidence.subjects.add(&[&waiting]);
+            for sentence in waiting.map(|it| it.text).into_iter().chain(self.world.clients.missing_text()) {
+                standstill.detail = format!("{}. {sentence}", standstill.detail);
+            }
+        }
+        standstill
+    }
+}

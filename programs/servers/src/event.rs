@@ -1,0 +1,56 @@
+//! The events that servers add to those of the world.
+
+use crate::connections::Alarm;
+use crate::connections::packet::Packet;
+use seaworthy_core::state_machine::Request;
+use seaworthy_core::types::{NodeId, Token};
+use seaworthy_engine::base::history::ClientId;
+use seaworthy_terms::HostId;
+
+/// `C` is the type of the clients' commands.
+pub enum ServerEvent<C> {
+    /// A client's own host begins to send its request.
+    Request {
+        client: ClientId,
+        node: NodeId,
+        token: Token,
+        request: Request<C>,
+    },
+    Arrival(Packet),
+    Alarm(Alarm),
+    /// A program gets the events that wait for it.
+    Wake(HostId),
+    /// The timer of a client's host fires.
+    ClientTimeout {
+        host: HostId,
+        timer_id: u32,
+    },
+    /// A sync of this node may have ended.
+    SyncDue(usize),
+    /// The time of the shared start is over.
+    SharedStartDue,
+    /// A node has come further, so others may start for the first time.
+    FirstStarts,
+    /// The setup or the test commands may go on.
+    Tests,
+    /// A supervisor starts a node again.
+    Supervision {
+        node: usize,
+        incarnation: u32,
+    },
+    /// The operator makes the next attempt to change the members, unless one has followed the attempt with this number.
+    MemberStep {
+        after: u64,
+    },
+    /// The time of an `interrupt_start` or an `interrupt_exchange` is over. `pause` is the number of its pause, if it is one.
+    InterruptionOver {
+        node: usize,
+        incarnation: u32,
+        pause: Option<u32>,
+    },
+    /// The time for an orderly stop is over.
+    StopDeadline {
+        node: usize,
+        incarnation: u32,
+    },
+}

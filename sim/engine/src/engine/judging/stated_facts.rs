@@ -1,0 +1,31 @@
+//! Checks that the facts which nodes state agree. Each kind of fact is a cause of its own, with its own switch.
+
+use super::Judge;
+use crate::base::declaration::Declaration;
+use crate::base::property::Violation;
+use crate::checking::{Disagreement, Statement, kind_of_fact};
+use crate::interface::replica::Replica;
+use seaworthy_printed::log_template::Masks;
+
+impl<R: Replica> Judge<R> {
+    /// Whether a node has stated this fact before.
+    pub(crate) fn is_repeated(&self, key: &str, statement: &Statement) -> bool {
+        self.facts.is_repeated(key, statement)
+    }
+
+    /// A fact that a node has stated waits for no write any more. The error comes with its evidence.
+    pub(crate) fn on_statement(
+        &mut self,
+        declaration: &Declaration,
+        nodes: usize,
+        key: String,
+        statement: Statement,
+    ) -> Result<(), (Violation, Box<Disagreement>)> {
+        let Err(disagreement) = self.facts.count(key, statement) else { return Ok(()) };
+        let kinds = [Masks::Current, Masks::Released].map(|masks| kind_of_fact(&disagreement.key, masks));
+        if kinds.iter().any(|kind| declaration.unchecked.has_custom(kind)) {
+            return Ok(());
+        }
+        Err((disagreement.violation(&|node| declaration.name_of(node, nodes)), disagreement))
+    }
+}

@@ -1,0 +1,171 @@
+//! The whole life of a run.
+//!
+//! Nothing in a run happens except through the queue of events. The loop takes the earliest one, and jumps to its time. Most
+//! events are the input of one node, which takes a step. The checkers see that step, and then its effects become new events:
+//! a message arrives later, a sync ends later, a timer fires later. Faults and clients are events too.
+//!
+//! When the scenario's duration is over, the world heals all faults. The same loop then goes on until the cluster has
+//! recovered, or until its time for that has run out.
+
+use super::nodes::Occasion;
+use super::waits::Scheduled;
+use super::{Nodes, Phase, Step, Stop, World, limits};
+use crate::base::interruption::RunDeadline;
+use crate::engine::agenda::Due;
+use crate::engine::event::Event;
+use crate::engine::judging::until_panic;
+use crate::engine::report::{Cutoff, RunReport};
+use crate::engine::trace::Recording;
+use crate::interface::replica::{InputOf, Replica};
+
+/// The largest number of future events, so that a run in which messages keep causing more messages ends before it uses
+/// up the memory. Ordinary runs have at most some thousand.
+pub const MAX_PENDING: usize = 200_000;
+
+impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
+    /// Runs to the end. A panic ends the run as a violation, so that it has a trace and can be shrunk.
+    pub fn run(self) -> (RunReport, Recording) {
+        self.run_with(|_| Ok(()))
+    }
+
+    /// Like [`Self::run`], but calls `before_event` each time round the loop.
+    pub fn run_with(mut self, mut before_event: impl FnMut(&mut Self) -> Step) -> (RunReport, Recording) {
+        let deadline = RunDeadline::from_now();
+        let stop = until_panic(|| {
+            loop {
+                if let Err(stop) = before_event(&mut self).and_then(|()| self.step()) {
+                    break stop;
+                }
+                if deadline.ends_run() {
+                    break self.interrupt();
+                }
+                if let Some(limit) = self.observers.limit {
+                    self.keep_recording_within(limit);
+                }
+            }
+        });
+        self.into_report(stop)
+    }
+
+    /// Handles the next event.
+    ///
+    /// # Errors
+    /// When the run has ended. Do not call it again then.
+    pub fn step(&mut self) -> Step {
+        match self.next_event() {
+            Err(Stop::Ended) if self.phase == Phase::Healed && self.scenario.liveness.check => {
+                N::settle(self, Occasion::BeforeEnd)
+            }
+            result => result,
+        }
+    }
+
+    #[inline(always)]
+    fn next_event(&mut self) -> Step {
+        let (now, event) = self.queue.pop().expect("the end of the run is in the queue");
+        assert!(self.now <= now, "virtual time never goes back");
+        let before = self.now;
+        self.set_time(now);
+
+        // Time itself can break a rule, for example if a request has waited too long.
+        if self.observers.judge.watches_time(now) {
+            let (judge, run) = self.judge();
+            judge.before_event(&run, before).map_err(|stop| self.stop_between_events(stop))?;
+        }
+
+        let steps = self.observers.steps;
+        self.handle(event)?;
+        if self.waits.is_some() {
+            self.follow_waits()?;
+        }
+
+        // The built-in checkers have seen each step as it happened. The user's properties look at the whole cluster now.
+        self.let_judge_look(steps < self.observers.steps)?;
+
+        if self.options.max_steps <= self.observers.steps + limits::LAST_STEPS {
+            self.near_limit_of_steps()?;
+        }
+        if MAX_PENDING < self.queue.pending() {
+            return Err(Stop::Cutoff(Cutoff::Pending));
+        }
+
+        if self.phase == Phase::Healed && !self.observers.judge.is_in_calm_period() {
+            N::settle(self, Occasion::AfterEvent)?;
+            // The recovery check may have sent an instruction, which the leader may carry out in the next event.
+            self.let_judge_look(false)?;
+        }
+        Ok(())
+    }
+
+    /// Passes an event to the part of the world that it concerns.
+    pub fn handle(&mut self, event: Due<R, N::Event>) -> Step {
+        let event = match event {
+            Due::OfWorld(event) => event,
+            Due::OfNodes(event) => return N::handle(self, *event),
+        };
+        match event {
+            Event::Start => N::start(self),
+
+            // These lead to `step_node`, unless the node is down, paused or busy.
+            Event::Deliver { from, to, message } => self.deliver(from, to, message),
+            Event::Request { node, ref request, .. } => {
+                self.show_request_to_waits(node, request);
+                self.handle_node_event(node, event)
+            }
+            Event::Instruct { node, .. }
+            | Event::Timeout { node, .. }
+            | Event::Synced { node, .. }
+            | Event::WorkFinished { node, .. }
+            | Event::Campaign { node } => self.handle_node_event(node, event),
+            Event::Backlog { node } => self.resume_backlog(node),
+
+            Event::Reply { client, from, token, writes, result } => {
+                self.deliver_reply(client, from, token, writes, &result)
+            }
+            Event::ClientWake { client } => self.wake_client(client),
+            Event::OperatorWake { number } => self.wake_operator(number),
+            Event::NemesisWake { position } => self.wake_nemesis(position),
+            Event::Timeline { position } => self.apply_timeline_action(position),
+
+            Event::Expect { position } if self.postpones(Scheduled::Expectation(position)) => Ok(()),
+            Event::Expect { position } => self.check_expectation(position),
+            Event::DurationElapsed if self.postpones(Scheduled::EndOfFaults) => Ok(()),
+            Event::DurationElapsed => self.end_fault_phase(),
+            Event::LivenessDeadline => N::settle(self, Occasion::Deadline),
+        }
+    }
+
+    /// Lets a node handle one input.
+    pub fn step_node(&mut self, node: usize, input: InputOf<R>) -> Step {
+        N::step(self, node, input);
+        self.check_and_carry_out(node)
+    }
+
+    /// Shows the checkers the step that a node has just taken, and then carries out its effects. In this order, a
+    /// violation ends the run in the step of the mistake, before it has spread to other nodes.
+    #[inline(always)]
+    pub fn check_and_carry_out(&mut self, node: usize) -> Step {
+        self.observe_marks_and_firings();
+        self.observe_step(node)?;
+        if !self.effects.facts.is_empty() {
+            self.take_stated_facts(node, None)?;
+        }
+        N::carry_out(self, node)
+    }
+
+    /// The scenario's duration is over. The cluster is healed, unless nothing is checked afterwards.
+    pub(super) fn end_fault_phase(&mut self) -> Step {
+        if self.phase == Phase::Healed {
+            Ok(())
+        } else if self.scenario.liveness.check || self.scenario.has_final_reads() {
+            N::heal(self)
+        } else {
+            Err(Stop::Ended)
+        }
+    }
+
+    /// Makes the last checks and the report of a run that ended with `stop`.
+    pub fn into_report(mut self, stop: Stop) -> (RunReport, Recording) {
+        N::finish(&mut self, stop)
+    }
+}

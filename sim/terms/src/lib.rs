@@ -1,0 +1,20 @@
+//! The terms that a scenario or a trace has in common with the messages to a program's host.
+//!
+//! The engine stores and prints these values, and the hosts act on them. They have a crate of their own so that neither
+//! side has to depend on the other. Any release may change them, but their JSON forms are in stored files.
+
+#![forbid(unsafe_code)]
+
+mod host_id;
+mod member_step;
+mod roles;
+mod restart_policy;
+mod stalls;
+mod test_kind;
+
+pub use host_id::{HostId, host_with_number};
+pub use member_step::MemberStep;
+pub use restart_policy::RestartPolicy;
+pub use roles::{Milestone, name_in_role};
+pub use stalls::{CodePlace, PlaceUse};
+pub use test_kind::{SUITE, TestKind, template_of};

@@ -1,0 +1,19 @@
+//! How the nodes of a role are named, and how far they have come.
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// How far a node has come in a run. Each includes those before it.
+#[allow(missing_docs, reason = "with comments, the schema would not be a plain list of names")]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum Milestone {
+    Started,
+    Ready,
+    Finished,
+}
+
+/// The name of the node at this position of its role, from 0: `db` if the role has one node, and otherwise `worker-1` and so on.
+pub fn name_in_role(role: &str, position: u64, count: u64) -> String {
+    if count == 1 { role.to_owned() } else { format!("{role}-{}", position + 1) }
+}
