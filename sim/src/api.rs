@@ -53,15 +53,16 @@ pub mod custom_property {
 pub mod host {
     //! The simulated machine that a *server* runs on. A server uses sockets and files instead of messages and records.
     //!
-    //! To turn a [`Replica`](crate::Replica) into a server, declare [`Design::server`](crate::Design::server). The
-    //! replica then starts from [`Boot::host`](crate::replica::Boot::host), makes [`Call`]s with
-    //! [`Effects::call`](crate::replica::Effects::call), and receives [`HostEvent`]s in
-    //! [`Replica::on_host_events`](crate::Replica::on_host_events). Each client is another replica on its own host, and
-    //! receives its operations in [`Replica::perform`](crate::Replica::perform).
+    //! To turn a [`Replica`](crate::Replica) into a server, declare [`Design::server`](crate::Design::server), set
+    //! [`Replica::RUNTIME`](crate::Replica::RUNTIME) to [`runtime`], and implement [`Server`]. The replica then starts from
+    //! [`host_of`], makes [`Call`]s with [`HostCalls::call`], and receives [`HostEvent`]s in [`Server::on_host_events`].
+    //! Each client is another replica on its own host, and receives its operations in [`Server::perform`].
     //!
     //! `docs/hosts.md` describes how the network and the disk behave, and `docs/server-protocol.md` shows how these
     //! types are sent to another process.
 
+    pub use seaworthy_servers::run::runtime;
+    pub use seaworthy_servers::server::{HostCalls, Server, host_of};
     pub use seaworthy_terms::{HostId, MemberStep};
     pub use seaworthy_wire::host::{
         Call, Extent, FileKind, HostEvent, HostStart, LingeringPort, ROOT, SEND_BUFFER, StoredFile,
@@ -74,8 +75,8 @@ pub mod replica {
 
     pub use crate::interface::replica::{
         BackgroundWork, Boot, DebugForms, DirectedScenario, Effects, InitialState, InjectedBug, Input,
-        InputOf, Instruction, MessageFacts, MessageKind, MessageName, NoClients, Replica, ReplyOf, Service,
-        SparseFile, StorageFormat, Work, WriteFacts,
+        InputOf, Instruction, MessageFacts, MessageKind, MessageName, NoClients, Replica, ReplyOf, Runtime,
+        Service, SparseFile, StorageFormat, Work, WriteFacts,
     };
 
     pub mod guarantees {

@@ -12,15 +12,14 @@ use Property as P;
 use amount::{is_left_to_gate, plain_or_gate, short_or_full};
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::kv::Store;
-use seaworthy_sim::internal::RaftReplica;
-use seaworthy_sim::internal::Visibility;
 use seaworthy_sim::internal::bug_catalogue::{self, InjectedBug};
 use seaworthy_sim::internal::built_in::run;
 use seaworthy_sim::internal::injected_bug_search::{
     BugSearch, MAX_STEPS, RANDOM_RUNS_PER_SEED, SearchEnd, SearchResult, random_runs, run_within_limit,
 };
 use seaworthy_sim::internal::sweep::Source;
-use seaworthy_sim::internal::world::{Options, World};
+use seaworthy_sim::internal::world::{Options, ReplicaWorld};
+use seaworthy_sim::internal::{RaftReplica, Visibility};
 use seaworthy_sim::property::Property;
 use seaworthy_sim::randomness::Randomness;
 use seaworthy_sim::report::{RunReport, Verdict};
@@ -145,7 +144,7 @@ fn the_code_that_injects_bugs_changes_nothing_while_they_are_off() {
     for (scenario, seed) in random_runs(&Simulator::default(), 0..short_or_full(plain_or_gate(1, 3), 20)) {
         let mut random = Randomness::seeded(seed);
         let world =
-            World::<RaftReplica<Store, InjectedBugs>>::new(&scenario, &mut random, Options::default());
+            ReplicaWorld::<RaftReplica<Store, InjectedBugs>>::new(&scenario, &mut random, Options::default());
         let (with_dispatcher, without) = (world.run().0, run(&scenario, seed));
         assert_eq!(with_dispatcher.fingerprint, without.fingerprint, "{}", scenario.name);
     }

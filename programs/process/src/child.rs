@@ -1,12 +1,11 @@
 //! One process that has answered `hello`. Turns a missing output into a violation.
 
-use super::debugger;
 use super::hello::{Hello, ReadHello};
 use super::input::{HELLO, RESET};
 use super::line::{QUOTED_MAX, invalid, quote, quote_line};
-use super::own_core;
 use super::pipes::{Allowance, NoLine, Pipes};
 use super::stopwatch::{Stopwatch, TimeLimit, Timeout};
+use super::{debugger, own_core};
 use seaworthy_engine::base::property::{About, Property, Quoted, Violation};
 use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::engine::breakpoint::NextStep;

@@ -2,7 +2,7 @@
 
 use crate::connections::packet::Packet;
 use crate::event::ServerEvent;
-use crate::inspection::{Cluster, Inspector};
+use crate::inspection::Cluster;
 use crate::server::ServerEffects;
 use crate::{ServerRun, inspection};
 use seaworthy_core::types::NodeId;

@@ -8,8 +8,7 @@ use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::{Ending, Recording};
 use seaworthy_engine::engine::workload::ClientEffect;
 use seaworthy_engine::engine::world::{Admission, Nodes, Occasion, Step, Stop, World};
-use seaworthy_engine::interface::replica::InputOf;
-use seaworthy_engine::interface::replica::Replica;
+use seaworthy_engine::interface::replica::{InputOf, Replica};
 use seaworthy_engine::scenarios::UnusedPart;
 use seaworthy_engine::scenarios::model::Action;
 

@@ -3,9 +3,8 @@
 use crate::cause::{templates_of_exit, templates_of_panic};
 use crate::log_template::DualTemplates;
 use crate::panic_signature::signature_of;
-use crate::printable;
 use crate::signature::Signature;
-use crate::{Form, Panic, panics};
+use crate::{Form, Panic, panics, printable};
 
 /// The most characters of a panic's message.
 const MESSAGE_MAX: usize = 300;

@@ -6,10 +6,10 @@ use super::{Failure, Server, with_causes, workloads};
 use crate::environment::{self, Ending};
 use crate::event_loop::EventLoop;
 use crate::kernel::SharedKernel;
-use seaworthy_sim::host::{Call, HostEvent};
+use seaworthy_sim::host::{Call, HostCalls, HostEvent, Server as HostServer, host_of, runtime};
 use seaworthy_sim::internal::catch_panic;
 use seaworthy_sim::prelude::*;
-use seaworthy_sim::replica::ReplyOf;
+use seaworthy_sim::replica::{ReplyOf, Runtime};
 use std::any::Any;
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -86,6 +86,7 @@ impl<S: Server> Running<S> {
 
 impl<S: Server> Replica for Process<S> {
     const SYSTEM: &'static str = S::NAME;
+    const RUNTIME: Runtime = runtime::<Self>();
     const CAPABILITIES: Capabilities = S::CAPABILITIES;
     const BUGS: &'static [&'static str] = S::BUGS;
     const MARKS: &'static [&'static str] = S::MARKS;
@@ -106,7 +107,7 @@ impl<S: Server> Replica for Process<S> {
     }
 
     fn boot(boot: &Boot<'_>, now: Instant, (): &(), effects: &mut Effects<Self>) -> Self {
-        let start = boot.host().expect("it is a server");
+        let start = host_of(boot).expect("it is a server");
         let nodes = start.nodes.clone();
         let members = if start.members.is_empty() { &start.nodes } else { &start.members };
         let kernel = SharedKernel::new(start, nodes.clone(), Duration::from_nanos(now.0));
@@ -138,6 +139,28 @@ impl<S: Server> Replica for Process<S> {
         process
     }
 
+    fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
+        if let Input::Timeout = input {
+            self.run(now, effects, |_, _| ());
+        }
+    }
+
+    fn deadline(&self) -> Instant {
+        self.deadline
+    }
+
+    fn persist((): &mut (), (): ()) {}
+
+    fn view(&self, view: &mut View) {
+        view.role = if self.leads { Role::Leader } else { Role::Follower };
+    }
+
+    fn state_text(&self) -> Option<String> {
+        self.state_text.clone()
+    }
+}
+
+impl<S: Server> HostServer for Process<S> {
     fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Self>) {
         for event in &events {
             if let (HostEvent::WallClock { offset }, Some(running)) = (event, &self.running) {
@@ -205,26 +228,6 @@ impl<S: Server> Replica for Process<S> {
                 replies.borrow_mut().push((token, result.map(Outcome::Answer)));
             });
         });
-    }
-
-    fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
-        if let Input::Timeout = input {
-            self.run(now, effects, |_, _| ());
-        }
-    }
-
-    fn deadline(&self) -> Instant {
-        self.deadline
-    }
-
-    fn persist((): &mut (), (): ()) {}
-
-    fn view(&self, view: &mut View) {
-        view.role = if self.leads { Role::Leader } else { Role::Follower };
-    }
-
-    fn state_text(&self) -> Option<String> {
-        self.state_text.clone()
     }
 }
 

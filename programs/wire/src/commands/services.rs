@@ -2,9 +2,7 @@
 
 use super::{CommandLine, Commands, Role};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
-use seaworthy_terms::HostId;
-use seaworthy_terms::Milestone;
-use seaworthy_terms::RestartPolicy;
+use seaworthy_terms::{HostId, Milestone, RestartPolicy};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::BTreeMap;

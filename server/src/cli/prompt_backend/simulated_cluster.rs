@@ -13,7 +13,7 @@ use seaworthy_core::types::NodeId;
 use seaworthy_sim::internal::RaftReplica;
 use seaworthy_sim::internal::built_in::validate;
 use seaworthy_sim::internal::history::{ClientId, Completion};
-use seaworthy_sim::internal::world::{Options, Stop, World};
+use seaworthy_sim::internal::world::{Options, ReplicaWorld, Stop};
 use seaworthy_sim::observation::View;
 use seaworthy_sim::randomness::Randomness;
 use seaworthy_sim::scenario::model::{Action, Distribution, Scenario, TimelineEvent};
@@ -240,7 +240,7 @@ fn run_world(scenario: &Scenario, seed: u64, inbox: &Receiver<Request>) {
     let mut random = Randomness::seeded(seed);
     let options = Options { record: false, check: true, max_steps: u64::MAX, ..Options::default() };
     let mut real_time_world = RealTimeWorld {
-        world: World::new(scenario, &mut random, options),
+        world: ReplicaWorld::new(scenario, &mut random, options),
         scenario,
         seed,
         begun: Instant::now(),
@@ -265,7 +265,7 @@ fn run_world(scenario: &Scenario, seed: u64, inbox: &Receiver<Request>) {
 /// - All events before `tick` have been processed, and none at or after it except the actions of the prompt. So these
 ///   come first at their instant, as the events of a timeline do.
 struct RealTimeWorld<'a> {
-    world: World<'a, RaftReplica>,
+    world: ReplicaWorld<'a, RaftReplica>,
     scenario: &'a Scenario,
     seed: u64,
     begun: Instant,

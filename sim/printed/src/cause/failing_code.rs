@@ -3,9 +3,8 @@
 use crate::frame::{is_in_package, place_in};
 use crate::log_template::is_among;
 use crate::panic_signature::{is_own, signature_of};
-use crate::printable;
 use crate::stack::place_in_stack;
-use crate::{jvm, python, rust};
+use crate::{jvm, printable, python, rust};
 
 /// The most characters of one part.
 const LENGTH_MAX: usize = 200;

@@ -6,6 +6,7 @@ use crate::base::short_text::printable;
 use crate::base::version::Version;
 use crate::engine::trace::{PlacedStall, Recording};
 use crate::files::tested::hash;
+use seaworthy_servers::recording::ServerRecording;
 use seaworthy_wire::inputs::{Entry, Lookup, real_path};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -134,12 +135,13 @@ fn in_image(path: &str) -> Option<(&str, &str, &str)> {
 impl SystemInputs {
     fn of(recording: &Recording, version: Version) -> Option<Self> {
         let file = system_file(recording, version)?;
-        let entries = recording.lookups.iter().filter_map(|(other, lookup)| match lookup {
-            Lookup::Entry(path) | Lookup::Listing(path) if *other == version => {
-                Some((path.clone(), stored_entry(&beside(file, path))))
-            }
-            _ => None,
-        });
+        let entries =
+            ServerRecording::of(&recording).lookups.iter().filter_map(|(other, lookup)| match lookup {
+                Lookup::Entry(path) | Lookup::Listing(path) if *other == version => {
+                    Some((path.clone(), stored_entry(&beside(file, path))))
+                }
+                _ => None,
+            });
         Some(Self { file: file.to_owned(), entries: tree_of(entries) })
     }
 }
@@ -193,7 +195,7 @@ fn processor() -> String {
 }
 
 fn system_file(recording: &Recording, version: Version) -> Option<&str> {
-    recording.lookups.iter().find_map(|(other, lookup)| match lookup {
+    ServerRecording::of(&recording).lookups.iter().find_map(|(other, lookup)| match lookup {
         Lookup::SystemFile(path) if *other == version => Some(path.as_str()),
         _ => None,
     })

@@ -55,6 +55,7 @@ use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::output::wrapping;
 use seaworthy_core::types::NodeId;
+use seaworthy_servers::recording::ServerRecording;
 use selection::Rank;
 pub(crate) use servers::{TOLD_INTERRUPTIONS_MAX, interruptions};
 use std::time::Duration;
@@ -250,7 +251,7 @@ impl Explanation {
     ) -> Option<String> {
         let step = self.steps.iter().filter(|step| step.node.is_some()).max_by_key(|step| step.is_fact);
         // Only the hosts of Linux programs look up real files.
-        if recording.lookups.is_empty() {
+        if ServerRecording::of(&recording).lookups.is_empty() {
             return Some(format!("Debug:   {replay} --break {}", step?.number));
         }
         let found = report.violation.as_ref();

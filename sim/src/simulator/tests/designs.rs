@@ -8,8 +8,8 @@ use crate::base::time::Span;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::run::Settings;
 use crate::engine::specification::TestedApplication;
-use crate::engine::world::Stop;
-use crate::engine::world::{Options, World};
+use crate::engine::world::Blueprint;
+use crate::engine::world::{Options, ReplicaWorld, Stop};
 use crate::interface::replica::ReplicaType;
 use crate::scenarios::{Scenario, SystemDescription};
 use crate::search::generators::tests::any_design;
@@ -50,15 +50,15 @@ fn random_runs_pass_and_keep_to_the_declared_sizes_while_members_change() {
         let (scenario, random) = (generator.scenario(seed, &system), &mut Randomness::seeded(seed));
         let declaration = &system.declaration;
         let sizes = &declaration.design.cluster_sizes;
-        let mut world = World::<RaftReplica>::with_declaration(
-            ReplicaType::OWN,
-            declaration.clone(),
-            &(),
-            &Store::specification(),
-            std::borrow::Cow::Borrowed(&scenario),
+        let mut world = ReplicaWorld::<RaftReplica>::from_blueprint(Blueprint {
+            replica_type: ReplicaType::OWN,
+            declaration: declaration.clone(),
+            context: &(),
+            specification: &Store::specification(),
+            scenario: std::borrow::Cow::Borrowed(&scenario),
             random,
-            Options::default(),
-        );
+            options: Options::default(),
+        });
         let stop = loop {
             if let Err(stop) = world.step() {
                 break stop;

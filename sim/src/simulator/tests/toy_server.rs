@@ -1,8 +1,9 @@
 //! A store on sockets and files, for tests. Node 1 logs each command before it answers. The other nodes pass connections on to it.
 
-use crate::host::{Call, FileKind, HostEvent, HostId, ROOT};
+use crate::host::{Call, FileKind, HostCalls, HostEvent, HostId, ROOT, host_of};
 use crate::prelude::*;
-use crate::{Design, ServerDesign};
+use crate::replica::Runtime;
+use crate::{Design, ServerDesign, host};
 use seaworthy_core::encoding::Encoding;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::raft::Refusal;
@@ -47,6 +48,7 @@ pub(super) struct ToyServer {
 
 impl Replica for ToyServer {
     const SYSTEM: &'static str = "toy server";
+    const RUNTIME: Runtime = host::runtime::<Self>();
     const BUGS: &'static [&'static str] = &[
         "no-sync",
         "no-reuse",
@@ -72,7 +74,7 @@ impl Replica for ToyServer {
     }
 
     fn boot(boot: &Boot<'_>, now: Instant, (): &(), effects: &mut Effects<Self>) -> Self {
-        let host = boot.host().expect("it is a server");
+        let host = host_of(boot).expect("it is a server");
         let mut server = Self {
             is_primary: host.id == PRIMARY.into(),
             skips_sync: boot.has_bug("no-sync"),
@@ -126,19 +128,27 @@ impl Replica for ToyServer {
         server
     }
 
-    fn perform(
-        &mut self,
-        _: Instant,
-        node: NodeId,
-        token: Token,
-        request: Request<Command>,
-        effects: &mut Effects<Self>,
-    ) {
-        let Operation::Command(command) = request.operation else { unreachable!("a server has no sessions") };
-        let stream = self.connect(node.into(), effects);
-        self.requests.insert(stream, (token, command.to_bytes()));
+    fn step(&mut self, now: Instant, _: InputOf<Self>, effects: &mut Effects<Self>) {
+        self.tick = self.tick.map(|_| now + TICK);
+        effects.log("it ticks");
+        if self.heard.is_some() && !self.is_primary && self.requests.is_empty() {
+            effects.call(Call::Datagram {
+                to: PRIMARY.into(),
+                port: PORT,
+                from_port: 1,
+                data: "alive".into(),
+            });
+        }
     }
 
+    fn deadline(&self) -> Instant {
+        self.tick.unwrap_or(Instant::NEVER)
+    }
+
+    fn persist((): &mut (), (): ()) {}
+}
+
+impl host::Server for ToyServer {
     fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Self>) {
         for event in events {
             match event {
@@ -176,24 +186,18 @@ impl Replica for ToyServer {
         }
     }
 
-    fn step(&mut self, now: Instant, _: InputOf<Self>, effects: &mut Effects<Self>) {
-        self.tick = self.tick.map(|_| now + TICK);
-        effects.log("it ticks");
-        if self.heard.is_some() && !self.is_primary && self.requests.is_empty() {
-            effects.call(Call::Datagram {
-                to: PRIMARY.into(),
-                port: PORT,
-                from_port: 1,
-                data: "alive".into(),
-            });
-        }
+    fn perform(
+        &mut self,
+        _: Instant,
+        node: NodeId,
+        token: Token,
+        request: Request<Command>,
+        effects: &mut Effects<Self>,
+    ) {
+        let Operation::Command(command) = request.operation else { unreachable!("a server has no sessions") };
+        let stream = self.connect(node.into(), effects);
+        self.requests.insert(stream, (token, command.to_bytes()));
     }
-
-    fn deadline(&self) -> Instant {
-        self.tick.unwrap_or(Instant::NEVER)
-    }
-
-    fn persist((): &mut (), (): ()) {}
 }
 
 impl ToyServer {

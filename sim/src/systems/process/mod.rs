@@ -36,13 +36,13 @@ use hello::Hello;
 pub(crate) use input::HELLO;
 use kind::Kind;
 use pool::Pool;
-use seaworthy_process::interleaving;
 use seaworthy_process::time_meter::TimeMeter;
 use seaworthy_process::{
-    any_system, batch, child, design, hello, input, kind, line, output, pool, promises, shared_fields,
-    workloads,
+    any_system, batch, child, design, hello, input, interleaving, kind, line, output, pool, promises,
+    shared_fields, workloads,
 };
 pub(crate) use seaworthy_process::{connection, debugger};
+use seaworthy_servers::recording::ServerRecording;
 use seaworthy_wire::inputs::Lookup;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -387,7 +387,7 @@ impl ProcessSystem {
         inputs.filter(|path| !self.description.has_in_image(path)).for_each(crate::files::note_input);
         self.note_lookups(&connection.lookups, start);
         recording.inputs = std::mem::take(&mut connection.inputs);
-        recording.lookups = std::mem::take(&mut connection.lookups);
+        ServerRecording::of_mut(&mut recording).lookups = std::mem::take(&mut connection.lookups);
         recording.stalls = std::mem::take(&mut connection.stalls);
         // After a surplus line, each output was taken for that of a later input: no other verdict can be trusted.
         if let Err(violation) = connection.finish() {

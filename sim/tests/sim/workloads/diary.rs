@@ -2,7 +2,7 @@
 //! entry its place in the run.
 
 use super::server::Server;
-use seaworthy_sim::host::{Call, HostEvent, HostStart};
+use seaworthy_sim::host::{Call, HostCalls, HostEvent, HostStart};
 use seaworthy_sim::prelude::*;
 use std::cell::RefCell;
 

@@ -15,7 +15,7 @@
 
 use super::diary;
 use super::server::Server;
-use seaworthy_sim::host::{Call, FileKind, HostEvent, HostId, HostStart, ROOT};
+use seaworthy_sim::host::{Call, FileKind, HostCalls, HostEvent, HostId, HostStart, ROOT};
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::workloads::{Answer, Command};
 use serde_json::{Value, json};

@@ -3,10 +3,13 @@
 use super::diary;
 use super::puppet::{Puppet, SCRIPT};
 use super::store::{Asked, Reply, Store};
-use seaworthy_sim::ServerDesign;
-use seaworthy_sim::host::{Call, FileKind, HostEvent, HostId, HostStart, MemberStep, ROOT, StreamError};
+use seaworthy_sim::host::{
+    Call, FileKind, HostCalls, HostEvent, HostId, HostStart, MemberStep, ROOT, StreamError, host_of,
+};
 use seaworthy_sim::prelude::*;
+use seaworthy_sim::replica::Runtime;
 use seaworthy_sim::workloads::{Answer, Command, Start, Workloads};
+use seaworthy_sim::{ServerDesign, host};
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
 
@@ -46,6 +49,7 @@ pub(super) struct Server {
 
 impl Replica for Server {
     const SYSTEM: &'static str = "workloads";
+    const RUNTIME: Runtime = host::runtime::<Self>();
     #[rustfmt::skip]
     const BUGS: &'static [&'static str] = &[
         "no sync", "forgets deletes", "lagging replica", "invents", "applies twice", "half applies", "never compares", "delivers again",
@@ -73,7 +77,7 @@ impl Replica for Server {
     }
 
     fn boot(boot: &Boot<'_>, _: Instant, (): &(), effects: &mut Effects<Self>) -> Self {
-        let host = boot.host().expect("it is a server");
+        let host = host_of(boot).expect("it is a server");
         diary::note_start(host, effects);
         if let puppet @ Some(_) = Puppet::boot(host, effects) {
             return Self { puppet, ..Self::default() };
@@ -93,40 +97,16 @@ impl Replica for Server {
         server
     }
 
-    fn perform(
-        &mut self,
-        _: Instant,
-        node: NodeId,
-        token: Token,
-        request: Request<Command>,
-        effects: &mut Effects<Self>,
-    ) {
-        let Operation::Command(mut command) = request.operation else {
-            unreachable!("a server has no sessions")
-        };
-        if let Some(puppet) = &mut self.puppet {
-            return puppet.ask(node, token, command, effects);
-        }
-        let holds = self.behaviour != "false at a client" || request.sequence < 20;
-        effects.call(Call::Assert {
-            name: "a client is young".into(),
-            holds,
-            text: format!("it asks {node}"),
-        });
-        match command {
-            Command::Subscribe { from: Start::Position(from), .. } => self.subscription = (from, 0),
-            Command::Receive { wait_ms } => {
-                command = Command::Subscribe { from: Start::Position(self.subscription.0), wait_ms }
-            }
-            _ => {}
-        }
-        self.send(
-            Some(token),
-            Asked { command: Some(command), answers: self.subscription.1, node: node.get(), at: 0 },
-            effects,
-        );
+    fn step(&mut self, _: Instant, _: InputOf<Self>, _: &mut Effects<Self>) {}
+
+    fn deadline(&self) -> Instant {
+        Instant::NEVER
     }
 
+    fn persist((): &mut (), (): ()) {}
+}
+
+impl host::Server for Server {
     fn on_host_events(&mut self, now: Instant, events: Vec<HostEvent>, effects: &mut Effects<Self>) {
         events.iter().for_each(|event| diary::note_event(event, effects));
         if let Some(puppet) = &mut self.puppet {
@@ -169,13 +149,39 @@ impl Replica for Server {
         }
     }
 
-    fn step(&mut self, _: Instant, _: InputOf<Self>, _: &mut Effects<Self>) {}
-
-    fn deadline(&self) -> Instant {
-        Instant::NEVER
+    fn perform(
+        &mut self,
+        _: Instant,
+        node: NodeId,
+        token: Token,
+        request: Request<Command>,
+        effects: &mut Effects<Self>,
+    ) {
+        let Operation::Command(mut command) = request.operation else {
+            unreachable!("a server has no sessions")
+        };
+        if let Some(puppet) = &mut self.puppet {
+            return puppet.ask(node, token, command, effects);
+        }
+        let holds = self.behaviour != "false at a client" || request.sequence < 20;
+        effects.call(Call::Assert {
+            name: "a client is young".into(),
+            holds,
+            text: format!("it asks {node}"),
+        });
+        match command {
+            Command::Subscribe { from: Start::Position(from), .. } => self.subscription = (from, 0),
+            Command::Receive { wait_ms } => {
+                command = Command::Subscribe { from: Start::Position(self.subscription.0), wait_ms }
+            }
+            _ => {}
+        }
+        self.send(
+            Some(token),
+            Asked { command: Some(command), answers: self.subscription.1, node: node.get(), at: 0 },
+            effects,
+        );
     }
-
-    fn persist((): &mut (), (): ()) {}
 }
 
 fn line_of(value: &impl serde::Serialize) -> Vec<u8> {

@@ -1,12 +1,11 @@
 //! The operations of all workloads. Their JSON is that of scenarios and of the protocol of servers.
 
 use super::values::{self, checked_value};
-use seaworthy_history::Value;
 use seaworthy_history::models::ListAccess;
-use seaworthy_history::workloads as checked;
 use seaworthy_history::workloads::json::Access;
 use seaworthy_history::workloads::json::values::{optional_text, text};
 use seaworthy_history::workloads::{Operation, OperationType, Workload as Kind};
+use seaworthy_history::{Value, workloads as checked};
 use serde::de::Error;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::num::NonZeroU32;

@@ -101,7 +101,7 @@ impl ExchangeCounts {
         self.background_writers.extend(other.background_writers.iter().cloned());
     }
 
-    pub(crate) fn gaps(&self, choice: ExchangeChoice) -> Vec<Gap> {
+    pub fn gaps(&self, choice: ExchangeChoice) -> Vec<Gap> {
         let mut gaps = Vec::from_iter(self.gap_of_interruptions(choice));
         let mut add = |names: &BTreeSet<String>, what: &str, remedy: &str| {
             let names = Vec::from_iter(names.iter().cloned());

@@ -14,8 +14,8 @@ use crate::frontend::cli::pack::{Collection, EXTENSION, Unpacked};
 use crate::frontend::cli::terminal::output::{GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::artifact::{self, Artifact, long_runs::WHOLE_HISTORY};
-use crate::simulator::RunRequest;
-use crate::simulator::Simulator;
+use crate::simulator::{RunRequest, Simulator};
+use seaworthy_servers::recording::ServerRecording;
 use std::fs;
 use std::path::PathBuf;
 
@@ -49,7 +49,7 @@ pub(super) fn pack(
             "there is nothing to pack: the run with seed {seed} does not fail; `replay` tries similar runs"
         )));
     }
-    let collection = Collection::of(files, &recording.lookups, without.to_pack())
+    let collection = Collection::of(files, &ServerRecording::of(&recording).lookups, without.to_pack())
         .map_err(|error| Error::Input(format!("cannot pack the inputs: {error}")))?;
     refuse_private_inputs(&collection, &included)?;
 

@@ -6,11 +6,10 @@ use crate::base::randomness::Randomness;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
 use crate::engine::report::{RunReport, Verdict, headline};
-use crate::engine::world::{Options, World};
+use crate::engine::world::{Blueprint, Options, ReplicaWorld};
 use crate::frontend::fuzz::fuzz_target::program_of;
 use crate::frontend::system::{Simulated, System};
-use crate::interface::replica::MessageKind;
-use crate::interface::replica::ReplicaType;
+use crate::interface::replica::{MessageKind, ReplicaType};
 use crate::scenarios::model::{
     Action, CRASH_POINTS, Cluster, Disks, Distribution, Liveness, Network, ReadModeName, Rule, Scenario,
     TimelineEvent, Verdict as MessageVerdict, Workload,
@@ -66,15 +65,15 @@ fn assert_holds<S: Simulated>(
 ) -> RunReport {
     let options = Options { max_steps, ..Options::default() };
     let mut random = Randomness::from_bytes(randomness);
-    let mut world = World::with_declaration(
-        ReplicaType::<S::Replica>::OWN,
-        system.declaration(),
-        &(),
-        &system.specification,
-        std::borrow::Cow::Borrowed(&scenario),
-        &mut random,
+    let mut world = ReplicaWorld::from_blueprint(Blueprint {
+        replica_type: ReplicaType::<S::Replica>::OWN,
+        declaration: system.declaration(),
+        context: &(),
+        specification: &system.specification,
+        scenario: std::borrow::Cow::Borrowed(&scenario),
+        random: &mut random,
         options,
-    );
+    });
     let (mut steps, mut before) = (world.steps(), None);
     let stop = loop {
         if let Err(stop) = world.step() {

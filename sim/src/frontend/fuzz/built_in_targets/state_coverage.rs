@@ -67,7 +67,7 @@ fn size_class(count: u64) -> u32 {
 mod tests {
     use super::*;
     use crate::base::randomness::Randomness;
-    use crate::engine::world::{Options, World};
+    use crate::engine::world::{Options, ReplicaWorld};
     use crate::frontend::fuzz::built_in_targets::schedule;
     use crate::scenarios::Scenario;
     use crate::systems::builtin::raft_replica::RaftReplica;
@@ -77,7 +77,7 @@ mod tests {
         let scenario = Scenario::named("calm", "Nothing happens.");
         let options = Options { check: false, max_steps: 2_000, ..Options::default() };
         let mut random = Randomness::seeded(1);
-        let mut world = World::<RaftReplica>::new(&scenario, &mut random, options);
+        let mut world = ReplicaWorld::<RaftReplica>::new(&scenario, &mut random, options);
         let at_start = abstract_state_hash(world.nodes());
         while world.step().is_ok() {}
         let at_end = abstract_state_hash(world.nodes());

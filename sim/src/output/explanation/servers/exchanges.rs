@@ -4,10 +4,11 @@ use super::lines::seconds;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::{Span, Time};
 use crate::engine::host::position;
-use crate::engine::trace::{Ending, HostFaultEvent, Record, Recording, TraceEvent, TraceLine, readable};
+use crate::engine::trace::{Ending, HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
 use crate::scenarios::exchange::{Effect, Exchange, words};
 use crate::scenarios::model::ExchangeFault;
 use seaworthy_core::types::NodeId;
+use seaworthy_servers::readable;
 
 /// Of more interruptions, the report tells only the one that control runs point to.
 pub(crate) const TOLD_INTERRUPTIONS_MAX: usize = 2;

@@ -8,9 +8,9 @@ use crate::base::catch_panic::catch_panic;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Purpose;
 use crate::search::sweep::{Batch, runs};
-use crate::simulator::RunRequest;
-use crate::simulator::Simulator;
+use crate::simulator::{RunRequest, Simulator};
 use seaworthy_engine::engine::run::CollectedFeatures;
+use seaworthy_servers::recording::ServerRecording;
 
 /// A sweep gets one for so many of its runs,
 const RUNS_PER_CALM_RUN: u64 = 16;
@@ -35,7 +35,7 @@ impl CalmRuns<'_> {
                     .execute(RunRequest::new(&scenario, seed).for_sweep(CollectedFeatures::First, false))
             };
             if let Ok((_, recording)) = catch_panic(run) {
-                features.add_calm_run(&recording.features);
+                features.add_calm_run(&ServerRecording::of(&recording).features);
             }
         }
     }

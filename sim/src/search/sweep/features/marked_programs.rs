@@ -7,10 +7,10 @@ use crate::base::time::Span;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, TimelineEvent};
 use crate::scenarios::scalar::Target;
-use crate::simulator::RunRequest;
-use crate::simulator::{CodeObserver, Simulator};
+use crate::simulator::{CodeObserver, RunRequest, Simulator};
 use seaworthy_engine::engine::run::CollectedFeatures;
 use seaworthy_servers::features::{RunFeature, RunFeatures};
+use seaworthy_servers::recording::ServerRecording;
 use seaworthy_wire::blocks::{
     Block, DescribeCode, ProgramCode, ProgramId, ProgramKind, dependencies_file, marked_copy,
 };
@@ -61,7 +61,7 @@ impl<'a> MarkedPrograms<'a> {
             if plain.is_some_and(|(plain, _)| plain.fingerprint != report.fingerprint) {
                 return Err(CHANGED_RUN.into());
             }
-            for (_, kind) in &recording.features.programs {
+            for (_, kind) in &ServerRecording::of(&recording).features.programs {
                 if let ProgramKind::Native(id, path) = kind {
                     marked.real_paths.insert(*id, path.clone());
                 }

@@ -5,8 +5,7 @@
 //! run waits for each one. The instructions are not random, so that a scenario without the recovery check draws the
 //! same numbers.
 
-use super::MembershipGoal;
-use super::{Nodes, Stop, World};
+use super::{MembershipGoal, Nodes, Stop, World};
 use crate::base::property::{About, Sentence};
 use crate::base::time::{Span, Time};
 use crate::engine::event::Event;

@@ -14,14 +14,12 @@ use crate::engine::judging::patience;
 use crate::engine::network::Owner;
 use crate::engine::trace::Record;
 use crate::interface::replica::Replica;
-use crate::scenarios::model::Action;
-use crate::scenarios::model::Scenario;
+use crate::scenarios::model::{Action, Scenario};
 use crate::scenarios::scalar::Target;
 use after_faults::RecoveryCheck;
 use seaworthy_core::membership::{Change, Membership};
 use seaworthy_core::raft::Instruction;
-use seaworthy_core::types::LogIndex;
-use seaworthy_core::types::{NodeId, Token};
+use seaworthy_core::types::{LogIndex, NodeId, Token};
 use std::collections::BTreeSet;
 use unwritten_changes::UnwrittenChanges;
 

@@ -10,8 +10,7 @@ use crate::engine::trace::{Detail, Record};
 use crate::engine::workload::ClientEffect;
 use crate::interface::replica::{Replica, ReplyOf};
 use seaworthy_core::Application;
-use seaworthy_core::state_machine::Outcome;
-use seaworthy_core::state_machine::Request;
+use seaworthy_core::state_machine::{Outcome, Request};
 use seaworthy_core::types::{NodeId, SessionId, Token};
 
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {

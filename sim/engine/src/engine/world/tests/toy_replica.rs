@@ -66,17 +66,17 @@ fn facts(before: u64, payloads: &[u64], entries: &mut Vec<EntryFact>) {
 
 impl ToyReplica {
     fn append(&mut self, before: u64, entries: Vec<u64>, effects: &mut Effects<Self>) {
-        self.buffers.log.truncate(before as usize);
-        self.buffers.log.extend_from_slice(&entries);
+        self.log.truncate(before as usize);
+        self.log.extend_from_slice(&entries);
         self.seq = self.seq.next();
-        self.unsynced.push((self.seq, self.buffers.log.len() as u64));
+        self.unsynced.push((self.seq, self.log.len() as u64));
         effects.writes.push((self.seq, ToyWrite { before, entries }));
     }
 
     fn broadcast(&mut self, effects: &mut Effects<Self>) {
         for peer in self.membership.nodes().filter(|node| *node != LEADER) {
-            let before = self.matched[peer.get() as usize].min(self.buffers.log.len() as u64);
-            let entries = self.buffers.log[before as usize..].to_vec();
+            let before = self.matched[peer.get() as usize].min(self.log.len() as u64);
+            let entries = self.log[before as usize..].to_vec();
             let body = Body::Append { before, entries, commit: self.commit };
             effects.send_now(peer, ToyMessage { from: self.id, body });
         }
@@ -92,7 +92,7 @@ impl ToyReplica {
     }
 
     fn apply(&mut self, effects: &mut Effects<Self>) {
-        while self.applied < self.commit.min(self.buffers.log.len() as u64) {
+        while self.applied < self.commit.min(self.log.len() as u64) {
             self.applied += 1;
             let id = EntryId::new(1, self.applied);
             let entry = AppliedEntry { id, request: None, executed: true, state_hash: self.applied };
@@ -110,13 +110,13 @@ impl ToyReplica {
 
     fn on_message(&mut self, message: ToyMessage, effects: &mut Effects<Self>) {
         match message.body {
-            Body::Append { before, .. } if before > self.buffers.log.len() as u64 => {
-                let body = Body::Ack { matched: self.buffers.log.len() as u64 };
+            Body::Append { before, .. } if before > self.log.len() as u64 => {
+                let body = Body::Ack { matched: self.log.len() as u64 };
                 effects.send(LEADER, ToyMessage { from: self.id, body });
             }
             Body::Append { before, entries, commit } => {
                 let matched = before + entries.len() as u64;
-                let same = self.buffers.log.get(before as usize..matched as usize) == Some(&entries);
+                let same = self.log.get(before as usize..matched as usize) == Some(&entries);
                 if !same {
                     self.append(before, entries, effects);
                 }
@@ -137,7 +137,7 @@ impl ToyReplica {
             effects.replies.push((token, Err(Refusal::NotLeader { leader: Some(LEADER) })));
             return;
         }
-        let before = self.buffers.log.len() as u64;
+        let before = self.log.len() as u64;
         self.append(before, vec![token.0], effects);
         self.pending.push((before + 1, token, request.operation));
         self.broadcast(effects);
@@ -214,7 +214,7 @@ impl Replica for ToyReplica {
         view.term = Term(1);
         view.commit = LogIndex(self.commit);
         view.applied = LogIndex(self.applied);
-        view.last = EntryId::new(u64::from(!self.buffers.log.is_empty()), self.buffers.log.len() as u64);
+        view.last = EntryId::new(u64::from(!self.log.is_empty()), self.log.len() as u64);
         view.show_membership(&self.membership);
         view.state_hash = self.applied;
     }

@@ -369,7 +369,9 @@ impl<'a> RunningSweep<'a> {
             if self.arguments.branch { CollectedFeatures::AlsoAfterFault } else { CollectedFeatures::First };
         let (report, mut recording) =
             self.simulator.execute(RunRequest::new(scenario, seed).for_sweep(collected, is_covered));
-        let Recording { records, features, .. } = &mut recording;
+        let Recording { records, attachment, .. } = &mut recording;
+        let features =
+            &mut attachment.get_or_default::<seaworthy_servers::recording::ServerRecording>().features;
         let records = &mut records.iter().map(|(_, record)| record);
         let coverage = is_covered.then(|| Coverage::of_records(&report, records));
         (report, coverage, std::mem::take(features))

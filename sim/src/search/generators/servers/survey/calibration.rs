@@ -5,7 +5,6 @@ use super::readiness::is_socket_call;
 use super::start::{ready_time, start_until};
 use super::suites::openings;
 use crate::base::time::Span;
-use crate::engine::trace::count_file_operations;
 use crate::scenarios::model::{Action, FileFault, Operations};
 use crate::scenarios::scalar::Target;
 use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
@@ -14,6 +13,7 @@ use crate::search::generators::language::schedule::Schedule;
 use crate::search::generators::servers::parts::ServerRun;
 use crate::search::generators::servers::parts::load::STARTED_CLIENTS;
 use crate::search::generators::servers::parts::survey_results::{Calibration, FileWork, Occasion};
+use seaworthy_servers::count_file_operations;
 use std::ops::Range;
 
 /// The updates in a row whose time is measured.
