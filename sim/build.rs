@@ -9,8 +9,16 @@ use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-/// The pages of the manual that `explain` leaves out: its front page, a copy of `--help`, and those about the project itself.
-const NOT_GUIDES: [&str; 4] = ["README.md", "commands.md", "measurements.md", "tour.md"];
+/// The pages of the manual that `explain` leaves out: its front page, a copy of `--help`, those about the project itself,
+/// and the READMEs of other crates, which our package does not contain.
+const NOT_GUIDES: [&str; 6] = [
+    "README.md",
+    "commands.md",
+    "measurements.md",
+    "tour.md",
+    "playground/README.md",
+    "../sdk/executor/README.md",
+];
 
 fn main() -> io::Result<()> {
     let manifest = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it"));
@@ -60,9 +68,10 @@ fn guides(included: &Path) -> io::Result<String> {
         let entry = line.trim().strip_prefix("- [").and_then(|rest| rest.strip_suffix(')')?.split_once("]("));
         let Some((title, link)) = entry else { continue };
         let path = match link.strip_prefix("../") {
+            _ if NOT_GUIDES.contains(&link) => continue,
             Some(path) if path.starts_with("sdk/") => path.to_owned(),
-            None if !NOT_GUIDES.contains(&link) => format!("docs/{link}"),
-            _ => continue,
+            Some(_) => continue,
+            None => format!("docs/{link}"),
         };
         let file = included.join(&path);
         list += &format!(

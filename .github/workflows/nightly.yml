@@ -141,11 +141,11 @@ jobs:
           go-version: "1.26"
           cache: false
       - run: apt-get update -q && apt-get install -qy --no-install-recommends openjdk-17-jdk-headless maven
-      - run: adapters/crash-test/run --install --check
+      - run: findings/scripts/run --install --check
       - run: cargo build --locked --release -p seaworthy-examples
-      - run: adapters/crash-test/search_benchmark.py
+      - run: findings/scripts/search_benchmark.py
       - run: target/release/seaworthy bugs
-      - run: adapters/crash-test/run etcd etcd-async hashicorp --only sweeps
+      - run: findings/scripts/run etcd etcd-async hashicorp --only sweeps
 
   # How many injected bugs the fuzzer finds, and whether it finds one in our Raft.
   fuzzer:

@@ -29,8 +29,8 @@ jobs:
           init-shell: none
       - run: rustup default 1.95 && rustup target add wasm32-unknown-unknown
       - run: cargo build --release
-      - run: playground/build
-      - run: playground/test target/release/seaworthy
+      - run: docs/playground/build
+      - run: docs/playground/test target/release/seaworthy
       - run: docs/build
       - run: cp -R target/book target/site/book
       - uses: actions/upload-pages-artifact@v5

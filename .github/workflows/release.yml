@@ -45,8 +45,8 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: 20
-      - run: packaging/build --target "$TARGET" --out target/archives --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
-      - run: packaging/test target/archives
+      - run: .ci/packaging/build --target "$TARGET" --out target/archives --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
+      - run: .ci/packaging/test target/archives
       - name: Use the wheel with musl, and with glibc 2.28
         if: runner.os == 'Linux'
         run: |

@@ -1,7 +1,7 @@
 #!/bin/sh
 # A sweep with GNU parallel, one shard at a time on each machine. Prints the merged result, and writes its page if HTML names a file.
 #
-#   PARALLEL='--sshlogin one,two,three' SHARDS=16 deploy/gnu-parallel.sh --swarm-seeds 10000
+#   PARALLEL='--sshlogin one,two,three' SHARDS=16 examples/deploy/gnu-parallel.sh --swarm-seeds 10000
 set -eu
 : "${SEAWORTHY:=seaworthy}" "${SHARDS:=16}"
 seq "$SHARDS" |

@@ -1,7 +1,7 @@
 #!/bin/sh
 # A sweep as a Slurm array, one shard per task. Submit it in a folder that all nodes share:
 #
-#   sbatch --wait --array=1-16 --cpus-per-task=8 deploy/slurm-array.sh --swarm-seeds 10000
+#   sbatch --wait --array=1-16 --cpus-per-task=8 examples/deploy/slurm-array.sh --swarm-seeds 10000
 #   seaworthy merge results --html sweep.html
 #
 # To repeat some shards, name the number of all: SHARDS=16 sbatch --array=3,7 ...

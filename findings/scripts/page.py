@@ -11,8 +11,8 @@ from rediscovery import cause, recorded
 from servers import servers as whole_servers
 from systems import COLUMNS, ROOT, SERVERS, SYSTEMS, System
 
-FILE = ROOT / "docs/crash-test.md"
-SERVERS_FILE = ROOT / "docs/crash-test/servers.md"
+FILE = ROOT / "findings/crash-test.md"
+SERVERS_FILE = ROOT / "findings/crash-test/servers.md"
 
 Finding = dict[str, Any]
 
@@ -91,7 +91,7 @@ class Row:
         return [self.title, *(f"{self.covered(key):,}" for key in COVERAGE)]
 
     def page(self) -> str:
-        lines = [f"<!-- Made from adapters/findings/{self.system.name}.json by adapters/crash-test/run. -->"]
+        lines = [f"<!-- Made from findings/notes/{self.system.name}.json by findings/scripts/run. -->"]
         lines += [f"# {self.notes['library']}", ""]
         lines += [f"A part of [the crash test]({link(FILE, self.file)}), which explains the marks and the classes."]
         lines += [f"[Source]({link(self.notes['link'], self.file)}). Run it with `{shlex.join(self.system.command())}`.", ""]
@@ -148,7 +148,7 @@ class ServerRow:
         return [f"[{self.notes['server']}]({page})", findings, f"{ok:,} of {runs:,}"]
 
     def page(self) -> str:
-        lines = [f"<!-- Made from adapters/findings/{self.name}.json by adapters/crash-test/run. -->"]
+        lines = [f"<!-- Made from findings/notes/{self.name}.json by findings/scripts/run. -->"]
         lines += [f"# {self.notes['server']}", ""]
         lines += [f"A part of [the crash test]({link(FILE, self.file)}), which explains the marks."]
         lines += [f"[Source]({self.notes['link']}). It runs unchanged, with [this glue]({link(self.notes['glue'], self.file)}).", ""]
@@ -167,7 +167,7 @@ class ServerRow:
 
 
 def page_of_servers() -> str:
-    lines = ["<!-- Made from adapters/findings/servers.json by adapters/crash-test/run. -->", "# Findings in whole servers", ""]
+    lines = ["<!-- Made from findings/notes/servers.json by findings/scripts/run. -->", "# Findings in whole servers", ""]
     lines += ["Each command runs in a clone of this repository, with `seaworthy` installed, and repeats one finding from a kept scenario."]
     lines += ["Most try several seeds, because a run also depends on the build of the server. The downloads and builds can take minutes."]
     lines += ["**✗** is a defect, and **△** the documented behaviour of a setting."]
@@ -179,7 +179,7 @@ def page_of_servers() -> str:
             if "report" in finding:
                 text += f" [{report_words(finding).capitalize()}]({link(finding['report'], SERVERS_FILE)})."
             lines += [text, "", "```sh", finding["command"], "```", ""]
-    return "\n".join([*lines, "Each night, CI runs all these commands with `adapters/crash-test/servers.py SEAWORTHY`.", ""])
+    return "\n".join([*lines, "Each night, CI runs all these commands with `findings/scripts/servers.py SEAWORTHY`.", ""])
 
 
 def heading(finding: Finding) -> list[str]:
@@ -188,7 +188,7 @@ def heading(finding: Finding) -> list[str]:
 
 
 def report_words(finding: Finding) -> str:
-    return "draft of a report" if finding["report"].startswith("docs/") else "report"
+    return "draft of a report" if finding["report"].startswith("findings/reports/") else "report"
 
 
 def links_line(links: dict[str, str | None], page: Path) -> str:

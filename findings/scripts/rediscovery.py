@@ -19,7 +19,7 @@ from systems import ROOT, SYSTEMS
 # The first seeds of two searches are this far apart.
 SEEDS_PER_SEARCH = 100_000
 # The times that the pages show.
-RECORD = ROOT / "docs/crash-test/results/search.json"
+RECORD = ROOT / "findings/crash-test/results/search.json"
 
 
 @dataclass(frozen=True)

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures how many bugs the default search finds within a budget of CPU time per bug.
 
-Needs the programs of `adapters/crash-test/run --install --check` and `cargo build --release -p seaworthy-examples`.
+Needs the programs of `findings/scripts/run --install --check` and `cargo build --release -p seaworthy-examples`.
 """
 
 import argparse

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Repeats each finding of a whole server, with the command that its page shows. `run --only page` writes that page.
 
-Usage: adapters/crash-test/servers.py SEAWORTHY_PROGRAM [WORD]...
+Usage: findings/scripts/servers.py SEAWORTHY_PROGRAM [WORD]...
 With words, it runs only the commands that contain one of them.
 """
 
@@ -15,7 +15,7 @@ from typing import Any
 
 from systems import ROOT
 
-NOTES = ROOT / "adapters/findings/servers.json"
+NOTES = ROOT / "findings/notes/servers.json"
 FAILED = 1
 
 

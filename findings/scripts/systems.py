@@ -87,31 +87,31 @@ class System:
 
     def notes(self):
         """What is written by hand: the library's name, the limits of its test, and its findings."""
-        return json.loads((ROOT / "adapters/findings" / f"{self.name}.json").read_text())
+        return json.loads((ROOT / "findings/notes" / f"{self.name}.json").read_text())
 
     def results_file(self):
-        return ROOT / "docs/crash-test/results" / f"{self.name}.json"
+        return ROOT / "findings/crash-test/results" / f"{self.name}.json"
 
     def results(self):
         return json.loads(self.results_file().read_text())
 
     def picture(self, finding):
-        return f"docs/crash-test/pictures/{self.name}-{Path(finding['scenario']).stem}.png"
+        return f"findings/crash-test/pictures/{self.name}-{Path(finding['scenario']).stem}.png"
 
 
 SYSTEMS = [
-    System("etcd", "adapters/etcd"),
-    System("etcd-async", "adapters/etcd", program="etcd --async"),
-    System("hashicorp", "adapters/hashicorp"),
-    System("dqlite", "adapters/dqlite"),
+    System("etcd", "findings/adapters/etcd"),
+    System("etcd-async", "findings/adapters/etcd", program="etcd --async"),
+    System("hashicorp", "findings/adapters/hashicorp"),
+    System("dqlite", "findings/adapters/dqlite"),
     System("raft-rs"),
     System("raft-rs-0-4"),
     System("openraft"),
     System("omnipaxos"),
     System("omnipaxos-on-any-links", columns=("crash-test/reordering", "crash-test/duplicates")),
-    System("pysyncobj", "adapters/pysyncobj"),
-    System("microraft", "adapters/microraft", starts_slowly=True),
-    System("kafka", "adapters/kafka", starts_slowly=True),
+    System("pysyncobj", "findings/adapters/pysyncobj"),
+    System("microraft", "findings/adapters/microraft", starts_slowly=True),
+    System("kafka", "findings/adapters/kafka", starts_slowly=True),
     System("typescript", "examples/typescript"),
     System("python", "examples/python"),
     System("seaworthy"),

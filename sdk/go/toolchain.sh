@@ -17,7 +17,7 @@ has_go() {
 
 require_go() {
     has_go && return
-    echo "Go 1.26 is missing; install it, or install micromamba and run adapters/${PWD##*/}/install" >&2
+    echo "Go 1.26 is missing; install it, or install micromamba and run findings/adapters/${PWD##*/}/install" >&2
     exit 77
 }
 

@@ -5,7 +5,7 @@ const fs = require("node:fs");
 
 // In the package, this folder is beside those of the SDK.
 const { version } = require(`${__dirname}/../package.json`);
-/** @type {typeof import("../../sdk/typescript/lib/program")} */
+/** @type {typeof import("../../../sdk/typescript/lib/program")} */
 const { PLATFORM_PACKAGE, platformPackage } = require(`${__dirname}/../lib/program`);
 
 /** @type {(problem: string) => never} */

@@ -32,7 +32,7 @@ async function openPage(page, ...words) {
 
 async function openServer(page, mistake, timeline) {
   writeScenario(JSON.stringify({ name: "hostile", claim: HOSTILE, duration: "41s", cluster: { nodes: 2 }, timeline }));
-  const system = `env 'PYTHONPATH=${pathOf("../../sdk/python")}' python3 '${pathOf("hostile_server.py")}' ${mistake} '${HOSTILE}'`;
+  const system = `env 'PYTHONPATH=${pathOf("../../../sdk/python")}' python3 '${pathOf("hostile_server.py")}' ${mistake} '${HOSTILE}'`;
   await openPage(page, "--system", system, "run", "scenario.json", "--seed", SEED);
 }
 

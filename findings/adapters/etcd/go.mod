@@ -8,4 +8,4 @@ require (
 	seaworthy/go v0.0.0
 )
 
-replace seaworthy/go => ../../sdk/go
+replace seaworthy/go => ../../../sdk/go

@@ -20,4 +20,4 @@ require (
 	golang.org/x/sys v0.13.0 // indirect
 )
 
-replace seaworthy/go => ../../sdk/go
+replace seaworthy/go => ../../../sdk/go

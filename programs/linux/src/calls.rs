@@ -463,6 +463,9 @@ mod tests {
         if std::env::var_os("INSTA_UPDATE").is_some_and(|value| value == "always") {
             return std::fs::write(path, expected).unwrap();
         }
-        assert!(page == expected, "linux/README.md is not up to date; INSTA_UPDATE=always updates it");
+        assert!(
+            page == expected,
+            "programs/linux/README.md is not up to date; INSTA_UPDATE=always updates it"
+        );
     }
 }

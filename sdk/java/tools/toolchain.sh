@@ -25,7 +25,7 @@ has_java() {
 
 require_java() {
     has_java && return
-    echo "JDK 17 or Maven is missing; install them, or install micromamba and run adapters/${PWD##*/}/install" >&2
+    echo "JDK 17 or Maven is missing; install them, or install micromamba and run findings/adapters/${PWD##*/}/install" >&2
     exit 77
 }
 

@@ -12,7 +12,7 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate lies in the workspace")
 }
 
-/// The README and the pages in `docs`, each with its text.
+/// The README and the pages at the top of `docs` and `findings`, each with its text.
 fn documents() -> Vec<(String, String)> {
     // These need Python or Redis. `examples/check-documents` and `check.rs` follow them.
     const TESTED_ELSEWHERE: [&str; 3] = ["docs/tutorial.md", "docs/ten-mistakes.md", "docs/check.md"];
@@ -20,7 +20,7 @@ fn documents() -> Vec<(String, String)> {
         .expect("the folder exists")
         .map(|entry| format!("docs/{}", entry.expect("it can be listed").file_name().display()))
         .filter(|path| path.ends_with(".md") && !TESTED_ELSEWHERE.contains(&path.as_str()))
-        .chain(["README.md".to_owned()])
+        .chain(["README.md", "findings/crash-test.md", "findings/reports.md"].map(str::to_owned))
         .map(|path| (path.clone(), fs::read_to_string(root().join(path)).expect("documents are text")))
         .collect()
 }
@@ -142,7 +142,7 @@ fn the_table_of_the_readme_sums_up_the_measurements() {
 #[test]
 fn the_readme_has_the_measured_build_times_and_the_numbers_of_the_crash_test() {
     let (readme, measurements, crash_test) =
-        (read("README.md"), read("docs/measurements.md"), read("docs/crash-test.md"));
+        (read("README.md"), read("docs/measurements.md"), read("findings/crash-test.md"));
     let builds = table_after(&measurements, "## Build times");
     for command in ["cargo run -- sweep --seeds 1", "cargo test", "cargo install --locked --path sim"] {
         let row = builds.iter().find(|row| row[0].contains(command)).expect("the command is measured");

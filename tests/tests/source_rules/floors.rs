@@ -1,4 +1,4 @@
-//! The order of the modules of `linux/src`: `real`, the kernel, the driver.
+//! The order of the modules of `programs/linux/src`: `real`, the kernel, the driver.
 
 use super::imports::{Imports, Modules};
 use super::read;
@@ -23,7 +23,7 @@ fn imports_from_above(imports: &Imports) -> Vec<&str> {
 
 #[test]
 fn no_floor_of_the_linux_host_imports_from_one_above_it() {
-    let imports = Modules::read("linux/src/lib.rs", &read).of_top_level();
+    let imports = Modules::read("programs/linux/src/lib.rs", &read).of_top_level();
     assert!(["real", "kernel", "driver", "host"].iter().all(|module| imports.contains_key(*module)));
     assert_eq!(imports_from_above(&imports), [""; 0]);
 }

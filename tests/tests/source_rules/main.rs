@@ -20,7 +20,7 @@ const SHIPPED: [&str; 8] = [
     "sim/src",
     "server/src",
     "tokio/src",
-    "linux/src",
+    "programs/linux/src",
 ];
 
 /// All source files below `folders`, with their text.
@@ -156,7 +156,7 @@ fn checkers_see_only_observations() {
 /// Modules without circles can be read one after the other, each after those that it imports.
 #[test]
 fn modules_do_not_import_each_other_in_a_circle() {
-    for name in ["core", "history", "sim/protocol", "sim/engine", "sim", "server", "executor", "tokio"] {
+    for name in ["core", "history", "sim/protocol", "sim/engine", "sim", "server", "sdk/executor", "tokio"] {
         let imports = Modules::read(&format!("{name}/src/lib.rs"), &read).between_siblings();
         if let Some(lines) = shortest_circle(&imports) {
             panic!("these lines import modules in a circle:\n{}", lines.join("\n"));
@@ -176,11 +176,11 @@ fn core_depends_on_no_other_crate() {
 
 #[test]
 fn the_linux_host_allows_unsafe_code_in_one_module() {
-    let allowing = sources(&["linux/src"]).into_iter().flat_map(|(path, text)| {
+    let allowing = sources(&["programs/linux/src"]).into_iter().flat_map(|(path, text)| {
         let lines = text.split("allow(unsafe_code)]").skip(1).map(|rest| rest.trim_start().lines().next());
         Vec::from_iter(lines.map(|line| format!("{}: {}", relative(&path), line.unwrap_or_default())))
     });
-    assert_eq!(Vec::from_iter(allowing), ["linux/src/lib.rs: mod real;"]);
+    assert_eq!(Vec::from_iter(allowing), ["programs/linux/src/lib.rs: mod real;"]);
 }
 
 /// The profile `dist` joins the assembly of all crates. Code without a section lands in the last one of another crate,
@@ -203,7 +203,7 @@ fn no_unfinished_code_and_no_ignored_tests() {
         [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("unimpl", "emented!"), concat!("#[ig", "nore")];
     let mut found = Vec::new();
     for (path, text) in
-        sources(&["core", "history", "sim", "server", "tokio", "linux", "tests", "fuzz/fuzz_targets"])
+        sources(&["core", "history", "sim", "server", "tokio", "programs", "tests", "fuzz/fuzz_targets"])
     {
         for mark in marks {
             if text.contains(mark) {

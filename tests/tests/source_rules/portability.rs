@@ -10,14 +10,14 @@ const PACKAGES: [&str; 11] = [
     "core",
     "history",
     "sim",
-    "executor",
+    "sdk/executor",
     "tokio",
-    "linux",
+    "programs",
     "tests",
     "server",
-    "adapters",
+    "findings/adapters",
     "examples",
-    "playground",
+    "docs/playground",
 ];
 
 /// The folders with what a plain `cargo test` compiles or reads.

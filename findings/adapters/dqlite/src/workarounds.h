@@ -1,6 +1,6 @@
 // What the adapter does about the library's defects, so that a sweep can find the next one. The workarounds change or
 // drop messages, and set fields of `struct raft`. Each has an injected bug that switches it off, and a scenario
-// of that name in `adapters/scenarios/dqlite`.
+// of that name in `findings/adapters/scenarios/dqlite`.
 #pragma once
 
 #include "disk.h"

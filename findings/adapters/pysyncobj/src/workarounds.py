@@ -1,5 +1,5 @@
 """What the adapter does about the library's defects, so that a sweep can find the next one. Each workaround has an
-injected bug that switches it off, and a scenario of that name in `adapters/scenarios/pysyncobj`."""
+injected bug that switches it off, and a scenario of that name in `findings/adapters/scenarios/pysyncobj`."""
 
 import pickle
 

@@ -1,4 +1,4 @@
-//! The files of `sweep --html` and `merge --html`. `playground/tests` opens them in a browser.
+//! The files of `sweep --html` and `merge --html`. `docs/playground/tests` opens them in a browser.
 
 use crate::test_directory::TestDirectory;
 use std::fs;

@@ -1,4 +1,4 @@
-//! The code of a native program that a sweep has reached. `linux/tests/coverage` compares it with other tools, also for Go.
+//! The code of a native program that a sweep has reached. `programs/linux/tests/coverage` compares it with other tools, also for Go.
 
 use super::system_files::{system, write_scenario};
 use crate::amount::is_left_to_gate;

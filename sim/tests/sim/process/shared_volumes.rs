@@ -33,7 +33,7 @@ fn a_prepared_volume_is_handed_on_and_outlasts_a_power_loss() {
     );
 }
 
-/// `linux/tests/engine/test` gets these lines from podman too.
+/// `programs/linux/tests/engine/test` gets these lines from podman too.
 #[test]
 fn two_services_see_each_others_files_locks_and_mappings_as_on_linux() {
     require!(linux_host);
@@ -43,7 +43,8 @@ fn two_services_see_each_others_files_locks_and_mappings_as_on_linux() {
         )
     };
     let directory = services("", &[("first", &role("first")), ("second", &role("second"))]);
-    fs::write(directory.path("share.c"), include_str!("../../../../linux/tests/engine/share.c")).unwrap();
+    fs::write(directory.path("share.c"), include_str!("../../../../programs/linux/tests/engine/share.c"))
+        .unwrap();
     directory
         .shell("cc -pthread share.c -o share && mkdir -p real/given && cd real/given && printf a >changed && printf b >moved")
         .expect(0, "");

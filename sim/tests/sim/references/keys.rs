@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 #[test]
 fn each_key_is_listed_with_its_type_meaning_default_and_example() {
-    let schema = json(&read("linux/system.schema.json"));
+    let schema = json(&read("programs/linux/system.schema.json"));
     let (sections, gaps) = reference(&schema);
     assert_section_current("docs/system-file.md", "All keys", &format!("{NOTICE}{sections}"));
     assert_eq!(gaps, [""; 0], "see \"Add a key of the system file\" in CONTRIBUTING.md");

@@ -28,13 +28,13 @@ pub(super) static GO: SdkFiles = listed_in!("go-files");
 #[cfg(all(unix, feature = "cli"))]
 pub(super) static GO_TOOL: SdkFiles = listed_in!("go-tool-files");
 
-pub(super) const SYSTEM_SCHEMA: &str = included!("linux/system.schema.json");
+pub(super) const SYSTEM_SCHEMA: &str = included!("programs/linux/system.schema.json");
 
 /// The starter with a system file.
 pub(super) static PROGRAM_STARTER: SdkFiles = &[
-    ("seaworthy.toml", included!("linux/starter/seaworthy.toml")),
-    ("server.py", included!("linux/starter/server.py")),
-    ("client.py", included!("linux/starter/client.py")),
+    ("seaworthy.toml", included!("programs/linux/starter/seaworthy.toml")),
+    ("server.py", included!("programs/linux/starter/server.py")),
+    ("client.py", included!("programs/linux/starter/client.py")),
     ("system.schema.json", SYSTEM_SCHEMA),
     (".gitignore", "/seaworthy.out\n"),
 ];

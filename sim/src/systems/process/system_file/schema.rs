@@ -1,4 +1,4 @@
-//! The JSON Schema of system files, which is derived from [`Keys`]. `linux/system.schema.json` is a copy for editors.
+//! The JSON Schema of system files, which is derived from [`Keys`]. `programs/linux/system.schema.json` is a copy for editors.
 
 use super::keys::Keys;
 use schemars::generate::SchemaSettings;

@@ -29,7 +29,7 @@ fn mistakes(text: &str) -> Vec<String> {
 
 #[test]
 fn the_stored_schema_matches_the_keys() {
-    let path = concat!(env!("SEAWORTHY_INCLUDED"), "/linux/system.schema.json");
+    let path = concat!(env!("SEAWORTHY_INCLUDED"), "/programs/linux/system.schema.json");
     let expected = format!("{:#}\n", *schema::SCHEMA);
     if std::env::var_os("INSTA_UPDATE").is_some_and(|value| value == "always") {
         std::fs::write(path, &expected).unwrap();
@@ -353,7 +353,7 @@ fn the_examples_have_no_warning() {
     let below =
         |folder: &str| std::fs::read_dir(root.join(folder)).unwrap().map(|entry| entry.unwrap().path());
     let folders =
-        below("examples/programs").chain(below("examples/programs/published")).chain(below("linux"));
+        below("examples/programs").chain(below("examples/programs/published")).chain(below("programs/linux"));
     let files =
         Vec::from_iter(folders.map(|folder| folder.join("seaworthy.toml")).filter(|file| file.is_file()));
     assert!(10 < files.len());

@@ -1,4 +1,4 @@
-//! `replay` opens any moment of a run of Linux programs. `linux/tests/inspection` has the tests with Rust, Go, Redis and tshark.
+//! `replay` opens any moment of a run of Linux programs. `programs/linux/tests/inspection` has the tests with Rust, Go, Redis and tshark.
 
 use crate::amount::is_left_to_gate;
 use crate::program::CommandResult;
