@@ -28,6 +28,8 @@ class System:
     option: str | None = None
     # Builds what the system needs. If this machine cannot run the system, it returns the reason.
     prepare: Callable[[], str | None] = lambda: None
+    # Whether it gets as few seeds as a system in another process.
+    is_slow: bool = False
 
     def command(self, programs: Path) -> list[str]:
         return [str(programs / self.program), *(["--system", self.option] if self.option else [])]
@@ -48,7 +50,9 @@ def in_repository() -> list[System]:
         System(f"stored/{name}", option=f"{SERVERS}/stored/{file}", prepare=build_stored_server)
         for name, file in {"settings": "varied.toml", "application": "retry.toml", "suite": "suite.toml"}.items()
     ]
-    return [System("raft"), *programs, *scripts, typescript, *clusters, *stored]
+    # The kernel for tokio is the only one that runs inside the simulator's process.
+    tokio = System("tokio/starter", program="examples/tokio_starter", is_slow=True)
+    return [System("raft"), *programs, tokio, *scripts, typescript, *clusters, *stored]
 
 
 def find_typescript() -> str | None:
