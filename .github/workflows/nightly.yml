@@ -49,7 +49,12 @@ jobs:
       - name: Run the property tests with new seeds and many cases
         env:
           PROPTEST_CASES: "200000"
-        run: FULL_TESTS=1 cargo test --locked --release -p seaworthy-core -p seaworthy-engine-tests -p seaworthy-sim --lib --tests
+        run: |
+          set -o pipefail
+          cargo metadata --no-deps --format-version 1 |
+            jq -r '.workspace_default_members as $default | .packages[] | select(.id | IN($default[]))
+              | select(any(.dependencies[]; .name == "proptest")) | "--package=" + .name' |
+            FULL_TESTS=1 xargs cargo test --locked --release --lib --tests
 
   long-steps:
     runs-on: ubuntu-24.04
