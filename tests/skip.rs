@@ -32,7 +32,10 @@ pub(crate) fn shared_data(name: &str) -> Option<PathBuf> {
         assert!(Path::new(&histories).is_dir(), "{HISTORIES} must be the absolute path of a folder");
         return folder_in(histories.as_ref(), &below.to_string_lossy());
     }
-    folder_in(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data"), name)
+    let mut folders = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors();
+    let checkout =
+        folders.find(|folder| folder.join("Cargo.lock").exists()).expect("cargo writes a lock file");
+    folder_in(&checkout.join("../shared/data"), name)
 }
 
 /// Like [`shared_data`], with `data` in place of `shared/data`.

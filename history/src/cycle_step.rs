@@ -2,7 +2,6 @@
 
 /// One transaction in a cycle, and the reason why it must precede the next one. The last step leads back to the first.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
 pub struct CycleStep {
     /// The transaction's number in the violation's text, such as 1 for `T1`.
     pub label: usize,

@@ -21,8 +21,8 @@
 //! ```
 //!
 //! Use [`check`] to get the [`Verdict`] for a finished history, or an [`OnlineChecker`] to check one as it happens.
-//! [`formats`] reads histories from files. [`workloads`] checks logs, queues and weaker guarantees, and tells you which
-//! rule a history breaks.
+//! [`workloads`] checks logs, queues and weaker guarantees, and tells you which rule a history breaks. To read a history
+//! from a file, add the crate `seaworthy-history-files`.
 //!
 //! # Limits
 //! Deciding linearizability is NP-complete (Gibbons & Korach 1997), so the checker gives up once it has used its
@@ -63,3 +63,15 @@ pub use operation::{EventError, Operation, Outcome, Recorder};
 pub use value::Name;
 pub use value::Value;
 pub use value::small_string::Text;
+
+/// The parts of the checker that `seaworthy-history-files` also uses. They may change in any release.
+#[doc(hidden)]
+pub mod internal {
+    pub use crate::check::part_checker::PartChecker;
+    pub use crate::check::split_by_key::Parts;
+    pub use crate::formats::date::billionths;
+    pub use crate::formats::encoding::Decoder;
+    pub use crate::part::selected_operations::{Role, Selection};
+    pub use crate::search::Found;
+    pub use crate::value::parse_integer::{integer, leading_number};
+}

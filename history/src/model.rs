@@ -172,7 +172,8 @@ impl<S: Eq> Effect<S> {
     }
 
     /// Converts the effect's states to another type.
-    pub(crate) fn map<T>(self, convert: impl Fn(S) -> T) -> Effect<T> {
+    #[doc(hidden)]
+    pub fn map<T>(self, convert: impl Fn(S) -> T) -> Effect<T> {
         match self {
             Self::Read(state) => Effect::Read(convert(state)),
             Self::ReadOther(state) => Effect::ReadOther(convert(state)),

@@ -10,9 +10,9 @@
 mod simulated;
 
 use cpu_time::ProcessTime;
-use seaworthy_history::formats::{Events, read_history};
 use seaworthy_history::models::{Keyed, Register, RegisterAnswer, RegisterCommand};
 use seaworthy_history::{Budget, Model, Operation, Outcome, Value, Verdict, check};
+use seaworthy_history_files::formats::{Events, read_history};
 use simulated::{Random, StoreHistory, simulate};
 use std::fs::{self, File};
 use std::path::Path;
@@ -74,7 +74,8 @@ fn assert_verdict<M: Model>(model: &M, history: &[Operation<M::Command, M::Answe
 }
 
 fn etcd_logs() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../shared/data/histories/porcupine/jepsen");
+    let folder =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/data/histories/porcupine/jepsen");
     let Ok(entries) = fs::read_dir(&folder) else {
         println!("no etcd logs at {}", folder.display());
         return;

@@ -1,10 +1,10 @@
-//! How fast histories are read: `cargo bench -p seaworthy-history --bench reading`. Prints a table in Markdown.
+//! How fast histories are read: `cargo bench -p seaworthy-history-files --bench reading`. Prints a table in Markdown.
 
 #![allow(clippy::float_arithmetic, reason = "speeds are fractions")]
 
 use cpu_time::ProcessTime;
-use seaworthy_history::formats::{Events, Format, read_history};
 use seaworthy_history::models::{Keyed, Register};
+use seaworthy_history_files::formats::{Events, Format, read_history};
 use std::fmt::Write;
 use std::hint::black_box;
 

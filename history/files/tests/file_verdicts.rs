@@ -1,10 +1,10 @@
 //! The verdicts about files: however an answer is written, and however long the file is.
 
-#[path = "layouts/amount.rs"]
+#[path = "../../../tests/amount.rs"]
 mod amount;
 
-use seaworthy_history::formats::Events;
-use seaworthy_history::report::{CheckOptions, ReportedVerdict, StandardModel, check_events};
+use seaworthy_history_files::formats::Events;
+use seaworthy_history_files::report::{CheckOptions, ReportedVerdict, StandardModel, check_events};
 
 fn verdict(text: &str, in_memory_max: usize) -> String {
     let mut events = Events::new(text.as_bytes(), None).unwrap();

@@ -1,9 +1,9 @@
 //! Histories are read the same from all formats, with all the variants that tests write.
 
-use seaworthy_history::formats::{Events, Format, History, ReadError, read_history};
 use seaworthy_history::models::{Keyed, KeyedCommand, Register, RegisterAnswer, RegisterCommand};
-use seaworthy_history::report::{CheckOptions, ReportedVerdict, StandardModel, check_events};
 use seaworthy_history::{Model, Outcome};
+use seaworthy_history_files::formats::{Events, Format, History, ReadError, read_history};
+use seaworthy_history_files::report::{CheckOptions, ReportedVerdict, StandardModel, check_events};
 
 type Operations = History<KeyedCommand<RegisterCommand>, RegisterAnswer>;
 

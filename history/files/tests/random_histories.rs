@@ -1,11 +1,18 @@
 //! Files have the verdicts of brute force, although their violations are found and explained in other ways.
 
-use crate::generator::{History, Workload, history};
-use crate::random::Random;
-use crate::rounds;
+#[path = "../../../tests/amount.rs"]
+mod amount;
+#[path = "../../tests/random_histories/generator.rs"]
+#[expect(dead_code, reason = "the checker's tests use the rest")]
+mod generator;
+#[path = "../../tests/random_histories/random.rs"]
+mod random;
+
+use generator::{History, Workload, history, rounds};
+use random::Random;
 use seaworthy_history::models::*;
-use seaworthy_history::report::{self, FileOptions, ReportedVerdict, StandardModel, check_file};
 use seaworthy_history::{Model, Outcome, Value, brute_force};
+use seaworthy_history_files::report::{self, FileOptions, ReportedVerdict, StandardModel, check_file};
 use std::io::Cursor;
 
 /// A table of transactions, each with its index as the process.

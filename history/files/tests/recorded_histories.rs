@@ -3,10 +3,11 @@
 //! The histories are test data of Porcupine and Knossos and not part of this repository. The tests look for them in
 //! `shared/data/histories` next to the folder of the repository. Without that folder they are skipped.
 
+#[path = "../../../tests/skip.rs"]
 mod skip;
 
-use seaworthy_history::formats::Events;
-use seaworthy_history::report::{CheckOptions, ReportedVerdict, StandardModel, check_events};
+use seaworthy_history_files::formats::Events;
+use seaworthy_history_files::report::{CheckOptions, ReportedVerdict, StandardModel, check_events};
 use std::fs::{self, File};
 use std::path::PathBuf;
 

@@ -33,7 +33,8 @@ impl Default for Budget {
 impl Budget {
     /// The steps of the first, second, and further attempts for this number of operations. The last one has the whole
     /// budget. Short attempts come first, so that a search that is hard does not hide the result of one that is easy.
-    pub(crate) fn attempt(self, number: u32, operations: usize) -> u64 {
+    #[doc(hidden)]
+    pub fn attempt(self, number: u32, operations: usize) -> u64 {
         let first = 1_000 * (20 + operations as u64);
         first.saturating_mul(16_u64.saturating_pow(number)).min(self.steps)
     }
@@ -55,7 +56,8 @@ pub enum Verdict {
 pub struct Violation {
     /// The number of a part without an order.
     pub(crate) part: usize,
-    pub(crate) budget: Budget,
+    #[doc(hidden)]
+    pub budget: Budget,
 }
 
 /// The parts for which the budget ran out.

@@ -13,14 +13,14 @@ use std::hash::Hash;
 
 /// Checks parts one after another, and uses the same memory for all.
 #[derive(Debug)]
-pub(crate) struct PartChecker<S> {
+pub struct PartChecker<S> {
     part: Part<S>,
     zones: Zones,
     search: Search,
     /// The items in the order that was found last.
     order: Vec<u32>,
     /// The steps of all decisions so far.
-    pub(crate) steps: u64,
+    pub steps: u64,
 }
 
 /// What comes before the items of a part.
@@ -39,7 +39,8 @@ const LOAD_STEPS: u64 = 2;
 const FIELD_STEPS: u64 = 32;
 
 impl<S: Clone + Eq + Hash> PartChecker<S> {
-    pub(crate) fn new() -> Self {
+    #[doc(hidden)]
+    pub fn new() -> Self {
         Self {
             part: Part::new(),
             zones: Zones::default(),
@@ -51,7 +52,7 @@ impl<S: Clone + Eq + Hash> PartChecker<S> {
 
     /// Searches for an order of the selected operations. Gives up after about this many steps: with 0, if it takes a
     /// search.
-    pub(crate) fn decide<M: Model<State = S>>(
+    pub fn decide<M: Model<State = S>>(
         &mut self,
         selection: &Selection<M>,
         role: &dyn Fn(u32) -> Role,

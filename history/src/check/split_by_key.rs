@@ -23,15 +23,16 @@ const OPERATIONS_MAX: usize = i32::MAX as usize;
 
 /// The operations of all parts. Eight bytes per operation while it is created, then four.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Parts {
+pub struct Parts {
     /// Indices of operations, one part after another, sorted by call.
     indices: Vec<u32>,
     ranges: Vec<Range<u32>>,
 }
 
+#[doc(hidden)]
 impl Parts {
     /// Splits a history. The parts are in the order of their first operation in it.
-    pub(crate) fn new<M: Model>(
+    pub fn new<M: Model>(
         model: &M,
         history: &[Operation<M::Command, M::Answer>],
     ) -> Result<Self, InvalidHistory> {
@@ -110,7 +111,7 @@ impl Parts {
         range.end = range.start + length as u32;
     }
 
-    pub(crate) fn iter(&self) -> impl Iterator<Item = &[u32]> {
+    pub fn iter(&self) -> impl Iterator<Item = &[u32]> {
         (0..self.len()).map(|part| self.get(part))
     }
 }

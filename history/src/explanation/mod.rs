@@ -93,7 +93,8 @@ const ORDER_STEPS: u64 = 2_000_000;
 
 impl Explanation {
     /// For operations of a part that are known to have no order. The first one is [`last`](Self::last).
-    pub(crate) fn of_known<M: Model>(selection: Selection<'_, M>, mut operations: Vec<usize>) -> Self {
+    #[doc(hidden)]
+    pub fn of_known<M: Model>(selection: Selection<'_, M>, mut operations: Vec<usize>) -> Self {
         let (history, last) = (selection.history, operations[0]);
         let certain = operations
             .iter()
@@ -186,7 +187,8 @@ impl Explanation {
 
     /// Whether the [positions](Operation::position) of the operations that contradict each other demand an order that their
     /// times do not. Otherwise the violation is also one without positions.
-    pub(crate) fn depends_on_positions<C, A>(&self, history: &[Operation<C, A>]) -> bool {
+    #[doc(hidden)]
+    pub fn depends_on_positions<C, A>(&self, history: &[Operation<C, A>]) -> bool {
         let operations = self.contradicting.iter().chain([&self.last]).map(|index| &history[*index]);
         let positioned: Vec<_> = operations.filter(|operation| operation.position.is_some()).collect();
         positioned.iter().any(|earlier| {

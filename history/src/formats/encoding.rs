@@ -32,19 +32,20 @@ pub fn decode_text(bytes: &[u8]) -> Result<String, EncodingError> {
 }
 
 /// Decodes a file piece by piece.
-pub(super) struct Decoder {
+pub struct Decoder {
     decoder: encoding_rs::Decoder,
     is_at_start: bool,
 }
 
 impl Decoder {
-    pub(super) fn new() -> Self {
+    #[doc(hidden)]
+    pub fn new() -> Self {
         Self { decoder: UTF_8.new_decoder(), is_at_start: true }
     }
 
     /// Appends the characters in `bytes` to `text`, which begins after `earlier_lines` lines. Unless `is_last`, a character may
     /// continue in the next piece.
-    pub(super) fn decode(
+    pub fn decode(
         &mut self,
         bytes: &[u8],
         is_last: bool,

@@ -11,11 +11,13 @@ mod counter;
 mod keyed;
 
 pub use counter::{Counter, CounterCommand};
-pub(crate) use counter::{Refutation, decide_counter};
+#[doc(hidden)]
+pub use counter::{Refutation, decide_counter};
 pub use hash::{Hash, HashAnswer, HashCommand};
 pub use keyed::{Keyed, KeyedCommand};
 pub use lists::{ListAccess, Lists, ListsAnswer};
-pub(crate) use lists::{SharedAnswer, SharedLists};
+#[doc(hidden)]
+pub use lists::{SharedAnswer, SharedLists};
 pub use lock::{Lock, LockAnswer, LockCommand};
 pub use queue::{Queue, QueueAnswer, QueueCommand};
 pub use register::{Register, RegisterAnswer, RegisterCommand};

@@ -7,7 +7,8 @@ use std::collections::BTreeMap;
 /// A collection of named registers, which transactions read and write atomically.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Transactions {
-    pub(crate) initial: Value,
+    #[doc(hidden)]
+    pub initial: Value,
     /// For each register the number of the group in which it is checked. Empty if all are checked together.
     groups: BTreeMap<Value, u64>,
 }
@@ -44,7 +45,8 @@ impl Transactions {
     }
 
     /// Like `of`, given only the commands of a history without positions.
-    pub(crate) fn split<'a>(self, commands: impl Iterator<Item = &'a Transaction> + Clone) -> Self {
+    #[doc(hidden)]
+    pub fn split<'a>(self, commands: impl Iterator<Item = &'a Transaction> + Clone) -> Self {
         let mut groups = BTreeMap::new();
         for command in commands.clone() {
             for access in command {

@@ -228,7 +228,8 @@ impl<M: Model> OnlineChecker<M> {
     }
 
     /// The number of parts in memory.
-    pub(crate) fn parts(&self) -> usize {
+    #[doc(hidden)]
+    pub fn parts(&self) -> usize {
         self.slots.len()
     }
 

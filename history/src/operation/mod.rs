@@ -56,7 +56,8 @@ impl<C, A> Operation<C, A> {
     }
 
     /// Whether the operation certainly took effect, and leaves the same state in every order.
-    pub(crate) fn is_checkpoint(&self, model: &impl Model<Command = C, Answer = A>) -> bool {
+    #[doc(hidden)]
+    pub fn is_checkpoint(&self, model: &impl Model<Command = C, Answer = A>) -> bool {
         self.outcome
             .answer()
             .is_some_and(|answer| model.effect(&self.command, Some(answer)).determines_state())
@@ -187,17 +188,20 @@ impl<C, A> Recorder<C, A> {
     }
 
     /// The operations so far, in the order of their calls.
-    pub(crate) fn operations(&self) -> &[Operation<C, A>] {
+    #[doc(hidden)]
+    pub fn operations(&self) -> &[Operation<C, A>] {
         &self.operations
     }
 
     /// Mutable access to the operations, for changing how their answers are stored.
-    pub(crate) fn operations_mut(&mut self) -> &mut [Operation<C, A>] {
+    #[doc(hidden)]
+    pub fn operations_mut(&mut self) -> &mut [Operation<C, A>] {
         &mut self.operations
     }
 
     /// Removes the operations that ended up to this time, which is less than [`u64::MAX`]. Returns their number.
-    pub(crate) fn remove_ended(&mut self, until: u64) -> usize {
+    #[doc(hidden)]
+    pub fn remove_ended(&mut self, until: u64) -> usize {
         let (mut before, mut after) = (0, 0);
         self.operations.retain(|operation| {
             if operation.end == u64::MAX && self.open.get(operation.process) == Some(before) {

@@ -5,12 +5,13 @@ use crate::model::{Model, OperationView};
 use crate::operation::Operation;
 
 /// Operations on one part of the system, and the state before them.
-pub(crate) struct Selection<'a, M: Model> {
-    pub(crate) model: &'a M,
-    pub(crate) history: &'a [Operation<M::Command, M::Answer>],
+#[doc(hidden)]
+pub struct Selection<'a, M: Model> {
+    pub model: &'a M,
+    pub history: &'a [Operation<M::Command, M::Answer>],
     /// The indices of the operations in `history`, sorted by call.
-    pub(crate) indices: &'a [u32],
-    pub(crate) start: &'a M::State,
+    pub indices: &'a [u32],
+    pub start: &'a M::State,
 }
 
 impl<'a, M: Model> Selection<'a, M> {
@@ -35,7 +36,7 @@ impl<'a, M: Model> Selection<'a, M> {
 
 /// What an operation counts for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Role {
+pub enum Role {
     /// For what the history says.
     Recorded,
     /// Like `Recorded`, but the operation may also be left out.

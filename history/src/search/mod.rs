@@ -32,7 +32,8 @@ use visited::Visited;
 
 /// The result of a search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Found {
+#[doc(hidden)]
+pub enum Found {
     Order,
     NoOrder,
     /// The search reached one of its [`Limits`].

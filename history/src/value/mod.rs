@@ -26,17 +26,20 @@ const LIST_MARK: char = '\u{fdd0}';
 
 impl Value {
     /// A list as one value, which equals only a list with equal items.
-    pub(crate) fn list(items: impl Iterator<Item = Self>) -> Self {
+    #[doc(hidden)]
+    pub fn list(items: impl Iterator<Item = Self>) -> Self {
         let items: Vec<String> = items.map(|item| item.to_string()).collect();
         Self::Text(format!("{LIST_MARK}[{}]", items.join(" ")).into())
     }
 
-    pub(crate) fn is_list(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_list(&self) -> bool {
         matches!(self, Self::Text(text) if text.starts_with(LIST_MARK))
     }
 
     /// The text to which an append adds: nothing for nil, and the digits of a number.
-    pub(crate) fn text(&self) -> Cow<'_, str> {
+    #[doc(hidden)]
+    pub fn text(&self) -> Cow<'_, str> {
         match self {
             Self::Nil => Cow::Borrowed(""),
             Self::Integer(number) => Cow::Owned(number.to_string()),

@@ -2,7 +2,7 @@
 
 /// Reads a whole number. A number with a zero before it, such as `007`, is a text: it differs from `7`.
 #[inline(always)]
-pub(crate) fn integer(word: &str) -> Option<i64> {
+pub fn integer(word: &str) -> Option<i64> {
     match leading_number(word.as_bytes()) {
         Some((number, length)) if length == word.len() => Some(number),
         Some((_, DIGITS_MAX)) => word.parse().ok(),
@@ -14,9 +14,9 @@ pub(crate) fn integer(word: &str) -> Option<i64> {
 /// The most digits that always fit into a number.
 const DIGITS_MAX: usize = 18;
 
-/// The number without a sign at the start of these bytes, and its length. It has at most [`DIGITS_MAX`] digits.
+/// The number without a sign at the start of these bytes, and its length. It has at most `DIGITS_MAX` digits.
 #[inline(always)]
-pub(crate) fn leading_number(bytes: &[u8]) -> Option<(i64, usize)> {
+pub fn leading_number(bytes: &[u8]) -> Option<(i64, usize)> {
     let (mut number, mut length) = (0_i64, 0);
     if let Some(first) = bytes.first_chunk().and_then(eight_digits) {
         (number, length) = (first, 8);

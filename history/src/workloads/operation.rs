@@ -169,7 +169,8 @@ impl Command {
     }
 
     /// The register, counter or lock; nil for other commands.
-    pub(crate) fn key(&self) -> &Value {
+    #[doc(hidden)]
+    pub fn key(&self) -> &Value {
         match self {
             Self::Read { key }
             | Self::Write { key, .. }

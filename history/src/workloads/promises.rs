@@ -2,7 +2,6 @@
 
 /// A family of operations, together with the rules that they must follow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-#[non_exhaustive]
 pub enum Workload {
     /// Reads, writes, deletes and compare-and-sets of keys.
     Register,

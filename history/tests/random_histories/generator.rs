@@ -1,7 +1,17 @@
 //! Small random histories of a system that is correct most of the time.
 
+use crate::amount::plain_or_gate;
 use crate::random::Random;
 use seaworthy_history::{Model, Operation, Outcome};
+
+/// The number of histories per model.
+#[expect(clippy::disallowed_methods, reason = "a campaign is larger than what a normal run tests")]
+pub(crate) fn rounds() -> usize {
+    match std::env::var("HISTORIES") {
+        Ok(number) => number.parse().expect("HISTORIES is a number"),
+        Err(_) => plain_or_gate(300, 2_000),
+    }
+}
 
 impl Random {
     pub(crate) fn one_in(&mut self, bound: usize) -> bool {

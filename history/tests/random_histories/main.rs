@@ -2,11 +2,9 @@
 //!
 //! `HISTORIES=1000000 cargo test --release -p seaworthy-history --test random_histories` checks that many per model.
 
-#[path = "../layouts/amount.rs"]
 mod amount;
 mod erased;
 mod explanation;
-mod files;
 mod generator;
 mod metamorphic;
 mod online;
@@ -15,21 +13,11 @@ mod thousands_of_operations;
 mod without_shortcuts;
 mod wrong_effects;
 
-use crate::amount::plain_or_gate;
 use erased::{Erased, Opaque, typed};
-use generator::{History, Workload, history};
+use generator::{History, Workload, history, rounds};
 use random::Random;
 use seaworthy_history::models::*;
 use seaworthy_history::{Budget, Model, Operation, Value, Verdict, brute_force, check};
-
-/// The number of histories per model.
-#[expect(clippy::disallowed_methods, reason = "a campaign is larger than what a normal run tests")]
-fn rounds() -> usize {
-    match std::env::var("HISTORIES") {
-        Ok(number) => number.parse().expect("HISTORIES is a number"),
-        Err(_) => plain_or_gate(300, 2_000),
-    }
-}
 
 /// Whether the checker finds an order, which is verified.
 fn is_linearizable<M: Model>(model: &M, history: &History<M>) -> bool {

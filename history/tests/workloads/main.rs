@@ -1,6 +1,6 @@
 //! The checkers of workloads: each rule, each weaker promise, and random histories beside other judges.
 
-#[path = "../layouts/amount.rs"]
+#[path = "../random_histories/amount.rs"]
 mod amount;
 #[path = "../random_histories/random.rs"]
 mod random;
@@ -11,7 +11,6 @@ mod list_append;
 mod system;
 mod random_runs;
 mod isolation;
-mod files;
 mod locks;
 
 /// The seeds of a test, which has five times as many in the gate.

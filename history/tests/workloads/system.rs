@@ -232,7 +232,6 @@ impl System {
                         .for_each(|state| state.lists[place(list)].push(element.clone()));
                 }
                 ListAccess::Read(list) => reads.push(view.lists[place(list)].clone()),
-                _ => unreachable!(),
             }
         }
         self.states.push(next);

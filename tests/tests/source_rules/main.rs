@@ -12,9 +12,10 @@ use seaworthy_tests::{files, root};
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
 /// The code whose files and functions must be short.
-const SHIPPED: [&str; 8] = [
+const SHIPPED: [&str; 9] = [
     "core/src",
     "history/src",
+    "history/files/src",
     "sim/protocol/src",
     "sim/engine/src",
     "sim/src",
@@ -129,8 +130,14 @@ fn core_history_and_simulator_use_no_outside_randomness() {
         "sim/src/frontend/system.rs: type_name",
     ];
     let mut found = Vec::new();
-    for (path, text) in sources(&["core/src", "history/src", "sim/protocol/src", "sim/engine/src", "sim/src"])
-    {
+    for (path, text) in sources(&[
+        "core/src",
+        "history/src",
+        "history/files/src",
+        "sim/protocol/src",
+        "sim/engine/src",
+        "sim/src",
+    ]) {
         for leak in LEAKS {
             let place = format!("{}: {leak}", relative(&path));
             if code(&text).contains(leak) && !allowed.contains(&place.as_str()) {
@@ -156,7 +163,17 @@ fn checkers_see_only_observations() {
 /// Modules without circles can be read one after the other, each after those that it imports.
 #[test]
 fn modules_do_not_import_each_other_in_a_circle() {
-    for name in ["core", "history", "sim/protocol", "sim/engine", "sim", "server", "sdk/executor", "tokio"] {
+    for name in [
+        "core",
+        "history",
+        "history/files",
+        "sim/protocol",
+        "sim/engine",
+        "sim",
+        "server",
+        "sdk/executor",
+        "tokio",
+    ] {
         let imports = Modules::read(&format!("{name}/src/lib.rs"), &read).between_siblings();
         if let Some(lines) = shortest_circle(&imports) {
             panic!("these lines import modules in a circle:\n{}", lines.join("\n"));

@@ -27,9 +27,9 @@ const DEFAULT_MEMBERS: [&str; 6] = ["core", "history", "sim", "tests", "scenario
 const COPIES: [(&str, &[&str]); 2] = [
     (
         "tests/amount.rs",
-        &["core/tests/raft/amount.rs", "history/tests/layouts/amount.rs", "sim/src/amount.rs"],
+        &["core/tests/raft/amount.rs", "history/tests/random_histories/amount.rs", "sim/src/amount.rs"],
     ),
-    ("tests/skip.rs", &["core/tests/skip/mod.rs", "history/tests/skip/mod.rs", "server/tests/skip/mod.rs"]),
+    ("tests/skip.rs", &["core/tests/skip/mod.rs", "server/tests/skip/mod.rs"]),
 ];
 
 /// The symbolic links below `folder`, apart from those that builds and package managers make.
@@ -117,7 +117,8 @@ fn tests_use_only_tools_that_macos_and_slim_images_have() {
         "declare -A",
         "mapfile ",
     ];
-    let mut files = sources(&["core/tests", "history/tests", "sim/tests/sim", "tests"]);
+    let mut files =
+        sources(&["core/tests", "history/tests", "history/files/tests", "sim/tests/sim", "tests"]);
     for script in ["sim/tests/sim/releases/play_server.sh", "sim/tests/known-failures/run"] {
         files.push((root().join(script), read(script.as_ref()).unwrap()));
     }

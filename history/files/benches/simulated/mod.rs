@@ -1,6 +1,6 @@
 //! Histories of a store that is correct.
 
-#[path = "../../tests/random_histories/random.rs"]
+#[path = "../../../tests/random_histories/random.rs"]
 mod random;
 
 pub(crate) use random::Random;

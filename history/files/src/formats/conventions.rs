@@ -19,7 +19,7 @@ use super::unit::{Unit, same_date};
 use super::value_words::ValueWords;
 use super::words::letters;
 use super::{Format, ReadOptions};
-use crate::value::parse_integer::integer;
+use seaworthy_history::internal::integer;
 use std::borrow::Cow;
 
 /// What the events so far have had.

@@ -7,7 +7,7 @@ use super::parsed_value::Data;
 use super::record::RecordReader;
 use super::role::Role;
 use super::words::{ANY, Meaning};
-use crate::safe_text::shell_quoted;
+use seaworthy_history::safe_text::shell_quoted;
 
 /// What a value in a document is.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

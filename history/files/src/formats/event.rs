@@ -2,7 +2,7 @@
 
 use super::mistake::Mistake;
 use super::parsed_value::Data;
-use crate::value::parse_integer::integer;
+use seaworthy_history::internal::integer;
 use std::borrow::Cow;
 
 /// The start or the end of an operation, as it is recorded.
@@ -24,7 +24,7 @@ pub struct Event<'a> {
     pub is_previous_value: bool,
     /// When the event happened. If there are no times, the order of the events is used instead.
     pub time: Option<u64>,
-    /// See [`Operation::position`](crate::Operation::position).
+    /// See [`Operation::position`](seaworthy_history::Operation::position).
     pub position: Option<u64>,
     /// Where each of these fields appears in the event's text.
     pub places: Places,

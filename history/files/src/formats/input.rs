@@ -1,8 +1,8 @@
 //! The part of a file that is in memory.
 
-use super::encoding::Decoder;
 use super::mistake::{FormatError, Mistake, ReadError};
 use memchr::{memchr, memchr_iter, memrchr};
+use seaworthy_history::internal::Decoder;
 use std::io::Read;
 
 /// The number of bytes that are read first. The format and the model are recognised from them.

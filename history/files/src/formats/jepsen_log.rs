@@ -10,8 +10,8 @@ use super::mistake::Mistake;
 use super::notation::{Notation, Stop, on_one_line};
 use super::parsed_value::Data;
 use super::words::Words;
-use crate::value::parse_integer::integer;
 use memchr::{memchr, memchr_iter};
+use seaworthy_history::internal::integer;
 use std::borrow::Cow;
 
 /// Reads the lines of a log.

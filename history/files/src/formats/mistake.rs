@@ -1,7 +1,7 @@
 //! Errors in files, with their place.
 
 use super::EncodingError;
-use crate::InvalidHistory;
+use seaworthy_history::InvalidHistory;
 use std::io;
 
 /// A mistake in an event, before its place in the file is known.

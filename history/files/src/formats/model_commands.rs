@@ -7,13 +7,13 @@ use super::model_mistakes::{
 };
 use super::parsed_value::Data;
 use super::words::help_for_flag;
-use crate::models::{
+use seaworthy_history::models::{
     Access, Counter, CounterCommand, Hash, HashAnswer, HashCommand, Keyed, KeyedCommand, ListAccess, Lists,
     ListsAnswer, Lock, LockAnswer, LockCommand, Queue, QueueAnswer, QueueCommand, Register, RegisterAnswer,
     RegisterCommand, Set, SetAnswer, SetCommand, SharedAnswer, SharedLists, Transaction, TransactionAnswer,
     Transactions,
 };
-use crate::{Model, Outcome, Value};
+use seaworthy_history::{Model, Outcome, Value};
 
 /// A model whose operations can be read from files.
 pub trait Recorded: Model {

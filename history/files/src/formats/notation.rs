@@ -8,8 +8,8 @@
 use super::find_byte::find_any;
 use super::mistake::Mistake;
 use super::parsed_value::Data;
-use crate::value::parse_integer::leading_number;
 use memchr::{memchr, memchr2};
+use seaworthy_history::internal::leading_number;
 use std::borrow::Cow;
 
 /// The most lists that can be inside each other. It protects the stack.

@@ -6,9 +6,9 @@ use super::origins::Origins;
 use super::parsed_value::Data;
 use super::same_time::order_by_lines;
 use super::{EventSource, Events, Recorded};
-use crate::{Operation, Outcome, Recorder, Value};
 use indexmap::IndexSet;
 use rustc_hash::FxBuildHasher;
+use seaworthy_history::{Operation, Outcome, Recorder, Value};
 use std::io::Read;
 use std::marker::PhantomData;
 
@@ -70,15 +70,23 @@ pub fn read_history<M: Recorded, R: Read>(
     read_history_in_batches(&Static::<M>::new(), events, usize::MAX, &mut |_| usize::MAX)
 }
 
-/// Like [`Recorded`], for a model that is chosen while the program runs.
-pub(crate) trait Interpreter {
+/// Like [`Recorded`], for a model that is chosen while the program runs, or that belongs to another crate.
+pub trait Interpreter {
+    /// The model's commands.
     type Command;
+    /// The model's answers.
     type Answer;
 
+    /// See [`Recorded::READS_LISTS`].
     fn reads_lists(&self) -> bool;
+
+    /// See [`Recorded::command`].
     fn command_of(&self, event: &Event<'_>) -> Result<Self::Command, Mistake>;
+
+    /// See [`Recorded::answer`].
     fn answer_of(&self, command: &Self::Command, event: &Event<'_>) -> Result<Option<Self::Answer>, Mistake>;
 
+    /// See [`Recorded::with_previous`].
     fn with_previous(&self, _: &Self::Command, _: Value) -> Option<(Self::Command, Outcome<Self::Answer>)> {
         None
     }

@@ -2,12 +2,13 @@
 
 use super::event::{Event, EventKind, Process, Visit};
 use super::mistake::Mistake;
-use super::quotation::{Place, Quoter};
+use super::quotation::Quoter;
 use super::unit::Unit;
-use crate::safe_text::is_unprintable;
 use indexmap::IndexSet;
 use memchr::memchr_iter;
 use rustc_hash::{FxBuildHasher, FxHashMap};
+use seaworthy_history::formats::Place;
+use seaworthy_history::safe_text::is_unprintable;
 
 /// The times of two files have other units or origins if one starts and ends this many times as late as the other one ends.
 const OTHER_CLOCK_RATIOS: (u64, u64) = (50, 500);

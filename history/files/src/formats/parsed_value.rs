@@ -1,7 +1,7 @@
 //! Values as they are written in recorded histories.
 
-use crate::Value;
-use crate::value::parse_integer::integer;
+use seaworthy_history::Value;
+use seaworthy_history::internal::integer;
 use std::borrow::Cow;
 
 /// A value of an event. It borrows from the file as far as possible.

@@ -1,36 +1,14 @@
 //! The place and the text with which a file has recorded an event.
 
 use super::event::{Event, EventKind};
-use crate::safe_text::{is_unprintable, shortened};
 use memchr::memchr_iter;
+use seaworthy_history::formats::{Place, Quotation};
+use seaworthy_history::safe_text::{is_unprintable, shortened};
 use std::collections::BTreeMap;
 
 /// The most characters of the text of a record, and of a time.
 const TEXT_MAX: usize = 300;
 const TIME_MAX: usize = 40;
-
-/// A line of a file.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Place {
-    /// The name of the file; empty unless several files are joined.
-    pub file: String,
-    /// The line, from 1.
-    pub line: u64,
-}
-
-/// The start or the end of an operation, as it is written in its file.
-#[derive(Clone, Debug, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct Quotation {
-    /// The line of the event.
-    pub place: Place,
-    /// The event's record on a single line, shortened if it is long.
-    pub text: String,
-    /// The event's time, or `None` if events aren't ordered by time. An end that is recorded as a duration is shown as
-    /// `START + DURATION`.
-    pub time: Option<String>,
-}
 
 /// Collects the quotations of some operations while a history is read.
 #[derive(Clone, Debug, Default)]

@@ -19,7 +19,7 @@ pub enum Role {
     Time,
     /// The object on which the operation works.
     Key,
-    /// See [`Operation::position`](crate::Operation::position).
+    /// See [`Operation::position`](seaworthy_history::Operation::position).
     Position,
     /// The time of the call, if a record has a whole operation.
     Start,

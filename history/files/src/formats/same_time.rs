@@ -1,6 +1,6 @@
 //! Orders the operations of a client whose clock is too coarse to tell the end of one from the start of the next one.
 
-use crate::Operation;
+use seaworthy_history::Operation;
 
 /// Replaces the times by their ranks. An end and a start of one client at the same time are ordered by their lines, also
 /// among other such events. All other events with that time stay concurrent with them.

@@ -1,5 +1,7 @@
 //! Units of time, as they are written in the names of fields and after numbers.
 
+use seaworthy_history::internal::billionths;
+
 /// The unit of the numbers in a field that holds times.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
@@ -78,15 +80,8 @@ impl Unit {
     }
 }
 
-/// The digits after a decimal point as billionths, rounded down.
-pub(super) fn billionths(fraction: &str) -> Option<u64> {
-    let digits = fraction.bytes().chain(std::iter::repeat(b'0')).take(9);
-    let is_number = fraction.bytes().all(|digit| digit.is_ascii_digit());
-    is_number.then(|| digits.fold(0, |sum, digit| 10 * sum + u64::from(digit - b'0')))
-}
-
 /// The nanoseconds of a text such as `12 ms`, or `1m0.5s` as Go writes it. Programs print times such as `0.30000000000000004s`,
-/// which [`parse_duration`](super::parse_duration) would refuse.
+/// which [`parse_duration`](seaworthy_history::formats::parse_duration) would refuse.
 pub(super) fn with_units(mut text: &str) -> Option<u64> {
     let mut sum = None;
     while !text.is_empty() {

@@ -12,7 +12,7 @@ use super::parsed_value::Data;
 use super::parsed_value::pair;
 use super::role::Role;
 use super::time::TimeUnit;
-use crate::value::parse_integer::leading_number;
+use seaworthy_history::internal::leading_number;
 
 /// Reads a map in JSON or EDN.
 pub(super) fn map<'a, const IS_JSON: bool>(

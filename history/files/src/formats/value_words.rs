@@ -3,7 +3,7 @@
 use super::event::{Event, EventKind, Function};
 use super::parsed_value::Data;
 use super::words::{ValueMeaning, means_no_value};
-use crate::Value;
+use seaworthy_history::Value;
 use std::collections::BTreeSet;
 
 /// What an event does with a value.

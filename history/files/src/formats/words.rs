@@ -2,7 +2,7 @@
 
 use super::event::{EventKind, Function};
 use super::parsed_value::Data;
-use crate::safe_text::shell_quoted;
+use seaworthy_history::safe_text::shell_quoted;
 
 /// What a word means when it appears as a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

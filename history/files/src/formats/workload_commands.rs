@@ -1,12 +1,12 @@
-//! Reads the commands and answers of [workloads](crate::workloads), in the JSON of the protocol of servers.
+//! Reads the commands and answers of [workloads](seaworthy_history::workloads), in the JSON of the protocol of servers.
 
 use super::event::{Event, Function};
 use super::mistake::Mistake;
 use super::operations_from_events::Interpreter;
 use super::parsed_value::Data;
-use crate::Value;
-use crate::models::ListAccess;
-use crate::workloads::{Answer, Command};
+use seaworthy_history::Value;
+use seaworthy_history::models::ListAccess;
+use seaworthy_history::workloads::{Answer, Command};
 use std::num::NonZeroU64;
 use std::time::Duration;
 

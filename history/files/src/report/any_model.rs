@@ -3,9 +3,11 @@
 
 use super::contradiction::{Contradiction, among_lists, among_registers, in_counter, in_set};
 use crate::formats::{Event, Interpreter, Mistake, Recorded, key_of, require_key};
-use crate::models::{Counter, Hash, Keyed, KeyedCommand, Lock, Queue, Set, SharedLists, Transactions};
-use crate::{Decision, Effect, FieldEffect, Key, Model, Operation, OperationView, Outcome};
 use rustc_hash::FxHashMap;
+use seaworthy_history::models::{
+    Counter, Hash, Keyed, KeyedCommand, Lock, Queue, Set, SharedLists, Transactions,
+};
+use seaworthy_history::{Decision, Effect, FieldEffect, Key, Model, Operation, OperationView, Outcome};
 
 /// The content of a variant that belongs to the model at hand.
 macro_rules! inner {

@@ -3,10 +3,10 @@
 use super::rules::Rules;
 use super::{Counterexample, Report, ReportedVerdict, SHOWN_MAX, ShownOperation};
 use crate::formats::History;
-use crate::models::ListAccess;
-use crate::safe_text::shell_quoted;
-use crate::workloads::{Anomaly, Answer, Checker, Command, Rule, Workload};
-use crate::{Budget, CycleStep, Operation, Outcome};
+use seaworthy_history::models::ListAccess;
+use seaworthy_history::safe_text::shell_quoted;
+use seaworthy_history::workloads::{Anomaly, Answer, Checker, Command, Rule, Workload};
+use seaworthy_history::{Budget, CycleStep, Operation, Outcome};
 use std::collections::BTreeSet;
 use std::time::Duration;
 

@@ -5,11 +5,11 @@
 
 use super::any_model::{Answer, AnyModel, Command, State};
 use super::contradiction::{Contradiction, INVOLVED_MAX, shown};
-use crate::check::part_checker::PartChecker;
-use crate::models::{Access, Keyed, KeyedCommand};
-use crate::part::selected_operations::{Role, Selection};
-use crate::search::Found;
-use crate::{Model, Operation, Outcome, Value};
+use seaworthy_history::internal::Found;
+use seaworthy_history::internal::PartChecker;
+use seaworthy_history::internal::{Role, Selection};
+use seaworthy_history::models::{Access, Keyed, KeyedCommand};
+use seaworthy_history::{Model, Operation, Outcome, Value};
 use std::collections::{BTreeMap, BTreeSet};
 
 type Transaction = Operation<KeyedCommand<Command>, Answer>;

@@ -4,7 +4,9 @@ use super::{Detail, Report, ReportedVerdict, counterexample, report};
 use crate::formats::{
     EventSource, Events, Interpreter, ReadError, Recorded, Static, read_history_in_batches,
 };
-use crate::{Budget, Model, OnlineChecker, OnlineViolation, OpenOperation, Operation, Outcome, Recorder};
+use seaworthy_history::{
+    Budget, Model, OnlineChecker, OnlineViolation, OpenOperation, Operation, Outcome, Recorder,
+};
 use std::io::Read;
 
 /// Checks a history while reading it, and keeps only recent operations once there are more than `in_memory_max`. Then
@@ -18,8 +20,22 @@ pub fn check_while_reading<M: Recorded + Clone, R: Read>(
     budget: Budget,
     in_memory_max: usize,
 ) -> Result<Report, ReadError> {
+    check_with_interpreter(model, &Static::<M>::new(), events, budget, in_memory_max)
+}
+
+/// Like [`check_while_reading`], for a model from another crate, for which you cannot implement [`Recorded`].
+///
+/// # Errors
+/// If the file cannot be read, or an event is wrong.
+pub fn check_with_interpreter<M: Model + Clone, R: Read>(
+    model: &M,
+    interpreter: &impl Interpreter<Command = M::Command, Answer = M::Answer>,
+    events: &mut Events<R>,
+    budget: Budget,
+    in_memory_max: usize,
+) -> Result<Report, ReadError> {
     let reading = Reading { budget, in_memory_max, kept_max: usize::MAX, detail: Detail::Counterexample };
-    check_in_batches(model, &Static::<M>::new(), events, reading)
+    check_in_batches(model, interpreter, events, reading)
 }
 
 /// What checking a file may use, and what it finds out.

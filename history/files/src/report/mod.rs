@@ -13,18 +13,18 @@ mod by_rules;
 mod recordings;
 mod timeline;
 
-#[doc(inline)]
-pub use crate::safe_text::shortened;
 pub use file::dependence::Dependence;
 pub use file::several_files::{NamedFile, check_joined, notice_shared_runs};
 pub use file::{CheckCommands, Convention, FileError, FileOptions, FileReport, KEPT_MAX, check_file};
-pub use long_history::check_while_reading;
+pub use long_history::{check_while_reading, check_with_interpreter};
 pub use rules::Rules;
+pub use seaworthy_history::report::{Counterexample, SHOWN_MAX, ShownOperation};
 pub use standard_model::{CheckOptions, StandardModel, Workload, check_events};
 pub use timeline::timeline;
 
 use crate::formats::{FormatError, History};
-use crate::{Budget, Explanation, FailedOrder, InvalidHistory, Model, Operation, Outcome, Verdict, check};
+use seaworthy_history::safe_text::shortened;
+use seaworthy_history::{Budget, Explanation, InvalidHistory, Model, Operation, Outcome, Verdict, check};
 
 /// The result for one history. It does not depend on the model.
 #[derive(Clone, Debug)]
@@ -53,55 +53,13 @@ pub enum ReportedVerdict {
     NeedsWholeHistory,
 }
 
-/// Operations that cannot be ordered.
-#[derive(Clone, Debug)]
-pub struct Counterexample {
-    /// Why they cannot be ordered, as a sentence. A cycle of transactions has further lines, one for each step.
-    pub reason: String,
-    /// The number of operations that had started by the time the history stopped being linearizable.
-    pub started: usize,
-    /// The operations on the same key up to that moment. Apart from the ones that can't be ordered, there are at most
-    /// [`SHOWN_MAX`].
-    pub operations: Vec<ShownOperation>,
-    /// The position in `operations` of the first one whose answer is impossible.
-    pub wrong: Option<usize>,
-    /// [`Explanation::orders`], by positions in `operations`.
-    pub orders: Vec<FailedOrder>,
-}
-
-/// The maximum number of operations in a [`Counterexample`].
-pub const SHOWN_MAX: usize = 2_000;
-
 /// The most characters of an operation in [`Counterexample::reason`].
 const TEXT_MAX: usize = 100;
-
-/// An operation as text.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ShownOperation {
-    /// The number or name of the client.
-    pub process: String,
-    /// The command with its answer, and with its revision if the violation depends on revisions.
-    pub text: String,
-    /// When the operation started, in the file's unit of time. If the file has no times, this is the number of earlier
-    /// events.
-    pub start: u64,
-    /// When the operation ended, or `None` if its outcome is unknown.
-    pub end: Option<u64>,
-    /// Whether this is one of the operations that can't be ordered.
-    pub is_involved: bool,
-}
 
 impl Report {
     fn new<C, A>(history: &History<C, A>, verdict: ReportedVerdict) -> Self {
         let (abandoned, cut_off) = (history.abandoned, history.cut_off.as_deref().cloned());
         Self { operations: history.operations.len(), abandoned, cut_off, verdict }
-    }
-}
-
-impl Counterexample {
-    /// The operations that cannot be ordered, in the order of their starts.
-    pub fn involved(&self) -> Vec<ShownOperation> {
-        self.operations.iter().filter(|operation| operation.is_involved).cloned().collect()
     }
 }
 

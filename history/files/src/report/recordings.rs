@@ -8,12 +8,12 @@ use crate::formats::{
     Event, EventSource, Function, Interpreter, Mistake, ReadError, Recorded, WorkloadCommands,
     read_history_in_batches,
 };
-use crate::models::{
+use seaworthy_history::models::{
     Counter, CounterCommand, Keyed, KeyedCommand, ListAccess, Register, RegisterAnswer, RegisterCommand,
     SharedLists,
 };
-use crate::workloads::{Answer, Command, Workload};
-use crate::{Budget, Outcome, Value};
+use seaworthy_history::workloads::{Answer, Command, Workload};
+use seaworthy_history::{Budget, Outcome, Value};
 
 /// The model by which a file without commands is read; `None` if only commands can state the operations.
 pub(super) fn model_of(rules: &Rules) -> Option<FileModel> {

@@ -1,6 +1,6 @@
 //! The workloads and promises by which a file is judged, as a user names them.
 
-use crate::workloads::{Isolation, Promises, Rule, Workload};
+use seaworthy_history::workloads::{Isolation, Promises, Rule, Workload};
 use std::fmt;
 
 /// Returns a field of the promises.
@@ -18,7 +18,7 @@ const OPTIONS: [(Workload, &str, Promise); 8] = [
     (Workload::Queue, "repeated_deliveries", |promises| &mut promises.repeated_queue_deliveries),
 ];
 
-/// Judges a file by the rules of [workloads](crate::workloads), instead of by linearizability.
+/// Judges a file by the rules of [workloads](seaworthy_history::workloads), instead of by linearizability.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Rules {
@@ -64,7 +64,7 @@ impl Rules {
             .ok_or_else(|| format!("{option:?} is not an option of the named workloads: {known}"))
     }
 
-    /// Whether only the operations after a [`Settle`](crate::workloads::Command::Settle) can show that an update is lost.
+    /// Whether only the operations after a [`Settle`](seaworthy_history::workloads::Command::Settle) can show that an update is lost.
     pub(super) fn needs_settle(&self, workload: Workload) -> bool {
         match workload {
             Workload::Register => self.promises.stale_register_reads,

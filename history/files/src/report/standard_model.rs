@@ -7,8 +7,10 @@ use super::{Detail, Report, ReportedVerdict};
 use crate::formats::{
     Data, Event, EventKind, EventSource, Events, Format, Function, ReadError, Static, read_history_in_batches,
 };
-use crate::models::{Counter, Hash, Keyed, Lock, Queue, Register, Set, SharedLists, Transactions};
-use crate::{Budget, CycleStep, Value};
+use seaworthy_history::models::{
+    Counter, Hash, Keyed, Lock, Queue, Register, Set, SharedLists, Transactions,
+};
+use seaworthy_history::{Budget, CycleStep, Value};
 use std::collections::BTreeSet;
 use std::io::Read;
 
@@ -37,7 +39,7 @@ pub enum Workload {
     Standard(StandardModel),
     /// [`Counter`].
     Counter,
-    /// Transactions on [`Lists`](crate::models::Lists).
+    /// Transactions on [`Lists`](seaworthy_history::models::Lists).
     ListAppend,
 }
 

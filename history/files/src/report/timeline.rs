@@ -1,7 +1,7 @@
 //! Draws operations over time, as text.
 
 use super::ShownOperation;
-use crate::safe_text::shortened;
+use seaworthy_history::safe_text::shortened;
 use std::collections::BTreeSet;
 
 /// The widest column of names and commands.

@@ -3,10 +3,10 @@
 use super::long_history::Reading;
 use super::{Detail, Report, ReportedVerdict, report};
 use crate::formats::{EventSource, ReadError, Static, read_history_in_batches};
-use crate::models::{Keyed, KeyedCommand, Register, RegisterAnswer, RegisterCommand};
-use crate::{Operation, Outcome, Value};
 use indexmap::{IndexMap, IndexSet};
 use rustc_hash::FxBuildHasher;
+use seaworthy_history::models::{Keyed, KeyedCommand, Register, RegisterAnswer, RegisterCommand};
+use seaworthy_history::{Operation, Outcome, Value};
 
 type RegisterOperation = Operation<KeyedCommand<RegisterCommand>, RegisterAnswer>;
 

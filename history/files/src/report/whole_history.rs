@@ -5,12 +5,14 @@ use super::contradiction::{Contradiction, INVOLVED_MAX};
 use super::few_reads::among_few_reads;
 
 use super::{Counterexample, Detail, Report, ReportedVerdict, TEXT_MAX, counterexample, report_verdict};
-use crate::check::split_by_key::Parts;
 use crate::formats::History;
-use crate::models::{CounterCommand, Keyed, KeyedCommand};
-use crate::part::selected_operations::Selection;
-use crate::safe_text::shortened;
-use crate::{Budget, CycleStep, Explanation, InvalidHistory, Model, Operation, Outcome, Verdict, check};
+use seaworthy_history::internal::Parts;
+use seaworthy_history::internal::Selection;
+use seaworthy_history::models::{CounterCommand, Keyed, KeyedCommand};
+use seaworthy_history::safe_text::shortened;
+use seaworthy_history::{
+    Budget, CycleStep, Explanation, InvalidHistory, Model, Operation, Outcome, Verdict, check,
+};
 
 type AnyHistory = History<KeyedCommand<Command>, Answer>;
 type AnyOperation = Operation<KeyedCommand<Command>, Answer>;

@@ -1,8 +1,8 @@
 //! A verdict says how the file was read, and whether it rests on guesses.
 
 use super::{assert_error, result, result_with};
-use seaworthy_history::formats::Role;
-use seaworthy_history::report::{FileError, FileOptions, FileReport, check_file};
+use seaworthy_history_files::formats::Role;
+use seaworthy_history_files::report::{FileError, FileOptions, FileReport, check_file};
 use std::io::Cursor;
 
 /// The result for a file, and how often it was read.

@@ -7,11 +7,10 @@ mod several_files;
 mod units;
 mod unknown_words;
 mod value_words;
-mod shells;
 mod weak_histories;
 
-use seaworthy_history::formats::Role;
-use seaworthy_history::report::{FileOptions, ReportedVerdict, check_file};
+use seaworthy_history_files::formats::Role;
+use seaworthy_history_files::report::{FileOptions, ReportedVerdict, check_file};
 use std::io::Cursor;
 
 /// The verdict, the workload, and the flags that would change the verdict; or the error.

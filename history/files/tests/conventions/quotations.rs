@@ -1,6 +1,6 @@
 //! The operations of a counterexample are found in their file.
 
-use seaworthy_history::report::{FileOptions, NamedFile, ReportedVerdict, check_file, check_joined};
+use seaworthy_history_files::report::{FileOptions, NamedFile, ReportedVerdict, check_file, check_joined};
 use std::io::Cursor;
 
 fn quoting() -> FileOptions {

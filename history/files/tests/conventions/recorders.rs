@@ -1,9 +1,9 @@
 //! The layouts of people's own recorders are read, and no field that matters is ignored silently.
 
 use super::{assert_error, assert_in_each_format, in_each_format, result, result_with, warnings};
-use seaworthy_history::formats::{EventKind, Function, Role};
-use seaworthy_history::report::{FileOptions, check_file};
 use seaworthy_history::safe_text::shell_quoted;
+use seaworthy_history_files::formats::{EventKind, Function, Role};
+use seaworthy_history_files::report::{FileOptions, check_file};
 use std::io::Cursor;
 
 /// Operations in a row with these columns, as a table and as maps, each whole and as two events. A map lacks empty cells.

@@ -1,6 +1,6 @@
 //! The files of the clients of one run are joined, and told from those of separate runs.
 
-use seaworthy_history::report::{
+use seaworthy_history_files::report::{
     FileError, FileOptions, FileReport, NamedFile, ReportedVerdict, check_file, check_joined,
     notice_shared_runs,
 };

@@ -1,8 +1,8 @@
 //! Times in different units are compared as what they stand for.
 
 use super::{assert_error, result, result_with, warnings};
-use seaworthy_history::formats::Unit;
-use seaworthy_history::report::FileOptions;
+use seaworthy_history_files::formats::Unit;
+use seaworthy_history_files::report::FileOptions;
 
 /// Writes of `a` and `b` and a read, with these times, as a table, JSON and EDN.
 fn files(names: &str, times: &str, read: &str) -> [String; 3] {

@@ -2,8 +2,8 @@
 
 use super::recorders::in_each_layout;
 use super::{assert_error, assert_in_each_format, in_each_format, result, result_with};
-use seaworthy_history::formats::{EventKind, Unit, ValueMeaning};
-use seaworthy_history::report::FileOptions;
+use seaworthy_history_files::formats::{EventKind, Unit, ValueMeaning};
+use seaworthy_history_files::report::FileOptions;
 
 fn explaining(meaning: ValueMeaning, word: &str) -> FileOptions {
     let mut options = FileOptions::default();

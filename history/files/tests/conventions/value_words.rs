@@ -1,9 +1,9 @@
 //! A word in the place of a value may stand for no value, or for an error.
 
 use super::{assert_in_each_format, in_each_format, result, result_with, warnings};
-use seaworthy_history::formats::ValueMeaning;
-use seaworthy_history::report::FileOptions;
 use seaworthy_history::safe_text::{Shell, shell_quoted};
+use seaworthy_history_files::formats::ValueMeaning;
+use seaworthy_history_files::report::FileOptions;
 
 const WRITE: [&str; 3] = ["write", "1", "1"];
 const DELETE: [&str; 3] = ["delete", "nil", "nil"];

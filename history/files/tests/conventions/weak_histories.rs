@@ -1,7 +1,7 @@
 //! A pass that says nothing about the system is unchecked, and one that says little has a warning.
 
 use super::{in_each_format, result, warnings};
-use seaworthy_history::report::{FileOptions, check_file};
+use seaworthy_history_files::report::{FileOptions, check_file};
 use std::io::Cursor;
 
 #[track_caller]

@@ -1,7 +1,7 @@
 //! Reads the flags that a report suggests, as `seaworthy check` does.
 
-use seaworthy_history::formats::{Data, EventKind, Role, Unit, ValueMeaning};
-use seaworthy_history::report::{Convention, FileOptions};
+use seaworthy_history_files::formats::{Data, EventKind, Role, Unit, ValueMeaning};
+use seaworthy_history_files::report::{Convention, FileOptions};
 
 /// The options with these flags. Their words may be in single quotes.
 pub(crate) fn with_flags(mut options: FileOptions, flags: &str) -> FileOptions {

@@ -2,10 +2,10 @@
 
 use crate::history::{RandomHistory, RegisterOperation};
 use crate::random::Random;
-use seaworthy_history::formats::{EventKind, Role, ValueMeaning};
 use seaworthy_history::models::{RegisterAnswer, RegisterCommand};
-use seaworthy_history::report::{Convention, FileOptions};
 use seaworthy_history::{Operation, Outcome, Value};
+use seaworthy_history_files::formats::{EventKind, Role, ValueMeaning};
+use seaworthy_history_files::report::{Convention, FileOptions};
 
 /// Names and values. A value is written as in JSON, and is left out of a map if it is empty.
 type Fields = Vec<(&'static str, String)>;

@@ -1,12 +1,13 @@
 //! One history in many layouts, read without flags: a verdict that rests on no guess is the right one.
 //!
-//! `cargo test -p seaworthy-history --test layouts -- --nocapture` prints the shares of the results.
+//! `cargo test -p seaworthy-history-files --test layouts -- --nocapture` prints the shares of the results.
 
+#[path = "../../../../tests/amount.rs"]
 mod amount;
 mod flags;
 mod history;
 mod layout;
-#[path = "../random_histories/random.rs"]
+#[path = "../../../tests/random_histories/random.rs"]
 mod random;
 
 use amount::{is_left_to_gate, plain_or_gate, short_or_full};
@@ -14,7 +15,7 @@ use flags::with_flags;
 use history::{CLIENTS, RandomHistory};
 use layout::Layout;
 use random::Random;
-use seaworthy_history::report::{
+use seaworthy_history_files::report::{
     FileError, FileOptions, FileReport, NamedFile, ReportedVerdict, check_file, check_joined,
 };
 use std::io::Cursor;

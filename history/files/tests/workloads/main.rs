@@ -1,10 +1,12 @@
 //! Files that are judged by the rules of workloads.
 
-use seaworthy_history::formats::ReadError;
-use seaworthy_history::report::{
+mod locks;
+
+use seaworthy_history::workloads::{Isolation, Workload};
+use seaworthy_history_files::formats::ReadError;
+use seaworthy_history_files::report::{
     FileError, FileOptions, FileReport, NamedFile, ReportedVerdict, Rules, check_file, check_joined,
 };
-use seaworthy_history::workloads::{Isolation, Workload};
 use std::io::{Cursor, Read};
 
 fn options(rules: Rules) -> FileOptions {

@@ -4,7 +4,7 @@ mod schedule;
 mod likely_order;
 mod refutation;
 
-pub(crate) use refutation::Refutation;
+pub use refutation::Refutation;
 
 use crate::{Decision, Effect, Model, OperationView};
 use likely_order::likely_order;
@@ -84,7 +84,7 @@ impl Model for Counter {
 }
 
 /// An order that gives all answers, or why there is none. `None` if neither was found: then all reads are within their bounds.
-pub(crate) fn decide_counter(start: i64, operations: &[View<'_>]) -> Option<Result<Vec<u32>, Refutation>> {
+pub fn decide_counter(start: i64, operations: &[View<'_>]) -> Option<Result<Vec<u32>, Refutation>> {
     if let Some(refutation) = refutation::by_bounds(start, operations) {
         return Some(Err(refutation));
     }

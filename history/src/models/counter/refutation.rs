@@ -12,7 +12,8 @@ const POINTS_MAX: usize = 1 << 18;
 const REACH_MAX: usize = 256;
 
 /// Why there is no order.
-pub(crate) enum Refutation {
+#[doc(hidden)]
+pub enum Refutation {
     /// A read is not between the least and the greatest possible sum.
     Bounds { read: u32, least: i64, most: i64 },
     /// A read is below an earlier one, and nothing is subtracted.

@@ -3,7 +3,7 @@
 mod list_linearization;
 mod shared_lists;
 
-pub(crate) use shared_lists::{SharedAnswer, SharedLists};
+pub use shared_lists::{SharedAnswer, SharedLists};
 
 use super::apply_to_copy;
 use crate::{Decision, Effect, Model, OperationView, Value};
@@ -16,7 +16,6 @@ pub struct Lists;
 
 /// A part of a transaction on [`Lists`].
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
 pub enum ListAccess {
     /// Return the elements of this list.
     Read(Value),
@@ -29,13 +28,15 @@ pub enum ListAccess {
 pub type ListsAnswer = Vec<Option<Vec<Value>>>;
 
 impl ListAccess {
-    pub(crate) fn list(&self) -> &Value {
+    #[doc(hidden)]
+    pub fn list(&self) -> &Value {
         match self {
             Self::Read(list) | Self::Append(list, _) => list,
         }
     }
 
-    pub(crate) fn is_read(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_read(&self) -> bool {
         matches!(self, Self::Read(_))
     }
 }

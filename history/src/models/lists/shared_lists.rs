@@ -8,21 +8,21 @@ use std::rc::Rc;
 
 /// [`Lists`] with another type of answers.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct SharedLists;
+pub struct SharedLists;
 
 /// See [`ListsAnswer`].
-pub(crate) type SharedAnswer = Box<[Option<Prefix>]>;
+pub type SharedAnswer = Box<[Option<Prefix>]>;
 
 /// The first elements of a list.
 #[derive(Clone, Debug, Eq)]
-pub(crate) struct Prefix {
+pub struct Prefix {
     list: Rc<[Value]>,
     length: usize,
 }
 
 impl Prefix {
     /// Uses the memory of another read if that starts with the same elements. Otherwise it replaces that read.
-    pub(crate) fn share(&mut self, other: &mut Self) {
+    pub fn share(&mut self, other: &mut Self) {
         if other.list.starts_with(self) { self.list = other.list.clone() } else { other.clone_from(self) }
     }
 }
@@ -41,8 +41,9 @@ impl PartialEq for Prefix {
     }
 }
 
+#[doc(hidden)]
 impl SharedLists {
-    pub(crate) fn answer_from(answer: ListsAnswer) -> SharedAnswer {
+    pub fn answer_from(answer: ListsAnswer) -> SharedAnswer {
         let mut shared = Vec::with_capacity(answer.len());
         shared.extend(
             answer.into_iter().map(|read| read.map(|list| Prefix { length: list.len(), list: list.into() })),

@@ -56,7 +56,8 @@ impl Set {
     }
 
     /// Like `of`, given only the commands of a history without positions.
-    pub(crate) fn split<'a>(mut commands: impl Iterator<Item = &'a SetCommand>) -> Self {
+    #[doc(hidden)]
+    pub fn split<'a>(mut commands: impl Iterator<Item = &'a SetCommand>) -> Self {
         Self { is_split: commands.all(|command| *command != SetCommand::Read) }
     }
 }

@@ -20,7 +20,7 @@ pub(crate) struct BrokenHistory<'a> {
     pub(crate) name: &'a str,
     pub(crate) rule: &'a str,
     pub(crate) counterexample: &'a Counterexample,
-    /// See [`FileReport::cycle`](seaworthy_history::report::FileReport::cycle).
+    /// The counterexample's cycle of transactions, or an empty list if it isn't a cycle.
     pub(crate) cycle: &'a [CycleStep],
     /// The quotations for each of the counterexample's operations, or an empty list if there are none.
     pub(crate) quotations: &'a [Vec<Quotation>],

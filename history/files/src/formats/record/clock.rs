@@ -9,10 +9,11 @@ use crate::formats::mistake::Mistake;
 use crate::formats::names::Field;
 use crate::formats::parsed_value::Data;
 use crate::formats::role::Role;
-use crate::formats::time::{TimeUnit, nanoseconds_since_1970, not_a_time};
+use crate::formats::time::{TimeUnit, not_a_time};
 use crate::formats::unit::{DAY, Unit, same_date, with_units};
 use crate::formats::words::ANY;
-use crate::safe_text::shell_quoted;
+use seaworthy_history::formats::nanoseconds_since_1970;
+use seaworthy_history::safe_text::shell_quoted;
 
 /// If the ends are this many times as large as the starts, they seem to have another unit. It is half the ratio of two
 /// units, because a start may be rounded up.

@@ -1,4 +1,4 @@
-//! Records with a `command` and an `answer` of a [workload](crate::workloads). Nothing in these two is guessed or unpacked.
+//! Records with a `command` and an `answer` of a [workload](seaworthy_history::workloads). Nothing in these two is guessed or unpacked.
 
 use super::parts::Record;
 use super::values::Content;

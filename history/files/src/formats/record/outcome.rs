@@ -11,7 +11,7 @@ use crate::formats::names::Field;
 use crate::formats::parsed_value::Data;
 use crate::formats::role::Role;
 use crate::formats::words::{ANY, Meaning, is_vague, letters};
-use crate::safe_text::shell_quoted;
+use seaworthy_history::safe_text::shell_quoted;
 
 /// The most words in doubt that are remembered one by one.
 const DOUBTS_MAX: usize = 4;

@@ -8,7 +8,7 @@ use crate::formats::event::Function;
 use crate::formats::parsed_value::Data;
 use crate::formats::role::Role;
 use crate::formats::words::Meaning;
-use crate::value::parse_integer::integer;
+use seaworthy_history::internal::integer;
 
 impl RecordReader {
     /// The value that a write or a delete replaced, or that a failed compare-and-set found. An output counts as one only if a client

@@ -1,8 +1,8 @@
 //! Finds a short cycle of transactions of which each must come before the next one (Adya 1999).
 
 use super::Contradiction;
-use crate::{CycleStep, OperationView};
 use rustc_hash::FxHashMap;
+use seaworthy_history::{CycleStep, OperationView};
 use std::collections::VecDeque;
 
 /// The most transactions of the first cycle through which a shorter one is looked for.

@@ -2,10 +2,10 @@
 
 use super::cycle::{Graph, Label, Reason};
 use super::{Contradiction, shown};
-use crate::models::{ListAccess, SharedAnswer};
-use crate::{OperationView, Value};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap};
+use seaworthy_history::models::{ListAccess, SharedAnswer};
+use seaworthy_history::{OperationView, Value};
 
 type Transaction<'a> = OperationView<'a, Vec<ListAccess>, SharedAnswer>;
 

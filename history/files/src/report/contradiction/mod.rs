@@ -1,6 +1,6 @@
 //! Explains a violation from what is known about one model, in about the time that its verdict takes.
 //!
-//! The [general explanation](crate::Explanation) decides hundreds of variants of a history, and cannot say why one
+//! The [general explanation](seaworthy_history::Explanation) decides hundreds of variants of a history, and cannot say why one
 //! transaction must come before another one. It remains for the violations that are not found here.
 
 mod cycle;
@@ -12,8 +12,8 @@ pub(super) use lists::among_lists;
 pub(super) use registers::among_registers;
 pub(super) use totals::{in_counter, in_set};
 
-use crate::safe_text::shortened;
-use crate::{CycleStep, Value};
+use seaworthy_history::safe_text::shortened;
+use seaworthy_history::{CycleStep, Value};
 
 /// The most transactions that are shown for a violation without a cycle.
 pub(super) const INVOLVED_MAX: usize = 10;

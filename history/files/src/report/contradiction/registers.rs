@@ -4,10 +4,10 @@
 
 use super::cycle::{Graph, Label, Reason};
 use super::{Contradiction, shown};
-use crate::models::{Access, TransactionAnswer};
-use crate::{OperationView, Value};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap};
+use seaworthy_history::models::{Access, TransactionAnswer};
+use seaworthy_history::{OperationView, Value};
 
 type Transaction<'a> = OperationView<'a, Vec<Access>, TransactionAnswer>;
 

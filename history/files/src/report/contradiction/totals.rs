@@ -1,9 +1,9 @@
 //! Reads of a counter or a set that do not fit the additions. Such a read depends on all operations before it.
 
 use super::{Contradiction, shown};
-use crate::models::{CounterCommand, Refutation, SetAnswer, SetCommand, decide_counter};
-use crate::{OperationView, Value};
 use rustc_hash::{FxHashMap, FxHashSet};
+use seaworthy_history::models::{CounterCommand, Refutation, SetAnswer, SetCommand, decide_counter};
+use seaworthy_history::{OperationView, Value};
 
 /// Up to this many operations, the general explanation is short, and shows more.
 const FEW: usize = 8;

@@ -1,9 +1,9 @@
 //! One answer to a question that a file leaves open, as a change of the options and as the flag that makes it.
 
 use super::{Convention, FileOptions};
-use crate::Value;
 use crate::formats::{EventKind, Role, Unit, ValueMeaning};
-use crate::safe_text::{Shell, shell_quoted};
+use seaworthy_history::Value;
+use seaworthy_history::safe_text::{Shell, shell_quoted};
 use std::fmt;
 
 #[derive(Clone, Debug, PartialEq, Eq)]

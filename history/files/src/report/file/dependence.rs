@@ -4,9 +4,9 @@ use super::choice::Choice;
 use super::guesses::{Guess, guesses};
 use super::pass::{Pass, Settled};
 use super::{FileError, FileOptions, Open};
-use crate::Budget;
 use crate::formats::{Role, ValueMeaning};
 use crate::report::Detail;
+use seaworthy_history::Budget;
 use std::collections::VecDeque;
 use std::fmt;
 

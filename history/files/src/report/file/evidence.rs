@@ -1,8 +1,8 @@
 //! Finds out whether a history that has passed could have shown a fault at all.
 
-use crate::Value;
 use crate::formats::{Data, Event, EventKind, Function, ValueUse};
-use crate::report::shortened;
+use seaworthy_history::Value;
+use seaworthy_history::safe_text::shortened;
 
 /// The most characters of a value in a warning.
 pub(super) const SHOWN_MAX: usize = 60;

@@ -5,11 +5,11 @@ use super::evidence::SHOWN_MAX;
 use super::pass::Pass;
 use super::survey::is_blank;
 use super::{Convention, FileOptions};
-use crate::Value;
 use crate::formats::{
     ANY, Doubt, EventKind, Format, KnownField, Role, ValueMeaning, ValueUse, is_error_text,
 };
 use crate::report::{StandardModel, Workload};
+use seaworthy_history::Value;
 
 /// The most columns that are tried in each role.
 const COLUMNS_MAX: usize = 8;

@@ -15,13 +15,13 @@ use super::{Detail, Report, ReportedVerdict, Rules, ShownOperation, Workload};
 use crate::formats::{
     Doubt, Events, Format, Function, Observed, Origins, Place, Quotation, ReadError, ReadOptions, Role,
 };
-use crate::safe_text::shell_quoted;
-use crate::workloads::Rule;
-use crate::{Budget, CycleStep, Value};
 use choice::Choice;
 use dependence::{Dependence, Trials};
 use extent::Extent;
 use pass::{Pass, Settled};
+use seaworthy_history::safe_text::shell_quoted;
+use seaworthy_history::workloads::Rule;
+use seaworthy_history::{Budget, CycleStep, Value};
 use std::collections::BTreeMap;
 use std::io::{self, Cursor, Read};
 use std::rc::Rc;

@@ -9,8 +9,8 @@ use crate::report::recordings::{judge_events, model_of};
 use crate::report::standard_model::{check_workload, usual_initial};
 use crate::report::unknown_initial::check_with_unknown_initial;
 use crate::report::{CheckOptions, Detail, Report, ReportedVerdict, StandardModel, Workload};
-use crate::workloads;
-use crate::{CycleStep, Value};
+use seaworthy_history::workloads;
+use seaworthy_history::{CycleStep, Value};
 
 /// The most operations that a [`Survey`] remembers.
 const SURVEYED_MAX: usize = 200_000;

@@ -3,7 +3,7 @@
 use super::{FileError, Open};
 use crate::formats::{Event, Interpreter, Mistake, Quotation, ReadOptions, key_of, read_history_in_batches};
 use crate::report::ShownOperation;
-use crate::{Outcome, Value};
+use seaworthy_history::{Outcome, Value};
 use std::collections::BTreeMap;
 
 /// The events of each of these operations. `known` has their indices in the history, if the check has kept those.

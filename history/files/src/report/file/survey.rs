@@ -2,14 +2,14 @@
 
 use super::evidence::{Evidence, SHOWN_MAX};
 use super::extent::{Extent, sample};
-use crate::Value;
 use crate::formats::{
     Conventions, Event, EventKind, EventSource, FormatError, Function, Process, ReadError, ValueUse, Visit,
 };
-use crate::report::shortened;
 use crate::report::standard_model::answer_of_read;
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
+use seaworthy_history::Value;
+use seaworthy_history::safe_text::shortened;
 use std::hash::BuildHasher;
 
 /// What the first events of a file have had. Keys, values and clients are remembered by their hashes.

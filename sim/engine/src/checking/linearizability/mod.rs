@@ -13,7 +13,7 @@
 
 mod key_specification;
 mod store_model;
-mod parse_recorded_operations;
+mod printed_answer;
 mod listings;
 mod contradiction;
 mod application_model;
@@ -36,6 +36,7 @@ use std::collections::BTreeSet;
 
 pub(crate) use application_model::ApplicationModel;
 pub use key_specification::State;
+pub use printed_answer::parse_answer;
 pub use store_model::Store;
 
 /// The budget of [`Checker::default`]: a few seconds and 200 MB for one search.

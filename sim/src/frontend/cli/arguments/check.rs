@@ -4,9 +4,9 @@ use super::headings::{CHECKS, OUTPUT};
 use super::values::positive;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args, ValueEnum};
-use seaworthy_history::formats::{Data, EventKind, Format, Function, Role, Unit, ValueMeaning};
-use seaworthy_history::report::{Convention, FileOptions, Rules, StandardModel, Workload};
 use seaworthy_history::workloads::{self, Isolation, Rule};
+use seaworthy_history_files::formats::{Data, EventKind, Format, Function, Role, Unit, ValueMeaning};
+use seaworthy_history_files::report::{Convention, FileOptions, Rules, StandardModel, Workload};
 use std::num::NonZeroU64;
 use std::path::PathBuf;
 

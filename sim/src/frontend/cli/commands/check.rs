@@ -8,18 +8,19 @@ use crate::frontend::cli::formats::check_output::CheckedHistory;
 use crate::frontend::cli::formats::check_output::Tally;
 use crate::frontend::cli::formats::json_output;
 use crate::frontend::cli::inputs::input_files::{InputFile, find_histories};
+use crate::frontend::cli::inputs::store_commands::StoreCommands;
 use crate::frontend::cli::output_file::OutputKind;
 use crate::frontend::cli::terminal::output;
 use crate::frontend::cli::terminal::output::{note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::viewer;
 use crate::scenarios::Diagnostics;
-use seaworthy_history::formats::{Events, ReadError};
-use seaworthy_history::report::{
-    FileError, FileOptions, FileReport, NamedFile, ReportedVerdict, check_file, check_joined,
-    check_while_reading, notice_shared_runs,
-};
 use seaworthy_history::workloads::Rule;
+use seaworthy_history_files::formats::{Events, ReadError};
+use seaworthy_history_files::report::{
+    FileError, FileOptions, FileReport, NamedFile, ReportedVerdict, check_file, check_joined,
+    check_with_interpreter, notice_shared_runs,
+};
 use std::collections::BTreeSet;
 use std::io::Read;
 
@@ -175,8 +176,9 @@ fn checked(options: &FileOptions, file: &InputFile) -> Result<Option<CheckedHist
         return Ok(None);
     }
     let mut options = options.clone();
-    options.commands =
-        Some(|events, budget, in_memory_max| check_while_reading(&Store, events, budget, in_memory_max));
+    options.commands = Some(|events, budget, in_memory_max| {
+        check_with_interpreter(&Store, &StoreCommands, events, budget, in_memory_max)
+    });
     match check_file(&mut file.opener(), file.can_be_read_again(), &options) {
         Err(FileError::Read(error)) if file.is_in_folder && is_other_file(&options, file, &error) => Ok(None),
         result => Ok(Some(CheckedHistory { file: file.name(), parts: Vec::new(), result: result? })),

@@ -6,12 +6,12 @@ use crate::engine::report::Conclusion;
 use crate::engine::report::SCHEMA_VERSION;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
 use crate::output::wrapping::wrapped;
-use seaworthy_history::formats::Place;
-use seaworthy_history::report::{
-    Counterexample, Dependence, FileReport, ReportedVerdict, ShownOperation, Workload, timeline,
-};
 use seaworthy_history::safe_text::shell_quoted;
 use seaworthy_history::workloads::Rule;
+use seaworthy_history_files::formats::Place;
+use seaworthy_history_files::report::{
+    Counterexample, Dependence, FileReport, ReportedVerdict, ShownOperation, Workload, timeline,
+};
 use serde::Serialize;
 use serde_json::json;
 use std::collections::BTreeMap;

@@ -5,6 +5,8 @@ pub(super) mod saved_failures;
 pub(super) mod saved_shrink_result;
 pub(super) mod link;
 pub(super) mod fuzz_input;
+#[cfg(feature = "cli")]
+pub(super) mod store_commands;
 
 use super::arguments::FailureArguments;
 use super::terminal::output::UNSURE;

@@ -1,8 +1,8 @@
 //! Fuzz target for the histories that `seaworthy check` reads.
 
-use seaworthy_history::formats::{Events, Format, ReadError, read_history};
 use seaworthy_history::models::{Keyed, Register};
 use seaworthy_history::{Budget, Verdict, brute_force, check};
+use seaworthy_history_files::formats::{Events, Format, ReadError, read_history};
 
 /// The most operations for which every order is tried.
 const OPERATIONS_MAX: usize = 6;

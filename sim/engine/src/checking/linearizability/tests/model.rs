@@ -1,7 +1,7 @@
 //! The specification agrees with the store that the replicas run, and has the properties on which the search relies.
 
 use super::super::key_specification::{State, depend, never_changes};
-use super::super::parse_recorded_operations::parse_answer;
+use super::super::printed_answer::parse_answer;
 use super::random_history::HistoryGenerator;
 use seaworthy_core::kv::{Answer, Command, Store, VALUE_MAX, Value};
 use seaworthy_core::types::Bytes;
