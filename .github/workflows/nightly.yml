@@ -49,7 +49,12 @@ jobs:
       - name: Run the property tests with new seeds and many cases
         env:
           PROPTEST_CASES: "200000"
-        run: FULL_TESTS=1 cargo test --locked --release -p seaworthy-core -p seaworthy-engine-tests -p seaworthy-sim --lib --tests
+        run: |
+          set -o pipefail
+          cargo metadata --no-deps --format-version 1 |
+            jq -r '.workspace_default_members as $default | .packages[] | select(.id | IN($default[]))
+              | select(any(.dependencies[]; .name == "proptest")) | "--package=" + .name' |
+            FULL_TESTS=1 xargs cargo test --locked --release --lib --tests
 
   long-steps:
     runs-on: ubuntu-24.04
@@ -141,11 +146,11 @@ jobs:
           go-version: "1.26"
           cache: false
       - run: apt-get update -q && apt-get install -qy --no-install-recommends openjdk-17-jdk-headless maven
-      - run: adapters/crash-test/run --install --check
+      - run: findings/scripts/run --install --check
       - run: cargo build --locked --release -p seaworthy-examples
-      - run: adapters/crash-test/search_benchmark.py
+      - run: findings/scripts/search_benchmark.py
       - run: target/release/seaworthy bugs
-      - run: adapters/crash-test/run etcd etcd-async hashicorp --only sweeps
+      - run: findings/scripts/run etcd etcd-async hashicorp --only sweeps
 
   # How many injected bugs the fuzzer finds, and whether it finds one in our Raft.
   fuzzer:

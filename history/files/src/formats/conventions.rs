@@ -1,0 +1,378 @@
+//! Applies the conventions that all formats share, and notes which of them a file makes use of.
+//!
+//! A file does not state its conventions, such as whether a list of two is a key with its value, or whether times order its
+//! events. So its first events are read ahead into a [`Sample`], from which [`Conventions::new`] decides once for the whole
+//! file. An option of the user overrides such a decision.
+//!
+//! [`Conventions::pass`] then rewrites each event accordingly, and notes in [`Observed`] what it has met. A reader that has had
+//! to guess adds a [`Doubt`] to that. A report can then name the guesses that concern this file, and no others.
+
+use super::event::{Event, EventKind, Function, Process, Visit};
+use super::jepsen_signs::JepsenSigns;
+use super::mistake::Mistake;
+use super::model_mistakes::no_flag;
+use super::names::Names;
+use super::origins::Origins;
+use super::parsed_value::Data;
+use super::role::Role;
+use super::unit::{Unit, same_date};
+use super::value_words::ValueWords;
+use super::words::letters;
+use super::{Format, ReadOptions};
+use seaworthy_history::internal::integer;
+use std::borrow::Cow;
+
+/// What the events so far have had.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Observed {
+    /// The number of operations that ended with `ok`.
+    pub(crate) answered: usize,
+    pub(crate) has_keys: bool,
+    /// See [`JepsenSigns::is_evident`].
+    pub(crate) is_of_jepsen: bool,
+    /// See [`JepsenSigns::is_possible`].
+    pub(crate) may_be_of_jepsen: bool,
+    /// Whether a read returned nil, and its record does not say that it found nothing.
+    pub(crate) has_nil_reads: bool,
+    /// Whether a key or a value was a text of digits, or a whole number with `.0`.
+    pub(crate) has_digit_texts: bool,
+    /// Whether a key or a value in a table had spaces around it.
+    pub(crate) has_spaces: bool,
+    /// The time of the last event that had one.
+    pub(crate) last_time: Option<u64>,
+    /// The earliest and the latest time.
+    pub(crate) times: Option<(u64, u64)>,
+    /// Whether an event had the same time as the one before it.
+    pub(crate) has_equal_times: bool,
+    /// Whether an event had an earlier time than the one before it.
+    pub(crate) has_unsorted_times: bool,
+    /// Whether an operation ended with `fail` or `info`.
+    pub(crate) has_failures: bool,
+    /// Whether some answer could be wrong, other than a read of nil.
+    pub(crate) has_constraining_answers: bool,
+    pub(crate) names: Names,
+    pub(crate) doubts: Vec<Doubt>,
+    pub(crate) words: ValueWords,
+    /// A word of a table that was read as nil, if nil is also written.
+    pub(crate) written_nil_cell: Option<String>,
+}
+
+/// Something in a file that was read in one way, and may be meant in another one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum Doubt {
+    /// A word in a field was taken for this outcome.
+    Word { field: String, word: String, taken: EventKind },
+    /// This field was taken to say that a read failed. It may say that there was no value.
+    Found(String),
+    /// A field with this role was not taken for the answer of a read.
+    Answer { field: String, role: Role },
+    /// A compare-and-set without success may have found another value.
+    FailedCas,
+    /// A record with both a failure and a timeout was taken for this outcome.
+    FailedTimeout(EventKind),
+    /// This output of a read was taken to say that it found nothing.
+    NilWord(String),
+    /// The fields of the starts and of the ends may have these units.
+    Units([(String, Unit); 2]),
+    /// This field has something else than a time, so the lines order the events.
+    NoTime(String),
+    /// This field may have an answer or a condition that the model lacks.
+    Unchecked { field: String, function: Function },
+}
+
+/// What the first events of a file show about all of them.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct Sample {
+    pub(super) jepsen: JepsenSigns,
+    writes_lists: bool,
+    has_pairs: bool,
+    has_appends: bool,
+    /// Whether some operation starts with something else than a key and a value in a list.
+    has_other_than_pairs: bool,
+    locks_have_owners: bool,
+    lacks_times: bool,
+    /// Whether a start or an answer has a time such as -1, which says that it has none.
+    pub(super) has_unset_times: bool,
+    /// Whether each record is an event with the command of a workload. A saved failure has many at the same time.
+    pub(super) has_command_events: bool,
+    last_time: Option<u64>,
+    has_unsorted_times: bool,
+}
+
+impl Sample {
+    pub(super) fn add(&mut self, event: &Event<'_>) {
+        self.has_appends |= event.function == Function::Append;
+        match event.time {
+            Some(time) => self.has_unsorted_times |= Some(time) < self.last_time.replace(time),
+            None => self.lacks_times |= !event.kind.is_without_answer(),
+        }
+        if event.kind != EventKind::Invoke {
+            return;
+        }
+        let items = if let Some(Data::List(items)) = &event.value { Some(&items[..]) } else { None };
+        let is_pair = event.key.is_none() && matches!(items, Some([key, _]) if !matches!(key, Data::List(_)));
+        match event.function {
+            Function::Write | Function::Enqueue | Function::Add | Function::Append => {
+                self.writes_lists |= items.is_some();
+                self.has_pairs |= is_pair;
+                self.has_other_than_pairs |= !is_pair;
+            }
+            Function::Read | Function::Dequeue => self.has_other_than_pairs |= !is_pair,
+            Function::Acquire | Function::Release => {
+                let owner = if let Some([_, owner]) = items { Some(owner) } else { event.value.as_ref() };
+                self.locks_have_owners |= owner.is_some_and(|owner| *owner != Data::Nil);
+            }
+            _ => {}
+        }
+    }
+}
+
+/// The conventions of one file.
+#[derive(Clone, Debug)]
+pub(crate) struct Conventions {
+    /// Whether a list of two is a key with its value, as tests that use `jepsen.independent` write them.
+    pub(crate) are_pairs_keys: bool,
+    /// See [`ReadOptions::is_nil_unknown`].
+    pub(crate) is_nil_unknown: Option<bool>,
+    /// The value of `is_nil_unknown` if it is set, or else the format's convention.
+    may_nil_be_unknown: bool,
+    pub(crate) uses_times: bool,
+    /// See [`ReadOptions::orders_same_time`].
+    pub(crate) orders_same_time: bool,
+    are_digits_text: bool,
+    /// Whether values are put together from texts. Then `1.0` is not the number 1.
+    has_appends: bool,
+    /// Whether the value of an operation on a lock names its owner.
+    locks_have_owners: bool,
+    pub(super) writes_nil: bool,
+    pub(super) observed: Observed,
+    /// `None` unless several files are joined, or the file [is for rules](ReadOptions::is_for_rules).
+    pub(crate) origins: Option<Origins>,
+}
+
+impl Conventions {
+    pub(super) fn new(format: Format, options: &ReadOptions, sample: Sample) -> Self {
+        let is_of_jepsen = sample.jepsen.is_evident(format);
+        let uses_times = match format {
+            _ if is_of_jepsen => false,
+            _ if sample.has_unset_times => sample.has_unsorted_times,
+            _ if format == Format::Edn || sample.has_command_events => {
+                sample.has_unsorted_times && !sample.lacks_times
+            }
+            _ => true,
+        };
+        let are_pairs_keys = !(sample.writes_lists && sample.has_other_than_pairs);
+        Self {
+            are_pairs_keys,
+            is_nil_unknown: options.is_nil_unknown,
+            may_nil_be_unknown: options
+                .is_nil_unknown
+                .unwrap_or(matches!(format, Format::Edn | Format::JepsenLog)),
+            uses_times: options.uses_times.unwrap_or(uses_times),
+            orders_same_time: options.orders_same_time,
+            are_digits_text: options.are_digits_text,
+            has_appends: sample.has_appends,
+            locks_have_owners: sample.locks_have_owners,
+            writes_nil: false,
+            origins: options.is_for_rules.then(Origins::default),
+            observed: Observed {
+                has_keys: are_pairs_keys && sample.has_pairs,
+                is_of_jepsen,
+                may_be_of_jepsen: sample.jepsen.is_possible(),
+                words: ValueWords::new(
+                    &options.values,
+                    options.guesses_nil,
+                    are_pairs_keys && sample.has_pairs,
+                    sample.has_appends,
+                ),
+                ..Observed::default()
+            },
+        }
+    }
+
+    /// Passes an event to `visit` as these conventions read it.
+    #[inline(always)]
+    pub(super) fn pass(&mut self, event: &mut Event<'_>, visit: &mut Visit<'_>) -> Result<(), Mistake> {
+        if let (Some(time), Some(last)) = (event.time, self.observed.last_time)
+            && time.min(last) < time.max(last) >> 9
+            && self.uses_times
+            && same_date(time, last).is_some()
+        {
+            let help = "write all times in one unit; `--order lines` ignores them";
+            let mistake = Mistake::new(
+                event.places.time,
+                "this time uses a different unit than the one before it",
+                help,
+            );
+            return Err(mistake.cut_if(time < last));
+        }
+        let time = event.time;
+        self.apply(event);
+        event.is_nil_unknown &= self.may_nil_be_unknown;
+        if matches!(event.value, Some(Data::Text(_) | Data::List(_)))
+            || !self.observed.words.chosen.is_empty()
+        {
+            self.observed.has_constraining_answers |= self.observed.words.apply(event);
+        }
+        if matches!(event.function, Function::Acquire | Function::Release)
+            && !self.locks_have_owners
+            && ends_with_unknown_word(event)
+        {
+            return Err(no_flag("a lock", event));
+        }
+        match &mut self.origins {
+            None => visit(event)?,
+            Some(origins) => origins.pass(event, time, visit)?,
+        }
+        self.observed.answered += usize::from(event.kind == EventKind::Ok);
+        self.observed.has_failures |= event.kind.is_without_answer();
+        if !self.observed.has_constraining_answers {
+            self.observed.has_constraining_answers = is_constraining_answer(event);
+        }
+        Ok(())
+    }
+
+    #[inline(always)]
+    fn apply(&mut self, event: &mut Event<'_>) {
+        if let Some(time) = event.time {
+            let (first, last) = self.observed.times.unwrap_or((time, time));
+            self.observed.times = Some((first.min(time), last.max(time)));
+            if let Some(last) = self.observed.last_time.replace(time)
+                && time <= last
+            {
+                self.observed.has_equal_times |= time == last;
+                self.observed.has_unsorted_times |= time < last;
+            }
+            if !self.uses_times {
+                event.time = None;
+            }
+        }
+        if let Some(key) = &mut event.key {
+            self.observed.has_keys = true;
+            self.apply_to_digits(key);
+        }
+        match &mut event.value {
+            None => {}
+            Some(Data::Nil) => {
+                self.observed.has_nil_reads |= is_answer_of_read(event) && event.is_nil_unknown;
+                self.writes_nil |= (event.kind, event.function) == (EventKind::Invoke, Function::Write);
+            }
+            Some(Data::Integer(_)) if !self.locks_have_owners => {}
+            Some(Data::List(items))
+                if matches!(items[..], [Data::Integer(_), Data::Integer(_)]) && !self.locks_have_owners => {}
+            Some(_) => self.apply_to_value(event),
+        }
+    }
+
+    fn apply_to_value(&mut self, event: &mut Event<'_>) {
+        let is_read = is_answer_of_read(event);
+        let Some(value) = &mut event.value else { return };
+        match event.function {
+            // What is appended is a text in any case.
+            Function::Append | Function::Command => return,
+            Function::Read | Function::Write if hides_transaction(value, event.function, event.kind) => {
+                event.function = Function::Transaction
+            }
+            Function::CompareAndSet => unpack_named_pair(value),
+            Function::Acquire | Function::Release if self.locks_have_owners => {
+                let owner = match value {
+                    Data::List(items) if items.len() == 2 => &mut items[1],
+                    owner => owner,
+                };
+                if matches!(owner, Data::Integer(_)) {
+                    *owner = Data::Nil;
+                }
+                return;
+            }
+            _ => {}
+        }
+        self.apply_to_data(value, is_read);
+        if let (Function::Transaction, None, Data::List(items)) = (event.function, &event.key, value)
+            && matches!(items[..], [Data::Integer(_) | Data::Text(_), Data::List(_) | Data::Nil])
+        {
+            (event.value, event.key) = (items.pop(), items.pop());
+            (event.places.key, self.observed.has_keys) = (event.places.value, true);
+        }
+    }
+
+    fn apply_to_data(&mut self, data: &mut Data<'_>, is_read: bool) {
+        match data {
+            Data::Nil => self.observed.has_nil_reads |= is_read,
+            Data::Text(_) => self.apply_to_digits(data),
+            Data::List(items) => items.iter_mut().for_each(|item| self.apply_to_data(item, is_read)),
+            Data::Boolean(_) | Data::Integer(_) => {}
+        }
+    }
+
+    #[inline(always)]
+    fn apply_to_digits(&mut self, data: &mut Data<'_>) {
+        let Data::Text(text) = data else { return };
+        if !matches!(text.as_bytes(), [b'0'..=b'9' | b'-', ..]) {
+            return;
+        }
+        // Spreadsheets and data frames write whole numbers so.
+        let digits = text.strip_suffix(".0").filter(|_| !self.has_appends).unwrap_or(text);
+        let Some(number) = integer(digits) else { return };
+        self.observed.has_digit_texts = true;
+        // With quotes of its own, a text does not become a number.
+        *data = if self.are_digits_text {
+            Data::Text(Cow::Owned(format!("'{text}'")))
+        } else {
+            Data::Integer(number)
+        };
+    }
+}
+
+#[inline(always)]
+fn is_answer_of_read(event: &Event<'_>) -> bool {
+    event.kind == EventKind::Ok && matches!(event.function, Function::Read | Function::Transaction)
+}
+
+/// Whether the answer is a word, and neither the name of the client nor a token, which has digits.
+fn ends_with_unknown_word(event: &Event<'_>) -> bool {
+    let Some(answer @ Data::Text(word)) = &event.value else { return false };
+    event.kind == EventKind::Ok
+        && answer.is_other_text_than_ok()
+        && !word.contains(|letter: char| letter.is_ascii_digit())
+        && !matches!(&event.process, Process::Name(name) if name == word)
+}
+
+/// Turns the argument of a compare-and-set into a pair if it is a map such as `{"from": 1, "to": 2}`.
+fn unpack_named_pair(value: &mut Data<'_>) {
+    let find = |starts: &[&str]| {
+        let is_wanted = |name| starts.iter().any(|start| letters(name).starts_with(start));
+        value.fields()?.find(|(name, _)| is_wanted(*name)).map(|(_, data)| data.clone())
+    };
+    if value.is_pair()
+        && let Some(expected) = find(&["from", "old", "exp", "prev", "comp"])
+        && let Some(new) = find(&["to", "new", "next", "val", "swap", "update", "desired"])
+    {
+        *value = Data::List(vec![expected, new]);
+    }
+}
+
+/// Whether the value of a read or write is a transaction. Reads without values look like the map `{:r 1}`.
+fn hides_transaction(value: &Data<'_>, function: Function, kind: EventKind) -> bool {
+    let starts_read = (function, kind) == (Function::Read, EventKind::Invoke);
+    value.accesses().is_some_and(|accesses| starts_read || !accesses.iter().all(Data::is_pair))
+}
+
+/// See [`Observed::has_constraining_answers`].
+fn is_constraining_answer(event: &Event<'_>) -> bool {
+    match event.function {
+        _ if event.kind != EventKind::Ok => false,
+        _ if event.position.is_some() || event.is_previous_value => true,
+        Function::Write | Function::Append | Function::Delete | Function::Enqueue => false,
+        Function::HashSet | Function::HashDelete => false,
+        Function::Add | Function::Remove => matches!(event.value, Some(Data::Boolean(_))),
+        Function::Read => event.value != Some(Data::Nil) || !event.is_nil_unknown,
+        Function::Transaction => {
+            let accesses = event.value.as_ref().and_then(Data::accesses).unwrap_or_default();
+            accesses
+                .iter()
+                .filter_map(Data::to_access)
+                .any(|(function, _, value)| function == Function::Read && *value != Data::Nil)
+        }
+        _ => true,
+    }
+}

@@ -1,0 +1,211 @@
+//! Logs of Jepsen, such as those that Porcupine is tested with:
+//! `INFO  jepsen.util - 3  :invoke  :cas  [1 2]`, with tabs or spaces between the columns.
+//!
+//! The file `history.txt` of a run has the columns alone. In `jepsen.log` they stand between other messages, some of which
+//! have many lines.
+
+use super::event::{Event, EventKind, Function, Places, Process, Visit, unknown_function};
+use super::find_byte::find_any;
+use super::mistake::Mistake;
+use super::notation::{Notation, Stop, on_one_line};
+use super::parsed_value::Data;
+use super::words::Words;
+use memchr::{memchr, memchr_iter};
+use seaworthy_history::internal::integer;
+use std::borrow::Cow;
+
+/// Reads the lines of a log.
+#[derive(Clone, Debug)]
+pub(super) struct LogReader {
+    /// Whether some line had a level and a source. Then a line without them continues a message.
+    pub(super) has_prefixes: bool,
+    /// Whether the next line must be an event. The text of an error, or of a fault, can go on in further lines.
+    expects_event: bool,
+    /// See [`ReadOptions::has_failed_cas_compared`](super::ReadOptions::has_failed_cas_compared).
+    has_failed_cas_compared: bool,
+}
+
+impl LogReader {
+    pub(super) fn new(has_failed_cas_compared: bool) -> Self {
+        Self { has_prefixes: false, expects_event: false, has_failed_cas_compared }
+    }
+
+    /// Reads the first line of the text, which is the rest of the file if `ends`. Returns its length.
+    pub(super) fn next(
+        &mut self,
+        words: &Words,
+        (text, ends): (&str, bool),
+        visit: &mut Visit<'_>,
+    ) -> Result<usize, Stop> {
+        let (line, length) = match memchr(b'\n', text.as_bytes()) {
+            Some(length) => (&text[..length], length + 1),
+            None if ends && !text.is_empty() => (text, text.len()),
+            None => return Err(Stop::Incomplete),
+        };
+        let line = line.strip_suffix('\r').unwrap_or(line);
+        let (mut columns, has_prefix) = message(line);
+        self.has_prefixes |= has_prefix;
+        let [(process, at), (kind, _), (function, _)] = columns.peek();
+        let is_function = words.function(function.trim_start_matches(':')).is_some();
+        let is_event = match (integer(process), kind.strip_prefix(':')) {
+            _ if process.trim_start_matches(':').starts_with("nemesis") => {
+                self.expects_event = false;
+                return Ok(length);
+            }
+            (Some(_), Some(name)) if has_prefix || !self.has_prefixes => {
+                is_kind(name) || function.is_empty() || function.starts_with(':')
+            }
+            (Some(_), Some(name)) => (is_kind(name) || is_function) && function.starts_with(':'),
+            (None, Some(_)) if process.starts_with([':', '{', '[', '(']) => false,
+            // An event with one unknown word is a mistake, and not another message.
+            (None, Some(name)) if function.starts_with(':') => is_function || name == "invoke",
+            (None, Some(name)) => is_kind(name) && is_function,
+            (_, None) => false,
+        };
+        if is_event {
+            self.expects_event = !event(&mut columns, words, self.has_failed_cas_compared, visit)?;
+            return Ok(length);
+        }
+        let lacks_colon =
+            integer(process).is_some() && is_kind(kind) && (is_function || function.starts_with(':'));
+        let lacks_process =
+            has_prefix && process.strip_prefix(':').is_some_and(is_kind) && kind.starts_with(':');
+        let is_remark = process.is_empty() || process.starts_with(['#', ';']);
+        if lacks_colon || lacks_process || (self.expects_event && !self.has_prefixes && !is_remark) {
+            // The line may end before its process.
+            let can_be_cut = !has_keyword(line) && (kind.is_empty() || integer(process).is_none());
+            return Err(not_an_operation(at).cut_if(can_be_cut).into());
+        }
+        Ok(length)
+    }
+}
+
+/// Whether an operation starts in this line.
+pub(super) fn is_call(line: &str) -> bool {
+    let [(process, _), (kind, _), _] = message(line).0.peek();
+    kind.eq_ignore_ascii_case(":invoke") && !process.starts_with([':', '{', '[', '('])
+}
+
+/// Whether a line is a message that a part of Jepsen has logged.
+pub(super) fn is_message_of_jepsen(line: &str) -> bool {
+    let has = |start: &str| line.split_whitespace().any(|word| word.starts_with(start));
+    message(line).1 && has("jepsen.") && ["INFO", "WARN", "ERROR"].into_iter().any(has)
+}
+
+/// The columns of the message in a line, and whether a level or a source stands before it.
+fn message(line: &str) -> (Columns<'_>, bool) {
+    let bytes = line.as_bytes();
+    let mut dashes = memchr_iter(b'-', bytes);
+    let separator = dashes.find(|at| 0 < *at && bytes[at - 1] == b' ' && bytes.get(at + 1) == Some(&b' '));
+    // In an event, the dash is a part of a value or an error.
+    let separator = separator.filter(|at| !has_keyword(&line[..*at]) || line[..*at].contains("jepsen"));
+    let start = behind_source(&line[..separator.unwrap_or(line.len())]).or(separator.map(|at| at + 2));
+    let mark = line.len() - line.trim_start_matches('\u{feff}').len();
+    let mut columns = Columns { line, at: start.unwrap_or(mark) };
+    if start.is_some() && columns.peek()[0].0.starts_with("jepsen.") {
+        // Newer versions write the source after the dash: `jepsen worker 3 - jepsen.util 3 :ok :read 7`.
+        columns.next();
+    }
+    (columns, start.is_some())
+}
+
+/// Reads the columns of an event. Returns whether it may end with the text of an error.
+fn event(
+    columns: &mut Columns<'_>,
+    words: &Words,
+    has_failed_cas_compared: bool,
+    visit: &mut Visit<'_>,
+) -> Result<bool, Stop> {
+    let line = columns.line;
+    let (process, process_at) = columns.next();
+    let process = Process::parse(Cow::Borrowed(process));
+    let (kind, kind_at) = columns.next();
+    let kind = kind.strip_prefix(':').unwrap_or(kind);
+    let kind = words.chosen_kind(kind).map_or_else(|| EventKind::parse(kind, kind_at), Ok);
+    let mut kind = kind.map_err(|mistake| columns.in_last_word(mistake))?;
+    let (function, function_at) = columns.next();
+    let name = function.strip_prefix(':').unwrap_or(function);
+    let function = words.function(name).ok_or_else(|| unknown_function(name, function_at));
+    let mut notation = Notation::new(line, false, true);
+    notation.at = columns.at;
+    let has_value = notation.peek().is_ok();
+    let value_at = notation.at;
+    let mut value = None;
+    if has_value {
+        value = Some(notation.value().map_err(|stop| on_one_line(stop, line)));
+    }
+    let function = match (function, &value) {
+        (Err(_), Some(Ok(value))) if value.is_transaction() => Function::Transaction,
+        (function, _) => function.map_err(|mistake| columns.in_last_word(mistake))?,
+    };
+    let mut value = value.transpose()?;
+    let has_error = notation.peek().is_ok();
+    let is_failed_cas = (kind, function) == (EventKind::Fail, Function::CompareAndSet);
+    if has_failed_cas_compared && is_failed_cas && !has_error && matches!(value, Some(Data::List(_))) {
+        (kind, value) = (EventKind::Ok, Some(Data::Boolean(false)));
+    }
+    let places = Places {
+        process: process_at,
+        kind: kind_at,
+        function: function_at,
+        value: value_at as u32,
+        ..Places::default()
+    };
+    let mut event = Event { process, kind, function, value, places, ..Event::blank() };
+    visit(&mut event)?;
+    Ok(has_error || kind.is_without_answer())
+}
+
+/// Where the message starts in the layout of the file `jepsen.log`: `INFO [jepsen worker 3] jepsen.util: 3 :ok :read 7`.
+fn behind_source(line: &str) -> Option<usize> {
+    let thread_end = memchr(b']', line.as_bytes())?;
+    let mut columns = Columns { line, at: thread_end + 1 };
+    let (source, _) = columns.next();
+    // In an event, the bracket ends a value, and an error follows.
+    (source.ends_with(':') && !has_keyword(&line[..thread_end])).then_some(columns.at)
+}
+
+/// Whether a word starts with a colon, as the type and the operation of an event do.
+fn has_keyword(text: &str) -> bool {
+    text.split([' ', '\t']).any(|word| word.starts_with(':'))
+}
+
+fn is_kind(name: &str) -> bool {
+    EventKind::of_name(name).is_some()
+}
+
+fn not_an_operation(at: u32) -> Mistake {
+    let help = "write a process, a type, an operation and a value, such as `3 :invoke :write 7`";
+    Mistake::new(at, "this line is not an operation", help)
+}
+
+#[derive(Clone, Copy)]
+struct Columns<'a> {
+    line: &'a str,
+    at: usize,
+}
+
+impl<'a> Columns<'a> {
+    /// The next word, which is empty at the end of the line, and its position.
+    #[inline(always)]
+    fn next(&mut self) -> (&'a str, u32) {
+        let is_space = |byte: &u8| matches!(byte, b' ' | b'\t');
+        let rest = &self.line.as_bytes()[self.at..];
+        let start = rest.iter().position(|byte| !is_space(byte)).unwrap_or(rest.len());
+        let length = find_any(&rest[start..], *b" \t").unwrap_or(rest.len() - start);
+        let at = self.at + start;
+        self.at = at + length;
+        (&self.line[at..self.at], at as u32)
+    }
+
+    /// The next three words, which stay the next ones.
+    fn peek(mut self) -> [(&'a str, u32); 3] {
+        [self.next(), self.next(), self.next()]
+    }
+
+    /// A mistake in the word that was read last. It comes from a cut only if the line ends with that word.
+    fn in_last_word(&self, mistake: Mistake) -> Mistake {
+        let can_be_cut = mistake.can_be_cut && self.at == self.line.len();
+        mistake.cut_if(can_be_cut)
+    }
+}

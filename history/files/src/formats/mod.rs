@@ -1,0 +1,482 @@
+//! Reads histories that other tests have recorded.
+//!
+//! Every [`Format`] records events, each of which is the start or the end of an operation. [`Events`] streams them from
+//! a file of any size, [`Recorded`] interprets them for a model, and [`read_history`] pairs them up into operations.
+//!
+//! | format | example event |
+//! |---|---|
+//! | [EDN](Format::Edn) | `{:process 3, :type :ok, :f :read, :value 7}` |
+//! | [JSON](Format::Json) | `{"process": 3, "type": "ok", "f": "read", "value": 7}` |
+//! | [Jepsen's log](Format::JepsenLog) | `INFO  jepsen.util - 3  :ok  :read  7` |
+//! | [CSV](Format::Csv) | `3,ok,read,7,1250` |
+
+mod parsed_value;
+mod event;
+mod mistake;
+mod options;
+mod words;
+mod value_words;
+mod unit;
+mod role;
+mod names;
+mod time;
+mod find_byte;
+mod notation;
+mod jepsen_signs;
+mod record;
+mod envelope;
+mod document;
+mod jepsen_log;
+mod csv;
+mod usual_spelling;
+mod recognition;
+mod origins;
+mod quotation;
+mod conventions;
+mod input;
+mod joining;
+mod model_commands;
+mod model_mistakes;
+mod same_time;
+mod operations_from_events;
+mod workload_commands;
+
+pub(crate) use conventions::{Conventions, Doubt, Observed};
+pub use event::{Event, EventKind, Function, Places, Process};
+pub use mistake::{FormatError, Mistake, ReadError};
+pub use model_commands::Recorded;
+pub(crate) use model_commands::{key_of, require_key};
+pub(crate) use names::KnownField;
+pub use operations_from_events::{History, Interpreter, read_history};
+pub(crate) use operations_from_events::{Static, read_history_in_batches};
+pub use options::ReadOptions;
+pub(crate) use origins::Origins;
+pub use parsed_value::Data;
+pub use role::Role;
+pub use seaworthy_history::formats::{EncodingError, Place, Quotation};
+pub use unit::Unit;
+pub(crate) use value_words::ValueUse;
+pub use words::ValueMeaning;
+pub(crate) use words::{ANY, is_error_text, means_no_value};
+pub(crate) use workload_commands::WorkloadCommands;
+
+use conventions::Sample;
+use csv::TableReader;
+use document::DocumentReader;
+pub(crate) use event::Visit;
+use input::Input;
+use jepsen_log::LogReader;
+use memchr::memchr;
+use notation::Stop;
+use quotation::Quoter;
+use recognition::{Layout, recognise};
+use record::RecordReader;
+use std::collections::BTreeMap;
+use std::io::Read;
+
+/// How the events of a history are written.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Format {
+    /// EDN maps, as written by Jepsen, Knossos and Porcupine's tests. A register read that returned nil is treated as
+    /// having an unknown answer.
+    Edn,
+    /// JSON objects, usually one per line. This is the format that `seaworthy` writes.
+    Json,
+    /// Lines from a Jepsen log. Reads of nil are treated as in EDN.
+    JepsenLog,
+    /// A table with commas, semicolons, tabs or bars.
+    Csv,
+}
+
+impl Format {
+    /// The name of the format in lower case, as a user writes it.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Edn => "edn",
+            Self::Json => "json",
+            Self::JepsenLog => "jepsen-log",
+            Self::Csv => "csv",
+        }
+    }
+}
+
+/// Reads the events of a file in one pass. It keeps at most a few megabytes of it in memory.
+pub struct Events<R> {
+    /// One, unless several files are joined.
+    sources: Vec<Source<R>>,
+    format: Format,
+    conventions: Conventions,
+    cut_off: Option<Box<FormatError>>,
+}
+
+/// One file.
+struct Source<R> {
+    /// Empty unless several files are joined.
+    name: String,
+    input: Input<R>,
+    reader: Reader,
+    /// Whether nothing was read.
+    is_at_start: bool,
+}
+
+/// The syntax of a file, its first chunk, and whether its last event ends with that.
+type Start<'a> = (&'a Syntax, (&'a str, bool));
+
+/// The number of events that decide what holds for all events of a file, such as the unit of their times.
+const SAMPLE_EVENTS: usize = 1_000;
+
+#[derive(Clone)]
+struct Reader {
+    syntax: Syntax,
+    records: RecordReader,
+    /// Whether [`usual_spelling`] applies.
+    has_usual_names: bool,
+}
+
+#[derive(Clone)]
+enum Syntax {
+    Document(DocumentReader),
+    JepsenLog(LogReader),
+    Table(TableReader),
+}
+
+/// [`Events`] without the type of its reader.
+pub(crate) trait EventSource {
+    /// See [`Events::read`]. Returns [`Events::cut_off`].
+    fn read_all(&mut self, visit: &mut Visit<'_>) -> Result<Option<Box<FormatError>>, ReadError>;
+    fn conventions(&self) -> &Conventions;
+    /// The time of an event that was read, in nanoseconds; `None` if the file states no unit.
+    fn nanoseconds(&self, time: u64) -> Option<u64>;
+}
+
+impl<R: Read> EventSource for Events<R> {
+    fn read_all(&mut self, visit: &mut Visit<'_>) -> Result<Option<Box<FormatError>>, ReadError> {
+        self.read(visit).map(|()| self.cut_off.clone())
+    }
+
+    fn conventions(&self) -> &Conventions {
+        &self.conventions
+    }
+
+    fn nanoseconds(&self, time: u64) -> Option<u64> {
+        self.sources[0].reader.records.nanoseconds(time)
+    }
+}
+
+impl<R: Read> Events<R> {
+    /// Starts reading a file, and detects its format unless you specify one.
+    ///
+    /// # Errors
+    /// Fails if the file can't be read, or its format isn't recognised.
+    pub fn new(reader: R, format: Option<Format>) -> Result<Self, ReadError> {
+        Self::with_options(reader, &ReadOptions { format, ..ReadOptions::default() })
+    }
+
+    /// Like [`new`](Self::new), but lets you override the default conventions.
+    ///
+    /// # Errors
+    /// Fails if the file can't be read, or its format isn't recognised.
+    pub fn with_options(reader: R, options: &ReadOptions) -> Result<Self, ReadError> {
+        let mut source = Source::new(reader, options)?;
+        let (reader, sample) = source.reader.clone().prepared(&[source.start()], Sample::default());
+        let format = reader.records.format;
+        source.reader = reader;
+        let conventions = Conventions::new(format, options, sample);
+        Ok(Self { sources: vec![source], format, conventions, cut_off: None })
+    }
+
+    /// The format of the file.
+    pub fn format(&self) -> Format {
+        self.format
+    }
+
+    /// What the events that were read have had.
+    pub(crate) fn observed(&self) -> Observed {
+        let mut observed = self.conventions.observed.clone();
+        observed.names = self.sources[0].reader.records.names.clone();
+        for Source { reader: Reader { syntax, records, .. }, .. } in &self.sources {
+            observed.has_spaces |= matches!(syntax, Syntax::Table(table) if table.has_spaces);
+            observed.names.absorb(&records.names);
+            if self.conventions.writes_nil && observed.written_nil_cell.is_none() {
+                observed.written_nil_cell.clone_from(&records.nil_cell);
+            }
+            for doubt in records.doubts.iter().cloned().chain(records.doubt_about_units()) {
+                observed.doubts.extend((!observed.doubts.contains(&doubt)).then_some(doubt));
+            }
+        }
+        observed
+    }
+
+    /// The earliest and the latest time, in a form that can be compared with those of other files.
+    pub(crate) fn comparable_times(&self) -> Option<[u128; 2]> {
+        let (first, last) = self.conventions.observed.times?;
+        Some([first, last].map(|time| self.sources[0].reader.records.comparable_time(time)))
+    }
+
+    /// See [`Conventions::origins`].
+    pub(crate) fn take_origins(&mut self) -> Option<Origins> {
+        self.conventions.origins.take()
+    }
+
+    /// Reads all events, and returns those of the operations with these indices.
+    pub(crate) fn quote(
+        mut self,
+        operations: impl IntoIterator<Item = usize>,
+    ) -> Result<BTreeMap<usize, Vec<Quotation>>, ReadError> {
+        self.conventions.origins.get_or_insert_default().quoter = Quoter::new(operations);
+        self.read(&mut |_| Ok(()))?;
+        let mut quoter = self.take_origins().map(|origins| origins.quoter).unwrap_or_default();
+        let mut readers = self.sources.iter().map(|source| &source.reader.records);
+        if readers.all(|records| records.has_operations == Some(true) && records.end_role() == Role::Duration)
+        {
+            quoter.add_starts_to_durations();
+        }
+        Ok(quoter.quotations)
+    }
+
+    /// Whether [`find`](Self::find) sees all events.
+    pub(crate) fn is_in_memory(&self) -> bool {
+        self.sources.iter().all(|source| source.input.is_complete)
+    }
+
+    /// Whether the times of the events order them, if they have some.
+    pub(crate) fn uses_times(&self) -> bool {
+        self.conventions.uses_times
+    }
+
+    /// Describes the final event if the file ends in the middle of it, as happens when the writer is killed. That event is skipped.
+    pub fn cut_off(&self) -> Option<&FormatError> {
+        self.cut_off.as_deref()
+    }
+
+    /// Returns the first result that `find` produces for the events in the file's first megabyte, without consuming them.
+    pub fn find<T>(&self, mut find: impl FnMut(&Event<'_>) -> Option<T>) -> Option<T> {
+        let mut conventions = self.conventions.clone();
+        conventions.origins = None;
+        self.sources.iter().find_map(|source| {
+            let mut found = None;
+            source.reader.clone().read_chunk(source.input.chunk(), &mut conventions, &mut |event| {
+                found = find(event);
+                // Only a mistake stops the reader.
+                if found.is_some() { Err(Mistake::new(0, "", "")) } else { Ok(()) }
+            });
+            found
+        })
+    }
+
+    /// Passes every event to `visit`, in file order.
+    ///
+    /// # Errors
+    /// Fails if the file can't be read, an event is invalid, or `visit` returns a mistake.
+    pub fn read(
+        &mut self,
+        visit: &mut dyn FnMut(&mut Event<'_>) -> Result<(), Mistake>,
+    ) -> Result<(), ReadError> {
+        for source in &mut self.sources {
+            self.conventions
+                .origins
+                .iter_mut()
+                .for_each(|origins| origins.begin(&source.name, source.input.line()));
+            match (source.read(&mut self.conventions, visit)?, &mut self.conventions.origins) {
+                (Some(cut_off), Some(origins)) if origins.is_joined => origins.add_cut_off(cut_off.line),
+                (cut_off, _) => self.cut_off = cut_off,
+            }
+        }
+        Ok(())
+    }
+}
+
+impl<R: Read> Source<R> {
+    /// Recognises the format. The reader is not yet [prepared](Reader::prepared).
+    fn new(reader: R, options: &ReadOptions) -> Result<Self, ReadError> {
+        let mut input = Input::new(reader)?;
+        let (reader, title) = Reader::new(input.text(), options)?;
+        input.skip(title);
+        Ok(Self { name: String::new(), input, reader, is_at_start: true })
+    }
+
+    fn start(&self) -> Start<'_> {
+        (&self.reader.syntax, self.input.chunk())
+    }
+
+    /// Passes all events to `visit`. Returns the last one if the file ends within it.
+    fn read(
+        &mut self,
+        conventions: &mut Conventions,
+        visit: &mut Visit<'_>,
+    ) -> Result<Option<Box<FormatError>>, ReadError> {
+        loop {
+            let (length, stop) = self.reader.read_chunk(self.input.chunk(), conventions, visit);
+            self.is_at_start &= length == 0;
+            self.input.skip(length);
+            let is_last = self.input.is_complete;
+            let rest = self.input.rest().trim_ascii_start();
+            let is_in_last_field = |at| self.input.is_in_last_field(at, self.reader.separator());
+            // A mistake comes from the end of the file only if it is in the last field.
+            let reaches_end = match &stop {
+                Stop::Mistake(mistake) => {
+                    // A map without its closing bracket is never complete, but a line without a newline can be.
+                    let can_be_cut = mistake.can_be_cut || matches!(self.reader.syntax, Syntax::Document(_));
+                    can_be_cut && is_in_last_field(mistake.at as usize)
+                }
+                Stop::Incomplete => true,
+            };
+            let start = (self.input.rest().len() - rest.len()) as u32;
+            let mistake = match stop {
+                Stop::Mistake(mistake) => *mistake,
+                Stop::Incomplete if is_last && rest.is_empty() => return Ok(None),
+                Stop::Incomplete if self.input.is_too_long() => {
+                    let help = "close its bracket or quote; for a large value, record only its hash";
+                    let mistake = Mistake::new(start, "this event is longer than the limit of 32 MiB", help);
+                    return Err(ReadError::Format(Box::new(self.input.error(mistake))));
+                }
+                Stop::Incomplete if !is_last => {
+                    self.input.fill()?;
+                    continue;
+                }
+                Stop::Incomplete => {
+                    Mistake::new(start, "this event does not end", "close its bracket or quote")
+                }
+            };
+            let error = Box::new(self.input.error(mistake));
+            if is_last && reaches_end && !self.is_at_start && memchr(b'\n', rest).is_none() {
+                return Ok(Some(error));
+            }
+            return Err(ReadError::Format(error));
+        }
+    }
+}
+
+impl Reader {
+    /// The reader for a file that starts with this text, and the length of its title.
+    fn new(text: &str, options: &ReadOptions) -> Result<(Self, usize), ReadError> {
+        let found = recognise(text, &mut RecordReader::new(Format::Csv, options));
+        let layout = match (found, options.format) {
+            (Some(layout), format) if format.is_none_or(|format| format == layout.format) => layout,
+            (_, Some(format)) => Layout::of(format),
+            // An empty file has no operations in any format.
+            _ if text.trim_ascii().is_empty() => Layout::of(Format::Csv),
+            _ => return Err(ReadError::UnknownFormat),
+        };
+        let syntax = match layout.format {
+            Format::Edn | Format::Json => Syntax::Document(DocumentReader::new(layout.has_envelope)),
+            Format::JepsenLog => Syntax::JepsenLog(LogReader::new(options.has_failed_cas_compared)),
+            Format::Csv => Syntax::Table(TableReader::new(layout.separator, options.keeps_spaces)),
+        };
+        let records = RecordReader::new(layout.format, options);
+        let has_usual_names = options.columns.is_empty()
+            && options.values.is_empty()
+            && records.words.is_empty()
+            && !layout.has_envelope;
+        Ok((Self { syntax, records, has_usual_names }, layout.title))
+    }
+
+    /// Adds the first events of some files to a sample, and learns their habits. The very first event does not tell: many
+    /// programs write `0` before `0.25`.
+    fn prepared(mut self, starts: &[Start<'_>], earlier: Sample) -> (Self, Sample) {
+        loop {
+            let (mut ahead, mut sample) = (self.clone(), earlier);
+            ahead.records.is_learning = true;
+            ahead.records.clock.ranges = [None; 2];
+            for &(syntax, (text, ends)) in starts {
+                let (mut at, mut events) = (0, 0);
+                ahead.syntax = syntax.clone();
+                while events < SAMPLE_EVENTS
+                    && let Ok(length) = ahead.read_any(&text[at..], ends, &mut |event| {
+                        sample.add(event);
+                        events += 1;
+                        Ok(())
+                    })
+                {
+                    at += length;
+                }
+            }
+            if let Some(setting) = ahead.records.timeouts.setting() {
+                self.records.names.dismiss(ahead.records.names.name(setting));
+                continue;
+            }
+            if ahead.records.has_operations == Some(false) {
+                sample.jepsen = ahead.records.jepsen;
+            }
+            sample.has_command_events =
+                (ahead.records.has_commands, ahead.records.has_operations) == (Some(true), Some(false));
+            sample.has_unset_times = ahead.records.has_unset_times;
+            self.records.written = ahead.records.written;
+            self.records.has_operations = ahead.records.has_operations;
+            self.has_usual_names &= ahead.records.has_operations != Some(true)
+                && ahead.records.has_commands != Some(true)
+                && !ahead.records.habits.has_nameless_ends;
+            self.records.names = ahead.records.names;
+            let has_same_units = self.records.clock.converts == ahead.records.clock.converts;
+            self.records.clock = ahead.records.clock;
+            self.records.nil_cell = ahead.records.nil_cell;
+            self.has_usual_names &= !self.records.clock.converts;
+            let has_same_habits =
+                std::mem::replace(&mut self.records.habits, ahead.records.habits) == ahead.records.habits;
+            // The first fraction changes the unit, and then the times before it are others.
+            if std::mem::replace(&mut self.records.times, ahead.records.times) == ahead.records.times
+                && has_same_habits
+                && has_same_units
+            {
+                return (self, sample);
+            }
+        }
+    }
+
+    /// What is between the cells of a table, or else between other fields.
+    fn separator(&self) -> u8 {
+        if let Syntax::Table(table) = &self.syntax { table.cells.separator } else { b',' }
+    }
+
+    /// Passes the events of a text to `visit`, up to one that is not complete or wrong. Returns their length.
+    fn read_chunk(
+        &mut self,
+        (text, ends): (&str, bool),
+        conventions: &mut Conventions,
+        visit: &mut Visit<'_>,
+    ) -> (usize, Stop) {
+        let mut at = 0;
+        loop {
+            let mut event = Event::blank();
+            let length = match self.read_usual(&text[at..], &mut event) {
+                Some(length) => conventions.pass(&mut event, visit).map(|()| length).map_err(Stop::from),
+                None => self.read_any(&text[at..], ends, &mut |event| conventions.pass(event, visit)),
+            };
+            let length = match length {
+                Ok(length) => length,
+                Err(stop) => return (at, stop),
+            };
+            if let Some(origins) = &mut conventions.origins {
+                origins.advance(&text.as_bytes()[at..at + length]);
+            }
+            at += length;
+        }
+    }
+
+    /// Fills in a blank event and returns its length, if the text starts with one in its usual spelling.
+    #[inline(always)]
+    fn read_usual<'a>(&self, text: &'a str, event: &mut Event<'a>) -> Option<usize> {
+        let times = self.records.times;
+        match &self.syntax {
+            _ if !self.has_usual_names => None,
+            Syntax::Document(_) if self.records.format == Format::Json => {
+                usual_spelling::map::<true>(text, times, event)
+            }
+            Syntax::Document(_) => usual_spelling::map::<false>(text, times, event),
+            Syntax::JepsenLog(log) if log.has_prefixes => usual_spelling::log_line(text, event),
+            Syntax::Table(table) if table.cells.separator == b',' && !table.has_other_header => {
+                usual_spelling::row(text, table, times, event)
+            }
+            Syntax::JepsenLog(_) | Syntax::Table(_) => None,
+        }
+    }
+
+    /// Reads up to one record in any spelling, and returns the number of bytes that it has. Not every line has one.
+    fn read_any(&mut self, text: &str, ends: bool, visit: &mut Visit<'_>) -> Result<usize, Stop> {
+        match &mut self.syntax {
+            Syntax::Document(reader) => reader.next(&mut self.records, (text, ends), visit),
+            Syntax::Table(reader) => reader.next(&mut self.records, (text, ends), visit),
+            Syntax::JepsenLog(reader) => reader.next(&self.records.words, (text, ends), visit),
+        }
+    }
+}

@@ -1,0 +1,402 @@
+//! A parser for values in EDN (extensible data notation, which Clojure programs write) and in JSON.
+//!
+//! Both are read by the same code, since they differ in little: names have a colon before them in EDN, and after them in
+//! JSON. Commas count as spaces, as in EDN.
+//!
+//! The usual cases are inlined, because returning a value takes longer than reading it. The others have functions of their own.
+
+use super::find_byte::find_any;
+use super::mistake::Mistake;
+use super::parsed_value::Data;
+use memchr::{memchr, memchr2};
+use seaworthy_history::internal::leading_number;
+use std::borrow::Cow;
+
+/// The most lists that can be inside each other. It protects the stack.
+const DEPTH_MAX: u32 = 100;
+
+/// Why a value could not be read.
+#[derive(Debug)]
+pub(super) enum Stop {
+    /// The value continues past the end of the text.
+    Incomplete,
+    /// The value is malformed.
+    Mistake(Box<Mistake>),
+}
+
+impl From<Mistake> for Stop {
+    fn from(mistake: Mistake) -> Self {
+        Self::Mistake(Box::new(mistake))
+    }
+}
+
+/// Reads values from the start of a text.
+#[derive(Clone, Debug)]
+pub(super) struct Notation<'a> {
+    text: &'a str,
+    /// The position of the next byte.
+    pub(super) at: usize,
+    is_json: bool,
+    /// Whether the file or line ends with the text.
+    ends: bool,
+    depth: u32,
+}
+
+/// Whether this byte ends a word.
+const ENDS_WORD: [bool; 256] = byte_set(b" \t\n\r\x0c,;[](){}\"");
+
+/// Whether this byte is a space, or may begin a comment.
+const MAY_BE_SPACE: [bool; 256] = byte_set(b" \t\n\r\x0c,;#^");
+
+const fn byte_set(mut bytes: &[u8]) -> [bool; 256] {
+    let mut set = [false; 256];
+    while let [byte, rest @ ..] = bytes {
+        (set[*byte as usize], bytes) = (true, rest);
+    }
+    set
+}
+
+impl<'a> Notation<'a> {
+    pub(super) fn new(text: &'a str, is_json: bool, ends: bool) -> Self {
+        Self { text, at: 0, is_json, ends, depth: 0 }
+    }
+
+    /// Skips spaces and comments. Returns the byte after them, which stays the next one.
+    #[inline(always)]
+    pub(super) fn peek(&mut self) -> Result<u8, Stop> {
+        let (byte, spaces) = match self.text.as_bytes().get(self.at..) {
+            Some([b',', b' ', byte, ..]) => (*byte, 2),
+            Some([b',' | b' ' | b'\n', byte, ..]) => (*byte, 1),
+            Some([byte, ..]) => (*byte, 0),
+            _ => return Err(Stop::Incomplete),
+        };
+        self.at += spaces;
+        if MAY_BE_SPACE[usize::from(byte)] { self.skip_spaces() } else { Ok(byte) }
+    }
+
+    fn skip_spaces(&mut self) -> Result<u8, Stop> {
+        let bytes = self.text.as_bytes();
+        loop {
+            match bytes.get(self.at) {
+                None => return Err(Stop::Incomplete),
+                Some(b' ' | b'\t' | b'\n' | b'\r' | b'\x0c' | b',') => self.at += 1,
+                Some(b';') if !self.is_json => match memchr(b'\n', &bytes[self.at..]) {
+                    Some(length) => self.at += length,
+                    None if self.ends => self.at = bytes.len(),
+                    None => return Err(Stop::Incomplete),
+                },
+                // A value that is discarded, or the metadata of the next one.
+                Some(byte @ (b'#' | b'^'))
+                    if !self.is_json && (*byte == b'^' || bytes.get(self.at + 1) == Some(&b'_')) =>
+                {
+                    self.at += if *byte == b'^' { 1 } else { 2 };
+                    self.deeper()?;
+                    self.value()?;
+                    self.depth -= 1;
+                }
+                Some(byte) => return Ok(*byte),
+            }
+        }
+    }
+
+    /// Skips the tag of a value, such as `#jepsen.history.Op`. Returns the first byte of the value.
+    #[inline(always)]
+    pub(super) fn peek_behind_tag(&mut self) -> Result<u8, Stop> {
+        let mut byte = self.peek()?;
+        while byte == b'#'
+            && !self.is_json
+            && !matches!(self.text.as_bytes().get(self.at + 1), Some(b'{' | b'"' | b'#' | b'\''))
+        {
+            self.at += 1;
+            self.word()?;
+            byte = self.peek()?;
+        }
+        Ok(byte)
+    }
+
+    /// The next value.
+    #[inline(always)]
+    pub(super) fn value(&mut self) -> Result<Data<'a>, Stop> {
+        match self.number() {
+            Some(number) => Ok(Data::Integer(number)),
+            None if self.text.as_bytes().get(self.at) == Some(&b'"') => self.quoted().map(Data::Text),
+            None => self.any_value(),
+        }
+    }
+
+    /// Reads the next value if it is a number without sign or fraction, and not very large.
+    #[inline(always)]
+    fn number(&mut self) -> Option<i64> {
+        let rest = &self.text.as_bytes()[self.at..];
+        let (number, length) = leading_number(rest)?;
+        let ends = rest.get(length).map_or(self.ends, |byte| ENDS_WORD[usize::from(*byte)]);
+        ends.then(|| {
+            self.at += length;
+            number
+        })
+    }
+
+    /// Skips the next bytes if they are these.
+    #[inline(always)]
+    pub(super) fn skip(&mut self, text: &str) -> bool {
+        let is_next = self.text.as_bytes()[self.at..].starts_with(text.as_bytes());
+        self.at += if is_next { text.len() } else { 0 };
+        is_next
+    }
+
+    fn any_value(&mut self) -> Result<Data<'a>, Stop> {
+        match self.peek_behind_tag()? {
+            b'"' => self.quoted().map(Data::Text),
+            b'[' => self.list(b']'),
+            b'(' if !self.is_json => self.list(b')'),
+            b'#' if !self.is_json && self.text.as_bytes().get(self.at + 1) == Some(&b'"') => self.regex(),
+            b'#' if !self.is_json && self.text.as_bytes().get(self.at + 1) == Some(&b'{') => {
+                self.at += 1;
+                self.list(b'}').map(sorted)
+            }
+            b'{' => self.map().map(sorted),
+            b']' | b')' | b'}' => {
+                Err(Mistake::new(self.at as u32, "a value is missing", "write nil if there is none").into())
+            }
+            _ => self.plain_value(),
+        }
+    }
+
+    /// A regular expression of Clojure, such as `#"a\d"`, as a text. Its backslashes stay.
+    fn regex(&mut self) -> Result<Data<'a>, Stop> {
+        let (bytes, start) = (self.text.as_bytes(), self.at + 2);
+        let mut end = start;
+        while *bytes.get(end).ok_or(Stop::Incomplete)? != b'"' {
+            end += if bytes[end] == b'\\' { 2 } else { 1 };
+        }
+        self.at = end + 1;
+        Ok(Data::Text(Cow::Borrowed(&self.text[start..end])))
+    }
+
+    /// A value without quotes or brackets.
+    fn plain_value(&mut self) -> Result<Data<'a>, Stop> {
+        let word = self.plain_word()?;
+        Ok(match word.strip_prefix(':') {
+            Some(name) => Data::Text(Cow::Borrowed(name)),
+            None if self.is_json => Data::of_word(word),
+            None => of_edn_word(word),
+        })
+    }
+
+    /// A word that may be a value. In JSON texts have quotes.
+    #[inline(always)]
+    fn plain_word(&mut self) -> Result<&'a str, Stop> {
+        let start = self.at;
+        let word = self.word()?;
+        let is_value = |word: &str| {
+            matches!(word.as_bytes()[0], b'0'..=b'9' | b'-')
+                || matches!(word, "null" | "true" | "false" | "NaN" | "Infinity")
+        };
+        if self.is_json && !is_value(word) {
+            return Err(
+                Mistake::new(start as u32, "this is not a value", "put strings in double quotes").into()
+            );
+        }
+        Ok(word)
+    }
+
+    /// The text up to the next space or bracket.
+    #[inline(always)]
+    fn word(&mut self) -> Result<&'a str, Stop> {
+        let start = self.at;
+        let rest = &self.text.as_bytes()[start..];
+        // In EDN, `\` and the character after it are a character.
+        let skipped = if rest.first() == Some(&b'\\') { rest.len().min(2) } else { 0 };
+        match rest[skipped..].iter().position(|byte| ENDS_WORD[usize::from(*byte)]) {
+            Some(length) => self.at += skipped + length,
+            None if self.ends => self.at = self.text.len(),
+            None => return Err(Stop::Incomplete),
+        }
+        if self.at == start {
+            let help = "write a number, a string or a list";
+            return Err(Mistake::new(start as u32, "a value is missing here", help).into());
+        }
+        Ok(&self.text[start..self.at])
+    }
+
+    /// The name of a field, which is followed by its value.
+    pub(super) fn name(&mut self) -> Result<Cow<'a, str>, Stop> {
+        let help = match self.peek()? {
+            b'{' => Some("close the map before it with }"),
+            b'[' | b'(' | b'#' if !self.is_json => return self.value().map(|_| Cow::Borrowed("")),
+            byte if self.is_json && byte != b'"' => Some("put names in double quotes"),
+            _ => None,
+        };
+        if let Some(help) = help {
+            return Err(Mistake::new(self.at as u32, "this is not the name of a field", help).into());
+        }
+        let name = self.symbol()?;
+        if self.is_json {
+            if self.peek()? != b':' {
+                let help = "write a colon and the value after the name";
+                return Err(Mistake::new(self.at as u32, "the value of the field is missing", help).into());
+            }
+            self.at += 1;
+        }
+        Ok(name)
+    }
+
+    /// A name or a number, with or without quotes.
+    #[inline(always)]
+    fn symbol(&mut self) -> Result<Cow<'a, str>, Stop> {
+        if self.peek()? == b'"' {
+            return self.quoted();
+        }
+        let word = self.plain_word()?;
+        Ok(Cow::Borrowed(word.strip_prefix(':').unwrap_or(word)))
+    }
+
+    /// Begins a list or map, whose first byte is the next one.
+    #[inline]
+    pub(super) fn open(&mut self) -> Result<(), Stop> {
+        self.deeper()?;
+        self.at += 1;
+        Ok(())
+    }
+
+    #[inline]
+    fn deeper(&mut self) -> Result<(), Stop> {
+        if self.depth == DEPTH_MAX {
+            let help = format!("at most {DEPTH_MAX} are allowed");
+            return Err(Mistake::new(self.at as u32, "lists are nested too deeply", help).into());
+        }
+        self.depth += 1;
+        Ok(())
+    }
+
+    /// Ends a list or map if the next byte is `end`.
+    #[inline(always)]
+    pub(super) fn closes(&mut self, end: u8) -> Result<bool, Stop> {
+        let closes = self.peek()? == end;
+        if closes {
+            self.at += 1;
+            self.depth -= 1;
+        }
+        Ok(closes)
+    }
+
+    fn list(&mut self, end: u8) -> Result<Data<'a>, Stop> {
+        self.open()?;
+        let mut items = Vec::with_capacity(2);
+        while !self.closes(end)? {
+            items.push(self.value()?);
+        }
+        Ok(Data::List(items))
+    }
+
+    fn map(&mut self) -> Result<Data<'a>, Stop> {
+        self.open()?;
+        let mut pairs = Vec::new();
+        while !self.closes(b'}')? {
+            let name = if self.is_json { Data::Text(self.name()?) } else { self.value()? };
+            pairs.push(Data::List(vec![name, self.value()?]));
+        }
+        Ok(Data::List(pairs))
+    }
+
+    /// A text in double quotes.
+    #[inline(always)]
+    fn quoted(&mut self) -> Result<Cow<'a, str>, Stop> {
+        let start = self.at + 1;
+        let bytes = self.text.as_bytes();
+        let Some(length) = find_any(&bytes[start..], *b"\"\\") else { return Err(Stop::Incomplete) };
+        let end = start + length;
+        if bytes[end] != b'"' {
+            return self.with_escapes(start, end).map(Cow::Owned);
+        }
+        self.at = end + 1;
+        Ok(Cow::Borrowed(&self.text[start..end]))
+    }
+
+    /// The text in quotes from `start` on, whose first backslash is at `end`.
+    fn with_escapes(&mut self, start: usize, mut end: usize) -> Result<String, Stop> {
+        let bytes = self.text.as_bytes();
+        let find = |from: usize| memchr2(b'"', b'\\', &bytes[from..]).map(|length| from + length);
+        let mut text = String::from(&self.text[start..end]);
+        while bytes[end] == b'\\' {
+            let (character, length) = escaped(&bytes[end + 1..], end as u32)?;
+            text.push(character);
+            let next = end + 1 + length;
+            end = find(next).ok_or(Stop::Incomplete)?;
+            text.push_str(&self.text[next..end]);
+        }
+        self.at = end + 1;
+        Ok(text)
+    }
+}
+
+/// A set or a map with its items in one order, so that equal ones are equal lists.
+fn sorted(mut collection: Data<'_>) -> Data<'_> {
+    if let Data::List(items) = &mut collection {
+        items.sort_by_cached_key(Data::to_any_value);
+    }
+    collection
+}
+
+/// A word of EDN, in which `+1`, `1N` and `1M` are the number 1.
+fn of_edn_word(word: &str) -> Data<'_> {
+    let digits = word.strip_suffix(['N', 'M']).unwrap_or(word);
+    let digits = if digits == "-0" { "0" } else { digits.strip_prefix('+').unwrap_or(digits) };
+    let magnitude = digits.strip_prefix('-').unwrap_or(digits);
+    let is_number = magnitude.starts_with(|first: char| first.is_ascii_digit())
+        && magnitude.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
+    Data::of_word(if is_number { digits } else { word })
+}
+
+/// The character that an escape sequence stands for, and its length without the backslash, which is at `at`.
+fn escaped(rest: &[u8], at: u32) -> Result<(char, usize), Stop> {
+    let character = match rest.first().ok_or(Stop::Incomplete)? {
+        b'n' => '\n',
+        b't' => '\t',
+        b'r' => '\r',
+        b'b' => '\u{8}',
+        b'f' => '\u{c}',
+        byte @ (b'"' | b'\\' | b'/') => char::from(*byte),
+        b'u' => return unicode(rest, at),
+        _ => return Err(Mistake::new(at, "unknown escape sequence", "write a backslash as \\\\").into()),
+    };
+    Ok((character, 1))
+}
+
+/// The character of `uXXXX`, or of two of them, as JSON writes characters above 16 bits.
+fn unicode(rest: &[u8], at: u32) -> Result<(char, usize), Stop> {
+    let wrong =
+        || Stop::from(Mistake::new(at, "this is not a character", "write \\u and four hexadecimal digits"));
+    let digits = |start: usize| {
+        let digits = rest.get(start..start + 4).ok_or(Stop::Incomplete)?;
+        if !digits.iter().all(u8::is_ascii_hexdigit) {
+            return Err(wrong());
+        }
+        let digit = |number: u32, digit: &u8| number * 16 + char::from(*digit).to_digit(16).unwrap_or(0);
+        Ok(digits.iter().fold(0, digit))
+    };
+    let first = digits(1)?;
+    if !(0xd800..0xdc00).contains(&first) {
+        return char::from_u32(first).map(|character| (character, 5)).ok_or_else(wrong);
+    }
+    if rest.get(5..7).ok_or(Stop::Incomplete)? != b"\\u" {
+        return Err(wrong());
+    }
+    let second = digits(7)?.checked_sub(0xdc00).filter(|second| *second < 0x400).ok_or_else(wrong)?;
+    let character = char::from_u32(0x10000 + ((first - 0xd800) << 10) + second).ok_or_else(wrong)?;
+    Ok((character, 11))
+}
+
+/// The mistake if a value does not end on its line.
+pub(super) fn on_one_line(stop: Stop, line: &str) -> Stop {
+    match stop {
+        Stop::Incomplete => Mistake::new(
+            line.len() as u32,
+            "the line ends in the middle of a value",
+            "close its bracket or quote",
+        )
+        .cut_if(true)
+        .into(),
+        mistake => mistake,
+    }
+}

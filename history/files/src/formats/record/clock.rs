@@ -1,0 +1,211 @@
+//! Reads the times of records. They stay as they are written, unless their units differ: then all become nanoseconds.
+
+use super::RecordReader;
+use super::parts::{Part, Record};
+use crate::formats::Format;
+use crate::formats::conventions::Doubt;
+use crate::formats::event::EventKind;
+use crate::formats::mistake::Mistake;
+use crate::formats::names::Field;
+use crate::formats::parsed_value::Data;
+use crate::formats::role::Role;
+use crate::formats::time::{TimeUnit, not_a_time};
+use crate::formats::unit::{DAY, Unit, same_date, with_units};
+use crate::formats::words::ANY;
+use seaworthy_history::formats::nanoseconds_since_1970;
+use seaworthy_history::safe_text::shell_quoted;
+
+/// If the ends are this many times as large as the starts, they seem to have another unit. It is half the ratio of two
+/// units, because a start may be rounded up.
+const SUSPECT_RATIO: u64 = 500;
+
+/// What the times so far have shown about their units.
+#[derive(Clone, Debug, Default)]
+pub(in crate::formats) struct Clock {
+    /// See [`ReadOptions::units`](crate::formats::ReadOptions::units).
+    chosen: Vec<(String, Unit)>,
+    /// Whether all times become nanoseconds.
+    pub(in crate::formats) converts: bool,
+    first_unit: Option<Unit>,
+    /// Whether a field such as `unit` had the name of a unit. Otherwise it may be about something else than times.
+    has_unit_field: bool,
+    /// The whole part of the last time.
+    last_number: u64,
+    /// A date that was written in two units. Without one, the size of a number does not tell its unit: the nanoseconds
+    /// since the start of a machine can look like microseconds since 1970.
+    date: Option<u64>,
+    /// For starts and for ends: their field, the least time, and the greatest one.
+    pub(in crate::formats) ranges: [Option<(Field, u64, u64)>; 2],
+}
+
+impl Clock {
+    pub(super) fn new(chosen: &[(String, Unit)]) -> Self {
+        Self { chosen: chosen.to_vec(), converts: !chosen.is_empty(), ..Self::default() }
+    }
+}
+
+/// A time as a clock showed it.
+#[derive(Clone, Copy)]
+struct Tick {
+    time: u64,
+    /// How much later it may have been. An end at 3 ms is not before a start at 3,500 µs.
+    slack: u64,
+}
+
+impl Data<'_> {
+    /// Whether programs write this for a time that they have not set.
+    pub(super) fn is_unset_time(&self) -> bool {
+        match self {
+            Self::Text(text) => {
+                matches!(&**text, "" | "-1" | "-1.0")
+                    || text.starts_with("0001-01-01")
+                    || self.is_placeholder()
+            }
+            data => *data == Self::Integer(-1),
+        }
+    }
+}
+
+impl RecordReader {
+    /// The time of a record that is one event, if it has one.
+    pub(super) fn time_of_event(
+        &mut self,
+        record: &Record<'_>,
+        role: Role,
+        kind: EventKind,
+    ) -> Result<Option<u64>, Mistake> {
+        let Some(part) = record.part(role) else { return Ok(None) };
+        if part.data.is_unset_time() {
+            self.has_unset_times |= !kind.is_without_answer() && !part.data.word().is_empty();
+            return Ok(None);
+        }
+        match (self.time(record, role, kind != EventKind::Invoke), self.uses_times) {
+            (_, Some(false)) => Ok(None),
+            (Err(_), None) if self.jepsen.is_evident(self.format) => Ok(None),
+            // In EDN the lines order the events if the times cannot.
+            (Err(_), None) if self.format == Format::Edn => {
+                self.doubt(Doubt::NoTime(self.names.name(part.field).to_owned()));
+                Ok(None)
+            }
+            (time, _) => time,
+        }
+    }
+
+    /// The time of a start, or the latest possible one of an end.
+    pub(super) fn time(
+        &mut self,
+        record: &Record<'_>,
+        role: Role,
+        is_end: bool,
+    ) -> Result<Option<u64>, Mistake> {
+        let Some(part) = record.part(role).filter(|part| part.data != Data::Nil) else { return Ok(None) };
+        let Tick { mut time, mut slack } = self.tick(record, part)?;
+        if let Some(start) = record.part(Role::Start).filter(|_| role == Role::Duration) {
+            let start = self.tick(record, start)?;
+            (time, slack) = (time.saturating_add(start.time), slack.max(start.slack));
+        }
+        let (_, least, greatest) =
+            self.clock.ranges[usize::from(is_end)].get_or_insert((part.field, time, time));
+        (*least, *greatest) = (time.min(*least), time.max(*greatest));
+        Ok(Some(if is_end { time.saturating_add(slack) } else { time }))
+    }
+
+    fn tick(&mut self, record: &Record<'_>, part: &Part<'_>) -> Result<Tick, Mistake> {
+        let (date, span, number) = match &part.data {
+            Data::Integer(number) => (None, None, u64::try_from(*number).ok()),
+            Data::Text(text) => {
+                (nanoseconds_since_1970(text), with_units(text), Unit::NANOSECOND.convert(text))
+            }
+            _ => (None, None, None),
+        };
+        let number = date.or(span).or(number).ok_or_else(|| not_a_time(part.at))?;
+        let (clock, name) = (&mut self.clock, self.names.name(part.field));
+        let chosen =
+            |name: &str| Some(clock.chosen.iter().rfind(|(chosen, _)| chosen.eq_ignore_ascii_case(name))?.1);
+        let beside = record.unit(part.field);
+        let unit_beside = beside.and_then(|beside| Unit::of_name(&beside.data.word()));
+        let stated = chosen(name).or(self.names.unit(part.field)).or(unit_beside).or(chosen(ANY));
+        let stated = date.map(|_| Unit::NANOSECOND).or(stated);
+        clock.has_unit_field |= unit_beside.is_some();
+        if let Some(beside) = beside.filter(|_| clock.has_unit_field && stated.is_none() && span.is_none()) {
+            let help = format!(
+                "write s, ms, us or ns, or name the unit of all times that state none, such as --unit {}",
+                shell_quoted("*=ms")
+            );
+            let message = format!("unknown unit in the field {:?}", self.names.name(beside.field));
+            return Err(Mistake::new(beside.at, message, help));
+        }
+        let last = std::mem::replace(&mut clock.last_number, number);
+        if last.min(number) < last.max(number) / SUSPECT_RATIO {
+            clock.date = clock.date.or(same_date(last, number));
+        }
+        let differs = stated.is_some_and(|unit| unit != *clock.first_unit.get_or_insert(unit));
+        let needs_unit = differs || span.is_some() || part.field.role == Some(Role::Duration);
+        clock.converts |= self.is_learning && (needs_unit || clock.date.is_some());
+        if !clock.converts && !needs_unit {
+            let time = date.map_or_else(|| self.times.read(&part.data, part.at), Ok)?;
+            return Ok(Tick { time, slack: 0 });
+        }
+        let mistake = |problem: &str| {
+            let example = shell_quoted(&format!(
+                "{name}={}",
+                stated.or(Unit::of_date(number)).map_or("ms", Unit::name)
+            ));
+            let help = format!("name the unit of each field with times, such as --unit {example}");
+            Mistake::new(part.at, format!("the unit of {name:?} {problem}"), help)
+        };
+        if !clock.converts {
+            return Err(mistake("differs from the unit of the first times"));
+        }
+        if let Some(time) = date.or(span) {
+            let has_whole_seconds = date.is_some() && !part.data.word().contains(['.', ',']);
+            return Ok(Tick {
+                time,
+                slack: if has_whole_seconds { Unit::SECOND.nanoseconds - 1 } else { 0 },
+            });
+        }
+        let is_near =
+            |unit: &Unit| clock.date.is_some_and(|date| date.abs_diff(number * unit.nanoseconds) < 30 * DAY);
+        let unit = chosen(name).or(Unit::of_date(number).filter(is_near)).or(stated);
+        let unit = unit.or((part.data == Data::Integer(0)).then_some(Unit::NANOSECOND));
+        let (unit, text) = (unit.ok_or_else(|| mistake("is not known"))?, part.data.word());
+        let time = unit.convert(&text).ok_or_else(|| mistake("makes this time too large"))?;
+        Ok(Tick { time, slack: if text.contains(['.', ',', 'e', 'E']) { 0 } else { unit.nanoseconds - 1 } })
+    }
+
+    /// The time of an event in billionths of a nanosecond, or of a number in the file if that states no unit.
+    pub(in crate::formats) fn comparable_time(&self, time: u64) -> u128 {
+        let (times, unit) = match self.clock.converts {
+            true => (TimeUnit::default(), None),
+            false => (self.times, self.clock.first_unit),
+        };
+        (u128::from(time) * times.billionths()).saturating_mul(unit.map_or(1, |unit| unit.nanoseconds.into()))
+    }
+
+    /// The time of an event in nanoseconds; `None` if the file states no unit.
+    pub(in crate::formats) fn nanoseconds(&self, time: u64) -> Option<u64> {
+        let has_unit = self.clock.converts || self.clock.first_unit.is_some();
+        u64::try_from(self.comparable_time(time) / 1_000_000_000).ok().filter(|_| has_unit)
+    }
+
+    /// The doubt that the starts and the ends have one unit.
+    pub(in crate::formats) fn doubt_about_units(&self) -> Option<Doubt> {
+        let [Some((start, first_start, last_start)), Some((end, first_end, last_end))] = self.clock.ranges
+        else {
+            return None;
+        };
+        let ratio =
+            first_end.checked_div(first_start).unwrap_or(u64::MAX).min(last_end.checked_div(last_start)?);
+        if ratio < SUSPECT_RATIO || first_start == last_start || !self.clock.chosen.is_empty() {
+            return None;
+        }
+        let (units, apart) = (Unit::decimal(), ((ratio / SUSPECT_RATIO).ilog(1_000) as usize + 1).min(3));
+        let pairs = || units[apart..].iter().copied().zip(units);
+        let named = pairs()
+            .find(|pair| self.names.unit(start) == Some(pair.0) || self.names.unit(end) == Some(pair.1));
+        let (coarse, fine) = named.or(pairs().next())?;
+        Some(Doubt::Units(
+            [(start, coarse), (end, fine)].map(|(field, unit)| (self.names.name(field).to_owned(), unit)),
+        ))
+    }
+}

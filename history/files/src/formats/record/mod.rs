@@ -1,0 +1,415 @@
+//! Turns a row of a table, or a map, into events. A record is one event, or a whole operation with its start and end.
+
+mod parts;
+mod clock;
+mod outcome;
+mod written_texts;
+mod values;
+mod previous_values;
+mod commands;
+
+pub(super) use parts::Record;
+
+use super::conventions::Doubt;
+use super::event::{
+    Event, EventKind, Function, Places, Process, Visit, parse_position, unknown_function, unknown_kind,
+};
+use super::jepsen_signs::JepsenSigns;
+use super::mistake::Mistake;
+use super::names::{Field, Names};
+use super::parsed_value::Data;
+use super::role::Role;
+use super::time::TimeUnit;
+use super::words::{Meaning, Words, help_for_flag};
+use super::{Format, ReadOptions};
+use clock::Clock;
+use outcome::Timeouts;
+use parts::Part;
+use seaworthy_history::safe_text::shell_quoted;
+use std::borrow::Cow;
+use std::collections::BTreeMap;
+use values::Content;
+use written_texts::WrittenTexts;
+
+/// What the readers of tables and of maps know about their file.
+#[derive(Clone, Debug)]
+pub(super) struct RecordReader {
+    pub(super) format: Format,
+    pub(super) names: Names,
+    pub(super) words: Words,
+    pub(super) times: TimeUnit,
+    pub(super) clock: Clock,
+    /// Whether each record is a whole operation. The first one decides.
+    pub(super) has_operations: Option<bool>,
+    /// Whether each record has the [command of a workload](commands). The first one decides, if they may.
+    pub(super) has_commands: Option<bool>,
+    pub(super) habits: Habits,
+    pub(super) jepsen: JepsenSigns,
+    pub(super) timeouts: Timeouts,
+    pub(super) doubts: Vec<Doubt>,
+    /// The first word in a table that was read as nil, such as `None`.
+    pub(super) nil_cell: Option<String>,
+    pub(super) written: WrittenTexts,
+    /// See [`Sample::has_unset_times`](super::conventions::Sample::has_unset_times).
+    pub(super) has_unset_times: bool,
+    /// Whether the reader is only learning the file's habits. If so, it skips mistakes, which a later record may
+    /// resolve.
+    pub(super) is_learning: bool,
+    /// The open operation of each process, if [`Habits::has_nameless_ends`].
+    open: BTreeMap<String, Function>,
+    /// See [`ReadOptions::uses_times`].
+    uses_times: Option<bool>,
+    has_failed_cas_compared: bool,
+    is_failed_timeout_unknown: Option<bool>,
+}
+
+/// What some records of a file have shown about its recorder. It decides how those are read that leave a choice.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Habits {
+    /// For each function the field that has said that it succeeded.
+    success_fields: [Option<Field>; Function::NAMES.len()],
+    /// Whether the end of an operation does not repeat its name.
+    pub(super) has_nameless_ends: bool,
+    answers_in_value: bool,
+    answers_in_output: bool,
+    /// Whether the output of a read is a map around its answer.
+    packs_answers: bool,
+    /// Whether the output of a read says how it ended.
+    has_outcome_in_output: bool,
+    /// Whether the output of a write says that it succeeded.
+    confirms_writes: bool,
+    /// For each function the output that has confirmed it, with a word such as `OK`, a count of 1, or a status of HTTP.
+    confirming_outputs: [Option<Field>; Function::NAMES.len()],
+    /// Whether `swapped` has been false, so that an empty one does not stand for that.
+    denies_swaps: bool,
+    writes_maps: bool,
+    /// Whether a word such as `ok` or `pending` is written as a value.
+    writes_outcome_words: bool,
+}
+
+impl RecordReader {
+    pub(super) fn new(format: Format, options: &ReadOptions) -> Self {
+        Self {
+            format,
+            names: Names::new(&options.columns),
+            words: Words {
+                outcomes: options.outcomes.clone(),
+                operations: options.operations.clone(),
+                values: options.values.clone(),
+            },
+            times: TimeUnit::default(),
+            clock: Clock::new(&options.units),
+            has_operations: None,
+            has_commands: (!options.is_for_rules).then_some(false),
+            habits: Habits::default(),
+            jepsen: JepsenSigns::default(),
+            timeouts: Timeouts::default(),
+            doubts: Vec::new(),
+            nil_cell: None,
+            written: WrittenTexts::default(),
+            has_unset_times: false,
+            is_learning: false,
+            open: BTreeMap::new(),
+            uses_times: options.uses_times,
+            has_failed_cas_compared: options.has_failed_cas_compared,
+            is_failed_timeout_unknown: options.is_failed_timeout_unknown,
+        }
+    }
+
+    /// Passes the events of a record to `visit`, if a client caused them.
+    pub(super) fn read(&mut self, record: &mut Record<'_>, visit: &mut Visit<'_>) -> Result<(), Mistake> {
+        let process_of = |record: &Record<'_>| match record.get(Role::Process) {
+            Some(Data::Integer(number @ 0..)) => Process::Number(*number as u64),
+            _ => Process::parse(Cow::Owned(record.word(Role::Process).into_owned())),
+        };
+        let outer = record.has(Role::Process).then(|| process_of(record));
+        if !outer.as_ref().is_some_and(Process::is_nemesis) {
+            match *self.has_commands.get_or_insert_with(|| record.has_workload_command()) {
+                true => record.keep_only_command(),
+                false => self.unpack_request(record),
+            }
+        }
+        let process = outer.unwrap_or_else(|| process_of(record));
+        if process.is_nemesis() {
+            self.jepsen.has_nemesis = true;
+            return Ok(());
+        }
+        let is_call = self.is_call(record);
+        let event = Event { process, ..Event::blank() };
+        let result = match *self.has_operations.get_or_insert(record.has(Role::Start) && !is_call) {
+            true => self.operation(record, event, visit),
+            false => self.event(record, event, is_call, visit),
+        };
+        record.note_uses(&mut self.names);
+        if self.is_learning { Ok(()) } else { result }
+    }
+
+    /// Passes on a record that is the start or the end of an operation.
+    fn event<'a>(
+        &mut self,
+        record: &mut Record<'a>,
+        mut event: Event<'a>,
+        is_call: bool,
+        visit: &mut Visit<'_>,
+    ) -> Result<(), Mistake> {
+        self.require_event(record)?;
+        event.function = self.function_of_event(record, is_call)?;
+        let content;
+        if event.function == Function::Command && record.has(Role::Command) && self.has_commands != Some(true)
+        {
+            if record.word(Role::ReadMode) == "stale" {
+                return Ok(());
+            }
+            if !is_call {
+                event.kind = kind_of(self.outcome(record, event.function, true)?);
+            }
+            // Seaworthy's own events are in their order, and several can happen at the same virtual time.
+            let role = record.either(Role::Output, Role::Command);
+            content = (record.take(role), role);
+        } else {
+            (event.kind, content) = match is_call {
+                true => (EventKind::Invoke, self.argument(record, event.function)),
+                false => self.end(record, event.function, true)?,
+            };
+            let own_time = if is_call { Role::Start } else { Role::End };
+            let has_own_times = self.names.has_met(Role::Start) && self.names.has_met(Role::End);
+            let time = if has_own_times { record.either(Role::Time, own_time) } else { Role::Time };
+            event.time = self.time_of_event(record, time, event.kind)?;
+        }
+        fill(&mut event, record, content, Role::Time)?;
+        event.key = self.key(record);
+        visit(&mut event)
+    }
+
+    /// The role of the field that tells when an operation has ended, if a record is a whole operation.
+    #[inline]
+    pub(super) fn end_role(&self) -> Role {
+        let has_durations = self.names.is_chosen(Role::Duration) || !self.names.has_met(Role::End);
+        if has_durations && self.names.has_met(Role::Duration) { Role::Duration } else { Role::End }
+    }
+
+    /// Passes on the start and the end of a record that is a whole operation.
+    fn operation<'a>(
+        &mut self,
+        record: &mut Record<'a>,
+        mut call: Event<'a>,
+        visit: &mut Visit<'_>,
+    ) -> Result<(), Mistake> {
+        let start = self.time(record, Role::Start, false)?;
+        let end_role = self.end_role();
+        let end = match record.get(end_role) {
+            Some(Data::Integer(i64::MAX)) => None,
+            Some(Data::Integer(0)) if Some(0) < start && end_role == Role::End => None,
+            Some(data) if data.is_unset_time() => None,
+            _ => self.time(record, end_role, true)?,
+        };
+        let is_row_cut = self.format == Format::Csv && !record.has(end_role) && record.labels.is_empty();
+        if start.is_none() || is_row_cut || !self.names.has_met(end_role) {
+            let help = "write both times, and an empty `end` if there was no answer; --column start=NAME and --column \
+                        end=NAME say which is which";
+            return Err(Mistake::new(record.start, "the operation lacks its start or its end", help));
+        }
+        call.function = self.function(record)?;
+        let (kind, answer) = self.end(record, call.function, end.is_some())?;
+        if kind == EventKind::Invoke || (kind == EventKind::Ok && end.is_none()) {
+            let help = "write `ok` with the time of the answer, `fail`, or `info` if the outcome is unknown";
+            return Err(Mistake::new(record.at(Role::Kind), "the operation has no end", help));
+        }
+        (call.key, call.time) = (self.key(record), start);
+        let mut last = Event { kind, time: end.or(start), ..call.clone() };
+        let argument = self.argument(record, call.function);
+        fill(&mut call, record, argument, Role::Start)?;
+        fill(&mut last, record, answer, end_role)?;
+        visit(&mut call)?;
+        visit(&mut last)
+    }
+
+    /// How an operation ended, and its answer.
+    fn end<'a>(
+        &mut self,
+        record: &mut Record<'a>,
+        function: Function,
+        has_returned: bool,
+    ) -> Result<(EventKind, Content<'a>), Mistake> {
+        if self.has_commands == Some(true) {
+            let kind = match self.outcome(record, function, has_returned)? {
+                Meaning::Return | Meaning::Refused if !has_returned => EventKind::Info,
+                meaning => kind_of(meaning),
+            };
+            return Ok((kind, record.take_json(Role::Output)));
+        }
+        self.unpack_response(record, function);
+        let answered = |answer| Ok((EventKind::Ok, (Some(answer), Role::Kind)));
+        let meaning = match self.outcome(record, function, has_returned)? {
+            Meaning::Return if has_returned => self.outcome_by_output(record, function),
+            meaning => meaning,
+        };
+        if has_returned && let Some(previous) = self.previous_value(record, function, meaning) {
+            return Ok((EventKind::Ok, (Some(previous), Role::Expected)));
+        }
+        let kind = match (meaning, function) {
+            (Meaning::Return | Meaning::Refused, _) if !has_returned => EventKind::Info,
+            (Meaning::Absent, Function::Read | Function::Dequeue | Function::HashGet | Function::Delete) => {
+                return answered(Data::Nil);
+            }
+            (Meaning::Absent, Function::Contains | Function::Remove) => {
+                return answered(Data::Boolean(false));
+            }
+            (Meaning::Refused, Function::CompareAndSet) if self.has_failed_cas_compared => {
+                return answered(Data::Boolean(false));
+            }
+            (meaning, _) => kind_of(meaning),
+        };
+        let kind = if kind == EventKind::Ok { self.read_flag(record, function)? } else { kind };
+        if kind == EventKind::Ok {
+            return Ok((kind, self.answer(record, function)));
+        }
+        Ok((kind, (self.with_pair(record.get(Role::Value).cloned(), function), Role::Value)))
+    }
+
+    /// Replaces the word in `swapped` or `found` by true or false, if the answer depends on it. Returns `info` if the word
+    /// stands for an error, and else `ok`.
+    fn read_flag(&mut self, record: &mut Record<'_>, function: Function) -> Result<EventKind, Mistake> {
+        let role = match function {
+            Function::CompareAndSet => Role::Swapped,
+            Function::Read | Function::Dequeue | Function::HashGet | Function::Contains => Role::Found,
+            _ => return Ok(EventKind::Ok),
+        };
+        let Some(part) = record.slot(role).as_mut() else { return Ok(EventKind::Ok) };
+        let flag = self.words.flag(&part.data);
+        if self.words.is_error(&part.data.word()) {
+            return Ok(EventKind::Info);
+        }
+        if flag.is_none()
+            && part.data.word().is_empty()
+            && !(role == Role::Swapped && self.habits.denies_swaps)
+        {
+            return Ok(EventKind::Ok);
+        }
+        self.habits.denies_swaps |= role == Role::Swapped && flag == Some(false);
+        part.data = Data::Boolean(flag.ok_or_else(|| self.unknown_flag(part))?);
+        Ok(EventKind::Ok)
+    }
+
+    /// The mistake of a word in a field that says yes or no.
+    fn unknown_flag(&self, part: &Part<'_>) -> Mistake {
+        let (name, word) = (self.names.name(part.field), part.data.word());
+        let help = format!("{}; or give the field another role with --column", help_for_flag(&word));
+        let is_prefix = ["true", "false"].iter().any(|flag| flag.starts_with(&*word));
+        let problem = if word.is_empty() { "is empty" } else { "has an unknown word" };
+        Mistake::new(part.at, format!("the field {name:?} {problem}"), help).cut_if(is_prefix)
+    }
+
+    fn function_of_event(&mut self, record: &Record<'_>, is_call: bool) -> Result<Function, Mistake> {
+        let function = self.function(record);
+        let is_nameless = function.is_err() && !is_call && record.word(Role::Function).is_empty();
+        // A row without the cell is cut off.
+        let is_nameless = is_nameless && (self.format != Format::Csv || record.has(Role::Function));
+        self.habits.has_nameless_ends |= is_nameless && self.is_learning;
+        if self.habits.has_nameless_ends {
+            let process = record.word(Role::Process);
+            match (&function, self.open.remove(&*process)) {
+                (Ok(function), _) if is_call => _ = self.open.insert(process.into_owned(), *function),
+                (_, Some(started)) if is_nameless => return Ok(started),
+                _ => {}
+            }
+        }
+        // A wrong type comes first in the line, and an end without an answer needs no name.
+        if function.is_err()
+            && !is_call
+            && kind_of(self.outcome(record, Function::Transaction, true)?).is_without_answer()
+            && is_nameless
+        {
+            return Ok(Function::Transaction);
+        }
+        function
+    }
+
+    fn function(&self, record: &Record<'_>) -> Result<Function, Mistake> {
+        if self.has_commands == Some(true) {
+            return Ok(Function::Command);
+        }
+        let name = record.either(Role::Function, Role::Command);
+        let word = record.word(name);
+        let is_named = matches!(record.get(Role::Function), Some(Data::Text(_)));
+        let is_own = !is_named && record.has(Role::Command) && !record.has(Role::Value);
+        let is_transaction = |role| record.get(role).is_some_and(Data::is_transaction);
+        match (self.words.function(&word), record.get(name)) {
+            (Some(function), _) => Ok(function),
+            _ if is_own && self.format != Format::Csv => Ok(Function::Command),
+            _ if [Role::Value, Role::Input, Role::Output].into_iter().any(is_transaction) => {
+                Ok(Function::Transaction)
+            }
+            (_, Some(Data::Integer(_) | Data::Boolean(_))) => {
+                let help = format!(
+                    "say what each number stands for, such as --operation read={}",
+                    shell_quoted(&word)
+                );
+                Err(Mistake::new(record.at(name), "the operation is a number", help))
+            }
+            (_, None) if self.format != Format::Csv || self.has_operations == Some(true) => {
+                let help = "name the field that holds the operation with --column operation=NAME, and explain its words \
+                            with --operation, such as read=fetch";
+                Err(Mistake::new(record.start, "the field `f` is missing", help))
+            }
+            _ => Err(unknown_function(&word, record.at(name))),
+        }
+    }
+
+    fn key<'a>(&self, record: &mut Record<'a>) -> Option<Data<'a>> {
+        record.take_key().filter(|key| self.format != Format::Csv || *key != Data::Nil)
+    }
+
+    /// An event has a process and a type. A row that lacks a cell has an empty one.
+    fn require_event(&self, record: &Record<'_>) -> Result<(), Mistake> {
+        let is_table = self.format == Format::Csv;
+        let missing = match record.get(Role::Process) {
+            None if !is_table && !record.has(Role::Function) => "the fields `process` and `f` are",
+            None if !is_table => "the field `process` is",
+            None | Some(Data::Nil | Data::Text(_)) if record.word(Role::Process).is_empty() => {
+                let help = "write the number or name of the client";
+                return Err(Mistake::new(record.at(Role::Process), "the process is missing", help));
+            }
+            _ if record.labels.iter().any(|label| !label.data.word().is_empty()) => return Ok(()),
+            _ if is_table && self.names.has_met(Role::Kind) => {
+                return Err(unknown_kind("", record.at(Role::Kind)));
+            }
+            _ => "the field `type` is",
+        };
+        let mut help = "an event needs a `process`, a `type` and an operation `f`".to_owned();
+        let ignored: Vec<_> = self.names.ignored().map(|field| format!("{:?}", field.name)).collect();
+        if !ignored.is_empty() {
+            let ignored = ignored.join(", ");
+            help += &format!(
+                ", and a whole operation a `start` and an `end`; --column ROLE=NAME gives a role to {ignored}"
+            );
+        }
+        Err(Mistake::new(record.start, format!("{missing} missing"), help))
+    }
+}
+
+fn kind_of(meaning: Meaning) -> EventKind {
+    match meaning {
+        Meaning::Return | Meaning::Ok => EventKind::Ok,
+        Meaning::Absent | Meaning::Refused | Meaning::Fail => EventKind::Fail,
+        Meaning::Error | Meaning::Info => EventKind::Info,
+        Meaning::Invoke => EventKind::Invoke,
+    }
+}
+
+/// Sets the value and the position of an event, and the places of its parts.
+fn fill<'a>(
+    event: &mut Event<'a>,
+    record: &Record<'_>,
+    (data, value): Content<'a>,
+    time: Role,
+) -> Result<(), Mistake> {
+    // These parts say that a read found nothing.
+    event.is_nil_unknown = !matches!(value, Role::Found | Role::Kind);
+    event.is_previous_value = value == Role::Expected;
+    let [process, kind, function, key, value, time] =
+        [Role::Process, Role::Kind, Role::Function, Role::Key, value, time].map(|role| record.at(role));
+    (event.value, event.places) = (data, Places { process, kind, function, key, value, time });
+    event.position = parse_position(&record.word(Role::Position), record.at(Role::Position))?;
+    Ok(())
+}

@@ -1,0 +1,82 @@
+//! Times in files.
+
+use super::mistake::Mistake;
+use super::parsed_value::Data;
+
+/// The unit of the times in a file. They are whole numbers, or numbers with a fraction, such as seconds in Python. The
+/// first events of a file decide.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct TimeUnit {
+    /// The number of digits after the point that count; 0 if the times are whole numbers.
+    fraction_digits: u8,
+}
+
+/// The most digits after the point that count. Fewer do if the first time with a fraction leaves no room for them.
+const FRACTION_DIGITS_MAX: u32 = 9;
+
+impl TimeUnit {
+    /// Whether the times are not all whole numbers.
+    #[inline(always)]
+    pub(super) fn has_fractions(self) -> bool {
+        self.fraction_digits != 0
+    }
+
+    /// What a time of 1 is in billionths of a number in the file.
+    pub(super) fn billionths(self) -> u128 {
+        10_u128.pow(FRACTION_DIGITS_MAX - u32::from(self.fraction_digits))
+    }
+
+    /// Reads the time at this position. The first fraction is a mistake, since earlier times were read in another unit. The
+    /// unit is then the right one for reading the file again.
+    #[inline]
+    pub(super) fn read(&mut self, time: &Data, at: u32) -> Result<u64, Mistake> {
+        match time {
+            Data::Integer(number @ 0..) if !self.has_fractions() => Ok(*number as u64),
+            Data::Integer(number) => self.read_text(&number.to_string(), at),
+            Data::Text(text) => self.read_text(text, at),
+            _ => Err(not_a_time(at)),
+        }
+    }
+
+    /// Like `read`, for a time in its written form.
+    pub(super) fn read_text(&mut self, text: &str, at: u32) -> Result<u64, Mistake> {
+        // Some languages have a comma before the fraction.
+        if text.matches(',').count() == 1 && !text.contains('.') {
+            return self.read_text(&text.replace(',', "."), at);
+        }
+        if text.contains(['e', 'E']) {
+            let number: f64 = text.parse().map_err(|_| not_a_time(at))?;
+            return self.read_text(&format!("{number:.9}"), at);
+        }
+        let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
+        let whole =
+            whole.parse::<u64>().ok().filter(|_| fraction.bytes().all(|digit| digit.is_ascii_digit()));
+        let whole = whole.ok_or_else(|| not_a_time(at))?;
+        if !self.has_fractions() && fraction.is_empty() {
+            return Ok(whole);
+        }
+        if !self.has_fractions() {
+            let room = u64::MAX.ilog10().saturating_sub(whole.max(1).ilog10() + 1);
+            self.fraction_digits = room.clamp(1, FRACTION_DIGITS_MAX) as u8;
+            let help = "write fractions starting with the first event, or use only whole numbers";
+            return Err(Mistake::new(at, "the times before this one have no fraction", help));
+        }
+        let digits = fraction.bytes().chain(std::iter::repeat(b'0')).take(self.fraction_digits.into());
+        let parts = digits.fold(0, |parts, digit| 10 * parts + u64::from(digit - b'0'));
+        whole
+            .checked_mul(10_u64.pow(self.fraction_digits.into()))
+            .and_then(|time| time.checked_add(parts))
+            .ok_or_else(|| {
+                Mistake::new(
+                    at,
+                    "this time is too large",
+                    "write seconds with a fraction, or only whole numbers",
+                )
+            })
+    }
+}
+
+pub(super) fn not_a_time(at: u32) -> Mistake {
+    let help = "write a number in any unit, or a time such as 2030-01-02T03:04:05.678Z; `--order lines` ignores times";
+    Mistake::new(at, "this is not a time", help)
+}

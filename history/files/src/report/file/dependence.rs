@@ -1,0 +1,229 @@
+//! Reads a file with other guesses, alone and together, to find those that decide its verdict.
+
+use super::choice::Choice;
+use super::guesses::{Guess, guesses};
+use super::pass::{Pass, Settled};
+use super::{FileError, FileOptions, Open};
+use crate::formats::{Role, ValueMeaning};
+use crate::report::Detail;
+use seaworthy_history::Budget;
+use std::collections::VecDeque;
+use std::fmt;
+
+/// About this many operations are read for combinations of guesses, within [`COMBINATIONS`].
+const OPERATIONS_MAX: usize = 2_000_000;
+
+/// The least and the most readings after which no further combination is begun.
+const COMBINATIONS: (usize, usize) = (32, 512);
+
+/// An assumption about how to read a file, on which its verdict depends.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Dependence {
+    /// What was assumed, as a clause.
+    pub convention: String,
+    /// The `seaworthy check` options that make a different assumption.
+    pub flag: String,
+    /// The options that confirm the assumption. They preserve the verdict, even when combined with the confirmations of
+    /// other dependences. Empty if every such option would also change how something else is read, and with it the
+    /// verdict.
+    pub confirmation: String,
+    /// Whether the file was actually rechecked with `flag` and got the opposite verdict. If false, that is only a
+    /// possibility.
+    pub is_certain: bool,
+    /// Whether the other verdict is "linearizable".
+    pub would_pass: bool,
+}
+
+impl fmt::Display for Dependence {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let verb = if self.is_certain { "would" } else { "might" };
+        let verdict = if self.would_pass { "pass" } else { "fail" };
+        write!(f, "{}; `{}` {verb} make it {verdict}", self.convention, self.flag)
+    }
+}
+
+/// The result of a reading with the alternatives of some guesses.
+enum Trial {
+    /// The reading gave the same verdict, and made these guesses.
+    Same(Vec<Guess>),
+    /// The reading gave the opposite verdict, or might give it.
+    Other { is_certain: bool },
+    /// The file is not meant so.
+    Wrong,
+}
+
+/// The search for the guesses that decide the verdict of a pass.
+pub(super) struct Trials<'a, 'b> {
+    /// `None` if the file is not read again.
+    open: Option<&'a mut Open<'b>>,
+    pass: &'a Pass,
+    options: &'a FileOptions,
+    /// The options as the user gave them.
+    given: &'a FileOptions,
+    are_times_open: bool,
+    readings: usize,
+    /// Sets of guesses that decide the verdict, each with whether that is certain.
+    found: Vec<(Vec<Guess>, bool)>,
+}
+
+impl<'a, 'b> Trials<'a, 'b> {
+    pub(super) fn new(
+        open: Option<&'a mut Open<'b>>,
+        Settled { pass, options, are_times_open, .. }: &'a Settled,
+        given: &'a FileOptions,
+    ) -> Self {
+        Self { open, pass, options, given, are_times_open: *are_times_open, readings: 0, found: Vec::new() }
+    }
+
+    /// The smallest sets of guesses that decide the verdict, and whether the search was complete. A reading with another
+    /// guess can make new ones, so the readings form a tree, which is searched breadth first.
+    pub(super) fn run(mut self) -> Result<(Vec<Dependence>, bool), FileError> {
+        let readings_max =
+            (OPERATIONS_MAX / self.pass.report.operations.max(1)).clamp(COMBINATIONS.0, COMBINATIONS.1);
+        let mut queue = VecDeque::from([(Vec::new(), guesses(self.pass, self.options, self.are_times_open))]);
+        let mut tried: Vec<Vec<Guess>> = Vec::new();
+        while self.found.is_empty()
+            && self.readings < readings_max
+            && let Some((taken, open)) = queue.pop_front()
+        {
+            let (one_way, others): (Vec<_>, _) = open.into_iter().partition(|guess| guess.is_one_way);
+            for guess in others {
+                let set = [&taken[..], &[guess]].concat();
+                if tried
+                    .iter()
+                    .any(|other| other.len() == set.len() && set.iter().all(|guess| other.contains(guess)))
+                {
+                    continue;
+                }
+                tried.push(set.clone());
+                if let Some(open) = self.attempt(&set)? {
+                    queue.push_back((set, open));
+                }
+            }
+            self.attempt_together(&taken, one_way)?;
+        }
+        let is_complete = queue.is_empty() || !self.found.is_empty();
+        Ok((self.dependences(), is_complete))
+    }
+
+    /// Adds guesses that all lead towards the other verdict. If they do not reach it together, no part of them does.
+    fn attempt_together(&mut self, taken: &[Guess], all: Vec<Guess>) -> Result<(), FileError> {
+        if 1 < all.len() && matches!(self.read(&[taken, &all].concat())?, Trial::Same(_)) {
+            return Ok(());
+        }
+        let (known, mut needed) = (self.found.len(), Vec::new());
+        for guess in all {
+            if self.attempt(&[taken, std::slice::from_ref(&guess)].concat())?.is_some() {
+                needed.push(guess);
+            }
+        }
+        if known < self.found.len() || needed.len() < 2 {
+            return Ok(());
+        }
+        for index in (0..needed.len()).rev() {
+            let guess = needed.remove(index);
+            if !matches!(self.read(&[taken, &needed].concat())?, Trial::Other { .. }) {
+                needed.insert(index, guess);
+            }
+        }
+        self.attempt(&[taken, &needed].concat()).map(drop)
+    }
+
+    /// Notes a set of guesses if it decides the verdict. If the verdict stays, returns the guesses that are still open.
+    fn attempt(&mut self, set: &[Guess]) -> Result<Option<Vec<Guess>>, FileError> {
+        let is_alternative = |(known, _): &(Vec<Guess>, bool)| {
+            known.iter().map(|guess| &guess.confirmation).eq(set.iter().map(|guess| &guess.confirmation))
+        };
+        // Another initial value explains the same reads.
+        let is_explained =
+            matches!(set.last().map(|guess| &guess.instead[..]), Some([Choice::Word(ValueMeaning::Nil, _)]))
+                && self
+                    .found
+                    .iter()
+                    .flat_map(|(known, _)| known)
+                    .any(|guess| matches!(guess.instead[..], [Choice::Initial(_)]));
+        if is_explained || self.found.iter().any(is_alternative) {
+            return Ok(None);
+        }
+        match self.read(set)? {
+            Trial::Same(open) => return Ok(Some(open)),
+            Trial::Other { is_certain } => self.found.push((set.to_vec(), is_certain)),
+            Trial::Wrong => {}
+        }
+        Ok(None)
+    }
+
+    fn read(&mut self, set: &[Guess]) -> Result<Trial, FileError> {
+        let Some(open) = &mut self.open else { return Ok(Trial::Other { is_certain: false }) };
+        self.readings += 1;
+        let budget = Budget { steps: self.options.budget.steps.min(Budget::default().steps / 10) };
+        let mut options = FileOptions { budget, workload: self.pass.workload, ..self.options.clone() };
+        let choices = || set.iter().flat_map(|guess| &guess.instead);
+        choices().for_each(|choice| choice.apply(&mut options));
+        let other = match Pass::over(open, &options, Detail::Verdict) {
+            Ok(other) if 0 < other.observed.answered => other,
+            // Only a word has to be explained.
+            Err(_) if matches!(set, [Guess { is_plausible: true, .. }]) => {
+                return Ok(Trial::Other { is_certain: false });
+            }
+            _ => return Ok(Trial::Wrong),
+        };
+        let key = choices().find_map(|choice| match choice {
+            Choice::Column(Role::Key, name) if !self.pass.observed.has_keys => Some(name),
+            _ => None,
+        });
+        // A column with another value for each operation is more likely its number than its key.
+        let is_unlikely = key.is_some() && !other.survey.repeats_a_key;
+        let passes = other.is_linearizable() == Some(true);
+        let is_key_unnamed = self.options.reading.columns.iter().all(|(role, _)| *role != Role::Key);
+        Ok(match key {
+            _ if is_unlikely && (self.pass.is_linearizable() == Some(true) || !passes) => Trial::Wrong,
+            _ if other.is_linearizable() == self.pass.is_linearizable() => {
+                let mut open = guesses(&other, &options, self.are_times_open);
+                open.retain(|guess| {
+                    set.iter().all(|taken| ![&taken.instead, &taken.confirmation].contains(&&guess.instead))
+                });
+                Trial::Same(open)
+            }
+            Some(name) if passes && !is_unlikely && is_key_unnamed && set.len() == 1 => {
+                return Err(FileError::KeyUnclear(name.clone()));
+            }
+            _ => Trial::Other { is_certain: other.is_linearizable().is_some() },
+        })
+    }
+
+    /// Whether the verdict stays if the user adds these options.
+    fn keeps_verdict(&mut self, choices: &[Choice]) -> bool {
+        let Some(open) = &mut self.open else { return true };
+        if choices.iter().all(|choice| matches!(choice, Choice::Confirm(_))) {
+            return true;
+        }
+        let mut options = self.given.clone();
+        choices.iter().for_each(|choice| choice.apply(&mut options));
+        Settled::new(open, true, &options, Detail::Verdict).is_ok_and(|Settled { pass, .. }| {
+            0 < pass.observed.answered && pass.is_linearizable() == self.pass.is_linearizable()
+        })
+    }
+
+    fn dependences(&mut self) -> Vec<Dependence> {
+        let flags = |choices: Vec<&Choice>| Vec::from_iter(choices.iter().map(ToString::to_string)).join(" ");
+        let (mut dependences, mut confirmed) = (Vec::new(), Vec::new());
+        for (set, is_certain) in std::mem::take(&mut self.found) {
+            // The later guesses may belong to another reading, and matter only together with the first one.
+            let own = &set[0].confirmation;
+            // A flag applies to the whole file, so it can also change the meaning of another field.
+            let all = [&confirmed[..], own].concat();
+            let confirms = self.keeps_verdict(own) && (confirmed.is_empty() || self.keeps_verdict(&all));
+            confirmed = if confirms { all } else { confirmed };
+            dependences.push(Dependence {
+                convention: Vec::from_iter(set.iter().map(|guess| &*guess.convention)).join(", and "),
+                flag: flags(set.iter().flat_map(|guess| &guess.instead).collect()),
+                confirmation: flags(own.iter().filter(|_| confirms).collect()),
+                is_certain,
+                would_pass: self.pass.is_linearizable() == Some(false),
+            });
+        }
+        dependences
+    }
+}

@@ -1,0 +1,172 @@
+//! Checks a recorded history, and presents the result in a readable form.
+
+mod file;
+mod standard_model;
+mod any_model;
+mod whole_history;
+mod contradiction;
+mod few_reads;
+mod long_history;
+mod unknown_initial;
+mod rules;
+mod by_rules;
+mod recordings;
+mod timeline;
+
+pub use file::dependence::Dependence;
+pub use file::several_files::{NamedFile, check_joined, notice_shared_runs};
+pub use file::{CheckCommands, Convention, FileError, FileOptions, FileReport, KEPT_MAX, check_file};
+pub use long_history::{check_while_reading, check_with_interpreter};
+pub use rules::Rules;
+pub use seaworthy_history::report::{Counterexample, SHOWN_MAX, ShownOperation};
+pub use standard_model::{CheckOptions, StandardModel, Workload, check_events};
+pub use timeline::timeline;
+
+use crate::formats::{FormatError, History};
+use seaworthy_history::safe_text::shortened;
+use seaworthy_history::{Budget, Explanation, InvalidHistory, Model, Operation, Outcome, Verdict, check};
+
+/// The result for one history. It does not depend on the model.
+#[derive(Clone, Debug)]
+pub struct Report {
+    /// The number of operations in the history.
+    pub operations: usize,
+    /// See [`History::abandoned`].
+    pub abandoned: usize,
+    /// See [`History::cut_off`].
+    pub cut_off: Option<FormatError>,
+    /// The verdict.
+    pub verdict: ReportedVerdict,
+}
+
+/// Whether a history is linearizable, in a form that can be shown.
+#[derive(Clone, Debug)]
+pub enum ReportedVerdict {
+    /// Some order of the operations explains every answer.
+    Linearizable,
+    /// No order of the operations explains every answer.
+    NotLinearizable(Counterexample),
+    /// The budget ran out for this many keys, and no violation was found for the others.
+    Undecided(usize),
+    /// [`check_while_reading`] couldn't decide, because the file isn't in chronological order or its recent operations
+    /// weren't enough. A check that keeps every operation in memory may succeed.
+    NeedsWholeHistory,
+}
+
+/// The most characters of an operation in [`Counterexample::reason`].
+const TEXT_MAX: usize = 100;
+
+impl Report {
+    fn new<C, A>(history: &History<C, A>, verdict: ReportedVerdict) -> Self {
+        let (abandoned, cut_off) = (history.abandoned, history.cut_off.as_deref().cloned());
+        Self { operations: history.operations.len(), abandoned, cut_off, verdict }
+    }
+}
+
+/// What is found out about a violation.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Detail {
+    /// Only the fact that there is a violation, with an empty counterexample.
+    Verdict,
+    Counterexample,
+}
+
+/// Checks a history.
+fn report<M: Model>(
+    model: &M,
+    history: &History<M::Command, M::Answer>,
+    budget: Budget,
+    detail: Detail,
+) -> Result<Report, InvalidHistory> {
+    Ok(report_verdict(model, history, check(model, &history.operations, budget)?, detail))
+}
+
+/// Proves or explains the verdict about a history.
+fn report_verdict<M: Model>(
+    model: &M,
+    history: &History<M::Command, M::Answer>,
+    verdict: Verdict,
+    detail: Detail,
+) -> Report {
+    let operations = &history.operations;
+    let verdict = match verdict {
+        Verdict::Linearizable(order) => {
+            let proof = order.verify(model, operations);
+            proof.expect("the order that the checker found gives all answers");
+            ReportedVerdict::Linearizable
+        }
+        Verdict::Undecided(undecided) => ReportedVerdict::Undecided(undecided.parts.len()),
+        Verdict::NotLinearizable(_) if detail == Detail::Verdict => {
+            let (reason, operations, orders) = Default::default();
+            ReportedVerdict::NotLinearizable(Counterexample {
+                reason,
+                started: 0,
+                operations,
+                wrong: None,
+                orders,
+            })
+        }
+        Verdict::NotLinearizable(violation) => {
+            let explanation = violation.explain(model, operations);
+            let started =
+                operations.iter().filter(|operation| operation.call <= explanation.prefix_end).count();
+            ReportedVerdict::NotLinearizable(counterexample(
+                model,
+                history,
+                operations,
+                &explanation,
+                started,
+            ))
+        }
+    };
+    Report::new(history, verdict)
+}
+
+/// The text for an explanation of `operations`. `history` has the names of their processes.
+fn counterexample<M: Model>(
+    model: &M,
+    history: &History<M::Command, M::Answer>,
+    operations: &[Operation<M::Command, M::Answer>],
+    explanation: &Explanation,
+    started: usize,
+) -> Counterexample {
+    let shows_revisions = explanation.depends_on_positions(operations);
+    let describe = |operation: &Operation<_, _>| {
+        let text = model.describe(&operation.command, operation.outcome.answer());
+        match operation.position.filter(|_| shows_revisions) {
+            Some(position) => format!("{text} (revision {position})"),
+            None => text,
+        }
+    };
+    let shown = |operation: &Operation<_, _>, is_involved| ShownOperation {
+        process: history.process_name(operation.process),
+        text: describe(operation),
+        start: operation.call,
+        end: (operation.outcome != Outcome::Unknown).then_some(operation.end),
+        is_involved,
+    };
+    let reason = explanation.reason(operations, |operation| {
+        let ShownOperation { process, text, .. } = shown(operation, true);
+        format!("{} of process {process}", shortened(&text, TEXT_MAX))
+    });
+    let last = &operations[explanation.last];
+    let until = explanation.operations.iter().map(|index| operations[*index].call).fold(last.end, u64::max);
+    let is_context = |operation: &Operation<_, _>| {
+        operation.call <= until
+            && operation.outcome != Outcome::Failed
+            && model.key(&operation.command) == model.key(&last.command)
+    };
+    let mut context: Vec<usize> =
+        (0..operations.len()).filter(|index| is_context(&operations[*index])).collect();
+    context.sort_by_cached_key(|index| operations[*index].call);
+    let first_recent = context.len().saturating_sub(SHOWN_MAX);
+    let mut involved = explanation.operations.iter().peekable();
+    let operations = context.iter().enumerate().filter_map(|(number, index)| {
+        let is_involved = involved.next_if_eq(&index).is_some();
+        (is_involved || first_recent <= number).then(|| (*index, shown(&operations[*index], is_involved)))
+    });
+    let (indices, operations): (Vec<usize>, _) = operations.unzip();
+    let position = |index| indices.iter().position(|other| *other == index);
+    let orders = explanation.orders.iter().filter_map(|order| order.renamed(position)).collect();
+    Counterexample { reason, started, operations, wrong: position(explanation.last), orders }
+}

@@ -1,0 +1,163 @@
+//! Checks a history that is in memory as a whole, and explains a violation by a [contradiction](super::contradiction).
+
+use super::any_model::{Answer, AnyModel, Command};
+use super::contradiction::{Contradiction, INVOLVED_MAX};
+use super::few_reads::among_few_reads;
+
+use super::{Counterexample, Detail, Report, ReportedVerdict, TEXT_MAX, counterexample, report_verdict};
+use crate::formats::History;
+use seaworthy_history::internal::Parts;
+use seaworthy_history::internal::Selection;
+use seaworthy_history::models::{CounterCommand, Keyed, KeyedCommand};
+use seaworthy_history::safe_text::shortened;
+use seaworthy_history::{
+    Budget, CycleStep, Explanation, InvalidHistory, Model, Operation, Outcome, Verdict, check,
+};
+
+type AnyHistory = History<KeyedCommand<Command>, Answer>;
+type AnyOperation = Operation<KeyedCommand<Command>, Answer>;
+
+/// The budget of the general explanation for transactions, whose steps take longest.
+const EXPLANATION_STEPS: u64 = 50_000_000;
+
+/// The search among few reads is only a shortcut, so it gets at most one of this many steps.
+const FEW_READS_SHARE: u64 = 8;
+
+/// The general search tries each subset of the additions to a counter whose outcome is unknown. With more than these it
+/// succeeds early or never, so it gets only one of [`COUNTER_SHARE`] steps.
+const COUNTER_UNKNOWN_MAX: usize = 32;
+const COUNTER_SHARE: u64 = 100;
+
+/// `cycle` gets the steps of a cycle of transactions, by their positions in the counterexample.
+pub(super) fn report_whole(
+    model: &Keyed<AnyModel>,
+    history: &AnyHistory,
+    mut budget: Budget,
+    detail: Detail,
+    cycle: &mut Vec<CycleStep>,
+) -> Result<Report, InvalidHistory> {
+    if matches!(model.0, AnyModel::Transactions(_)) {
+        return report_transactions(model, history, budget, detail, cycle);
+    }
+    let mut unknown = history.operations.iter().filter(|operation| {
+        operation.outcome == Outcome::Unknown
+            && matches!(operation.command.command, Command::Counter(CounterCommand::Add(_)))
+    });
+    // With positions, only the general search finds an order.
+    if unknown.nth(COUNTER_UNKNOWN_MAX).is_some()
+        && history.operations.iter().all(|operation| operation.position.is_none())
+    {
+        budget.steps /= COUNTER_SHARE;
+    }
+    let verdict = check(model, &history.operations, budget)?;
+    if matches!(verdict, Verdict::NotLinearizable(_))
+        && detail == Detail::Counterexample
+        && let Some(found) =
+            earliest_contradiction(model, history, &|part| model.0.contradiction(part), cycle)?
+    {
+        return Ok(Report::new(history, ReportedVerdict::NotLinearizable(found)));
+    }
+    Ok(report_verdict(model, history, verdict, detail))
+}
+
+/// Before the search gives up at a violation, it tries all orders of the earlier transactions. So the long search comes last.
+fn report_transactions(
+    model: &Keyed<AnyModel>,
+    history: &AnyHistory,
+    budget: Budget,
+    detail: Detail,
+    cycle: &mut Vec<CycleStep>,
+) -> Result<Report, InvalidHistory> {
+    let violated = |found| Ok(Report::new(history, ReportedVerdict::NotLinearizable(found)));
+    if let Some(found) = earliest_contradiction(model, history, &|part| model.0.contradiction(part), cycle)? {
+        return violated(found);
+    }
+    let all = &history.operations;
+    let short = Budget { steps: budget.attempt(0, all.len()) };
+    let mut verdict = check(model, all, short)?;
+    let needs_reads = match verdict {
+        Verdict::Linearizable(_) => false,
+        Verdict::NotLinearizable(_) => detail == Detail::Counterexample,
+        Verdict::Undecided(_) => true,
+    };
+    let find = |part: &[&AnyOperation]| {
+        among_few_reads(model, part, budget.attempt(1, part.len()).min(budget.steps / FEW_READS_SHARE))
+    };
+    if needs_reads && let Some(mut found) = earliest_contradiction(model, history, &find, cycle)? {
+        abridge(&mut found);
+        return violated(found);
+    }
+    if matches!(verdict, Verdict::Undecided(_)) && short != budget {
+        verdict = check(model, all, budget)?;
+    }
+    if let Verdict::NotLinearizable(violation) = &mut verdict {
+        violation.budget.steps = budget.steps.min(EXPLANATION_STEPS);
+    }
+    let mut report = report_verdict(model, history, verdict, detail);
+    if let ReportedVerdict::NotLinearizable(found) = &mut report.verdict {
+        abridge(found);
+    }
+    Ok(report)
+}
+
+/// Of too many transactions, shows only the impossible one and the latest others.
+fn abridge(found: &mut Counterexample) {
+    let operations = found.operations.iter_mut().enumerate().rev();
+    let others = operations.filter(|(place, operation)| operation.is_involved && Some(*place) != found.wrong);
+    let mut hidden = 0;
+    for (_, operation) in others.skip(INVOLVED_MAX - 1) {
+        operation.is_involved = false;
+        hidden += 1;
+    }
+    if 0 < hidden {
+        found.reason += &format!("; only the last {INVOLVED_MAX} of {} are shown", INVOLVED_MAX + hidden);
+    }
+}
+
+fn earliest_contradiction(
+    model: &Keyed<AnyModel>,
+    history: &AnyHistory,
+    find: &dyn Fn(&[&AnyOperation]) -> Option<Contradiction>,
+    cycle: &mut Vec<CycleStep>,
+) -> Result<Option<Counterexample>, InvalidHistory> {
+    let all = &history.operations;
+    let parts = Parts::new(model, all)?;
+    let found = parts.iter().filter_map(|part| {
+        let indices: Vec<u32> =
+            part.iter().copied().filter(|index| all[*index as usize].outcome != Outcome::Failed).collect();
+        let mut found = find(&Vec::from_iter(indices.iter().map(|index| &all[*index as usize])))?;
+        found.operations.iter_mut().for_each(|number| *number = indices[*number as usize]);
+        Some((part, found))
+    });
+    let earliest = found.min_by_key(|(_, found)| all[found.operations[0] as usize].end);
+    Ok(earliest.map(|(indices, found)| {
+        let selection = Selection { model, history: all, indices, start: &model.initial() };
+        let explanation =
+            Explanation::of_known(selection, found.operations.iter().map(|index| *index as usize).collect());
+        let started = all.iter().filter(|operation| operation.call <= explanation.prefix_end).count();
+        let shown = counterexample(model, history, all, &explanation, started);
+        cycle.extend(found.cycle.iter().filter_map(|step| {
+            let member = &all[found.operations[step.operation] as usize];
+            let key = (member.call, &history.process_name(member.process));
+            let operation =
+                shown.operations.iter().position(|it| it.is_involved && (it.start, &it.process) == key)?;
+            Some(CycleStep { operation, ..step.clone() })
+        }));
+        Counterexample { reason: reason(model, history, &found), ..shown }
+    }))
+}
+
+fn reason(model: &Keyed<AnyModel>, history: &AnyHistory, found: &Contradiction) -> String {
+    let name = |index: u32| {
+        let operation = &history.operations[index as usize];
+        let text = model.describe(&operation.command, operation.outcome.answer());
+        format!("{} of process {}", shortened(&text, TEXT_MAX), history.process_name(operation.process))
+    };
+    let mut reason = format!("{} is impossible: {}", name(found.operations[0]), found.reason);
+    if found.has_labels {
+        for (label, index) in (1..).zip(&found.operations).skip(1) {
+            reason += &format!("\nT{label} is {}.", name(*index));
+        }
+    }
+    reason
+}
