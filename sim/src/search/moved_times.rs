@@ -2,7 +2,7 @@
 
 use crate::base::time::Span;
 use crate::scenarios::Scenario;
-use crate::scenarios::model::Action;
+use crate::scenarios::model::Field;
 use crate::scenarios::scalar::MAX_SPAN;
 use crate::search::generators::language::draw::{Draw, whole_micros};
 use std::collections::BTreeSet;
@@ -50,10 +50,8 @@ pub(crate) fn with_varied_times(scenario: &Scenario, seed: u64) -> Scenario {
         });
         varied.duration = varied.duration.max(scenario.duration);
     }
-    for event in &mut varied.timeline {
-        if let Action::FileFault { nth, .. }
-        | Action::TearWrite { nth, .. }
-        | Action::InterruptStart { nth, .. } = &mut event.action
+    for (_, field) in varied.timeline.iter_mut().flat_map(|event| event.action.fields()) {
+        if let Field::NthCall(nth) = field
             && draw.one_in(2)
         {
             *nth = nth.saturating_add(draw.between(0, 6) as u32).saturating_sub(3).max(1);

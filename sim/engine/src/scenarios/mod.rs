@@ -2,6 +2,8 @@
 //! to `seaworthy-sim`.
 
 pub mod model;
+mod actions;
+mod distribution;
 pub mod scalar;
 pub mod evaluate_expectations;
 pub mod restrictions;

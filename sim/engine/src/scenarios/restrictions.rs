@@ -131,24 +131,12 @@ fn fault_needs(system: &Declaration, kind: FaultKind) -> Option<Need> {
 }
 
 fn action_needs(system: &Declaration, action: &Action) -> Option<Need> {
-    if matches!(action, Action::Test { .. }) && !system.has_machine() {
-        return Some(Need::Other("`test`, which is only for system files".into()));
-    }
-    if matches!(action, Action::WaitUntil(wait) if wait.situation.needs_server()) && system.server.is_none() {
-        return Some(Need::Other("this situation, which is only for servers".into()));
-    }
-    fault_needs(system, action.fault_kind()?).or_else(|| match action {
-        Action::ChangeMembership { learn, node, .. }
-            if system.server.is_some() && (!learn.is_empty() || node.is_some()) =>
-        {
-            Some(Need::Other("`learn` and `node` in a membership change".into()))
-        }
-        Action::InterruptStart { fault, .. } => fault_needs(system, fault.kind()),
-        Action::InterruptExchange { fault, .. } => fault_needs(system, fault.kind()),
-        Action::FileFault { .. } if system.server.is_none() => {
-            Some(Need::Other("`file_fault`, which is only for servers".into()))
-        }
-        _ => None,
+    let facts = action.facts();
+    let missing_fault =
+        facts.kind.into_iter().chain(facts.needed_fault).find_map(|kind| fault_needs(system, kind));
+    missing_fault.or_else(|| {
+        let unmet = facts.requirement.filter(|requirement| !(requirement.is_met)(system))?;
+        Some(Need::Other(unmet.what.into()))
     })
 }
 

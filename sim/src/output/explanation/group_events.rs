@@ -1,6 +1,5 @@
 //! Groups the lines and the details of a recording into steps, and links each step to its cause.
 
-use super::action_text::action_text;
 use super::steps::{Caller, Effect, Fate, Input, Node, OperationSteps, Step, Steps, TextWrite};
 use crate::base::history::{ClientId, HistoryEvent, OperationId, RecordedEvent};
 use crate::base::shared_sort::SharedSort;
@@ -176,9 +175,7 @@ impl<'a> Grouping<'a> {
     fn detail(&mut self, detail: &'a Detail) {
         match *detail {
             Detail::Action => {
-                if let Some(applied) =
-                    self.actions.next().filter(|applied| action_text(&applied.action).is_some())
-                {
+                if let Some(applied) = self.actions.next().filter(|applied| applied.action.text().is_some()) {
                     self.begin(None, Input::Action(&applied.action), "");
                 }
             }

@@ -9,7 +9,7 @@
 //!    violation, or invisible in it.
 //! 4. `selection` adds their causes from the `causal_past`, and ranks the result. `small_runs` adds everything that
 //!    survived shrinking.
-//! 5. `step_text`, `action_text` and `summary` describe the best steps in words.
+//! 5. `step_text` and `summary` describe the best steps in words.
 //!
 //! A server's run produces different trace lines, so `servers` selects from those instead.
 //!
@@ -34,7 +34,6 @@ mod selection;
 mod small_runs;
 mod causal_past;
 mod step_text;
-mod action_text;
 mod summary;
 mod property_text;
 

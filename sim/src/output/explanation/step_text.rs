@@ -1,7 +1,6 @@
 //! A step in the notation: `n2 ← n1@3 RequestVote last 7@2 ⇨ follower @3; writes term 3, vote n1`.
 
 use super::ShownStep;
-use super::action_text::action_text;
 use super::selection::Selection;
 use super::steps::{Caller, Effect, Fate, Input, Step, TextWrite, match_index};
 use super::summary::{LATE, clock, rounded};
@@ -128,7 +127,7 @@ fn input(selection: &Selection, position: usize, is_quoted: bool) -> String {
         }
         Input::Sync => format!("{node} sync"),
         Input::Local if step.text.is_empty() => format!("{node} background work done"),
-        Input::Action(action) => action_text(action).unwrap_or_default(),
+        Input::Action(action) => action.text().unwrap_or_default(),
         _ => step.text.to_owned(),
     }
 }

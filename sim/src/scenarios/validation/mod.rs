@@ -191,7 +191,7 @@ impl Validator<'_> {
             }
             Need::Fault(kind)
                 if !self.system.declaration.has_machine()
-                    && (matches!(kind, FaultKind::InterruptStart | FaultKind::InterruptExchange)
+                    && (kind.facts().needs_machine()
                         || HostFault::ALL
                             .iter()
                             .any(|fault| fault.kind() == kind && fault.needs_machine())) =>

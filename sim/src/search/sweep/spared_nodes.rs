@@ -1,7 +1,7 @@
 //! The faults that the random scenarios of a sweep kept away from a server, or from some of its services.
 
 use super::Summary;
-use crate::base::fault::FaultKind;
+use crate::base::fault::{FAULT_KINDS, FaultKind};
 use crate::base::ruled_out_faults::RuledOutFaults;
 use crate::base::short_text::listed;
 use crate::engine::report::{Activity, Gap};
@@ -9,10 +9,6 @@ use std::collections::BTreeMap;
 
 /// The plain ways to end a process.
 const ENDINGS: [FaultKind; 3] = [FaultKind::Crash, FaultKind::Kill, FaultKind::Stop];
-
-/// The faults that may end a process at a chosen moment.
-const AIMED_ENDINGS: [FaultKind; 4] =
-    [FaultKind::CrashAt, FaultKind::KillAt, FaultKind::InterruptStart, FaultKind::InterruptExchange];
 
 impl Summary {
     /// Empty unless the sweep has random scenarios of a server. The author of a written scenario knows its faults.
@@ -42,9 +38,10 @@ fn services_with_tests(activity: &Activity) -> Option<Gap> {
 
 fn never_ended(activity: &Activity, ruled_out: &RuledOutFaults, remedy: &str) -> Option<Gap> {
     let is_spared = |(service, faults): &(&String, &BTreeMap<String, u64>)| {
+        let aimed_endings = FAULT_KINDS.iter().filter(|kind| kind.facts().is_aimed_ending);
         !activity.test_hosts.contains_key(*service)
             && ENDINGS.iter().any(|fault| !ruled_out.covers(service, *fault))
-            && ENDINGS.iter().chain(&AIMED_ENDINGS).all(|fault| !faults.contains_key(fault.name()))
+            && ENDINGS.iter().chain(aimed_endings).all(|fault| !faults.contains_key(fault.name()))
     };
     let names = Vec::from_iter(activity.faults_of_services.iter().filter(is_spared).map(|(name, _)| name));
     (!names.is_empty()).then(|| Gap {

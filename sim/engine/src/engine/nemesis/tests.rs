@@ -154,20 +154,13 @@ impl World {
                 panic!("a nemesis injects only faults that Raft tolerates")
             }
             Action::PauseFor { .. } => panic!("a nemesis ends its pauses itself"),
-            Action::HangSync { .. }
-            | Action::LimitBandwidth { .. }
-            | Action::ResetConnection { .. }
-            | Action::TearWrite { .. }
-            | Action::Test { .. }
-            | Action::InterruptExchange { .. }
-            | Action::WaitUntil(_)
-            | Action::InterruptStart { .. } => panic!("only a timeline has this fault"),
             Action::FileFault { .. } => panic!("a nemesis aims at no file"),
             Action::Invoke { .. } => panic!("a nemesis sends no requests"),
             Action::WallClockForward { .. }
             | Action::WallClockBack { .. }
             | Action::Upgrade(_)
             | Action::Downgrade(_) => panic!("a nemesis changes no version"),
+            _ => panic!("only a timeline has this fault"),
         }
     }
 

@@ -1,6 +1,6 @@
 //! Makes all of a scenario slower or faster by one factor.
 
-use super::{Action, Cpus, Distribution, Predicate, Scenario, Verdict};
+use super::{Cpus, Distribution, Field, Predicate, Scenario, Verdict};
 use crate::base::time::Span;
 use crate::scenarios::scalar::MAX_SPAN;
 
@@ -44,18 +44,13 @@ impl Scenario {
         }
         for event in &mut self.timeline {
             spans.push(&mut event.at);
-            match &mut event.action {
-                Action::JumpClock { by: span, .. }
-                | Action::WallClockForward { by: span, .. }
-                | Action::WallClockBack { by: span, .. }
-                | Action::HangSync { duration: span, .. }
-                | Action::LimitBandwidth { duration: span, .. }
-                | Action::InterruptStart { duration: span, .. }
-                | Action::InterruptExchange { duration: span, .. }
-                | Action::PauseFor { duration: span, .. } => spans.push(span),
-                Action::WaitUntil(wait) => spans.push(&mut wait.within),
-                Action::SlowDisk { sync: time, .. } | Action::Latency(time) => random.push(time),
-                _ => {}
+            for (_, field) in event.action.fields() {
+                match field {
+                    Field::Span(span) => spans.push(span),
+                    Field::Wait(wait) => spans.push(&mut wait.within),
+                    Field::Distribution(time) => random.push(time),
+                    _ => {}
+                }
             }
         }
         for rule in &mut self.rules {

@@ -29,7 +29,6 @@ pub(crate) use data_path::PathItem;
 pub(crate) use exchanges::{TOLD_INTERRUPTIONS_MAX, interruptions};
 pub(crate) use services::{line_with_names, with_names};
 
-use super::action_text::action_text;
 use super::subjects::{Subjects, subjects_of};
 use super::{Explanation, LEAD, ShownStep, omission};
 use crate::base::history::{Completion, HistoryEvent};
@@ -478,7 +477,7 @@ fn actions(recording: &Recording) -> Vec<ShownStep> {
             number: placed.step,
             node: None,
             is_fact: false,
-            text: with_names(&action_text(&applied.action).filter(|_| is_wanted)?, &recording.services),
+            text: with_names(&applied.action.text().filter(|_| is_wanted)?, &recording.services),
             message: None,
             logged: Vec::new(),
             line: placed.lines_before.min(recording.trace.len().saturating_sub(1)),

@@ -16,6 +16,8 @@ pub struct KindFacts {
     /// If users would miss this fault in a sweep, the smallest cluster in which it has an effect. Variants such as `crash_at` have
     /// none, because they would only make the list of untested faults longer.
     pub main_from_nodes: Option<u64>,
+    /// Whether the fault may end a process at a chosen moment.
+    pub is_aimed_ending: bool,
     /// Whether the fault is an unlikely cause of a failure, because it mostly just shifts a run's later events.
     pub mostly_shifts_events: bool,
     /// Whether the generators use the fault, in the words of `docs/faults.md`.
@@ -84,6 +86,7 @@ impl KindFacts {
         scope: Scope::Run,
         counted_as: CountedAs::Fault,
         main_from_nodes: None,
+        is_aimed_ending: false,
         mostly_shifts_events: false,
         in_default_sweep: "yes",
     };
@@ -91,6 +94,11 @@ impl KindFacts {
     /// Whether the fault applies only to servers.
     pub const fn needs_server(self) -> bool {
         matches!(self.of_protocol, ProtocolNeeds::Never) || self.first_revision.is_some()
+    }
+
+    /// Whether the fault applies only to the programs of a system file.
+    pub const fn needs_machine(self) -> bool {
+        matches!(self.of_server, ServerNeeds::Machine)
     }
 
     /// Whether individual nodes can be exempted from the fault.

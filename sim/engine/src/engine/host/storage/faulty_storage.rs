@@ -38,8 +38,8 @@ impl From<DiskFailure> for FaultKind {
 impl fmt::Display for DiskFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Crash(point) => write!(f, "crash {}", point.to_string().replace('_', " ")),
-            Self::Kill(point) => write!(f, "killed {}", point.to_string().replace('_', " ")),
+            Self::Crash(point) => write!(f, "crash {}", point.words()),
+            Self::Kill(point) => write!(f, "killed {}", point.words()),
             Self::Sync => f.write_str("sync failed"),
             Self::Full => f.write_str("disk full"),
         }

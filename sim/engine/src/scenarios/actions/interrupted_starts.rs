@@ -1,8 +1,24 @@
-//! The faults that can wait for a system call of a start.
+//! The fault that waits for a system call while a node starts.
 
+use super::description::{Description, describe};
+use super::facts::{ActionFacts as Facts, Lasting};
+use super::fields::Field;
+use super::notation::name;
 use crate::base::fault::FaultKind;
+use crate::base::serialized_name::serialized_name;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+pub(super) const INTERRUPT_START: Description = describe! {
+    InterruptStart { node, fault, nth, duration, .. },
+    facts: Facts::fault(FaultKind::InterruptStart)
+        .awaiting_call()
+        .acting_as(fault.kind())
+        .lasting(Lasting::Timed)
+        .ending_process_if(*fault != StartFault::Pause),
+    fields: ["node" => Field::Node(node), "nth" => Field::NthCall(nth), "for" => Field::Span(duration)],
+    text: format!("{} will hit the fault {} during its next start", name(node), serialized_name(fault)),
+};
 
 /// A fault that interrupts a Linux program while it starts up.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

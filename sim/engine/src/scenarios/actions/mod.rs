@@ -1,8 +1,45 @@
-//! The actions that a timeline can schedule.
+//! The actions that a timeline can schedule: faults, repairs, an operator's requests and client operations.
+//!
+//! This file declares the [`Action`] enum, whose order and comments are part of the scenario format. The table at its end
+//! leads from each variant to its [`Description`], in the file of its family. The description says what the action is for,
+//! how its fields are validated and retargeted, which repair ends it, and how it reads in a report. Only its effect on a
+//! run is elsewhere.
 
-use super::{CrashPoint, Distribution, ExchangeFault, FileFault, ReadModeName, StartFault, Wait};
+mod description;
+mod facts;
+mod fields;
+mod notation;
+mod retargeting;
+mod waits;
+
+mod links;
+mod network;
+mod connections;
+mod crashes;
+mod crash_points;
+mod pauses;
+mod disks;
+mod file_faults;
+mod clocks;
+mod interrupted_starts;
+mod interrupted_exchanges;
+mod operator;
+mod upgrades;
+mod load;
+
+pub use crash_points::{CRASH_POINTS, CrashPoint};
+pub use facts::{Lasting, Purpose};
+pub use fields::Field;
+pub use file_faults::FileFault;
+pub use interrupted_exchanges::ExchangeFault;
+pub use interrupted_starts::StartFault;
+pub use load::ReadModeName;
+pub use waits::{NodeSituation, Wait};
+
+use super::distribution::Distribution;
 use crate::base::time::Span;
 use crate::scenarios::scalar::{Ppm, Target};
+use description::Description;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -323,4 +360,62 @@ pub enum Action {
     /// later actions can target it. Later events, expectations and the end of `duration` are all postponed by the length of the
     /// wait.
     WaitUntil(Box<Wait>),
+}
+
+impl Action {
+    fn description(&self) -> &'static Description {
+        match self {
+            Self::Partition { .. } => &links::PARTITION,
+            Self::Cut { .. } => &links::CUT,
+            Self::Sever { .. } => &links::SEVER,
+            Self::Isolate(_) => &links::ISOLATE,
+            Self::Clog(_) => &links::CLOG,
+            Self::Unclog {} => &links::UNCLOG,
+            Self::Heal {} => &links::HEAL,
+            Self::Crash(_) => &crashes::CRASH,
+            Self::CrashMidStep(_) => &crashes::CRASH_MID_STEP,
+            Self::CrashAt { .. } => &crash_points::CRASH_AT,
+            Self::KillAt { .. } => &crash_points::KILL_AT,
+            Self::FailSync(_) => &disks::FAIL_SYNC,
+            Self::FillDisk(_) => &disks::FILL_DISK,
+            Self::FreeDisk(_) => &disks::FREE_DISK,
+            Self::CorruptDisk(_) => &disks::CORRUPT_DISK,
+            Self::Restart(_) => &crashes::RESTART,
+            Self::Pause(_) => &pauses::PAUSE,
+            Self::Resume(_) => &pauses::RESUME,
+            Self::Campaign(_) => &operator::CAMPAIGN,
+            Self::JumpClock { .. } => &clocks::JUMP_CLOCK,
+            Self::SlowDisk { .. } => &disks::SLOW_DISK,
+            Self::Loss(_) => &network::LOSS,
+            Self::Duplicate(_) => &network::DUPLICATE,
+            Self::Latency(_) => &network::LATENCY,
+            Self::ChangeMembership { .. } => &operator::CHANGE_MEMBERSHIP,
+            Self::TransferLeadership(_) => &operator::TRANSFER_LEADERSHIP,
+            Self::StepDown {} => &operator::STEP_DOWN,
+            Self::TakeSnapshot(_) => &operator::TAKE_SNAPSHOT,
+            Self::Wipe(_) => &disks::WIPE,
+            Self::BackUp(_) => &disks::BACK_UP,
+            Self::RestoreBackup(_) => &disks::RESTORE_BACKUP,
+            Self::Invoke { .. } => &load::INVOKE,
+            Self::PauseFor { .. } => &pauses::PAUSE_FOR,
+            Self::Kill(_) => &crashes::KILL,
+            Self::Stop(_) => &crashes::STOP,
+            Self::ResetConnections(_) => &connections::RESET_CONNECTIONS,
+            Self::CutClient { .. } => &links::CUT_CLIENT,
+            Self::Operate { .. } => &operator::OPERATE,
+            Self::Upgrade(_) => &upgrades::UPGRADE,
+            Self::Downgrade(_) => &upgrades::DOWNGRADE,
+            Self::WallClockForward { .. } => &clocks::WALL_CLOCK_FORWARD,
+            Self::WallClockBack { .. } => &clocks::WALL_CLOCK_BACK,
+            Self::FileFault { .. } => &file_faults::FILE_FAULT,
+            Self::HangSync { .. } => &disks::HANG_SYNC,
+            Self::TearWrite { .. } => &file_faults::TEAR_WRITE,
+            Self::LimitBandwidth { .. } => &connections::LIMIT_BANDWIDTH,
+            Self::ResetConnection { .. } => &connections::RESET_CONNECTION,
+            Self::Test { .. } => &load::TEST,
+            Self::InterruptStart { .. } => &interrupted_starts::INTERRUPT_START,
+            Self::InterruptExchange { .. } => &interrupted_exchanges::INTERRUPT_EXCHANGE,
+            Self::WaitUntil(_) => &load::WAIT_UNTIL,
+        }
+    }
 }

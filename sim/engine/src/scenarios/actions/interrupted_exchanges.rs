@@ -1,8 +1,22 @@
-//! What the action `interrupt_exchange` does.
+//! The fault that waits for a request from one node to another.
 
+use super::description::{Description, describe};
+use super::facts::{ActionFacts as Facts, Lasting};
+use super::fields::Field;
 use crate::base::fault::FaultKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+
+pub(super) const INTERRUPT_EXCHANGE: Description = describe! {
+    InterruptExchange { callers, callees, fault, nth, duration, .. },
+    facts: Facts::fault(FaultKind::InterruptExchange).needing_fault(fault.kind()).lasting(Lasting::Timed),
+    fields: [
+        "callers" => Field::Nodes(callers),
+        "callees" => Field::Nodes(callees),
+        "nth" => Field::Nth(*nth),
+        "for" => Field::Span(duration),
+    ],
+};
 
 /// A fault in the middle of a request from one service to another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

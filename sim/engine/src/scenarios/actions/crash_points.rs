@@ -1,9 +1,28 @@
-//! The points at which a crash can interrupt the operations of a disk.
+//! Crashes and kills that interrupt an operation of a disk.
 
+use super::description::{Description, describe};
+use super::facts::ActionFacts as Facts;
+use super::fields::Field;
+use super::notation::name;
+use crate::base::fault::FaultKind;
 use crate::base::serialized_name::serialized_name;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
+
+pub(super) const CRASH_AT: Description = describe! {
+    CrashAt { node, point },
+    facts: Facts::fault(FaultKind::CrashAt).taking_down(node).needing_files(),
+    fields: ["node" => Field::Node(node)],
+    text: format!("{} will crash {}", name(node), point.words()),
+};
+
+pub(super) const KILL_AT: Description = describe! {
+    KillAt { node, point },
+    facts: Facts::fault(FaultKind::KillAt).taking_down(node).needing_files(),
+    fields: ["node" => Field::Node(node)],
+    text: format!("{} will be killed {}", name(node), point.words()),
+};
 
 /// A point before, during or after a disk operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
@@ -56,6 +75,13 @@ pub const CRASH_POINTS: [CrashPoint; 14] = [
     CrashPoint::BeforeDelete,
     CrashPoint::AfterDelete,
 ];
+
+impl CrashPoint {
+    /// The point in a sentence, such as `before sync`.
+    pub(crate) fn words(self) -> String {
+        self.to_string().replace('_', " ")
+    }
+}
 
 impl fmt::Display for CrashPoint {
     /// The name in files.

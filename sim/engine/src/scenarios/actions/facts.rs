@@ -1,0 +1,168 @@
+//! What an action is for, what it needs, what it leaves in force, and which action ends that.
+
+use super::Action;
+use crate::base::declaration::Declaration;
+use crate::base::fault::FaultKind;
+use crate::scenarios::scalar::{Ppm, Target};
+
+/// Start with a constructor such as [`fault`](Self::fault), and add whatever else applies.
+#[derive(Clone, Copy)]
+pub struct ActionFacts<'a> {
+    pub purpose: Purpose,
+    /// The kind that reports count the action as, and that a system must support.
+    pub(crate) kind: Option<FaultKind>,
+    /// What stays in force after the action.
+    pub begins: Option<Lasting<'a>>,
+    /// What the action ends, if it is a repair.
+    pub(crate) ends: Option<Lasting<'a>>,
+    /// Whether the action can end a node's process, at once or later.
+    pub can_end_process: bool,
+    /// Whether the action waits for one of a node's calls, so that it must be armed before the node's first step.
+    pub awaits_call: bool,
+    /// Another fault that the action later injects at its target. A node that is exempt from it is exempt from the action.
+    pub acts_as: Option<FaultKind>,
+    /// Another fault that the system must support.
+    pub(crate) needed_fault: Option<FaultKind>,
+    pub(crate) requirement: Option<Requirement>,
+    /// Whether the scenario's disks must have files.
+    pub needs_files: bool,
+    /// The likely reason if the action changed nothing, for the warning about it.
+    pub why_no_change: &'static str,
+}
+
+/// Something that an action needs of a system, and that no fault kind stands for.
+#[derive(Clone, Copy)]
+pub(crate) struct Requirement {
+    /// Completes the sentence "The system does not support …".
+    pub(crate) what: &'static str,
+    pub(crate) is_met: fn(&Declaration) -> bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Purpose {
+    /// A client's operation or a test command.
+    Load,
+    /// Something that an operator may ask of a healthy cluster.
+    Request,
+    Fault,
+    Repair,
+    /// Sets the speed or the reliability of links or disks. This is a repair if it restores the scenario's own setting.
+    Setting,
+    Wait,
+}
+
+/// A change that stays in force after its action.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Lasting<'a> {
+    Down(&'a [Target]),
+    Paused(Target),
+    FullDisk(Target),
+    SlowDisk(Target),
+    Cut,
+    Clogged,
+    Latency,
+    Loss,
+    Duplication,
+    /// The change ends on its own, without another action.
+    Timed,
+    /// Nothing undoes it.
+    Permanent,
+}
+
+pub(super) const WAS_DOWN: &str = "the node was down";
+
+impl<'a> ActionFacts<'a> {
+    pub(super) const fn of(purpose: Purpose) -> Self {
+        Self {
+            purpose,
+            kind: None,
+            begins: None,
+            ends: None,
+            can_end_process: false,
+            awaits_call: false,
+            acts_as: None,
+            needed_fault: None,
+            requirement: None,
+            needs_files: false,
+            why_no_change: "the node was down or already had this fault",
+        }
+    }
+
+    pub(super) const fn fault(kind: FaultKind) -> Self {
+        Self::of(Purpose::Fault).counted_as(kind)
+    }
+
+    pub(super) const fn request(kind: FaultKind) -> Self {
+        Self::of(Purpose::Request).counted_as(kind)
+    }
+
+    pub(super) const fn repair(ended: Lasting<'a>) -> Self {
+        Self { ends: Some(ended), ..Self::of(Purpose::Repair) }
+    }
+
+    /// A setting begins or ends its change, depending on its value.
+    pub(super) const fn setting(kind: FaultKind, change: Lasting<'a>) -> Self {
+        Self { ends: Some(change), ..Self::of(Purpose::Setting).counted_as(kind).lasting(change) }
+    }
+
+    pub(super) const fn counted_as(self, kind: FaultKind) -> Self {
+        Self { kind: Some(kind), ..self }
+    }
+
+    pub(super) const fn lasting(self, change: Lasting<'a>) -> Self {
+        Self { begins: Some(change), ..self }
+    }
+
+    pub(super) const fn ending_process(self) -> Self {
+        self.ending_process_if(true)
+    }
+
+    pub(super) const fn ending_process_if(self, can_end_process: bool) -> Self {
+        Self { can_end_process, ..self }
+    }
+
+    /// The action may end the process of this node, which then stays down until a restart.
+    pub(super) const fn taking_down(self, node: &'a Target) -> Self {
+        self.ending_process().lasting(Lasting::Down(std::slice::from_ref(node)))
+    }
+
+    pub(super) const fn awaiting_call(self) -> Self {
+        Self { awaits_call: true, ..self }
+    }
+
+    pub(super) const fn acting_as(self, kind: FaultKind) -> Self {
+        Self { acts_as: Some(kind), ..self.needing_fault(kind) }
+    }
+
+    pub(super) const fn needing_fault(self, kind: FaultKind) -> Self {
+        Self { needed_fault: Some(kind), ..self }
+    }
+
+    pub(super) const fn needing(self, what: &'static str, is_met: fn(&Declaration) -> bool) -> Self {
+        Self { requirement: Some(Requirement { what, is_met }), ..self }
+    }
+
+    pub(super) const fn needing_files(self) -> Self {
+        Self { needs_files: true, ..self }
+    }
+
+    pub(super) const fn unless(self, why_no_change: &'static str) -> Self {
+        Self { why_no_change, ..self }
+    }
+}
+
+impl Lasting<'_> {
+    /// The action that ends this change, and others of its kind. A speed has none, because only a scenario knows the normal one.
+    pub fn repair(self) -> Option<Action> {
+        Some(match self {
+            Self::Down(_) => Action::Restart(vec![Target::All]),
+            Self::Paused(node) => Action::Resume(node),
+            Self::FullDisk(node) => Action::FreeDisk(node),
+            Self::Cut => Action::Heal {},
+            Self::Clogged => Action::Unclog {},
+            Self::Loss => Action::Loss(Ppm::ZERO),
+            Self::Duplication => Action::Duplicate(Ppm::ZERO),
+            Self::SlowDisk(_) | Self::Latency | Self::Timed | Self::Permanent => return None,
+        })
+    }
+}

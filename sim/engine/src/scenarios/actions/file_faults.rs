@@ -1,0 +1,69 @@
+//! Faults that wait for a file operation of a server.
+
+use super::description::{Description, describe};
+use super::facts::{ActionFacts as Facts, Lasting};
+use super::fields::Field;
+use super::notation::name;
+use crate::base::fault::FaultKind;
+use crate::base::serialized_name::serialized_name;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+pub(super) const FILE_FAULT: Description = describe! {
+    FileFault { node, fault, nth, after_growth, .. },
+    facts: {
+        let armed = Facts::fault(fault.kind())
+            .awaiting_call()
+            .needing("`file_fault`, which is only for servers", |system| system.server.is_some());
+        match fault {
+            FileFault::FillDisk => armed.ending_process().lasting(Lasting::FullDisk(*node)),
+            _ => armed.taking_down(node).ending_process_if(*fault != FileFault::HangSync),
+        }
+    },
+    fields: ["node" => Field::Node(node), "nth" => Field::NthCall(nth)],
+    text: {
+        let when = match after_growth {
+            true => "when it syncs a file that has grown".to_owned(),
+            false => format!("at file operation {nth}"),
+        };
+        format!("{} will hit the fault {} {when}", name(node), serialized_name(fault))
+    },
+};
+
+pub(super) const TEAR_WRITE: Description = describe! {
+    TearWrite { node, nth, .. },
+    facts: Facts::fault(FaultKind::TearWrite).awaiting_call().taking_down(node),
+    fields: ["node" => Field::Node(node), "nth" => Field::NthCall(nth)],
+    text: format!("{} will lose power in the middle of a write", name(node)),
+};
+
+/// A fault that triggers at one of a server's file operations.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum FileFault {
+    /// The host loses power.
+    Crash,
+    /// The process is killed.
+    Kill,
+    /// The sync fails. With this fault, `nth` counts only syncs.
+    FailSync,
+    /// The sync hangs, as do later syncs of the same file. The hang ends at the next `slow_disk` action, when the process ends,
+    /// or when all faults are healed. With this fault, `nth` counts only syncs.
+    HangSync,
+    /// The disk fills up, and stays full until `free_disk`. The program does not notice until it handles its next input.
+    FillDisk,
+}
+
+#[doc(hidden)]
+impl FileFault {
+    /// The kind under which reports count it, and by which a server rules it out.
+    pub const fn kind(self) -> FaultKind {
+        match self {
+            Self::Crash => FaultKind::CrashAt,
+            Self::Kill => FaultKind::KillAt,
+            Self::FailSync => FaultKind::FailSync,
+            Self::HangSync => FaultKind::SlowDisk,
+            Self::FillDisk => FaultKind::FillDisk,
+        }
+    }
+}

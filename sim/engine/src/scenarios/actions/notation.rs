@@ -1,0 +1,30 @@
+//! How the texts of actions write nodes, shares and durations.
+
+use crate::base::serialized_name::serialized_name;
+use crate::scenarios::distribution::Distribution;
+use crate::scenarios::scalar::{Ppm, Target};
+
+pub(super) fn name(target: &Target) -> String {
+    match target {
+        Target::Node(number) => format!("n{number}"),
+        role => serialized_name(role),
+    }
+}
+
+pub(super) fn names(targets: &[Target]) -> String {
+    targets.iter().map(name).collect::<Vec<_>>().join(", ")
+}
+
+pub(super) fn percent(share: Ppm) -> String {
+    let exact = format!("{}.{:04}", share.get() / 10_000, share.get() % 10_000);
+    format!("{} %", exact.trim_end_matches('0').trim_end_matches('.'))
+}
+
+pub(super) fn durations(distribution: &Distribution) -> String {
+    match distribution {
+        Distribution::Constant(span) => span.to_string(),
+        Distribution::Uniform { min, max } => format!("{min} to {max}"),
+        Distribution::LogNormal { median, p99 } => format!("about {median}, rarely {p99}"),
+        Distribution::HeavyTail { min, max, tail, .. } => format!("{min} to {max}, rarely {tail}"),
+    }
+}

@@ -1,0 +1,40 @@
+//! Which actions are repairs. For a setting such as the latency, that depends on what is normal in the scenario.
+
+use super::{Action, Lasting, Purpose, Scenario};
+use crate::scenarios::scalar::Target;
+
+#[doc(hidden)]
+impl Action {
+    /// Whether the action ends a fault in a run of `scenario`.
+    pub fn is_repair(&self, scenario: &Scenario) -> bool {
+        match self {
+            Self::SlowDisk { sync, .. } => *sync == scenario.disk.sync,
+            Self::Latency(latency) => *latency == scenario.network.latency,
+            Self::Loss(loss) => *loss <= scenario.network.loss,
+            Self::Duplicate(share) => *share <= scenario.network.duplicate,
+            _ => self.facts().purpose == Purpose::Repair,
+        }
+    }
+
+    /// What the action leaves in force in a run of `scenario`.
+    pub fn begins(&self, scenario: &Scenario) -> Option<Lasting<'_>> {
+        self.facts().begins.filter(|_| !self.is_repair(scenario))
+    }
+}
+
+impl Lasting<'_> {
+    pub fn is_ended_by(self, action: &Action, scenario: &Scenario) -> bool {
+        let Some(ended) = action.facts().ends.filter(|_| action.is_repair(scenario)) else { return false };
+        // A role may stand for any node.
+        let meet = |one: &Target, other: &Target| one == other || !(one.is_fixed() && other.is_fixed());
+        match (self, ended) {
+            (Self::Down(nodes), Lasting::Down(started)) => {
+                nodes.iter().any(|node| started.iter().any(|other| meet(node, other)))
+            }
+            (Self::Paused(node), Lasting::Paused(other))
+            | (Self::FullDisk(node), Lasting::FullDisk(other))
+            | (Self::SlowDisk(node), Lasting::SlowDisk(other)) => meet(&node, &other),
+            _ => self == ended,
+        }
+    }
+}
