@@ -222,6 +222,30 @@ pub(crate) static ENDINGS: [&Outage; 5] = [&POWER_LOSS, &KILL, &POWER_LOSS, &STO
 /// With these, a node takes no part at all.
 pub(crate) static ABSENCES: [&Outage; 5] = [&POWER_LOSS, &KILL, &STOP, &PAUSE, &ISOLATION];
 
+/// The outages that the `situations` generator aims at a node, with their labels in reports. Those that are listed twice get twice
+/// as many turns. Outages that are written as rules are missing, because a rule can't follow a named node or a wait.
+pub(crate) static OUTAGES: &[(&str, &Outage)] = &[
+    ("kill", &KILL),
+    ("hung sync", &HUNG_SYNC),
+    ("isolation", &ISOLATION),
+    ("power loss at a file", &POWER_LOSS_AT_FILE),
+    ("stop", &STOP),
+    ("reset", &RESET),
+    ("power loss", &POWER_LOSS),
+    ("pause", &PAUSE),
+    ("kill at a file", &KILL_AT_FILE),
+    ("failed sync", &FAILED_SYNC),
+    ("outgoing cut", &MUTE),
+    ("kill", &KILL),
+    ("torn write", &TORN_WRITE),
+    ("held packets", &CLOG),
+    ("power loss", &POWER_LOSS),
+    ("full disk", &FULL_DISK),
+    ("incoming cut", &DEAF),
+    ("kill at a file", &KILL_AT_FILE),
+    ("power loss at a file", &POWER_LOSS_AT_FILE),
+];
+
 impl PartialEq for Outage {
     fn eq(&self, other: &Self) -> bool {
         std::ptr::eq(self, other)

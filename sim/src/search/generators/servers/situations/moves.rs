@@ -21,30 +21,6 @@ pub(super) enum Move {
     LostDisk,
 }
 
-/// Outages that are written as rules are missing, because a rule can't follow a named node or a wait. Those that are listed twice
-/// get twice as many turns.
-static OUTAGES: [(&str, &Outage); 19] = [
-    ("kill", &KILL),
-    ("hung sync", &HUNG_SYNC),
-    ("isolation", &ISOLATION),
-    ("power loss at a file", &POWER_LOSS_AT_FILE),
-    ("stop", &STOP),
-    ("reset", &RESET),
-    ("power loss", &POWER_LOSS),
-    ("pause", &PAUSE),
-    ("kill at a file", &KILL_AT_FILE),
-    ("failed sync", &FAILED_SYNC),
-    ("outgoing cut", &MUTE),
-    ("kill", &KILL),
-    ("torn write", &TORN_WRITE),
-    ("held packets", &CLOG),
-    ("power loss", &POWER_LOSS),
-    ("full disk", &FULL_DISK),
-    ("incoming cut", &DEAF),
-    ("kill at a file", &KILL_AT_FILE),
-    ("power loss at a file", &POWER_LOSS_AT_FILE),
-];
-
 /// The turns that the operator's commands get together, unless there are more commands than that.
 const COMMAND_TURNS: usize = 4;
 
