@@ -1,11 +1,10 @@
-//! Lists the bundled scenarios, the SDKs' files and the guides, whose texts are compiled into the library, and finds out where
+//! Lists the SDKs' files and the guides, whose texts are compiled into the library, and finds out where
 //! cargo got these sources, for `seaworthy new --system`.
 //!
 //! A package holds only the files below its crate. So each file from elsewhere that is compiled in needs a symbolic link in
 //! `included/`, under its path in the repository, and `cargo package` replaces the links with copies. A clone reads the
 //! originals instead, because Git for Windows does not create links by default.
 
-use std::fmt::Write;
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
@@ -15,29 +14,10 @@ const NOT_GUIDES: [&str; 4] = ["README.md", "commands.md", "measurements.md", "t
 fn main() -> io::Result<()> {
     let manifest = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it"));
     let included = included_root(&manifest);
-    let root = included.join("scenarios");
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rustc-env=SEAWORTHY_ORIGIN={}", origin(&manifest));
     println!("cargo::rustc-env=SEAWORTHY_INCLUDED={}", included.display());
-    let mut files = Vec::new();
-    if root.is_dir() {
-        // A folder's own time changes when a file comes or goes; cargo looks at all that lies below.
-        println!("cargo::rerun-if-changed={}", root.display());
-        find(&root, "", &mut files)?;
-    }
-    assert!(!files.is_empty(), "there are no scenarios in {}", root.display());
-    files.sort();
-
-    let mut list = String::from("&[\n");
-    for path in files {
-        let file = root.join(&path);
-        writeln!(list, "    Bundled {{ path: {path:?}, text: include_str!({file:?}) }},")
-            .expect("a string takes all");
-    }
-    list.push_str("]\n");
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets it"));
-    fs::write(out.join("bundled.rs"), list)?;
-
     for list in ["python/files", "typescript/files", "java/files", "go/files", "go/tool-files"] {
         let code = sdk_files(&included.join(format!("sdk/{list}.txt")))?;
         fs::write(out.join(format!("{}.rs", list.replace('/', "-"))), code)?;
@@ -75,7 +55,7 @@ fn guides(included: &Path) -> io::Result<String> {
 /// The folder that holds the files from outside this crate: `included/` in a package, and the repository's root in a clone.
 fn included_root(manifest: &Path) -> PathBuf {
     let included = manifest.join("included");
-    let has_copies = included.join("scenarios").symlink_metadata().is_ok_and(|entry| entry.is_dir());
+    let has_copies = included.join("sdk").symlink_metadata().is_ok_and(|entry| entry.is_dir());
     if has_copies { included } else { manifest.parent().expect("the crate is in a clone").to_owned() }
 }
 
@@ -117,19 +97,4 @@ fn git_origin(checkout: &Path) -> Option<String> {
     let source = fetched.lines().next()?.rsplit('\t').next()?;
     let address = source.split_once("' of ").map_or(source, |(_, address)| address);
     Some(format!("git = {address:?}, rev = {:?}", revision.trim()))
-}
-
-/// Every scenario below `folder`, by its path from the root with forward slashes.
-fn find(folder: &Path, prefix: &str, files: &mut Vec<String>) -> io::Result<()> {
-    for entry in fs::read_dir(folder)? {
-        let entry = entry?;
-        let name = entry.file_name().into_string().expect("scenarios are named in plain letters");
-        let path = format!("{prefix}{name}");
-        if entry.file_type()?.is_dir() {
-            find(&entry.path(), &format!("{path}/"), files)?;
-        } else if name.ends_with(".json") && !name.ends_with(".schema.json") {
-            files.push(path);
-        }
-    }
-    Ok(())
 }

@@ -37,7 +37,11 @@ pub(crate) fn application_violates(mistake: Mistake) -> Option<Property> {
 
 pub(crate) fn garbled_process_violates() -> Option<Property> {
     let command = r#"read line; echo '{"protocol":1,"name":"sh"}'; while read line; do echo {}; done"#;
-    violated(&ProcessSystem::start(command, Duration::from_secs(60)).expect("it greets").simulator(), 3, None)
+    violated(
+        &ProcessSystem::start(command, Duration::from_secs(60)).expect("it greets").simulator().into(),
+        3,
+        None,
+    )
 }
 
 /// The commands of [`Careless`].

@@ -49,7 +49,7 @@ jobs:
       - name: Run the property tests with new seeds and many cases
         env:
           PROPTEST_CASES: "200000"
-        run: FULL_TESTS=1 cargo test --locked --release -p seaworthy-core -p seaworthy-engine-tests -p seaworthy-sim --lib --tests
+        run: FULL_TESTS=1 cargo test --locked --release -p seaworthy-core -p seaworthy-engine-tests -p seaworthy-search -p seaworthy-systems -p seaworthy-sim --lib --tests
 
   long-steps:
     runs-on: ubuntu-24.04

@@ -1,6 +1,6 @@
 // Chooses the mode by the address, and shares or saves its run.
 //
-// Names that no module imports, such as `run`, `state` and `byId`, are those of the viewer (sim/src/output/viewer).
+// Names that no module imports, such as `run`, `state` and `byId`, are those of the viewer (sim/search/src/output/viewer).
 // Texts of scenarios and links are not trusted: they are shown as text, never as markup.
 
 import * as editor from "./editor.js";

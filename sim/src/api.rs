@@ -59,6 +59,8 @@ pub mod host {
     //! [`Replica::on_host_events`](crate::Replica::on_host_events). Each client is another replica on its own host, and
     //! receives its operations in [`Replica::perform`](crate::Replica::perform).
     //!
+    //! Testing a server needs the feature `servers`, which is on by default.
+    //!
     //! `docs/hosts.md` describes how the network and the disk behave, and `docs/server-protocol.md` shows how these
     //! types are sent to another process.
 
@@ -142,7 +144,7 @@ pub mod bug_catalogue {
 
     #[doc(no_inline)]
     pub use crate::replica::InjectedBug;
-    pub use crate::systems::builtin::bug_catalogue::{all, find};
+    pub use seaworthy_engine::systems::builtin::bug_catalogue::{all, find};
 }
 
 pub mod scenario {
@@ -179,6 +181,7 @@ pub mod scenario {
         //! Every field except `name` and `claim` has a default, and unknown fields are rejected.
 
         pub use crate::base::host_fault::HostFault;
+        pub use crate::base::server_terms::CodePlace;
         pub use crate::base::workloads::Kind as WorkloadName;
         pub use crate::scenarios::model::{
             Action, Clock, Cluster, CommandName, CpuOfNode, Cpus, CrashPoint, Disk, Disks, Distribution,
@@ -186,7 +189,6 @@ pub mod scenario {
             Liveness, Nemesis, Network, NodeSituation, Operations, Predicate, ReadModeName, Rule, Scenario,
             Setup, SharedStart, StartFault, TimelineEvent, Verdict, Wait, Workload,
         };
-        pub use seaworthy_protocol::stalls::CodePlace;
     }
 
     pub mod scalar {
@@ -194,12 +196,6 @@ pub mod scenario {
 
         pub use crate::scenarios::scalar::{NodeName, Ppm, Target};
     }
-}
-
-pub mod run {
-    //! Run one scenario with one seed. For many runs, use a [`Sweep`](crate::Sweep).
-
-    pub use crate::simulator::Simulator;
 }
 
 pub mod report {

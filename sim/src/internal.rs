@@ -10,14 +10,14 @@ pub use crate::frontend::fuzz::fuzz_target;
 #[cfg(feature = "link")]
 pub use crate::output::link::Link;
 pub use crate::search::protocol_coverage::Coverage;
-pub use crate::systems::builtin::raft_replica::RaftReplica;
 pub use seaworthy_engine::base::history;
 pub use seaworthy_engine::systems::builtin::bug_catalogue;
+pub use seaworthy_engine::systems::builtin::raft_replica::RaftReplica;
 
 /// Runs and scenarios for our Raft with the key-value store.
 pub mod built_in {
-    pub use crate::frontend::built_in_shortcuts::{generate, generators, load, run, run_recorded, validate};
     pub use crate::scenarios::parse;
+    pub use crate::search::built_in::{generate, generators, load, run, run_recorded, validate};
 }
 
 pub mod scenarios {
@@ -51,5 +51,5 @@ pub mod injected_bug_search {
 
 #[cfg(feature = "process")]
 pub mod process {
-    pub use crate::systems::process::{HOST_ARGUMENT, ProcessSystem, use_this_program_as_host};
+    pub use seaworthy_systems::process::{HOST_ARGUMENT, ProcessSystem, use_this_program_as_host};
 }

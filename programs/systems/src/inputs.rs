@@ -1,25 +1,23 @@
 //! What a run of Linux programs has taken from the real machine: programs, other files, and the model of the processor.
 
-use super::{Artifact, ArtifactError, at};
-use crate::base::shared_sort::tree_of;
-use crate::base::short_text::printable;
-use crate::base::version::Version;
-use crate::engine::trace::{PlacedStall, Recording};
-use crate::files::tested::hash;
+use crate::tested::hash;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_engine::base::version::Version;
+use seaworthy_engine::engine::trace::{PlacedStall, Recording};
 use seaworthy_protocol::inputs::{Entry, Lookup, real_path};
+use seaworthy_search::output::artifact::{Artifact, ArtifactError, INPUTS, at};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 
-pub(super) const INPUTS: &str = "inputs.json";
-
 /// The most paths in one sentence.
 const NAMED_MAX: usize = 8;
 
 #[derive(Serialize, Deserialize)]
-pub(super) struct Inputs {
+pub(crate) struct Inputs {
     processor: String,
     /// The hash of each file's content, or of the names in a folder; `None` if it cannot be read.
     files: BTreeMap<String, Option<String>>,
@@ -41,7 +39,7 @@ struct SystemInputs {
 
 impl Inputs {
     /// The present state of what a run has used.
-    pub(super) fn of(recording: &Recording) -> Self {
+    pub(crate) fn of(recording: &Recording) -> Self {
         let paths = recording.inputs.iter();
         Self {
             processor: processor(),
@@ -144,38 +142,37 @@ impl SystemInputs {
     }
 }
 
-impl Artifact {
-    /// A sentence for each way in which the machine differs from that of the saved run. `repetition` is `None` if a pack has
-    /// taken the place of the machine's files.
-    pub(crate) fn changed_inputs(
-        &self,
-        fingerprint: u64,
-        repetition: Option<&Recording>,
-    ) -> Result<Vec<String>, ArtifactError> {
-        let Some(saved) = self.inputs()? else { return Ok(Vec::new()) };
-        let is_other_run = fingerprint != self.result.run.fingerprint.0;
-        let [before, now] = [&saved.processor, &processor()].map(|name| printable(name, 100));
-        let of_processor = (is_other_run && before != now).then(|| {
+/// A sentence for each way in which the machine differs from that of the saved run. `repetition` is `None` if a pack has
+/// taken the place of the machine's files.
+pub fn changed_inputs(
+    artifact: &Artifact,
+    fingerprint: u64,
+    repetition: Option<&Recording>,
+) -> Result<Vec<String>, ArtifactError> {
+    let Some(saved) = saved_inputs(artifact)? else { return Ok(Vec::new()) };
+    let is_other_run = fingerprint != artifact.result.run.fingerprint.0;
+    let [before, now] = [&saved.processor, &processor()].map(|name| printable(name, 100));
+    let of_processor = (is_other_run && before != now).then(|| {
             format!("the processor was {before}, and is now {now}; programs may run different code depending on the processor")
         });
-        let of_files =
-            repetition.into_iter().flat_map(|repetition| saved.changed_files(repetition, is_other_run));
-        Ok(of_processor.into_iter().chain(of_files).collect())
-    }
+    let of_files =
+        repetition.into_iter().flat_map(|repetition| saved.changed_files(repetition, is_other_run));
+    Ok(of_processor.into_iter().chain(of_files).collect())
+}
 
-    pub(crate) fn stalls(&self) -> Result<Vec<PlacedStall>, ArtifactError> {
-        Ok(self.inputs()?.map(|inputs| inputs.stalls).unwrap_or_default())
-    }
+/// Where the saved run stalled a thread.
+pub fn stalls(artifact: &Artifact) -> Result<Vec<PlacedStall>, ArtifactError> {
+    Ok(saved_inputs(artifact)?.map(|inputs| inputs.stalls).unwrap_or_default())
+}
 
-    fn inputs(&self) -> Result<Option<Inputs>, ArtifactError> {
-        let path = self.dir.join(INPUTS);
-        if !path.exists() {
-            return Ok(None);
-        }
-        serde_json::from_reader(io::BufReader::new(File::open(&path).map_err(at(&path))?)).map(Some).map_err(
-            |error| ArtifactError::Malformed { path, line: error.line() as u64, reason: error.to_string() },
-        )
+fn saved_inputs(artifact: &Artifact) -> Result<Option<Inputs>, ArtifactError> {
+    let path = artifact.dir.join(INPUTS);
+    if !path.exists() {
+        return Ok(None);
     }
+    serde_json::from_reader(io::BufReader::new(File::open(&path).map_err(at(&path))?)).map(Some).map_err(
+        |error| ArtifactError::Malformed { path, line: error.line() as u64, reason: error.to_string() },
+    )
 }
 
 /// What is at a path. JSON has no form for the target of a link that is not UTF-8.

@@ -1,48 +1,58 @@
 //! The defaults and functions that stand for `Raft` with the key-value store. The
 //! layers below take the system as an argument.
 //!
-//! Without the feature `cli` they are `#[inline]`, so that a crate which tests another system compiles no world for this one.
+//! They are `#[inline]`, so that a crate which tests another system compiles no world for this one.
 
+use crate::base::declaration::Declaration;
 use crate::engine::report::RunReport;
+use crate::engine::specification::TestedApplication;
 use crate::engine::trace::Recording;
-use crate::frontend::system::System;
+use crate::generators::{FULL_RAFT, GENERATORS, Generator};
+use crate::linked::{self, Simulated};
 use crate::scenarios::{Diagnostics, Problem, Scenario, SystemDescription};
-use crate::search::generators::{FULL_RAFT, GENERATORS, Generator};
 use crate::simulator::Simulator;
+use crate::subject::StateMachines;
 use seaworthy_core::Raft;
+use seaworthy_core::kv::Store;
 use std::path::Path;
 
 impl Default for SystemDescription {
+    #[inline]
     fn default() -> Self {
         Simulator::default().system().clone()
     }
 }
 
 impl Default for Simulator {
-    #[cfg_attr(not(feature = "cli"), inline)]
+    #[inline]
     fn default() -> Self {
-        System::<Raft>::new().simulator()
+        let specification = Store::specification();
+        let declaration = Declaration::of::<<Raft as Simulated>::Replica>();
+        let description = linked::description::<Raft>(&specification, &StateMachines, declaration);
+        linked::simulator::<Raft>(description, specification)
     }
 }
 
 /// [`Simulator::run`] for our Raft.
-#[cfg_attr(not(feature = "cli"), inline)]
+#[inline]
 pub fn run(scenario: &Scenario, seed: u64) -> RunReport {
     Simulator::default().run(scenario, seed)
 }
 
 /// [`Simulator::run_recorded`] for our Raft.
-#[cfg_attr(not(feature = "cli"), inline)]
+#[inline]
 pub fn run_recorded(scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
     Simulator::default().run_recorded(scenario, seed)
 }
 
 /// [`SystemDescription::load`] for our Raft, without the warnings.
+#[inline]
 pub fn load(path: &Path) -> Result<Scenario, Diagnostics> {
     SystemDescription::default().load(path).map(|(scenario, _)| scenario)
 }
 
 /// [`SystemDescription::validate`] for our Raft.
+#[inline]
 pub fn validate(scenario: &Scenario) -> Result<(), Vec<Problem>> {
     SystemDescription::default().validate(scenario)
 }

@@ -1,17 +1,17 @@
 //! Moves a scenario's events to different times.
 
 use crate::base::time::Span;
+use crate::generators::language::draw::{Draw, whole_micros};
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Action;
 use crate::scenarios::scalar::MAX_SPAN;
-use crate::search::generators::language::draw::{Draw, whole_micros};
 use std::collections::BTreeSet;
 
 /// The most by which a gap grows. A change of a program may add a call, a sync, a retry or a timeout.
 const DELAYS: [Span; 4] = [Span::millis(10), Span::millis(200), Span::seconds(2), Span::seconds(5)];
 
 /// `moved` must keep the order of times. A rule is dropped if no time is left for it.
-pub(crate) fn with_times(scenario: &Scenario, moved: &dyn Fn(Span) -> Span) -> Scenario {
+pub fn with_times(scenario: &Scenario, moved: &dyn Fn(Span) -> Span) -> Scenario {
     let mut changed = Scenario { duration: moved(scenario.duration), ..scenario.clone() };
     changed.timeline.iter_mut().for_each(|event| event.at = moved(event.at));
     if let Some(workload) = &mut changed.workload {
@@ -27,7 +27,7 @@ pub(crate) fn with_times(scenario: &Scenario, moved: &dyn Fn(Span) -> Span) -> S
 }
 
 /// `scenario` with one or two gaps between its events longer or shorter. A fault that counts file operations may hit a nearby one.
-pub(crate) fn with_varied_times(scenario: &Scenario, seed: u64) -> Scenario {
+pub fn with_varied_times(scenario: &Scenario, seed: u64) -> Scenario {
     let (mut varied, mut draw) = (Scenario { varied_times: false, ..scenario.clone() }, Draw::seeded(seed));
     // A race may need the exact times, and only another seed. An expectation holds only for the times that its author has chosen.
     if draw.one_in(4) || !scenario.expect.is_empty() {

@@ -36,10 +36,10 @@ pub struct Coverage {
 }
 
 /// All roles.
-pub(crate) const ROLES: [Role; 4] = [Role::Follower, Role::PreCandidate, Role::Candidate, Role::Leader];
+pub const ROLES: [Role; 4] = [Role::Follower, Role::PreCandidate, Role::Candidate, Role::Leader];
 
 /// The size classes into which numbers are sorted.
-pub(crate) const SIZE_CLASSES: [&str; 5] = ["0", "1", "2 to 7", "8 to 31", "more"];
+pub const SIZE_CLASSES: [&str; 5] = ["0", "1", "2 to 7", "8 to 31", "more"];
 
 /// The state of a node while its records are read.
 #[derive(Clone, Copy, Default)]
@@ -51,7 +51,7 @@ struct NodeState {
 
 impl Coverage {
     /// Makes a run, and records only what its coverage needs.
-    pub(crate) fn measure(simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Self) {
+    pub fn measure(simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Self) {
         let options = Options { record: true, details: false, ..Options::default() };
         let (report, recording) = simulator.execute(RunRequest::new(scenario, seed).with_options(options));
         let coverage = Self::of(&report, &recording);
@@ -63,7 +63,7 @@ impl Coverage {
         Self::of_records(report, &mut recording.trace.iter().filter_map(|line| line.record.as_ref()))
     }
 
-    pub(crate) fn of_records(report: &RunReport, records: &mut dyn Iterator<Item = &Record>) -> Self {
+    pub fn of_records(report: &RunReport, records: &mut dyn Iterator<Item = &Record>) -> Self {
         let mut coverage = Self { runs: 1, faults: report.faults.clone(), ..Self::default() };
         let mut nodes: SortedMap<NodeId, NodeState> = SortedMap::new();
         let mut led = Term::ZERO;
@@ -148,8 +148,8 @@ fn size(count: u64) -> usize {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::internal::built_in::generate;
-    use crate::internal::built_in::run_recorded;
+    use crate::built_in::generate;
+    use crate::built_in::run_recorded;
 
     #[test]
     fn coverage_counts_the_events_of_a_run_and_adds_up_in_any_order() {

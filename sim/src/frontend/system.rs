@@ -1,89 +1,17 @@
 //! Add your own properties, commands and model to a system under test.
 
-use crate::base::catch_panic::catch_panic;
+use super::run::Simulator;
 use crate::base::declaration::Declaration;
 use crate::base::property::{Property, PropertyRule};
-use crate::base::randomness::Randomness;
-use crate::engine::breakpoint::Handover;
-use crate::engine::report::RunReport;
-use crate::engine::run::{Settings, by_application, run_replica};
 use crate::engine::specification::{Specification, TestedApplication, checker_of, commands_from};
-use crate::engine::trace::Recording;
 use crate::interface::custom_property::{Cluster, CustomProperty, PropertyResult, When};
-use crate::interface::replica::{InjectedBug, Replica};
-use crate::scenarios::{CommandText, Scenario, SystemDescription};
-use crate::search::sweep::spawn_for_runs;
-use crate::simulator::Simulator;
-use crate::systems::builtin::{self};
+use crate::scenarios::SystemDescription;
+use crate::search::linked;
+pub use crate::search::linked::Simulated;
 use arbitrary::Unstructured;
 use seaworthy_core::Application;
-use seaworthy_core::kv::Store;
-use seaworthy_engine::systems::replicas::Replicas;
 use seaworthy_history::Model;
-use std::any::type_name;
 use std::sync::Arc;
-
-/// A type that the simulator can run. This is implemented for every [`Replica`], and for [`Raft<A>`](crate::Raft) with
-/// an application `A`.
-pub trait Simulated: 'static {
-    /// The state machine that the system replicates.
-    type Application: TestedApplication;
-    /// The type of the system's nodes.
-    type Replica: Replica<Application = Self::Application>;
-    /// The type of the nodes in a scenario that injects bugs.
-    type ReplicaWithBugs: Replica<Application = Self::Application>;
-    /// The names of the system's injected bugs, or `None` if it uses the [catalogue](crate::bug_catalogue).
-    #[doc(hidden)]
-    const OWN_BUGS: Option<&'static [&'static str]>;
-
-    /// Completes the system's description with anything that the replica doesn't declare.
-    #[doc(hidden)]
-    fn describe(description: SystemDescription, _: &Specification<Self::Application>) -> SystemDescription {
-        description
-    }
-
-    /// Runs one scenario.
-    #[doc(hidden)]
-    fn run_scenario(
-        specification: &Specification<Self::Application>,
-        scenario: &Scenario,
-        random: &mut Randomness,
-        settings: Settings<'_>,
-    ) -> (RunReport, Recording) {
-        if scenario.injected.is_empty() {
-            run_replica::<Self::Replica>(&(), specification, scenario, random, settings)
-        } else {
-            run_replica::<Self::ReplicaWithBugs>(&(), specification, scenario, random, settings)
-        }
-    }
-}
-
-impl<S: Replicas> Simulated for S {
-    type Application = S::Application;
-    type Replica = S::Replica;
-    type ReplicaWithBugs = S::ReplicaWithBugs;
-    const OWN_BUGS: Option<&'static [&'static str]> = S::OWN_BUGS;
-
-    fn describe(
-        description: SystemDescription,
-        specification: &Specification<S::Application>,
-    ) -> SystemDescription {
-        if const { S::OWN_BUGS.is_none() } {
-            builtin::describe(description, specification)
-        } else {
-            description
-        }
-    }
-
-    fn run_scenario(
-        specification: &Specification<Self::Application>,
-        scenario: &Scenario,
-        random: &mut Randomness,
-        settings: Settings<'_>,
-    ) -> (RunReport, Recording) {
-        S::run(specification, scenario, random, settings)
-    }
-}
 
 /// The type of the commands that clients send to the system `S`.
 pub type CommandOf<S> = <<S as Simulated>::Application as Application>::Command;
@@ -297,60 +225,22 @@ impl<S: Simulated> System<S> {
     /// let simulator = System::<Raft>::new().simulator();
     /// ```
     pub fn simulator(self) -> Simulator {
-        let simulator = Simulator::new(self.description(), move |scenario, random, settings| {
-            let specification = &self.specification;
-            let mut run = || S::run_scenario(specification, scenario, random, settings);
-            if S::Replica::NEEDS_NEW_THREAD { on_new_thread(&mut run) } else { run() }
-        });
-        if simulator.system().declaration.server.is_none() { simulator.with_survey() } else { simulator }
+        linked::simulator::<S>(self.description(), self.specification).into()
     }
 
     pub(crate) fn declaration(&self) -> Declaration {
         self.switches.applied_to(Declaration::of::<S::Replica>())
     }
 
-    // A user's crate compiles this after each edit, so the work is in functions without type parameters.
     pub(crate) fn description(&self) -> SystemDescription {
-        let specification = &self.specification;
-        let commands = by_application(
-            specification,
-            (),
-            |store, ()| commands_of_store(store),
-            |other, ()| Arc::new(other.clone()),
-        );
-        let properties = specification.properties().iter().map(|custom| (custom.property, custom.when));
-        let described = Described {
-            system: S::Replica::SYSTEM,
-            application: (!specification.has_store_commands()).then_some(type_name::<S::Application>()),
-            type_in_tests: type_name::<S>(),
-            marks: S::Replica::MARKS,
-            fault_points: S::Replica::FAULT_POINTS,
-        };
-        let bugs = S::ReplicaWithBugs::declared_bugs();
-        S::describe(
-            described.description(self.declaration(), bugs, commands, properties.collect()),
-            specification,
-        )
+        let declaration = self.declaration();
+        linked::description::<S>(&self.specification, subject_of(&declaration), declaration)
     }
 
     fn with(mut self, custom: CustomProperty<S::Application>) -> Self {
         self.specification.properties_mut().push(custom);
         self
     }
-}
-
-/// Makes a run on a new thread, which takes over the breakpoint of this one.
-fn on_new_thread<T: Send>(run: &mut (dyn FnMut() -> T + Send)) -> T {
-    let (mut breakpoint, mut result) = (Handover::take(), None);
-    std::thread::scope(|scope| {
-        spawn_for_runs(scope, || {
-            breakpoint.put();
-            result = Some(catch_panic(run));
-            breakpoint = Handover::take();
-        });
-    });
-    breakpoint.put();
-    result.expect("the thread has ended").unwrap_or_else(|panic| panic!("{panic}"))
 }
 
 /// The checks that a user has switched off.
@@ -379,44 +269,11 @@ impl Switches {
     }
 }
 
-/// The names that the types of a system give it.
-struct Described {
-    system: &'static str,
-    /// The name of the application's type, or `None` if it uses the store's commands.
-    application: Option<&'static str>,
-    type_in_tests: &'static str,
-    marks: &'static [&'static str],
-    fault_points: &'static [&'static str],
-}
+#[cfg(feature = "servers")]
+use seaworthy_systems::subject_of;
 
-impl Described {
-    fn description(
-        self,
-        declaration: Declaration,
-        bugs: Vec<InjectedBug>,
-        commands: Arc<dyn CommandText>,
-        properties: Vec<(Property, When)>,
-    ) -> SystemDescription {
-        let name = match self.application.filter(|_| !declaration.converges && declaration.has_clients) {
-            Some(application) => format!("{} on {}", without_paths(application), self.system),
-            None => self.system.to_owned(),
-        };
-        SystemDescription {
-            properties,
-            marks: self.marks,
-            fault_points: self.fault_points,
-            type_in_tests: Some(without_paths(self.type_in_tests)),
-            ..SystemDescription::new(name, declaration, bugs, commands)
-        }
-    }
-}
-
-fn commands_of_store(specification: &Specification<Store>) -> Arc<dyn CommandText> {
-    Arc::new(specification.clone())
-}
-
-/// The name of a type without module paths, which differ between a program and its tests.
-fn without_paths(type_name: &str) -> String {
-    let parts = type_name.split_inclusive(['<', ',']);
-    parts.filter_map(|part| part.rsplit("::").next()).collect()
+#[cfg(not(feature = "servers"))]
+fn subject_of(declaration: &Declaration) -> &'static dyn crate::search::subject::Subject {
+    assert!(declaration.server.is_none(), "to test a server, turn on the feature `servers` of seaworthy-sim");
+    &crate::search::subject::StateMachines
 }

@@ -12,10 +12,10 @@ use crate::engine::world::Stop;
 use crate::engine::world::{Options, World};
 use crate::interface::replica::ReplicaType;
 use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::generators::tests::any_design;
+use crate::search::generators::sample_systems::any_design;
 use crate::search::generators::{MEMBERSHIP, MESSAGE_ORDERS, RECONFIGURATIONS, STAGED};
-use crate::systems::builtin::raft_replica::RaftReplica;
 use seaworthy_core::kv::Store;
+use seaworthy_engine::systems::builtin::raft_replica::RaftReplica;
 use std::time::Duration;
 
 fn system(design: Design) -> SystemDescription {

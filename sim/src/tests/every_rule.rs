@@ -38,7 +38,7 @@ fn outputs_of_a_process_break_their_rule() {
             while read -r line; do case $line in *reset*) echo {{}};; *) echo '{output}';; esac; done"#
         );
         let system =
-            crate::systems::process::ProcessSystem::start(&command, std::time::Duration::from_secs(60))
+            seaworthy_systems::process::ProcessSystem::start(&command, std::time::Duration::from_secs(60))
                 .unwrap();
         let scenario = crate::scenarios::parse("a.json", r#"{"name": "a", "claim": "It holds."}"#).unwrap();
         assert_eq!(broken_in(&system.simulator().run(&scenario, 0)), Some(*name));

@@ -3,9 +3,9 @@
 use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::engine::report::{RunReport, Verdict};
-use crate::internal::built_in::{run, run_recorded};
 use crate::scenarios::model::{Expectation, Predicate, Scenario, TimelineEvent};
 use crate::scenarios::{bundled, parse};
+use crate::search::built_in::{run, run_recorded};
 
 /// A scenario with a bug, which expects nothing but a violation of `property`, if any.
 fn expecting(name: &str, property: Option<Property>) -> Scenario {

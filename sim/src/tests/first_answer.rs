@@ -4,9 +4,9 @@ use crate::base::history::{Completion, HistoryEvent};
 use crate::base::time::Time;
 use crate::engine::report::Verdict;
 use crate::engine::trace::Recording;
-use crate::internal::built_in::run_recorded;
 use crate::scenarios::model::{Action, FaultPointRule};
 use crate::scenarios::{Scenario, SystemDescription, UnusedPart, parse};
+use crate::search::built_in::run_recorded;
 
 fn scenario(waits: bool, fields: &str) -> Scenario {
     let text = format!(

@@ -41,7 +41,11 @@ fn run_as(
         options: Options { record: true, ..Options::default() },
         ..Settings::of(&system.declaration)
     };
-    run_replica::<ToyServer>(&(), &Store::specification(), &scenario, &mut Randomness::seeded(seed), settings)
+    let random = &mut Randomness::seeded(seed);
+    let (report, mut recording) =
+        run_replica::<ToyServer>(&(), &Store::specification(), &scenario, random, settings);
+    crate::search::subject::set_subject(&mut recording, system.subject);
+    (report, recording)
 }
 
 fn run(more: &str, events: &[(&str, &str)], seed: u64) -> (RunReport, Recording) {
@@ -90,8 +94,10 @@ fn a_run_that_hides_the_refusals_of_datagrams_has_the_same_packets() {
     let text = r#"{"name": "x", "claim": "A test.", "duration": "1s", "injected": ["short-backlog"], "workload": {},
         "liveness": {"check": false}, "host_faults": ["refused_datagram"], "timeline": [{"at": "50ms", "do": {"kill": [1]}}]}"#;
     let (scenario, _) = simulator.system().parse("x.json", text).unwrap();
-    let (told, hidden) =
-        (simulator.run(&scenario, 0), simulator.execute(RunRequest::new(&scenario, 0).hiding_refusals()).0);
+    let (told, hidden) = (
+        simulator.run(&scenario, 0),
+        simulator.execute(RunRequest::new(&scenario, 0).adjusted(|it| it.hides_refusals = true)).0,
+    );
     assert!(told.faults.contains_key("refused_datagram") && hidden.steps < told.steps);
     assert_eq!((told.messages, told.operations), (hidden.messages, hidden.operations));
 }

@@ -2,8 +2,8 @@
 
 use crate::engine::report::{Verdict, headline};
 use crate::engine::trace::Record;
-use crate::internal::built_in::run_recorded;
 use crate::scenarios::parse;
+use crate::search::built_in::run_recorded;
 
 #[test]
 fn a_late_node_starts_only_when_it_is_told_and_its_disk_can_have_faults_before() {

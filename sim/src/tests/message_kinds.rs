@@ -96,7 +96,12 @@ fn run(fields: &str) -> Run {
     let (scenario, file) = simulator.system().parse("a.json", &text).unwrap();
     let report = simulator.run(&scenario, 0);
     let warnings = warnings_about(&report.reached.unused, &scenario, &file);
-    Run { simulator, scenario, report, warnings: warnings.map(|all| all.to_string()).unwrap_or_default() }
+    Run {
+        simulator: simulator.0,
+        scenario,
+        report,
+        warnings: warnings.map(|all| all.to_string()).unwrap_or_default(),
+    }
 }
 
 fn dropping(kind: &str) -> Run {

@@ -1,4 +1,4 @@
-//! The tests of the engine that need the layers of this crate: to read a scenario, to draw one, or to explain a run.
+//! The tests of the engine that need the layers above it: to read a scenario, to draw one, or to explain a run.
 
 mod raft;
 mod verdicts;

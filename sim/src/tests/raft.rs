@@ -2,8 +2,8 @@
 
 use crate::base::property::Property;
 use crate::engine::report::Verdict;
-use crate::internal::built_in::{run, run_recorded};
 use crate::scenarios::Scenario;
+use crate::search::built_in::{run, run_recorded};
 
 fn raft(injected: &str) -> Scenario {
     let often = r#""every": {"uniform": {"min": "300ms", "max": "2s"}}, "for": {"uniform": {"min": "50ms", "max": "1s"}}"#;

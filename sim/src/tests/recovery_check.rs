@@ -5,10 +5,10 @@ use crate::base::time::Span;
 use crate::engine::network::Owner;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::{AppliedAction, TraceLine};
-use crate::internal::built_in::run_recorded;
 use crate::scenarios::model::Action;
 use crate::scenarios::scalar::Target;
 use crate::scenarios::{Scenario, parse};
+use crate::search::built_in::run_recorded;
 
 fn scenario(cluster: &str, fields: &str) -> Scenario {
     let text = format!(

@@ -7,10 +7,10 @@ use crate::engine::specification::TestedApplication;
 use crate::engine::world::Options;
 use crate::scenarios::SystemDescription;
 use crate::search::generators::{MEMBERSHIP, STAGED, SWARM};
-use crate::systems::builtin::raft_replica::RaftReplica;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::kv::Store;
 use seaworthy_engine::systems::builtin;
+use seaworthy_engine::systems::builtin::raft_replica::RaftReplica;
 
 /// Our Raft uses most of the trait: files, snapshots, work that takes time, leases, marks and injected bugs.
 #[test]

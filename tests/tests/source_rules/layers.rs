@@ -1,4 +1,4 @@
-//! The order of the folders of `sim/engine/src` and `sim/src`, which `ARCHITECTURE.md` shows.
+//! The order of the folders of `sim/engine/src`, `sim/search/src` and `sim/src`, which `ARCHITECTURE.md` shows.
 
 use super::imports::{Imports, Modules};
 use super::{code, read, relative, sources};
@@ -37,18 +37,46 @@ const LAYERS: [(&str, &[&str]); 11] = [
 /// The modules that only list exports. They import from all layers, and no layer imports from them.
 const EXPORTS: [&str; 2] = ["api", "internal"];
 
+/// The modules that make up the layer `search`. The rule against circles orders them.
+const SEARCH: [&str; 9] = [
+    "generators",
+    "protocol_coverage",
+    "moved_times",
+    "sweep",
+    "shrink",
+    "injected_bug_search",
+    "guided",
+    "linked",
+    "built_in",
+];
+
+/// The module of the trait through which the layers of `sim/search` reach the code for one kind of system. It belongs to none of them.
+pub(crate) const SUBJECT: &str = "subject";
+
+fn layer_of(module: &str) -> &str {
+    if SEARCH.contains(&module) { "search" } else { module }
+}
+
 /// The lines that break the order. A re-export of `lib.rs` would hide the layer of an item, so only the top one may use it.
 fn violations(imports: &Imports) -> Vec<String> {
     let mut found = Vec::new();
-    for (module, imported) in imports.iter().filter(|(module, _)| !EXPORTS.contains(&module.as_str())) {
-        let Some((_, allowed)) = LAYERS.iter().find(|(layer, _)| layer == module) else {
+    for (module, imported) in
+        imports.iter().filter(|(module, _)| !EXPORTS.contains(&module.as_str()) && *module != SUBJECT)
+    {
+        let module = layer_of(module);
+        let Some((_, allowed)) = LAYERS.iter().find(|(layer, _)| *layer == module) else {
             found.push(format!("{module} is no layer"));
             continue;
         };
         let is_allowed = |name: &str| {
-            name == module || module == "frontend" && !EXPORTS.contains(&name) || allowed.contains(&name)
+            name == module
+                || name == SUBJECT
+                || module == "frontend" && !EXPORTS.contains(&name)
+                || allowed.contains(&name)
         };
-        found.extend(imported.iter().filter(|(name, _)| !is_allowed(name)).map(|(_, line)| line.clone()));
+        found.extend(
+            imported.iter().filter(|(name, _)| !is_allowed(layer_of(name))).map(|(_, line)| line.clone()),
+        );
     }
     found
 }
@@ -56,10 +84,12 @@ fn violations(imports: &Imports) -> Vec<String> {
 #[test]
 fn each_layer_imports_only_from_those_below_it() {
     let mut layers = BTreeSet::new();
-    for root in ["sim/engine/src/lib.rs", "sim/src/lib.rs"] {
+    for root in ["sim/engine/src/lib.rs", "sim/search/src/lib.rs", "sim/src/lib.rs"] {
         let imports = Modules::read(root, &read).of_top_level();
         assert_eq!(violations(&imports), [] as [&str; 0]);
-        layers.extend(imports.into_keys());
+        layers.extend(
+            imports.keys().filter(|module| *module != SUBJECT).map(|module| layer_of(module).to_owned()),
+        );
     }
     assert_eq!(layers.len(), LAYERS.len() + EXPORTS.len());
 }
@@ -92,11 +122,13 @@ fn an_import_from_above_or_through_the_root_is_found() {
 /// The `Default` implementations select our Raft without an import, so the rule about imports wouldn't catch them.
 #[test]
 fn no_layer_below_the_frontend_assumes_our_raft() {
-    // `parse` reads the bundled scenarios, which are written for our Raft.
-    let allowed = ["sim/src/scenarios/mod.rs"];
+    // `built_in` defines them, and `parse` reads the bundled scenarios, which are written for our Raft.
+    let allowed = ["sim/search/src/built_in.rs", "sim/search/src/scenarios/mod.rs"];
     let assumes =
         |text: &str| ["Simulator::default", "SystemDescription::default"].iter().any(|it| text.contains(it));
-    let found = sources(&["sim/src"]).into_iter().filter(|(_, text)| assumes(code(text)));
+    let found = sources(&["sim/src", "sim/search/src", "programs/systems/src"])
+        .into_iter()
+        .filter(|(_, text)| assumes(code(text)));
     let found: Vec<String> =
         found.map(|(path, _)| relative(&path)).filter(|path| !path.contains("/frontend/")).collect();
     assert_eq!(found, [&["sim/src/main.rs"][..], &allowed].concat());

@@ -6,10 +6,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The folders of the workspace's packages.
-const PACKAGES: [&str; 11] = [
+const PACKAGES: [&str; 12] = [
     "core",
     "history",
     "sim",
+    "programs",
     "executor",
     "tokio",
     "linux",
@@ -21,13 +22,20 @@ const PACKAGES: [&str; 11] = [
 ];
 
 /// The folders with what a plain `cargo test` compiles or reads.
-const DEFAULT_MEMBERS: [&str; 6] = ["core", "history", "sim", "tests", "scenarios", "docs"];
+const DEFAULT_MEMBERS: [&str; 7] =
+    ["core", "history", "sim", "programs/systems", "tests", "scenarios", "docs"];
 
 /// A published package must contain the modules that its tests use, so it has copies of them.
 const COPIES: [(&str, &[&str]); 2] = [
     (
         "tests/amount.rs",
-        &["core/tests/raft/amount.rs", "history/tests/layouts/amount.rs", "sim/src/amount.rs"],
+        &[
+            "core/tests/raft/amount.rs",
+            "history/tests/layouts/amount.rs",
+            "sim/search/src/amount.rs",
+            "programs/systems/src/amount.rs",
+            "sim/src/amount.rs",
+        ],
     ),
     ("tests/skip.rs", &["core/tests/skip/mod.rs", "history/tests/skip/mod.rs", "server/tests/skip/mod.rs"]),
 ];
@@ -54,7 +62,9 @@ fn cargo_reads_nothing_through_a_symbolic_link() {
     found.retain(|link| link.ends_with(".rs"));
     found.extend(links_in(&DEFAULT_MEMBERS));
     // Only `cargo package` follows these.
-    found.retain(|link| !link.starts_with("sim/included/") && !link.ends_with("/LICENSE"));
+    let is_included =
+        |link: &str| ["sim/included/", "sim/search/included/"].iter().any(|it| link.starts_with(it));
+    found.retain(|link| !is_included(link) && !link.ends_with("/LICENSE"));
     assert!(found.is_empty(), "use `#[path]`, or a copy that is listed in this file, instead of: {found:#?}");
 
     for (path, text) in sources(&["sim/src", "sim/tests/sim"]) {

@@ -1,13 +1,13 @@
 //! Finds out whether the failure of a server needs a host fault or a wrong clock.
 
-use crate::base::catch_panic::catch_panic;
-use crate::base::fault::{FAULT_KINDS, FaultKind};
-use crate::base::host_fault::HostFault;
-use crate::base::shared_sort::SharedSort;
-use crate::engine::report::{RunReport, Verdict};
-use crate::scenarios::Scenario;
-use crate::simulator::RunRequest;
-use crate::simulator::Simulator;
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
+use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::simulator::RunRequest;
+use seaworthy_search::simulator::Simulator;
 
 /// The faults of hosts and clocks that a program can have met in a run with a violation.
 pub(super) fn suspects(failed: &RunReport) -> Vec<FaultKind> {
@@ -69,7 +69,7 @@ fn run_without(simulator: &Simulator, scenario: &Scenario, kinds: &[FaultKind], 
         kinder.clocks.iter_mut().for_each(|clock| clock.drift_ppm = 0);
     }
     match kinds.contains(&FaultKind::RefusedDatagram) {
-        true => simulator.execute(RunRequest::new(&kinder, seed).hiding_refusals()).0,
+        true => simulator.execute(RunRequest::new(&kinder, seed).adjusted(|it| it.hides_refusals = true)).0,
         false => simulator.execute(RunRequest::new(&kinder, seed)).0,
     }
 }

@@ -4,16 +4,16 @@
 //! fails, and the recording of the whole run can describe it.
 
 use super::needed_faults::has_passed;
-use crate::base::catch_panic::catch_panic;
-use crate::base::time::Time;
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
-use crate::output::explanation::{TOLD_INTERRUPTIONS_MAX, interruptions};
-use crate::scenarios::Scenario;
-use crate::scenarios::exchange::Exchange;
-use crate::scenarios::model::Action;
-use crate::simulator::RunRequest;
-use crate::simulator::Simulator;
+use crate::explanation::{TOLD_INTERRUPTIONS_MAX, interruptions};
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::exchange::Exchange;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_search::simulator::RunRequest;
+use seaworthy_search::simulator::Simulator;
 
 /// The note about that interruption, if the report does not tell all of them.
 pub(super) fn needed_interruption(

@@ -1,12 +1,12 @@
 //! Finds out which settings the failure of a server needs, by repeating the run with one value changed at a time.
 
 use super::needed_faults::has_passed;
-use crate::base::catch_panic::catch_panic;
-use crate::base::short_text::listed;
-use crate::engine::report::RunReport;
-use crate::scenarios::Scenario;
-use crate::simulator::RunRequest;
-use crate::simulator::Simulator;
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::short_text::listed;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::simulator::RunRequest;
+use seaworthy_search::simulator::Simulator;
 use std::collections::BTreeMap;
 
 /// Each setting costs one run. With more settings than this, the search is left to `shrink`.

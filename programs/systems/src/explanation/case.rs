@@ -3,10 +3,10 @@
 use super::lines::time;
 use super::operations::Operation;
 use super::trail::Trail;
-use crate::base::shared_sort::SharedSort;
-use crate::engine::trace::{DataFlow, Recording, TraceLine};
-use crate::interface::host::HostId;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::engine::trace::{DataFlow, Recording, TraceLine};
+use seaworthy_engine::interface::host::HostId;
 
 /// The most values and the most operations whose trails are tried.
 const TRIED_MAX: usize = 4;

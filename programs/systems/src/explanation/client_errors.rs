@@ -1,11 +1,11 @@
 //! What the client of a server says about an operation that is never answered. Without that, a broken client looks like a dead server.
 
-use crate::base::history::{ClientId, Completion, HistoryEvent, command_name};
-use crate::base::property::rule;
-use crate::base::short_text::printable;
-use crate::base::sorted_map::SortedMap;
-use crate::engine::report::RunReport;
-use crate::engine::trace::{Recording, TraceEvent};
+use seaworthy_engine::base::history::{ClientId, Completion, HistoryEvent, command_name};
+use seaworthy_engine::base::property::rule;
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::{Recording, TraceEvent};
 use std::collections::BTreeSet;
 
 /// The most lines that are quoted, and the most characters of each.

@@ -2,50 +2,10 @@
 
 use super::operations::Operation;
 use super::trail::{CopyLife, Trail};
-use crate::base::shared_sort::SharedSort;
-use crate::engine::trace::{TraceEvent, TraceLine};
-use crate::interface::host::HostId;
-use serde::Serialize;
-
-/// One part of that way.
-#[derive(Debug, Serialize)]
-pub(crate) struct PathItem {
-    at: u64,
-    /// The position in the trace.
-    line: usize,
-    value: String,
-    text: String,
-    #[serde(flatten)]
-    part: Part,
-}
-
-#[derive(Debug, Serialize)]
-#[serde(tag = "kind", rename_all = "snake_case")]
-enum Part {
-    Packet {
-        from: String,
-        to: String,
-        sent: u64,
-    },
-    /// From its time to `until`, it is not synced.
-    Write {
-        node: String,
-        file: String,
-        until: Option<u64>,
-        end: Option<&'static str>,
-        /// Whether the bytes contain the value. If not, an operation such as `add c 2` stands in for it.
-        is_value: bool,
-    },
-    Loss {
-        node: String,
-        file: String,
-    },
-    Answer {
-        node: Option<String>,
-        client: String,
-        is_wrong: bool,
-    },
-}
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::engine::trace::{TraceEvent, TraceLine};
+use seaworthy_engine::interface::host::HostId;
+use seaworthy_search::output::explanation::{Part, PathItem};
 
 /// The items in the order of the run, and the lines of the trace that show the packets, writes, syncs and losses.
 pub(super) fn data_path(

@@ -2,8 +2,8 @@
 
 use super::lines::{file_call, losses, lossy_crashes};
 use super::trail::Trail;
-use crate::engine::trace::{FileCall, HostFaultEvent, Record, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::engine::trace::{FileCall, HostFaultEvent, Record, TraceEvent, TraceLine};
 
 /// The most lines about what one power loss has destroyed.
 const LOSSES_MAX: usize = 2;

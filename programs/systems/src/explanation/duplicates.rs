@@ -6,13 +6,13 @@
 use super::lines::time;
 use super::operations::{Operation, operations};
 use super::trail::{Hop, Trail};
-use crate::base::history::HistoryEvent;
-use crate::base::property::Evidence;
-use crate::base::time::{Span, Time};
-use crate::base::workloads::Command;
-use crate::engine::trace::long_values::{CommandValues, long_value};
-use crate::engine::trace::{DataFlow, Recording};
-use crate::interface::host::HostId;
+use seaworthy_engine::base::history::HistoryEvent;
+use seaworthy_engine::base::property::Evidence;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::base::workloads::Command;
+use seaworthy_engine::engine::trace::long_values::{CommandValues, long_value};
+use seaworthy_engine::engine::trace::{DataFlow, Recording};
+use seaworthy_engine::interface::host::HostId;
 use seaworthy_history::workloads::Rule;
 use std::cmp::Reverse;
 

@@ -1,13 +1,15 @@
 //! Says which request a fault has interrupted, and where: with the exchanges of the same service before and after it.
 
 use super::lines::seconds;
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::{Span, Time};
-use crate::engine::host::position;
-use crate::engine::trace::{Ending, HostFaultEvent, Record, Recording, TraceEvent, TraceLine, readable};
-use crate::scenarios::exchange::{Effect, Exchange, words};
-use crate::scenarios::model::ExchangeFault;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::host::position;
+use seaworthy_engine::engine::trace::{
+    Ending, HostFaultEvent, Record, Recording, TraceEvent, TraceLine, readable,
+};
+use seaworthy_engine::scenarios::exchange::{Effect, Exchange, words};
+use seaworthy_engine::scenarios::model::ExchangeFault;
 
 /// Of more interruptions, the report tells only the one that control runs point to.
 pub(crate) const TOLD_INTERRUPTIONS_MAX: usize = 2;

@@ -2,9 +2,9 @@
 //! fill the report.
 
 use super::lines::{ending, ends_process, nodes_in, time};
-use crate::base::log_template::template;
-use crate::engine::trace::{Detail, Ending, Record, Recording, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::log_template::template;
+use seaworthy_engine::engine::trace::{Detail, Ending, Record, Recording, TraceEvent, TraceLine};
 
 /// Fewer exits are shown one by one.
 const EXITS_MIN: usize = 3;

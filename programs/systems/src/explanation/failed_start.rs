@@ -1,15 +1,15 @@
 //! For a node that fails after a restart: what had happened to its files when it went down.
 
-use super::super::summary::rounded;
 use super::exit_loops::ExitLoop;
 use super::lead::Lead;
 use super::lines::{ending, file_call, is_loss_of_disk, is_lossy_crash, is_power_loss, losses, time};
-use crate::base::history::{Completion, HistoryEvent};
-use crate::base::property::Property;
-use crate::base::time::Span;
-use crate::engine::report::FoundViolation;
-use crate::engine::trace::{HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::history::{Completion, HistoryEvent};
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::FoundViolation;
+use seaworthy_engine::engine::trace::{HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
+use seaworthy_search::output::explanation::summary::rounded;
 use std::collections::BTreeMap;
 use std::ops::Range;
 

@@ -8,11 +8,11 @@ use super::duplicates::{Duplicate, duplicate};
 use super::lines::ends_process;
 use super::operations::Operation;
 use super::trail::{CopyLife, Trail};
-use crate::base::property::Property;
-use crate::checking::list_nodes;
-use crate::engine::report::RunReport;
-use crate::engine::trace::Recording;
-use crate::engine::trace::long_values::long_value;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::checking::list_nodes;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::engine::trace::long_values::long_value;
 use seaworthy_history::workloads::Rule;
 
 /// The sentences, and what they rest on.

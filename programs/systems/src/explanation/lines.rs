@@ -1,12 +1,12 @@
 //! What the lines in the trace of a server say about its faults and files.
 
-use crate::base::shared_sort::tree_of;
-use crate::base::time::Time;
-use crate::engine::report::RunReport;
-use crate::engine::trace::{
+use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::{
     Ending, FileCall, HostFaultEvent, Loss, Record, Recording, TraceEvent, TraceLine,
 };
-use seaworthy_core::types::NodeId;
 use std::collections::BTreeSet;
 use std::ops::Range;
 

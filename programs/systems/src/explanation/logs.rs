@@ -1,11 +1,11 @@
 //! Chooses from the log of a server the lines that are rare in its run. Those that repeat say little about one failure.
 
-use crate::base::log_template::template;
-use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::printable;
-use crate::engine::printed::is_alarm;
-use crate::engine::trace::{TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::log_template::template;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_engine::engine::printed::is_alarm;
+use seaworthy_engine::engine::trace::{TraceEvent, TraceLine};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The most lines that are chosen because they name a value.
@@ -122,7 +122,7 @@ fn without_time(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::time::Time;
+    use seaworthy_engine::base::time::Time;
 
     #[test]
     fn a_line_loses_its_date_and_nothing_else() {

@@ -3,9 +3,9 @@
 use super::case::{Case, Missed};
 use super::lines::{ending, file_call, is_loss_of_disk, losses, lossy_crashes};
 use super::trail::{CopyLife, Trail, keeps_writes};
-use crate::checking::list_nodes;
-use crate::engine::trace::{Ending, FileCall, HostFaultEvent, Loss, SyncTarget, TraceEvent};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::checking::list_nodes;
+use seaworthy_engine::engine::trace::{Ending, FileCall, HostFaultEvent, Loss, SyncTarget, TraceEvent};
 
 /// The sentences, and further lines of the trace that they mention.
 #[derive(Default)]

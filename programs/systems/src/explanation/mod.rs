@@ -19,35 +19,39 @@ mod repeated_lines;
 mod failed_start;
 mod data_path;
 mod stalls;
-mod services;
 mod exchanges;
 mod logs;
 mod client_errors;
 mod suite_retries;
+mod debugging;
 
-pub(crate) use data_path::PathItem;
+#[cfg(test)]
+mod tests;
+
 pub(crate) use exchanges::{TOLD_INTERRUPTIONS_MAX, interruptions};
-pub(crate) use services::{line_with_names, with_names};
 
-use super::action_text::action_text;
-use super::subjects::{Subjects, subjects_of};
-use super::{Explanation, LEAD, ShownStep, omission};
-use crate::base::history::{Completion, HistoryEvent};
-use crate::base::shared_sort::SharedSort;
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::Time;
-use crate::engine::printed::without_stacks;
-use crate::engine::report::RunReport;
-use crate::engine::trace::{Detail, FileCall, Note, Record, Recording, TestEvent, TraceEvent, TraceLine};
-use crate::interface::host::machine::ADVICE_ON_MARKS;
-use crate::scenarios::model::Action;
 use exit_loops::{ExitLoop, exit_loops};
 use lead::Lead;
 use lines::{file_call, is_lossy_crash, is_of_files, lines_until_failure, losses, nodes_in};
 use operations::{Operation, operations};
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::history::{Completion, HistoryEvent};
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::printed::without_stacks;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::{
+    Detail, FileCall, Note, Record, Recording, TestEvent, TraceEvent, TraceLine,
+};
+use seaworthy_engine::interface::host::machine::ADVICE_ON_MARKS;
+use seaworthy_engine::scenarios::model::Action;
 use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_search::output::explanation::Subjects;
+use seaworthy_search::output::explanation::action_text::action_text;
+use seaworthy_search::output::explanation::{Explanation, LEAD, ShownStep, omission};
+use seaworthy_search::output::explanation::{line_with_names, with_names};
 use stalls::{is_stall, is_yield, remove_ended_stalls};
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -94,19 +98,6 @@ fn follow<'a>(
     (operations, lead)
 }
 
-/// The path of the values that a server's failure is about. Only the viewer draws it, so it is no part of the [`Explanation`].
-pub(crate) fn path_of_data(report: &RunReport, recording: &Recording) -> Vec<PathItem> {
-    let (operations, lead) = follow(report, recording, &subjects_of(report, recording));
-    data_path::data_path(&recording.trace, &lead.unwrap_or_default().trails, &operations).0
-}
-
-/// The node that has given the wrong answer, and a step shortly before that left it.
-pub(super) fn place_of_wrong_answer(report: &RunReport, recording: &Recording) -> Option<(u64, NodeId)> {
-    let wrong = operations(recording, subjects_of(report, recording).operations.get(..1)?).pop()?;
-    let (_, node) = wrong.answered()?;
-    Some((recording.trace[wrong.answer_left?.checked_sub(1)?].step, node))
-}
-
 /// The line of the trace at which the failure first showed. A later fault did not cause it, unless shrinking has kept that fault.
 fn end_of_causes(report: &RunReport, recording: &Recording) -> usize {
     let signs = operations(recording, &report.evidence().first_signs);
@@ -116,8 +107,7 @@ fn end_of_causes(report: &RunReport, recording: &Recording) -> usize {
 
 /// The explanation of a server's run. It has the `statement` and the `notes` that any system gets.
 pub(super) fn explain(
-    statement: Option<String>,
-    mut notes: Vec<String>,
+    Explanation { statement, mut notes, .. }: Explanation,
     report: &RunReport,
     recording: &Recording,
     subjects: &Subjects,
@@ -137,6 +127,8 @@ pub(super) fn explain(
     notes.extend(loops.map(|each| with_names(&each.note(trace), names)));
     notes.extend(repeated_lines::notes(report.evidence(), trace, names));
     let (operations, lead) = follow(report, recording, subjects);
+    let trails = lead.as_ref().map_or(&[][..], |lead| &lead.trails);
+    let (path, _) = data_path::data_path(&recording.trace, trails, &operations);
     let of_failed_start = || failed_start::lead(report.violation.as_ref()?, recording, trace, &story.loops);
     let mut lead = lead.or_else(of_failed_start).unwrap_or_default();
     story.add(lead.lines.iter().copied().chain(data_path::data_path(trace, &lead.trails, &operations).1));
@@ -182,19 +174,32 @@ pub(super) fn explain(
         Vec::from_iter(story.chosen.iter().map(|(line, is_fact)| story.step(*line, *is_fact, names)));
     steps.extend(actions(recording).into_iter().filter(|step| step.line <= trace.len()));
     steps.sort_shared_by_key(|step| (step.line, !step.lines.is_empty()));
-    notes.extend(exchanges::notes(recording).into_iter().chain(services::note(names)));
-    let state = |line: &TraceLine| match line.event()? {
-        TraceEvent::End(text) => Some(format!("{}: {text}", with_names(&line.node?.to_string(), names))),
-        _ => None,
-    };
+    notes.extend(exchanges::notes(recording).into_iter().chain(note_of_names(names)));
     Explanation {
         statement,
         notes,
         left_out: trace.len() - story.chosen.len(),
+        debug_options: debugging::debug_options(&steps, report, recording),
         steps,
-        states: trace.iter().filter_map(state).collect(),
+        path,
+        states: final_states(trace, names),
         operations: subjects.operations.clone(),
     }
+}
+
+/// What the trace says about each node at the end.
+fn final_states(trace: &[TraceLine], names: &[String]) -> Vec<String> {
+    let state = |line: &TraceLine| match line.event()? {
+        TraceEvent::End(text) => Some(format!("{}: {text}", with_names(&line.node?.to_string(), names))),
+        _ => None,
+    };
+    trace.iter().filter_map(state).collect()
+}
+
+/// A sentence with the node of each service; `None` if they have no names.
+fn note_of_names(names: &[String]) -> Option<String> {
+    let named = Vec::from_iter(names.iter().zip(1..).map(|(name, node)| format!("{name} is n{node}")));
+    (!named.is_empty()).then(|| format!("In scenarios and in JSON, {}.", named.join(", ")))
 }
 
 /// A newcomer may have given an ordinary test the name of a driver.

@@ -1,12 +1,12 @@
 //! The operations that contradict each other, with their lines in the trace of a server.
 
-use crate::base::history::{ClientId, Completion, HistoryEvent, OperationId};
-use crate::base::workloads::{Command, answer_words, command_words};
-use crate::engine::trace::long_values::{CommandValues, values_of_answer};
-use crate::engine::trace::{DataFlow, Recording, TraceEvent};
-use crate::interface::host::HostId;
 use seaworthy_core::kv;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::history::{ClientId, Completion, HistoryEvent, OperationId};
+use seaworthy_engine::base::workloads::{Command, answer_words, command_words};
+use seaworthy_engine::engine::trace::long_values::{CommandValues, values_of_answer};
+use seaworthy_engine::engine::trace::{DataFlow, Recording, TraceEvent};
+use seaworthy_engine::interface::host::HostId;
 use std::collections::BTreeSet;
 
 /// An operation of the history.

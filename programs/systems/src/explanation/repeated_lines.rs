@@ -1,10 +1,10 @@
 //! Quotes the lines that nodes logged along with the work that they kept repeating.
 
-use super::services::with_names;
-use crate::base::log_template::template;
-use crate::base::property::Evidence;
-use crate::base::short_text::{grouped, printable};
-use crate::engine::trace::{TraceEvent, TraceLine};
+use seaworthy_engine::base::log_template::template;
+use seaworthy_engine::base::property::Evidence;
+use seaworthy_engine::base::short_text::{grouped, printable};
+use seaworthy_engine::engine::trace::{TraceEvent, TraceLine};
+use seaworthy_search::output::explanation::with_names;
 use std::collections::BTreeMap;
 
 const LINES_PER_NODE: usize = 3;

@@ -1,8 +1,8 @@
 //! The notes of a runtime about the threads that it holds up.
 
 use super::lines::{ending, ends_process, time};
-use crate::engine::trace::{Note, Stall, TraceEvent, TraceLine};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::engine::trace::{Note, Stall, TraceEvent, TraceLine};
 use std::collections::BTreeSet;
 
 /// The last stall of one of these nodes that its process has not outlived, in words. What that thread had begun was never finished.
@@ -56,7 +56,7 @@ pub(super) fn is_stall(line: &TraceLine) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::trace::{Ending, Record, TraceLine};
+    use seaworthy_engine::engine::trace::{Ending, Record, TraceLine};
 
     #[test]
     fn a_stall_that_has_not_ended_stays() {

@@ -1,6 +1,6 @@
 //! A suite is retried many times after the faults. The report shows only two of these attempts, so that the faults stay visible.
 
-use crate::engine::trace::{Record, TestEvent, TraceEvent, TraceLine};
+use seaworthy_engine::engine::trace::{Record, TestEvent, TraceEvent, TraceLine};
 use seaworthy_protocol::test_commands::SUITE;
 use std::ops::Range;
 

@@ -2,10 +2,10 @@
 
 use super::lines::is_power_loss;
 use super::operations::Operation;
-use crate::base::sorted_map::{SortedMap, SortedSet};
-use crate::engine::trace::{DataFlow, FileCopy, Recording};
-use crate::interface::host::HostId;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
+use seaworthy_engine::engine::trace::{DataFlow, FileCopy, Recording};
+use seaworthy_engine::interface::host::HostId;
 use std::ops::RangeInclusive;
 
 /// All of it is before the wrong answer. A time is the position of a line in the trace.

@@ -3,8 +3,8 @@
 use super::parts::ServerRun;
 use super::parts::load::Load;
 use super::parts::outages::{ENDINGS, ISOLATION, KILL, POWER_LOSS};
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// One bare quorum after the other starts from its disks, and is asked. The first one lacks the node that has led at first. A cluster
 /// without quorums starts once as a whole.

@@ -4,12 +4,12 @@ use super::drivers::add_test_commands;
 use super::parts::ServerRun;
 use super::survey::suites::time_of_first_fault;
 use super::walk;
-use crate::base::time::Span;
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
-use crate::search::generators::language::branch_point::BranchPoint;
-use crate::search::generators::language::draw::Draw;
-use crate::search::generators::language::schedule::FIRST_CLIENT;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_search::generators::language::branch_point::BranchPoint;
+use seaworthy_search::generators::language::draw::Draw;
+use seaworthy_search::generators::language::schedule::FIRST_CLIENT;
 use std::collections::BTreeSet;
 
 /// Replaces all that `run` has after the `point`. One outside of its faults stands for their start or their end.

@@ -6,8 +6,8 @@
 use super::parts::ServerRun;
 use super::parts::load::Load;
 use super::parts::outages::*;
-use crate::base::time::Span;
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::scalar::Target;
 
 pub(super) fn outage_of_busy_nodes(run: &mut ServerRun<'_>, outage: &'static Outage) {
     let ends = outage.process == Process::Ends;

@@ -1,12 +1,12 @@
 //! The clients that work during a whole run, what they ask, and what is checked when the faults have ended.
 
 use super::parts::ServerRun;
-use crate::base::capabilities::Feature;
-use crate::base::time::Span;
-use crate::base::workloads::{Kind, promises};
-use crate::scenarios::model::{Distribution, Operations, Workload};
-use crate::scenarios::scalar::Ppm;
-use crate::search::generators::language::draw::whole_micros;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::workloads::{Kind, promises};
+use seaworthy_engine::scenarios::model::{Distribution, Operations, Workload};
+use seaworthy_engine::scenarios::scalar::Ppm;
+use seaworthy_search::generators::language::draw::whole_micros;
 
 /// Large values begin at this size, or else at the largest that the server allows.
 const LARGE: u64 = 500;

@@ -2,15 +2,16 @@
 
 use super::parts::ServerRun;
 use super::settings::draw_settings;
-use crate::base::capabilities::Feature;
-use crate::base::design::Timeouts;
-use crate::base::time::Span;
-use crate::base::workloads::Kind;
-use crate::scenarios::model::Distribution;
-use crate::scenarios::scalar::Ppm;
+use crate::scenarios::suite::SuiteScenarios;
 use crate::scenarios::suite::as_on_one_machine;
-use crate::search::generators::language::draw::whole_micros;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::design::Timeouts;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::workloads::Kind;
+use seaworthy_engine::scenarios::model::Distribution;
+use seaworthy_engine::scenarios::scalar::Ppm;
 use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_search::generators::language::draw::whole_micros;
 
 /// The timeouts of a server that declares none. Real servers are much slower than the default cluster.
 const USUAL_TIMEOUTS: Timeouts =

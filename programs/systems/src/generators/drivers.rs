@@ -4,12 +4,12 @@
 use super::parts::ServerRun;
 use super::parts::survey_results::{Pace, ReadySuite};
 use super::survey::suites::{BURST, WATCHED_TIMEOUTS, end_of_setup};
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Span;
-use crate::scenarios::scalar::Target;
 use crate::scenarios::suite::TestCommand;
-use crate::search::generators::language::draw::whole_micros;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_search::generators::language::draw::whole_micros;
 
 /// The most faults and repairs of a run that get a burst.
 const MOMENTS_MAX: usize = 12;

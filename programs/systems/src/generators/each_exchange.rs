@@ -5,8 +5,9 @@ use super::short_runs::{short_run, start_of_short_runs};
 use super::starts::after_start;
 use super::survey::suites::openings;
 use super::windows::exchanges::{interruptions, one_exchange};
-use crate::scenarios::SystemDescription;
-use crate::search::generators::language::script::Script;
+use crate::scenarios::suite::SuiteScenarios;
+use seaworthy_search::generators::language::script::Script;
+use seaworthy_search::scenarios::SystemDescription;
 
 /// The seeds go through the interruptions in turn.
 pub(crate) fn write(script: &mut Script<'_>) {
@@ -22,10 +23,9 @@ pub(crate) fn write(script: &mut Script<'_>) {
 }
 
 /// The number of runs that try all interruptions, and a line for each exchange.
-#[cfg(feature = "system-cli")]
-pub(crate) fn listing(system: &SystemDescription) -> (u64, Vec<String>) {
+pub fn listing(system: &SystemDescription) -> (u64, Vec<String>) {
     use super::parts::outages::number_of;
-    use crate::base::short_text::printable;
+    use seaworthy_engine::base::short_text::printable;
     const REQUEST_MAX: usize = 100;
     let (mut runs, mut lines) = (0, Vec::new());
     for start in starts(system) {

@@ -1,13 +1,13 @@
 //! The faults that belong to the hosts for a whole run: host faults, drifting clocks, and fault points.
 
 use super::parts::ServerRun;
-use crate::base::fault::FaultKind;
-use crate::base::host_fault::HostFault;
-use crate::base::time::Span;
-use crate::scenarios::model::{Clock, FaultPointRule};
-use crate::scenarios::scalar::Ppm;
-use crate::search::generators::language::draw::Draw;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Clock, FaultPointRule};
+use seaworthy_engine::scenarios::scalar::Ppm;
 use seaworthy_protocol::commands::{SHORT_STALL, STALL};
+use seaworthy_search::generators::language::draw::Draw;
 
 /// The most by which NTP corrects the rate of a clock in Linux.
 const DRIFT_PPM: u64 = 500;

@@ -13,14 +13,15 @@ use super::starts::{after_start, can_share_start};
 use super::survey::survey_start;
 use super::walk;
 use super::windows::{contention, disks, returns};
-use crate::base::time::Span;
-use crate::scenarios::SystemDescription;
-use crate::scenarios::model::Fault::{self, *};
-use crate::scenarios::model::{Distribution, FileFault, Nemesis, SharedStart};
-use crate::scenarios::scalar::Target;
-use crate::search::generators::language::draw::whole_micros;
-use crate::search::generators::language::script::Script;
 use Timing::*;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::Fault::{self, *};
+use seaworthy_engine::scenarios::model::{Distribution, FileFault, Nemesis, SharedStart};
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_search::generators::language::draw::whole_micros;
+use seaworthy_search::generators::language::script::Script;
+use seaworthy_search::generators::upgrades::HUNG_SYNC_TIME;
+use seaworthy_search::scenarios::SystemDescription;
 
 /// One run in so many starts from nothing.
 const OWN_START_ODDS: u64 = 16;
@@ -70,7 +71,7 @@ pub(crate) fn write_file_faults(script: &mut Script<'_>) {
             return mixed_faults(run);
         }
         let fault = run.draw.of(&allowed);
-        let hangs = if fault.0 == FileFault::HangSync { disks::HUNG_SYNC_TIME * 2 } else { Span::ZERO };
+        let hangs = if fault.0 == FileFault::HangSync { HUNG_SYNC_TIME * 2 } else { Span::ZERO };
         run.end_at(run.election_timeouts(timeouts) + hangs);
         serve_until_the_end(run);
         run.repeat(|run| disks::fault_at_file(run, fault));

@@ -22,6 +22,8 @@ mod branches;
 pub(super) mod windows;
 pub(super) mod short_runs;
 pub(super) mod long_runs;
-pub(crate) mod each_exchange;
+pub mod each_exchange;
+mod upgrades;
+pub(crate) mod table;
 #[cfg(test)]
 mod tests;

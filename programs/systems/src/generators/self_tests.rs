@@ -1,9 +1,9 @@
 //! Stalls for a program that tests itself. It may be over within a few steps, so it needs far more of them per step than a server.
 
 use super::parts::ServerRun;
-use crate::base::time::Span;
-use crate::scenarios::model::FaultPointRule;
-use crate::scenarios::scalar::Ppm;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::FaultPointRule;
+use seaworthy_engine::scenarios::scalar::Ppm;
 use seaworthy_protocol::commands::{SHORT_STALL, STALL};
 
 fn stalls_a_self_test(run: &ServerRun<'_>) -> bool {

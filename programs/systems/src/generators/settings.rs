@@ -3,7 +3,7 @@
 //! Many bugs need two particular values at once, and a short sweep starts only a few clusters. So the starts go through a table of
 //! combinations in turn. Its first rows include every value, and the whole table includes every pair of values.
 
-use crate::search::generators::language::draw::Draw;
+use seaworthy_search::generators::language::draw::Draw;
 use std::collections::{BTreeMap, BTreeSet};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

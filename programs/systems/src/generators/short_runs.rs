@@ -12,7 +12,7 @@ use super::hosts::{choose_fault_points, choose_host_faults};
 use super::parts::ServerRun;
 use super::self_tests::many_stalls_without_clients;
 use super::settings::{START_ORDER, start_for_early_run};
-use super::situations::{self, SituationTable};
+use super::situations;
 use super::starts::after_start;
 use super::survey::calibration::calibrate;
 use super::survey::suites::time_of_first_fault;
@@ -20,13 +20,13 @@ use super::survey::survey_start;
 use super::survey::transfers::triggers_of_transfers;
 use super::walk;
 use super::windows::{WINDOWS, Window};
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Span;
-use crate::scenarios::SystemDescription;
-use crate::scenarios::model::Distribution;
-use crate::scenarios::scalar::Target;
-use crate::search::generators::language::script::Script;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::Distribution;
+use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_protocol::commands::STALL;
+use seaworthy_search::generators::language::script::Script;
+use seaworthy_search::scenarios::SystemDescription;
 
 /// A server that starts slowly has only every second one.
 const STARTS_PER_ROUND: u64 = START_ORDER.len() as u64;
@@ -56,11 +56,7 @@ pub(crate) fn write_situations(script: &mut Script<'_>) {
         choose_leader_and_follower(run);
         situations::write(run);
     });
-}
-
-/// The situations and moves of a system's usual cluster, according to the survey of one round.
-pub(crate) fn situation_table(system: &SystemDescription, round: u64) -> SituationTable {
-    situations::table(&calibrated_start(system, round))
+    script.situations = Some(situations::table(&calibrated_start(script.system, round)));
 }
 
 /// The first start of a round, which has the usual cluster.

@@ -5,17 +5,10 @@ use super::drivers::add_test_commands;
 use super::parts::ServerRun;
 use super::parts::outages::{ABSENCES, Process};
 use super::survey::start::{ready_time, start_until};
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Span;
-use crate::scenarios::model::Workload;
-use crate::scenarios::scalar::Target;
-use crate::scenarios::{Scenario, SystemDescription};
-
-/// Whether a generated scenario is one of the few whose faults do not wait for a server.
-pub(crate) fn has_fault_in_first_start(system: &SystemDescription, scenario: &Scenario) -> bool {
-    // The generators of protocols know no start, and set no final reads.
-    system.declaration.has_clients && scenario.has_final_reads() && !scenario.faults_after_first_answer
-}
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::Workload;
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// Without clients or a setup, the start may be all that a program does.
 pub(super) fn can_share_start(run: &ServerRun<'_>) -> bool {

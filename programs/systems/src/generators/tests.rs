@@ -1,32 +1,33 @@
 mod branches;
 mod short_runs;
 mod situations;
+mod upgrades;
 
 use crate::amount::plain_or_gate;
-use crate::base::capabilities::{Capabilities, Feature, Shows};
-use crate::base::design::{DeclaredDesign, Design};
-use crate::base::fault::{FAULT_KINDS, FaultKind};
-use crate::base::host_fault::HostFault;
-use crate::base::node_role::{NodeRole, NodeRoles};
-use crate::base::serialized_name::serialized_name;
-use crate::base::server_design::{DeclaredServer, ServerDesign};
-use crate::base::time::Span;
-use crate::engine::report::Verdict;
-use crate::internal::built_in::run;
-use crate::scenarios::model::{Action, Scenario};
-use crate::scenarios::scalar::Target;
-use crate::scenarios::{SystemDescription, bundled};
-use crate::search::generators::language::draw::Draw;
-use crate::search::generators::tests::{any_design, systems};
-use crate::search::generators::{
+use seaworthy_engine::base::capabilities::{Capabilities, Feature, Shows};
+use seaworthy_engine::base::design::{DeclaredDesign, Design};
+use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
+use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::node_role::{NodeRole, NodeRoles};
+use seaworthy_engine::base::serialized_name::serialized_name;
+use seaworthy_engine::base::server_design::{DeclaredServer, ServerDesign};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::Verdict;
+use seaworthy_engine::scenarios::model::{Action, Scenario};
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_search::built_in::run;
+use seaworthy_search::generators::language::draw::Draw;
+use seaworthy_search::generators::sample_systems::{any_design, systems};
+use seaworthy_search::generators::{
     FILE_FAULTS, FULL_RAFT, Generator, RETURNS, SERVERS, SITUATIONS, WALK, WINDOWS,
 };
-use crate::search::sweep::{Mix, built_in_names};
+use seaworthy_search::scenarios::{SystemDescription, bundled};
+use seaworthy_search::sweep::{Mix, built_in_names};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 fn server_with(server: ServerDesign) -> SystemDescription {
-    let mut system = FULL_RAFT.clone();
+    let mut system = SystemDescription { subject: &crate::subject::SERVERS, ..FULL_RAFT.clone() };
     system.declaration.capabilities = Capabilities::BASIC;
     system.declaration = system.declaration.with_design(Design::new().server(server)).unwrap();
     system.fault_points = &["yield", "stall"];
@@ -44,6 +45,7 @@ fn scenarios(system: &SystemDescription) -> Vec<Scenario> {
 #[test]
 fn each_scenario_is_valid_for_its_server_and_leaves_it_time_to_recover() {
     for (number, mut system) in (0..).zip(systems()) {
+        system.subject = &crate::subject::SERVERS;
         let mut draw = Draw::seeded(!number);
         let ruled_out = Vec::from_iter(FAULT_KINDS.iter().filter(|_| draw.one_in(5)).map(|kind| kind.name()));
         let mut server =
@@ -260,7 +262,7 @@ fn a_correct_system_passes_and_answers_some_hundred_operations() {
     for [heartbeat, min, max] in
         [[100, 1_000, 2_000], [1_000, 4_000, 9_000]].map(|all| all.map(Duration::from_millis))
     {
-        let mut system = FULL_RAFT.clone();
+        let mut system = SystemDescription { subject: &crate::subject::SERVERS, ..FULL_RAFT.clone() };
         system.declaration =
             system.declaration.with_design(Design::new().timeouts(heartbeat, min, max)).unwrap();
         let reports = Vec::from_iter((0..60).map(|seed| run(&SERVERS.scenario(seed, &system), seed)));

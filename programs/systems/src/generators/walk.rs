@@ -13,13 +13,13 @@ use super::parts::load::Load;
 use super::parts::load::Request::{self, *};
 use super::parts::outages::*;
 use super::parts::{PeriodId, ServerRun};
-use crate::base::fault::FaultKind;
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Span;
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::{Ppm, Target};
 use Move::*;
 use odds::WalkOdds;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 
 #[derive(Clone, Copy, PartialEq)]
 enum Move {

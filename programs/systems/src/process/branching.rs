@@ -3,19 +3,15 @@
 //! The plan of a run depends only on those that are at least [`RUNS_AHEAD`] before it, so the threads change nothing.
 
 use super::features::{Moment, RareFeatures, StoredRareFeatures};
-use super::{Batch, RunsInTurns, Source, source_in};
-use crate::base::time::Span;
-use crate::engine::features::RunFeatures;
-use crate::engine::report::{RunReport, Verdict};
-use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::generators::{BranchPoint, has_fault_in_first_start};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::features::RunFeatures;
+use seaworthy_search::generators::BranchPoint;
+use seaworthy_search::sweep::{Batch, RunsInTurns, Source, source_in};
+use seaworthy_search::sweep::{PlannedRun, RUNS_AHEAD};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
-
-/// How many runs are planned ahead of the results. This also limits how many run at once.
-pub(crate) const RUNS_AHEAD: u64 = 12;
 
 /// The fresh runs at the beginning, which tell the rare features from the common ones.
 const FIRST_FRESH_RUNS: usize = 20;
@@ -25,16 +21,8 @@ const BRANCHES_PER_TURN: usize = 4;
 
 const FRESH_RUNS_PER_TURN: usize = 2;
 
-#[derive(Clone)]
-pub(crate) struct PlannedRun<'a> {
-    /// The index of this run's batch. A branch belongs to its parent's batch.
-    pub(crate) position: usize,
-    pub(crate) source: Cow<'a, Source>,
-    pub(crate) seed: u64,
-}
-
-pub(crate) struct Branching<'a> {
-    pub(crate) rare: RareFeatures<Arc<PlannedRun<'a>>>,
+pub struct Branching<'a> {
+    pub rare: RareFeatures<Arc<PlannedRun<'a>>>,
     /// By their numbers, until they are counted. A resumed sweep makes the runs again that had only started.
     planned: BTreeMap<u64, Choice<PlannedRun<'a>>>,
     /// The runs after those. `None` stands for a fresh one.
@@ -53,7 +41,7 @@ enum Choice<R> {
 
 /// [`Branching`] in the saved progress of a sweep.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct StoredBranching {
+pub struct StoredBranching {
     rare: StoredRareFeatures<StoredRun>,
     planned: BTreeMap<u64, Choice<StoredRun>>,
     upcoming: Vec<Option<StoredRun>>,
@@ -68,28 +56,8 @@ struct StoredRun {
     seed: u64,
 }
 
-impl<'a> RunsInTurns<'a> {
-    pub(crate) fn planned_run(&self, number: u64) -> PlannedRun<'a> {
-        let (position, seed) = self.locate(number);
-        PlannedRun { position, source: Cow::Borrowed(&self.batches[position].source), seed }
-    }
-}
-
-/// The time before which a branch of this run may begin; `None` if the run can have no branch.
-pub(crate) fn branches_until(
-    system: &SystemDescription,
-    source: &Source,
-    scenario: &Scenario,
-    report: &RunReport,
-) -> Option<Span> {
-    // The branches of a failed run would find the same failure. No branch can begin before the cluster is ready.
-    let can_branch =
-        report.verdict == Verdict::Ok && source.can_branch() && !has_fault_in_first_start(system, scenario);
-    can_branch.then_some(scenario.duration)
-}
-
-impl<'a> Branching<'a> {
-    pub(crate) fn new() -> Self {
+impl Default for Branching<'_> {
+    fn default() -> Self {
         let mut branching = Self {
             rare: RareFeatures::new(),
             planned: BTreeMap::new(),
@@ -100,9 +68,11 @@ impl<'a> Branching<'a> {
         (0..RUNS_AHEAD).for_each(|_| branching.plan_next());
         branching
     }
+}
 
+impl<'a> Branching<'a> {
     /// `None` if an earlier run has had no verdict, which happens only when the sweep ends.
-    pub(crate) fn planned_run(&self, number: u64, fresh: &RunsInTurns<'a>) -> Option<PlannedRun<'a>> {
+    pub fn planned_run(&self, number: u64, fresh: &RunsInTurns<'a>) -> Option<PlannedRun<'a>> {
         Some(match self.planned.get(&number)? {
             Choice::Fresh(number) => fresh.planned_run(*number),
             Choice::Branch(run) => run.clone(),
@@ -110,18 +80,13 @@ impl<'a> Branching<'a> {
     }
 
     /// Learns from the next run in order, and plans one more.
-    pub(crate) fn add_run(
-        &mut self,
-        run: &PlannedRun<'a>,
-        branches_until: Option<Span>,
-        features: &RunFeatures,
-    ) {
+    pub fn add_run(&mut self, run: &PlannedRun<'a>, branches_until: Option<Span>, features: &RunFeatures) {
         self.rare.add_run(features, branches_until.map(|end| (Arc::new(run.clone()), end)));
         self.planned.pop_first();
         self.plan_next();
     }
 
-    pub(crate) fn to_stored(&self) -> StoredBranching {
+    pub fn to_stored(&self) -> StoredBranching {
         let planned = self.planned.iter().map(|(number, choice)| match choice {
             Choice::Fresh(fresh) => (*number, Choice::Fresh(*fresh)),
             Choice::Branch(run) => (*number, Choice::Branch(StoredRun::of(run))),
@@ -136,7 +101,7 @@ impl<'a> Branching<'a> {
     }
 
     /// `None` if a stored run belongs to none of the batches.
-    pub(crate) fn restored(stored: StoredBranching, batches: &'a [Batch]) -> Option<Self> {
+    pub fn restored(stored: StoredBranching, batches: &'a [Batch]) -> Option<Self> {
         let planned = stored.planned.into_iter().map(|(number, choice)| match choice {
             Choice::Fresh(fresh) => Some((number, Choice::Fresh(fresh))),
             Choice::Branch(run) => Some((number, Choice::Branch(run.planned(batches)?))),

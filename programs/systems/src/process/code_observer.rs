@@ -1,7 +1,6 @@
 //! Lets the hosts of a system file report the blocks of their programs, and asks one of them what these blocks are.
 
 use super::Pool;
-use crate::simulator::CodeObserver;
 use seaworthy_protocol::blocks::{DescribeCode, ProgramCode};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
@@ -22,22 +21,24 @@ impl HostObserver {
     pub(super) fn folder(&self) -> Option<PathBuf> {
         self.folder.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
-}
 
-impl CodeObserver for HostObserver {
-    fn use_copies_in(&self, folder: Option<&Path>) {
+    /// The runs of a sweep from now on use the marked copies in this folder, or none.
+    pub(super) fn use_copies_in(&self, folder: Option<&Path>) {
         *self.folder.lock().unwrap_or_else(PoisonError::into_inner) = folder.map(Path::to_owned);
     }
 
-    fn uses_copies(&self) -> bool {
+    /// Whether runs are using the marked copies. The system stops using them on its own if their breakpoints make a run fail.
+    pub(super) fn uses_copies(&self) -> bool {
         self.folder().is_some()
     }
 
-    fn dependencies(&self) -> &[String] {
+    /// The system file's `covered_dependencies`.
+    pub(super) fn dependencies(&self) -> &[String] {
         &self.dependencies
     }
 
-    fn describe(&self, request: &DescribeCode) -> Result<ProgramCode, String> {
+    /// The error says why a program cannot be described.
+    pub(super) fn describe(&self, request: &DescribeCode) -> Result<ProgramCode, String> {
         let mut input = serde_json::to_value(request).map_err(|error| error.to_string())?;
         input["type"] = json!("describe_code");
         let output =

@@ -6,18 +6,18 @@ use super::connection::Placement;
 use super::input::{RESET, append_to_batch};
 use super::line::{internal_error_in, quote, quote_line};
 use super::{Exchange, ProcessSystem, SAMPLE_BYTES_MAX, TRANSCRIPT_BYTES_MAX};
-use crate::base::property::Violation;
-use crate::base::randomness::Randomness;
-use crate::base::sorted_map::{SortedMap, SortedSet};
-use crate::base::time::Span;
-use crate::base::version::Version;
-use crate::engine::report::RunReport;
-use crate::engine::run::Settings;
-use crate::engine::trace::Recording;
-use crate::scenarios::Scenario;
-use crate::scenarios::model::{Action, TimelineEvent, Workload};
-use crate::scenarios::scalar::Target;
-use crate::simulator::DeterminismCheck;
+use seaworthy_engine::base::property::Violation;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::version::Version;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::run::Settings;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Action, TimelineEvent, Workload};
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_search::simulator::DeterminismCheck;
 use serde_json::Value;
 
 const RANDOMNESS: &str = "a second process produces different output. Does it use a clock, randomness that does not \
@@ -32,7 +32,7 @@ const BATCHES: &str = "the process produces different output in a batch. Does it
 const CONTEXT_BYTES: usize = 80;
 
 /// Why the check has failed.
-pub(crate) enum DeterminismFailure {
+pub enum DeterminismFailure {
     /// The first line that differs, with the likely cause.
     Differs(String),
     /// A process has ended, hung or broken the protocol, so that there was no output to compare.
@@ -73,6 +73,13 @@ impl DeterminismCheck for ProcessSystem {
             Some(self.naming(program, failure).into_text())
         })
     }
+
+    fn disturbance(&self) -> Option<&'static str> {
+        self.code_observer.as_ref()?.uses_copies().then_some(
+            "This sweep sets breakpoints to measure coverage. If the program reads its own code, write `code_coverage = false` \
+             in the system file.",
+        )
+    }
 }
 
 impl ProcessSystem {
@@ -81,7 +88,7 @@ impl ProcessSystem {
     }
 
     /// Gives the inputs of a transcript to the process that has made it. Only a difference makes it start another.
-    pub(crate) fn compare_in_place(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
+    pub fn compare_in_place(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
         if self.hello.server.is_some() {
             return self.compare_starts(transcript);
         }
@@ -93,7 +100,7 @@ impl ProcessSystem {
     }
 
     /// Finds what a process decides only once, such as the order of its hash maps, or something that its first node sets up.
-    pub(crate) fn compare_with_new_process(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
+    pub fn compare_with_new_process(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
         if self.hello.server.is_some() {
             return Ok(());
         }
@@ -196,7 +203,7 @@ impl ProcessSystem {
     }
 
     /// Says which of two programs has failed the check.
-    pub(crate) fn naming(&self, program: &Self, mut failure: DeterminismFailure) -> DeterminismFailure {
+    pub fn naming(&self, program: &Self, mut failure: DeterminismFailure) -> DeterminismFailure {
         let (DeterminismFailure::Differs(text) | DeterminismFailure::NoOutput(text)) = &mut failure;
         if self.old.is_some() {
             *text = format!("in `{}`, {text}", program.pool.name);
@@ -204,7 +211,7 @@ impl ProcessSystem {
         failure
     }
 
-    pub(crate) fn sample_transcript(&self) -> Vec<Exchange> {
+    pub fn sample_transcript(&self) -> Vec<Exchange> {
         let settings = Settings::of(&self.description.declaration);
         answered(self.run_with_transcript((Version::New, SAMPLE_BYTES_MAX), &self.sample(), 0, settings).2)
     }

@@ -10,40 +10,47 @@ mod determinism;
 mod time_spent;
 mod code_observer;
 mod images;
-pub(crate) mod system_file;
-pub(crate) mod conformance;
+pub mod system_file;
+pub mod conformance;
+pub mod compose;
+pub mod pack;
+#[cfg(unix)]
+pub mod export;
+pub mod features;
+pub mod branching;
 
-use crate::base::interleaving;
-use crate::base::internal_error;
-use crate::base::property::{Property, Violation};
-use crate::base::randomness::Randomness;
-use crate::base::time::Time;
-use crate::base::version::Version;
-use crate::engine::report::{FoundViolation, RunReport, Verdict};
-use crate::engine::run::{ProcessUse, Settings};
-use crate::engine::trace::Recording;
-use crate::files::tested::{self, ProgramFiles, RealTime};
-use crate::interface::replica::InjectedBug;
-use crate::scenarios::{Diagnostics, Scenario, SystemDescription};
-use crate::simulator::{CodeObserver, Simulator};
+use crate::subject::subject_of;
+use crate::tested::{self, ProgramFiles, RealTime};
 use child::Child;
 use code_observer::HostObserver;
-pub(crate) use connection::Exchange;
+pub use connection::Exchange;
 use connection::{Connection, Placement};
-#[cfg(feature = "system-cli")]
-pub(crate) use determinism::DeterminismFailure;
+pub use determinism::DeterminismFailure;
 use hello::Hello;
-#[cfg(feature = "system-cli")]
-pub(crate) use input::HELLO;
 use kind::Kind;
 use pool::Pool;
+use seaworthy_engine::base::interleaving;
+use seaworthy_engine::base::internal_error;
+use seaworthy_engine::base::property::{Property, Violation};
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::base::version::Version;
+use seaworthy_engine::engine::report::{FoundViolation, RunReport, Verdict};
+use seaworthy_engine::engine::run::{ProcessUse, Settings};
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::interface::replica::InjectedBug;
+use seaworthy_engine::scenarios::Scenario;
+pub use seaworthy_engine::systems::process::input::HELLO;
 use seaworthy_engine::systems::process::time_meter::TimeMeter;
 use seaworthy_engine::systems::process::{
     any_system, batch, child, design, hello, input, kind, line, output, pool, promises, shared_fields,
     workloads,
 };
-pub(crate) use seaworthy_engine::systems::process::{connection, debugger};
+pub use seaworthy_engine::systems::process::{connection, debugger};
 use seaworthy_protocol::inputs::Lookup;
+use seaworthy_search::scenarios::{Diagnostics, SystemDescription};
+use seaworthy_search::simulator::Simulator;
+use std::any::Any;
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -56,7 +63,7 @@ pub use system_file::{HOST_ARGUMENT, use_this_program_as_host};
 use time_spent::TimeSpent;
 
 /// The default time limit for a process to produce each output.
-pub(crate) const TIMEOUT: Duration = Duration::from_secs(5);
+pub const TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The bytes after which a transcript ends early.
 const TRANSCRIPT_BYTES_MAX: usize = 256 << 20;
@@ -73,11 +80,13 @@ pub struct ProcessSystem {
     /// With an old program, these two are those of both together.
     description: SystemDescription,
     kind: Kind,
+    /// The real files of this program, and of the old one if there is one.
+    files: Vec<Arc<ProgramFiles>>,
     old: Option<Arc<Self>>,
     /// `None` unless it is the system of a file.
     file: Option<SystemFile>,
     /// What is probably a mistake in that file.
-    pub(crate) warnings: Option<Diagnostics>,
+    pub warnings: Option<Diagnostics>,
     time_spent: Arc<TimeSpent>,
     /// `None` unless it is the system of a file that allows it.
     code_observer: Option<Arc<HostObserver>>,
@@ -93,6 +102,17 @@ pub struct StartError {
     pub detail: String,
 }
 
+/// Whether a sweep can measure which code of the system it reaches. That needs a system file which allows it.
+pub fn can_observe_code(simulator: &Simulator) -> bool {
+    code_observer(simulator).is_some()
+}
+
+/// The simulator of a [`ProcessSystem`] holds that system as its check of determinism.
+fn code_observer(simulator: &Simulator) -> Option<&HostObserver> {
+    let system: &dyn Any = simulator.determinism_check()?;
+    system.downcast_ref::<ProcessSystem>()?.code_observer.as_deref()
+}
+
 impl ProcessSystem {
     /// Runs `command` with `sh`, and asks the process for its capabilities.
     ///
@@ -102,7 +122,7 @@ impl ProcessSystem {
         let start = tested::now();
         let mut system = Self::start_named(command, command, timeout)
             .map_err(|Violation { detail, .. }| StartError { command: command.to_owned(), detail })?;
-        system.description.files = vec![Arc::new(ProgramFiles::of_command(command, start))];
+        system.files = vec![Arc::new(ProgramFiles::of_command(command, start))];
         Ok(system)
     }
 
@@ -116,6 +136,7 @@ impl ProcessSystem {
             hello: Arc::new(hello),
             description,
             kind,
+            files: Vec::new(),
             old: None,
             file: None,
             warnings: None,
@@ -137,12 +158,12 @@ impl ProcessSystem {
         let (mut description, kind) = Self::describe(&both);
         description.declaration.design.upgrades = true;
         description.images = &self.description.images | &old.description.images;
-        description.files = [&self.description.files[..], &old.description.files].concat();
-        Ok(Self { description, kind, old: Some(Arc::new(old)), ..self })
+        let files = [&self.files[..], &old.files].concat();
+        Ok(Self { description, kind, files, old: Some(Arc::new(old)), ..self })
     }
 
     /// This program and the old one, if any. A check of one uses only the new version, which is the program itself.
-    pub(crate) fn programs(&self) -> impl Iterator<Item = &Self> {
+    pub fn programs(&self) -> impl Iterator<Item = &Self> {
         [self].into_iter().chain(self.old.as_deref())
     }
 
@@ -152,16 +173,13 @@ impl ProcessSystem {
         let leaked =
             |names: &[String]| &*Vec::from_iter(names.iter().map(|name| &*name.clone().leak())).leak();
         let bugs = leaked(&hello.bugs).iter().copied().map(InjectedBug::named).collect();
+        let declaration = hello.declaration.clone().expect("`parse` has set it");
         let description = SystemDescription {
+            subject: subject_of(&declaration),
             properties: hello.properties.iter().map(|own| (Property::custom(&own.name), own.holds)).collect(),
             marks: leaked(&hello.marks),
             fault_points: leaked(&hello.fault_points),
-            ..SystemDescription::new(
-                hello.name.clone(),
-                hello.declaration.clone().expect("`parse` has set it"),
-                bugs,
-                kind.commands(),
-            )
+            ..SystemDescription::new(hello.name.clone(), declaration, bugs, kind.commands())
         };
         (description, kind)
     }
@@ -169,28 +187,28 @@ impl ProcessSystem {
     /// Returns a simulator that runs scenarios against this program.
     pub fn simulator(&self) -> Simulator {
         let system = self.clone();
-        let simulator = Simulator::new(self.description.clone(), move |scenario, random, settings| {
+        let files = self.files.iter().map(|files| Arc::clone(files) as _).collect();
+        let description = SystemDescription { files, ..self.description.clone() };
+        let simulator = Simulator::new(description, move |scenario, random, settings| {
             let kept = system.run_on_kept_outputs(scenario, random, settings);
             if let Some(result) = kept.or_else(|| system.run_in_batches(scenario, random, settings)) {
                 return result;
             }
             system.run_observed(scenario, random, settings)
         });
-        let mut simulator = simulator.with_determinism_check(self.clone());
-        simulator.code_observer = self.code_observer.clone().map(|observer| observer as _);
+        let simulator = simulator.with_determinism_check(self.clone());
         let is_protocol = self.description.declaration.server.is_none();
         if is_protocol || self.file.is_some() { simulator.with_survey() } else { simulator }
     }
 
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn cpu_seconds(&self) -> crate::simulator::cpu_part::CpuSeconds {
+    pub fn cpu_seconds(&self) -> seaworthy_search::simulator::cpu_part::CpuSeconds {
         let declaration = &self.description.declaration;
         let is_costly = declaration.server.as_ref().is_some_and(|server| server.has_costly_operations);
         self.time_spent.cpu_seconds(declaration.has_clients && is_costly)
     }
 
     /// The lines of a run, without `hello` and `reset`. A transcript has no line of an old program.
-    pub(crate) fn transcript(&self, scenario: &Scenario, seed: u64) -> Vec<Exchange> {
+    pub fn transcript(&self, scenario: &Scenario, seed: u64) -> Vec<Exchange> {
         let settings = Settings::of(&self.description.declaration);
         self.run_with_transcript((Version::New, TRANSCRIPT_BYTES_MAX), scenario, seed, settings).2
     }
@@ -360,7 +378,7 @@ impl ProcessSystem {
         if self.file.as_ref().is_some_and(|file| file.packed.is_some()) || lookups.is_empty() {
             return;
         }
-        for (files, version) in self.description.files.iter().zip([Version::New, Version::Old]) {
+        for (files, version) in self.files.iter().zip([Version::New, Version::Old]) {
             let own = Vec::from_iter(
                 lookups.iter().filter(|(other, _)| *other == version).map(|(_, lookup)| lookup),
             );
@@ -384,7 +402,9 @@ impl ProcessSystem {
             self.time_spent.add(meter.times, !matches!(settings.process_use, ProcessUse::KeepOutputs { .. }));
         }
         let inputs = connection.inputs.iter().map(std::path::Path::new);
-        inputs.filter(|path| !self.description.has_in_image(path)).for_each(crate::files::note_input);
+        inputs
+            .filter(|path| !self.description.has_in_image(path))
+            .for_each(seaworthy_search::files::note_input);
         self.note_lookups(&connection.lookups, start);
         recording.inputs = std::mem::take(&mut connection.inputs);
         recording.lookups = std::mem::take(&mut connection.lookups);

@@ -192,7 +192,7 @@ fn common(one: &[Value], other: &[Value]) -> Vec<Value> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::systems::process::hello::ProcessFeature;
+    use crate::process::hello::ProcessFeature;
 
     fn pair(old: &str, new: &str) -> Result<Hello, String> {
         let hello = |fields| Hello::parse(&format!(r#"{{"protocol":1,"name":"x",{fields}}}"#)).unwrap();

@@ -1,8 +1,8 @@
 //! The time that the runs of a system file have taken, by its purpose.
 
-use crate::simulator::cpu_part::{CpuPart, CpuSeconds};
 use seaworthy_engine::systems::process::time_meter::StepTimes;
 use seaworthy_engine::systems::process::usage::cpu_time_with_children;
+use seaworthy_search::simulator::cpu_part::{CpuPart, CpuSeconds};
 use std::sync::{Mutex, MutexGuard};
 
 /// Real seconds.

@@ -2,13 +2,13 @@
 //!
 //! Hosts send their logs only in a recorded run, which is slower. So a failed run is repeated if its id can depend on them.
 
-use super::Simulator;
-use crate::engine::report::RunReport;
-use crate::engine::world::Options;
-use crate::scenarios::Scenario;
-use crate::simulator::RunRequest;
+use super::ServerRuns;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::world::Options;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::simulator::RunRequest;
 
-impl Simulator {
+impl ServerRuns<'_> {
     /// `report` is that of a run of `scenario` that was not recorded.
     pub(super) fn with_evidence_from_logs(&self, scenario: &Scenario, mut report: RunReport) -> RunReport {
         if report.fails() && report.evidence().depends_on_logs {

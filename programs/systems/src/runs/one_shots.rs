@@ -1,21 +1,22 @@
 //! Finds out whether a service that has ended with 0 is meant to end, as [`standbys`](super::standbys) does for a silent node.
 
-use super::Simulator;
+use super::ServerRuns;
 use super::second_run::{Interrupted, first_or_second};
-use crate::base::property::rule;
-use crate::base::randomness::Randomness;
-use crate::base::service::{CalmCluster, ONE_SHOT_TIME};
-use crate::base::time::Span;
-use crate::engine::report::RunReport;
-use crate::engine::run::Settings;
-use crate::engine::trace::Recording;
-use crate::scenarios::Scenario;
+use crate::scenarios::calm::CalmScenarios;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::property::rule;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::base::service::{CalmCluster, ONE_SHOT_TIME};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::run::Settings;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
 
 /// Most such services end within this time, which costs less to simulate.
 const USUAL_TIME: Span = Span::seconds(30);
 
-impl Simulator {
+impl ServerRuns<'_> {
     pub(super) fn run_knowing_one_shots(
         &self,
         scenario: &Scenario,

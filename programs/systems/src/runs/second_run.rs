@@ -1,7 +1,7 @@
 //! Makes a run on an assumption, and makes it again if that has turned out wrong.
 
-use crate::engine::breakpoint::{self, Handover};
-use crate::engine::report::RunReport;
+use seaworthy_engine::engine::breakpoint::{self, Handover};
+use seaworthy_engine::engine::report::RunReport;
 
 /// The report of a run that a signal has ended.
 pub(super) type Interrupted = Box<RunReport>;

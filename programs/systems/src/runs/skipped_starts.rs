@@ -1,9 +1,9 @@
 //! Saves most starts of a Linux program that can never start, without a change of the verdict.
 
 use super::second_run::first_or_second;
-use crate::base::declaration::Declaration;
-use crate::engine::report::RunReport;
-use crate::engine::run::Settings;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::run::Settings;
 
 /// Makes a run in which supervisors skip starts that cannot succeed. If one of those might have succeeded, the result is that of
 /// a run with all.

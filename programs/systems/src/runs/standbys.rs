@@ -3,19 +3,20 @@
 //! That run is made once, and only when a node has been silent. If all nodes serve in it, the first run is repeated, and then insists
 //! on an answer. So the result of a run is the same whether or not another one has needed this knowledge before.
 
-use super::Simulator;
+use super::ServerRuns;
 use super::second_run::{Interrupted, first_or_second};
 use super::skipped_starts::with_skipped_starts;
-use crate::base::declaration::Declaration;
-use crate::base::randomness::Randomness;
-use crate::base::service::{CalmCluster, Service};
-use crate::engine::report::RunReport;
-use crate::engine::run::Settings;
-use crate::engine::trace::Recording;
-use crate::engine::world::Options;
-use crate::scenarios::Scenario;
+use crate::scenarios::calm::CalmScenarios;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::base::service::{CalmCluster, Service};
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::run::Settings;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::engine::world::Options;
+use seaworthy_engine::scenarios::Scenario;
 
-impl Simulator {
+impl ServerRuns<'_> {
     pub(super) fn run_knowing_standbys(
         &self,
         scenario: &Scenario,
@@ -23,7 +24,7 @@ impl Simulator {
         settings: Settings<'_>,
     ) -> (RunReport, Recording) {
         let run =
-            || with_skipped_starts(settings, &|settings| (self.run)(scenario, &mut random.clone(), settings));
+            || with_skipped_starts(settings, &|settings| self.simulator.run_once(scenario, random, settings));
         let known = &settings.declaration.calm_services;
         if !scenario.has_final_reads() || known.of(&scenario.calm_cluster()).is_some() {
             return run();
@@ -50,7 +51,7 @@ impl Simulator {
     ) -> Result<RunReport, Interrupted> {
         let options = Options { check: false, ..Options::default() };
         let settings = Settings { options, ..Settings::of(declaration) };
-        let (report, _) = (self.run)(scenario, &mut Randomness::seeded(0), settings);
+        let (report, _) = self.simulator.run_once(scenario, &Randomness::seeded(0), settings);
         if report.is_interrupted() { Err(Box::new(report)) } else { Ok(report) }
     }
 

@@ -1,18 +1,18 @@
-//! Makes the [control runs](crate::base::suite_control) for a suite that has failed after the faults.
+//! Makes the [control runs](seaworthy_engine::base::suite_control) for a suite that has failed after the faults.
 
-use super::Simulator;
+use super::ServerRuns;
 use super::second_run::{Interrupted, first_or_second};
-use crate::base::declaration::Declaration;
-use crate::base::randomness::Randomness;
-use crate::base::suite_control::{SuiteControl, SuiteControls, SuiteCourse};
-use crate::base::time::Span;
-use crate::engine::judging::judge_with_controls;
-use crate::engine::report::RunReport;
-use crate::engine::run::Settings;
-use crate::engine::trace::Recording;
-use crate::engine::world::Options;
-use crate::scenarios::Scenario;
-use crate::scenarios::model::Purpose;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::base::suite_control::{SuiteControl, SuiteControls, SuiteCourse};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::judging::judge_with_controls;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::run::Settings;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::engine::world::Options;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::Purpose;
 
 /// The longer wait lasts an hour, or so many times the time to recover.
 const LONGER_WAIT: Span = Span::seconds(3_600);
@@ -22,12 +22,7 @@ const WAIT_FACTOR: u64 = 10;
 const STEPS_FACTOR: u64 = 20;
 const MORE_STEPS: u64 = 100_000;
 
-impl Simulator {
-    /// Disables the control runs, for a caller that only wants to know whether variants of a failed run fail too.
-    pub(crate) fn without_suite_controls(&self) -> Self {
-        Self { makes_suite_controls: false, ..self.clone() }
-    }
-
+impl ServerRuns<'_> {
     /// Makes a run. If its suite fails and then passes, and control runs cannot excuse that, it is repeated to report the failure.
     pub(super) fn run_doubting_recovery(
         &self,

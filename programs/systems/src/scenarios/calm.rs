@@ -1,17 +1,19 @@
 //! The run without faults that shows whether a server works, and which of its nodes serve.
 
-use super::model::{Distribution, Workload};
-use super::{Scenario, SystemDescription};
-use crate::base::declaration::Declaration;
-use crate::base::service::{CalmServices, Service};
-use crate::base::time::Span;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::service::{CalmServices, Service};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Distribution, Workload};
+use seaworthy_search::scenarios::SystemDescription;
 
 /// How long a cluster may need for its first answer.
 const TIME_LIMIT: Span = Span::seconds(60);
 
-impl SystemDescription {
+#[easy_ext::ext(CalmScenarios)]
+pub(crate) impl SystemDescription {
     /// One client asks a cluster of about this size for a few election timeouts, and then each node for each kind of request.
-    pub(crate) fn calm_scenario(&self, nodes: u64) -> Scenario {
+    fn calm_scenario(&self, nodes: u64) -> Scenario {
         let declaration = &self.declaration;
         let think_time = Distribution::Constant(Span::millis(50));
         let mut scenario = Scenario {
@@ -32,7 +34,7 @@ impl SystemDescription {
     }
 
     /// The declaration with which a run of `scenario` insists that every node serves every kind of request.
-    pub(crate) fn demanding_every_service(&self, scenario: &Scenario) -> Declaration {
+    fn demanding_every_service(&self, scenario: &Scenario) -> Declaration {
         let calm_services = CalmServices::default();
         calm_services.note(scenario.calm_cluster(), Service::all());
         Declaration { calm_services, ..self.declaration.clone() }

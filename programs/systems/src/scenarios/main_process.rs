@@ -1,7 +1,7 @@
 //! Finds out when a main process that is the test does its work. It may sleep or wait for long before that.
 
-use super::survey_event::{SurveyEvent, SurveyEventKind};
-use crate::base::time::Span;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use std::collections::BTreeSet;
 
 /// The times after `since` at which such a process begins to work, after a pause that is longer than `gap`. The period of its first
@@ -30,9 +30,9 @@ pub(crate) fn periods_of_work(events: &[SurveyEvent], since: Span, gap: Span) ->
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::base::time::Time;
     use SurveyEventKind::*;
     use seaworthy_core::types::NodeId;
+    use seaworthy_engine::base::time::Time;
 
     #[test]
     fn the_work_that_leads_to_the_first_check_of_a_client_counts() {

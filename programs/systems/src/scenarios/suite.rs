@@ -1,13 +1,15 @@
 //! The tests that a system brings along. Only a run shows them: a node finds its commands in its own files, and nothing announces
 //! that a program will say `ready`.
 
+use super::calm::CalmScenarios;
 use super::main_process::periods_of_work;
-use super::model::{Action, Distribution, Setup, TimelineEvent};
-use super::scalar::Target;
-use super::survey_event::{SurveyEvent, SurveyEventKind};
-use super::{Scenario, SystemDescription};
-use crate::base::time::Span;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Action, Distribution, Setup, TimelineEvent};
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use seaworthy_protocol::test_commands::{TestKind, template_of};
+use seaworthy_search::scenarios::SystemDescription;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A setup may take so long, or [`TIMEOUTS_MAX`] of the longest election timeouts.
@@ -36,9 +38,10 @@ pub(crate) struct TestCommand {
     pub(crate) nodes: Vec<u64>,
 }
 
-impl SystemDescription {
+#[easy_ext::ext(SuiteScenarios)]
+pub(crate) impl SystemDescription {
     /// `None` if no node has test commands, says `ready`, or has a main process whose test begins late. The first call makes a run.
-    pub(crate) fn suite(&self) -> Option<Suite> {
+    fn suite(&self) -> Option<Suite> {
         let surveyor = self.surveyor.as_ref().filter(|_| self.is_file())?;
         surveyor.once(("suite", 0), || {
             let events = surveyor.run(&self.scenario_until_setup(true)).events;
@@ -66,7 +69,7 @@ impl SystemDescription {
     }
 
     /// A scenario that ends when the setup finishes, or has taken too long.
-    pub(crate) fn scenario_until_setup(&self, ready_line: bool) -> Scenario {
+    fn scenario_until_setup(&self, ready_line: bool) -> Scenario {
         let mut scenario = self.scenario_for_tests(Setup { ready_line, ends_run: true });
         scenario.duration = TIME_MAX.max(Span(TIMEOUTS_MAX * scenario.cluster.election_timeout_max.0));
         scenario.liveness.check = false;
@@ -74,7 +77,7 @@ impl SystemDescription {
     }
 
     /// A scenario that only runs test commands, without faults or clients.
-    pub(crate) fn scenario_for_tests(&self, setup: Setup) -> Scenario {
+    fn scenario_for_tests(&self, setup: Setup) -> Scenario {
         Scenario {
             setup: Some(setup),
             workload: None,

@@ -2,16 +2,16 @@
 
 use super::removal::{EVEN, chance_among, remove_parts};
 use super::timeline::{Entry, Operations, Timeline};
-use crate::base::history::command_name;
-use crate::base::property::Property;
-use crate::base::shared_sort::SharedSort;
-use crate::base::sorted_map::{SortedMap, SortedSet};
-use crate::scenarios::model::{Action, Scenario};
-use crate::scenarios::scalar::Ppm;
-use crate::search::shrink::recording_to_scenario::without_cuts_of_absent_clients;
-use crate::search::shrink::search::Search;
-use crate::search::shrink::test_setup::end_of_setup;
+use seaworthy_engine::base::history::command_name;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
+use seaworthy_engine::scenarios::model::{Action, Scenario};
+use seaworthy_engine::scenarios::scalar::Ppm;
 use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_search::shrink::recording_to_scenario::without_cuts_of_absent_clients;
+use seaworthy_search::shrink::search::Search;
+use seaworthy_search::shrink::test_setup::end_of_setup;
 use std::cmp::Reverse;
 
 /// A kind with fewer events is not worth a run.

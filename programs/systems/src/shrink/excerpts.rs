@@ -5,11 +5,11 @@ use super::gaps::{excess, without_times};
 use super::setup::plain;
 use super::timeline::Entry;
 use super::written_run::WrittenRun;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Scenario};
-use crate::search::shrink::explicit_timeline::written_unchanged;
-use crate::search::shrink::recording_to_scenario::without_cuts_of_absent_clients;
-use crate::search::shrink::search::Search;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Scenario};
+use seaworthy_search::shrink::explicit_timeline::written_unchanged;
+use seaworthy_search::shrink::recording_to_scenario::without_cuts_of_absent_clients;
+use seaworthy_search::shrink::search::Search;
 
 /// The most further seeds for a part.
 const OTHER_SEEDS_MAX: u64 = 11;

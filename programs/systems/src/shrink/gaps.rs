@@ -2,13 +2,13 @@
 //! comes so late.
 
 use super::removal::{EVEN, chance_among, remove_parts};
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Scenario};
-use crate::search::moved_times::with_times;
-use crate::search::shrink::candidate_runs::has_last_phase;
-use crate::search::shrink::search::Search;
-use crate::search::shrink::test_setup::end_of_setup;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Scenario};
+use seaworthy_search::moved_times::with_times;
+use seaworthy_search::shrink::candidate_runs::has_last_phase;
+use seaworthy_search::shrink::search::Search;
+use seaworthy_search::shrink::test_setup::end_of_setup;
 use std::ops::Range;
 
 /// A gap in which an operation usually ends.
@@ -93,7 +93,7 @@ pub(super) fn round_times(search: &mut Search<'_>) {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::scenarios::model::{FaultPointRule, TimelineEvent};
+    use seaworthy_engine::scenarios::model::{FaultPointRule, TimelineEvent};
 
     #[test]
     fn all_that_follows_a_shortened_gap_comes_earlier() {

@@ -17,15 +17,15 @@ mod setup;
 mod timeline;
 mod removal;
 
-use super::candidate::Candidate;
-use super::firings::write_firings;
-use super::search::Search;
-use super::simplify_scenario::{drop_clients, drop_nodes, take_large_steps};
-use super::simplify_values::shorten_names;
-use super::versions::drop_versions;
-use crate::scenarios::Scenario;
 use events::Round;
 use removal::{chance_among, remove_parts};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::shrink::candidate::Candidate;
+use seaworthy_search::shrink::firings::write_firings;
+use seaworthy_search::shrink::search::Search;
+use seaworthy_search::shrink::simplify_scenario::{drop_clients, drop_nodes, take_large_steps};
+use seaworthy_search::shrink::simplify_values::shorten_names;
+use seaworthy_search::shrink::versions::drop_versions;
 
 /// With no more events, a run spends most of its time on the starts of clients and on idle servers.
 const FEW_EVENTS: usize = 40;

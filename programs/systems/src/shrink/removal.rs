@@ -3,10 +3,10 @@
 //! Each part has a chance that the failure needs it. A candidate lacks the set of parts with the greatest expected gain. If it passes,
 //! the chances of these parts rise, so that they are next tried in smaller sets.
 
-use crate::base::shared_sort::SharedSort;
-use crate::scenarios::Scenario;
-use crate::scenarios::scalar::Ppm;
-use crate::search::shrink::search::Search;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::scalar::Ppm;
+use seaworthy_search::shrink::search::Search;
 
 const CERTAIN: u64 = Ppm::ONE.get() as u64;
 

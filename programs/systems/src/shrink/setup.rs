@@ -1,14 +1,14 @@
 //! Removes the nodes, clients, host faults, fault points and settings that a failure does not need.
 
 use super::removal::{chance_among, remove_parts};
-use crate::base::shared_sort::SharedSort;
-use crate::base::sorted_map::{SortedMap, SortedSet};
-use crate::base::workloads::{Command, without_size};
-use crate::scenarios::model::{Action, Operations, Scenario};
-use crate::scenarios::scalar::{Ppm, Target};
-use crate::search::shrink::recording_to_scenario::renumber;
-use crate::search::shrink::search::Search;
-use crate::search::shrink::simplify_scenario::{all_simplifications, without_node};
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
+use seaworthy_engine::base::workloads::{Command, without_size};
+use seaworthy_engine::scenarios::model::{Action, Operations, Scenario};
+use seaworthy_engine::scenarios::scalar::{Ppm, Target};
+use seaworthy_search::shrink::recording_to_scenario::renumber;
+use seaworthy_search::shrink::search::Search;
+use seaworthy_search::shrink::simplify_scenario::{all_simplifications, without_node};
 
 /// Sets one part of a scenario to its simplest value.
 type Change = Box<dyn Fn(&mut Scenario) + Sync>;

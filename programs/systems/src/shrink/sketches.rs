@@ -8,14 +8,14 @@ use super::gaps::{excess, without_times};
 use super::setup::plain;
 use super::timeline::{Entry, Operation};
 use super::written_run::WrittenRun;
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Span;
-use crate::base::workloads::Command;
-use crate::scenarios::model::{Action, Scenario, TimelineEvent};
-use crate::scenarios::scalar::Target;
-use crate::search::shrink::candidate_runs::has_last_phase;
-use crate::search::shrink::recording_to_scenario::without_cuts_of_absent_clients;
-use crate::search::shrink::search::Search;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::workloads::Command;
+use seaworthy_engine::scenarios::model::{Action, Scenario, TimelineEvent};
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_search::shrink::candidate_runs::has_last_phase;
+use seaworthy_search::shrink::recording_to_scenario::without_cuts_of_absent_clients;
+use seaworthy_search::shrink::search::Search;
 use std::ops::Range;
 
 /// All sketches of one attempt cost about so many runs like the best one.

@@ -1,14 +1,14 @@
 //! The events of a timeline, with what a run has shown about its operations, and with the repair of each fault.
 
-use crate::base::history::{CommandText, Completion, HistoryEvent, OperationId};
-use crate::base::shared_sort::SharedSort;
-use crate::base::sorted_map::SortedMap;
-use crate::base::time::{Span, Time};
-use crate::engine::report::RunReport;
-use crate::engine::trace::{Recording, TraceEvent};
-use crate::output::explanation::Explanation;
-use crate::scenarios::model::{Action, Lasting, Scenario, TimelineEvent};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::history::{CommandText, Completion, HistoryEvent, OperationId};
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::{Recording, TraceEvent};
+use seaworthy_engine::scenarios::model::{Action, Lasting, Scenario, TimelineEvent};
+use seaworthy_search::output::explanation::Explanation;
 use std::collections::VecDeque;
 
 /// In the order of time.

@@ -1,17 +1,17 @@
 //! Writes all faults and operations of a run on the timeline, so that parts of it can be tried alone.
 
 use super::timeline::{Operations, Timeline};
-use crate::base::declaration::Declaration;
-use crate::base::history::{Completion, HistoryEvent, command_name};
-use crate::base::property::Property;
-use crate::base::time::Span;
-use crate::base::workloads::Command;
-use crate::engine::report::RunReport;
-use crate::engine::trace::{Record, Recording};
-use crate::scenarios::model::{Action, Scenario};
-use crate::search::shrink::candidate_runs::has_last_phase;
-use crate::search::shrink::explicit_timeline::written_unchanged;
-use crate::search::shrink::search::Search;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::history::{Completion, HistoryEvent, command_name};
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::workloads::Command;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::{Record, Recording};
+use seaworthy_engine::scenarios::model::{Action, Scenario};
+use seaworthy_search::shrink::candidate_runs::has_last_phase;
+use seaworthy_search::shrink::explicit_timeline::written_unchanged;
+use seaworthy_search::shrink::search::Search;
 
 /// A whole run with its events on the timeline.
 pub(super) struct WrittenRun {

@@ -1,9 +1,9 @@
 //! The real files that one program has used so far. Each is hashed once, and again only if its [`Stamp`] changes.
 
 use super::command::{Word, words_and_modules};
-use super::state::{FileState, RealTime, Stamp, hash};
-use super::stored::{Part, TestedProgram};
+use super::real_state::{RealTime, Stamp, hash, state_at};
 use seaworthy_protocol::inputs::{Lookup, names_in, real_path};
+use seaworthy_search::files::tested::{FileState, Part, TestedFiles, TestedProgram};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fs;
@@ -131,13 +131,6 @@ impl ProgramFiles {
         self.note(&mut self.seen(), self.name_of(path), true, None);
     }
 
-    /// Adds the files that earlier runs have used, in their present state.
-    pub(crate) fn include(&self, earlier: &TestedProgram) {
-        for (name, state) in &earlier.files {
-            self.note(&mut self.seen(), name.clone(), state.has_hash(), None);
-        }
-    }
-
     /// Returns the state in which the file was first seen. If it was modified after `start`, a run may have read something else.
     fn note(&self, seen: &mut Seen, name: String, with_hash: bool, start: Option<RealTime>) -> FileState {
         let known = seen.files.get(&name);
@@ -146,7 +139,7 @@ impl ProgramFiles {
         }
         let path = real_path(&self.folder, Path::new(&name));
         let stamp = Stamp::at(&path);
-        let state = FileState::at(&path, &self.folder, with_hash);
+        let state = state_at(&path, &self.folder, with_hash);
         let is_modified =
             matches!(state, FileState::File(Some(_))) && start.is_some_and(|start| start.precedes(stamp));
         if is_modified || known.is_some_and(|known| known.state.contradicts(&state)) {
@@ -156,13 +149,24 @@ impl ProgramFiles {
         state
     }
 
-    /// The files that have changed since a run first used them.
-    pub(crate) fn changed(&self) -> Vec<String> {
+    fn seen(&self) -> MutexGuard<'_, Seen> {
+        self.seen.lock().expect("nothing panics while it holds the lock")
+    }
+}
+
+impl TestedFiles for ProgramFiles {
+    fn include(&self, earlier: &TestedProgram) {
+        for (name, state) in &earlier.files {
+            self.note(&mut self.seen(), name.clone(), state.has_hash(), None);
+        }
+    }
+
+    fn changed(&self) -> Vec<String> {
         let Seen { files, changed, .. } = &mut *self.seen();
         for (name, file) in files {
             let stamp = Stamp::at(&file.path);
             if std::mem::replace(&mut file.stamp, stamp) != stamp
-                && FileState::at(&file.path, &self.folder, file.state.has_hash()) != file.state
+                && state_at(&file.path, &self.folder, file.state.has_hash()) != file.state
             {
                 changed.insert(name.clone());
             }
@@ -170,8 +174,7 @@ impl ProgramFiles {
         changed.iter().cloned().collect()
     }
 
-    /// Counts each name that has entered or left a listed folder as a changed file.
-    pub(crate) fn blame_listings(&self) {
+    fn blame_listings(&self) {
         let Seen { listings, changed, .. } = &mut *self.seen();
         for (folder, before) in listings {
             let names = BTreeSet::from_iter(names_in(folder));
@@ -179,8 +182,7 @@ impl ProgramFiles {
         }
     }
 
-    /// What the runs so far have tested.
-    pub(crate) fn tested(&self) -> TestedProgram {
+    fn tested(&self) -> TestedProgram {
         let part = |(part, stamp): &(Part, Option<Stamp>)| {
             let is_output = stamp.is_some() && *stamp != Stamp::at(Path::new(&part.name));
             Part { name: part.name.clone(), hash: part.hash.clone().filter(|_| !is_output) }
@@ -193,30 +195,24 @@ impl ProgramFiles {
         }
     }
 
-    /// Like [`tested`](Self::tested), but with all files that `earlier` has.
-    pub(crate) fn counterpart_of(&self, earlier: &TestedProgram) -> TestedProgram {
+    fn counterpart_of(&self, earlier: &TestedProgram) -> TestedProgram {
         let mut present = self.tested();
         for (name, state) in &earlier.files {
             if present.files.get(name).is_none_or(|known| state.has_hash() && !known.has_hash()) {
-                let state = FileState::at(&self.path_of(name), &self.folder, state.has_hash());
+                let state = state_at(&self.path_of(name), &self.folder, state.has_hash());
                 present.files.insert(name.clone(), state);
             }
         }
         present
     }
 
-    /// The name under which a path is stored. It is relative inside the program's folder, so that the folder can be moved.
-    pub(crate) fn name_of(&self, path: &Path) -> String {
+    fn name_of(&self, path: &Path) -> String {
         let parts = path.strip_prefix(&self.folder).unwrap_or(path).iter().filter(|part| *part != ".");
         PathBuf::from_iter(parts).display().to_string()
     }
 
-    pub(crate) fn path_of(&self, name: &str) -> PathBuf {
+    fn path_of(&self, name: &str) -> PathBuf {
         real_path(&self.folder, Path::new(name))
-    }
-
-    fn seen(&self) -> MutexGuard<'_, Seen> {
-        self.seen.lock().expect("nothing panics while it holds the lock")
     }
 }
 

@@ -28,7 +28,7 @@ pub mod node_role;
 pub mod deployment;
 pub mod invalid_field;
 pub mod declaration;
-pub mod system_kind;
+pub mod server_terms;
 pub mod missing_checks;
 pub mod ruled_out_faults;
 pub mod design;

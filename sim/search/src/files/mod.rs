@@ -8,11 +8,11 @@
 mod whole;
 mod stamp;
 mod privacy;
-pub(crate) mod tested;
+pub mod tested;
 
-pub(crate) use privacy::{Readers, note_input, note_private_input, private_part};
-pub(crate) use stamp::{CHECKSUM_KEY, OutputKind};
-pub(crate) use whole::{
+pub use privacy::{Readers, note_input, note_private_input, private_part};
+pub use stamp::{CHECKSUM_KEY, OutputKind};
+pub use whole::{
     create, create_folder, numbered, rename_to_new, replace, save_once, temporary_folder, unfinished_prefix,
     write_draft,
 };

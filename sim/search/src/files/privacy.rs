@@ -13,7 +13,7 @@ static HAS_PRIVATE_INPUT: AtomicBool = AtomicBool::new(false);
 
 /// Who may read a file or enter a folder.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Readers {
+pub enum Readers {
     /// Everyone whom the user's umask allows.
     Anyone,
     Owner,
@@ -21,12 +21,12 @@ pub(crate) enum Readers {
 
 impl Readers {
     /// Who may read everything that this process has read so far.
-    pub(crate) fn of_inputs() -> Self {
+    pub fn of_inputs() -> Self {
         if HAS_PRIVATE_INPUT.load(Ordering::Relaxed) { Self::Owner } else { Self::Anyone }
     }
 
     /// Removes everyone else's permissions from a file or folder.
-    pub(crate) fn restrict(self, path: &Path) -> io::Result<()> {
+    pub fn restrict(self, path: &Path) -> io::Result<()> {
         #[cfg(unix)]
         if self == Self::Owner {
             use std::os::unix::fs::PermissionsExt;
@@ -41,14 +41,14 @@ impl Readers {
 }
 
 /// Records that the outputs of this process may contain parts of this file.
-pub(crate) fn note_input(path: &Path) {
+pub fn note_input(path: &Path) {
     if Readers::of_inputs() == Readers::Anyone && private_part(path, Path::new(".")).is_some() {
         note_private_input();
     }
 }
 
 /// Records that the outputs of this process may contain something that other users must not read.
-pub(crate) fn note_private_input() {
+pub fn note_private_input() {
     HAS_PRIVATE_INPUT.store(true, Ordering::Relaxed);
 }
 
@@ -57,7 +57,7 @@ pub(crate) fn note_private_input() {
 /// The user's home, the `project` folder and their parents don't count. They are often private, which says nothing about a
 /// particular file in them.
 #[allow(clippy::disallowed_methods, reason = "no run sees the home folder")]
-pub(crate) fn private_part(file: &Path, project: &Path) -> Option<PathBuf> {
+pub fn private_part(file: &Path, project: &Path) -> Option<PathBuf> {
     const OTHERS_READ: u32 = 0o004;
     const OTHERS_ENTER: u32 = 0o001;
     let file = file.canonicalize().ok().filter(|file| file.is_file())?;

@@ -6,14 +6,14 @@ use std::path::Path;
 use xxhash_rust::xxh3::xxh3_64;
 
 /// The key that holds the stamp of a scenario. It is not a comment, because other tools must be able to read the file as JSON.
-pub(crate) const CHECKSUM_KEY: &str = "$checksum";
+pub const CHECKSUM_KEY: &str = "$checksum";
 
 /// No output is larger than this.
 const BYTES_MAX: u64 = 1 << 30;
 
 /// An output that replaces an older one of the same kind.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum OutputKind {
+pub enum OutputKind {
     Page,
     ShrunkScenario,
     Lcov,
@@ -21,13 +21,13 @@ pub(crate) enum OutputKind {
 
 impl OutputKind {
     /// The content of a file with this text.
-    pub(crate) fn stamped(self, text: &str) -> String {
+    pub fn stamped(self, text: &str) -> String {
         let (before, after) = text.split_at(self.position(text.len()));
         [before, &self.stamp(xxh3_64(text.as_bytes())), after].concat()
     }
 
     /// Whether writing to `path` would lose nothing: the file is missing, empty, or an unedited output of this kind.
-    pub(crate) fn may_replace(self, path: &Path) -> io::Result<bool> {
+    pub fn may_replace(self, path: &Path) -> io::Result<bool> {
         let mut content = Vec::new();
         // Opening it for writing respects a file that the user has made read-only.
         match File::options().read(true).write(true).open(path) {

@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 const LINKS_MAX: usize = 40;
 
 /// Creates a file. Fails with [`ErrorKind::AlreadyExists`] if its name is taken.
-pub(crate) fn create(path: &Path, content: &[u8]) -> io::Result<()> {
+pub fn create(path: &Path, content: &[u8]) -> io::Result<()> {
     with_draft(path, |draft| {
         write_draft(draft, |file| file.write_all(content))?;
         rename_to_new(draft, path)
@@ -18,7 +18,7 @@ pub(crate) fn create(path: &Path, content: &[u8]) -> io::Result<()> {
 
 /// Creates a file, or replaces one that the caller knows to be expendable. If `path` is a symbolic link, the link stays and its target
 /// is written. A replaced file keeps its permissions, unless they are too wide for the new content.
-pub(crate) fn replace(path: &Path, content: &[u8]) -> io::Result<()> {
+pub fn replace(path: &Path, content: &[u8]) -> io::Result<()> {
     let follow = |link: &PathBuf| Some(link.with_file_name("").join(link.read_link().ok()?));
     let links = std::iter::successors(Some(path.to_owned()), follow).take(LINKS_MAX);
     let path = links.last().expect("it begins with the path itself");
@@ -33,7 +33,7 @@ pub(crate) fn replace(path: &Path, content: &[u8]) -> io::Result<()> {
 }
 
 /// Makes sure that a file has this content, and returns its path: `path` itself, or a [`numbered`] one if another file is in the way.
-pub(crate) fn save_once(path: &Path, content: &[u8]) -> io::Result<PathBuf> {
+pub fn save_once(path: &Path, content: &[u8]) -> io::Result<PathBuf> {
     fs::create_dir_all(path.with_file_name(""))?;
     for path in numbered(path) {
         let has_content = || fs::read(&path).is_ok_and(|saved| saved == content);
@@ -49,7 +49,7 @@ pub(crate) fn save_once(path: &Path, content: &[u8]) -> io::Result<PathBuf> {
 }
 
 /// Creates a folder whose files `fill` writes. Fails with [`ErrorKind::AlreadyExists`] if its name is taken.
-pub(crate) fn create_folder(path: &Path, fill: impl FnOnce(&Path) -> io::Result<()>) -> io::Result<()> {
+pub fn create_folder(path: &Path, fill: impl FnOnce(&Path) -> io::Result<()>) -> io::Result<()> {
     with_draft(path, |draft| {
         fs::create_dir(draft)?;
         fill(draft)?;
@@ -59,7 +59,7 @@ pub(crate) fn create_folder(path: &Path, fill: impl FnOnce(&Path) -> io::Result<
 }
 
 /// `NAME.EXTENSION`, and then `NAME-2.EXTENSION` and so on.
-pub(crate) fn numbered(path: &Path) -> impl Iterator<Item = PathBuf> {
+pub fn numbered(path: &Path) -> impl Iterator<Item = PathBuf> {
     let with_number = |number: u64| {
         let mut name = path.file_stem().unwrap_or_default().to_owned();
         name.push(format!("-{number}"));
@@ -69,10 +69,7 @@ pub(crate) fn numbered(path: &Path) -> impl Iterator<Item = PathBuf> {
 }
 
 /// Creates a file inside a [`temporary_folder`], and returns once it is durable.
-pub(crate) fn write_draft(
-    path: &Path,
-    fill: impl FnOnce(&mut dyn Write) -> io::Result<()>,
-) -> io::Result<()> {
+pub fn write_draft(path: &Path, fill: impl FnOnce(&mut dyn Write) -> io::Result<()>) -> io::Result<()> {
     let mut file = BufWriter::new(File::create(path)?);
     fill(&mut file)?;
     file.into_inner().map_err(io::IntoInnerError::into_error)?.sync_all()?;
@@ -80,7 +77,7 @@ pub(crate) fn write_draft(
 }
 
 /// Gives a file in a [`temporary_folder`] its real name. Fails with [`ErrorKind::AlreadyExists`] if that is taken.
-pub(crate) fn rename_to_new(draft: &Path, path: &Path) -> io::Result<()> {
+pub fn rename_to_new(draft: &Path, path: &Path) -> io::Result<()> {
     // Unlike a rename, a link never replaces a file that another process has just created. Not every file system has links.
     fs::hard_link(draft, path).or_else(|_| rename_unless_taken(draft, path))
 }
@@ -99,13 +96,13 @@ fn with_draft(path: &Path, write: impl FnOnce(&Path) -> io::Result<()>) -> io::R
 }
 
 /// How the name of a process's [`temporary_folder`] begins.
-pub(crate) fn unfinished_prefix(process: u32) -> String {
+pub fn unfinished_prefix(process: u32) -> String {
     format!(".unfinished-{process}-")
 }
 
 /// A new folder in `parent` that only the user can enter. It is removed when it is dropped.
 #[cfg(not(target_family = "wasm"))]
-pub(crate) fn temporary_folder(parent: &Path) -> io::Result<impl AsRef<Path> + use<>> {
+pub fn temporary_folder(parent: &Path) -> io::Result<impl AsRef<Path> + use<>> {
     let mut builder = tempfile::Builder::new();
     let prefix = unfinished_prefix(std::process::id());
     #[cfg(unix)]
@@ -116,6 +113,6 @@ pub(crate) fn temporary_folder(parent: &Path) -> io::Result<impl AsRef<Path> + u
 
 /// A browser has no files, so this fails as the functions of `std::fs` do.
 #[cfg(target_family = "wasm")]
-pub(crate) fn temporary_folder(_: &Path) -> io::Result<Box<Path>> {
+pub fn temporary_folder(_: &Path) -> io::Result<Box<Path>> {
     Err(ErrorKind::Unsupported.into())
 }

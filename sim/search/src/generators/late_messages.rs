@@ -89,7 +89,7 @@ pub(crate) fn pairs(system: &SystemDescription) -> u64 {
 }
 
 /// Whether the system may send kinds of messages that the generator could not learn.
-pub(crate) fn may_miss_kinds(system: &SystemDescription) -> bool {
+pub fn may_miss_kinds(system: &SystemDescription) -> bool {
     survey_of(system).is_incomplete
 }
 

@@ -3,10 +3,13 @@
 //!
 //! A deep bug needs three to six events in one order, which independent random times hardly ever give. So most generators fix
 //! the order of a few moves, and draw everything else. `CONTRIBUTING.md` in the repository has the steps to add one.
+//!
+//! The generators for servers have only a name and a description here, because lists and stored results mention them whichever
+//! system is tested. Their [`Subject`](crate::subject::Subject) has their moves and their shares.
 
-pub(crate) mod language;
+pub mod language;
 mod staged;
-pub(crate) mod late_messages;
+pub mod late_messages;
 pub(super) mod leader_changes;
 mod reconfigurations;
 mod aftermaths;
@@ -18,29 +21,26 @@ mod handovers;
 mod message_orders;
 mod transitions;
 mod swarm;
-mod servers;
-mod upgrades;
+mod single_windows;
+pub mod upgrades;
+pub mod sample_systems;
 
 #[cfg(test)]
-pub(crate) mod tests;
+mod tests;
 
 use crate::base::capabilities::{Capabilities, Feature};
 use crate::base::declaration::Declaration;
 use crate::base::design::Design;
 use crate::base::fault::FaultKind;
-use crate::base::system_kind::SystemKind;
 use crate::engine::specification::TestedApplication;
 use crate::scenarios::{Scenario, SystemDescription};
-pub(crate) use language::branch_point::BranchPoint;
+pub use language::branch_point::BranchPoint;
 use language::draw::Draw;
 use language::script::Script;
+pub use language::situation_table::SituationTable;
 use language::timed_runs;
 use seaworthy_core::kv::Store;
-pub(crate) use servers::each_exchange;
-pub(crate) use servers::situations::SituationTable;
-pub(crate) use servers::starts::has_fault_in_first_start;
-use servers::windows::Window;
-use servers::{long_runs, short_runs, situations};
+pub use single_windows::SINGLE_WINDOWS;
 use std::sync::{Arc, LazyLock};
 use swarm::fault_classes;
 
@@ -49,18 +49,17 @@ pub(crate) const RUNS_PER_SEED: u64 = 100;
 
 /// A row of the table.
 #[derive(Debug)]
-pub(crate) struct Generator {
+pub struct Generator {
     /// The argument that selects it. The part before a slash is its topic, as for bundled scenarios.
-    pub(crate) name: &'static str,
+    pub name: &'static str,
     /// One sentence for `seaworthy list`.
-    pub(crate) description: &'static str,
+    pub description: &'static str,
+    /// Its shares in the mix of a state machine.
     pub(crate) shares: Shares,
     /// Whether a system with these capabilities is meant to survive its scenarios. [`Self::suits`] is the whole answer.
     pub(crate) applies_to: fn(&Capabilities) -> bool,
-    /// Makes its moves on an empty script, which has the seed and the description of the system.
-    write: fn(&mut Script<'_>),
-    /// For a generator such as `windows/catch-up`, the only window that it writes.
-    window: Option<&'static Window>,
+    /// Makes its moves for a state machine. `None` if it is only for servers.
+    pub(crate) write: Option<fn(&mut Script<'_>)>,
 }
 
 /// The runs of a generator per seed of the mix. Scripts rely on the sum for each system, so a new generator takes its share
@@ -71,22 +70,23 @@ pub(crate) struct Shares {
     pub(crate) raft: u64,
     /// For any other. There the checkers see less, so that a mistake must go all the way to a lost entry, which takes more
     /// changes of leader.
-    other: u64,
-    /// For a server, whatever it shows.
-    server: u64,
-    /// For a system file, which a survey can observe, if it is an application or a single node.
-    surveyed: u64,
-    /// For a system file that is a cluster of replicas with clients.
-    cluster: u64,
+    pub(crate) other: u64,
 }
 
 /// Declares a constant for each row, and the list of all.
 macro_rules! generators {
-    ($($row:ident { $($column:ident: $value:expr,)* })*) => {
-        $(pub(crate) const $row: Generator = Generator { $($column: $value,)* window: None };)*
+    ($($row:ident {
+        name: $name:expr,
+        description: $description:expr,
+        $(shares: $shares:expr, applies_to: $applies_to:expr, write: $write:expr,)?
+    })*) => {
+        $(pub const $row: Generator = Generator {
+            $(shares: $shares, applies_to: $applies_to, write: Some($write),)?
+            ..Generator::for_servers($name, $description)
+        };)*
 
         /// All generators, in the order in which lists and sweeps have them.
-        pub(crate) static GENERATORS: &[Generator] = &[$($row),*];
+        pub static GENERATORS: &[Generator] = &[$($row),*];
     };
 }
 
@@ -94,107 +94,98 @@ generators! {
     SWARM {
         name: "swarm",
         description: "Long random scenarios: each seed draws its own cluster, workload and faults.",
-        shares: Shares { raft: 1, other: 1, ..Shares::NONE },
+        shares: Shares { raft: 1, other: 1 },
         applies_to: |_| true,
         write: swarm::write,
     }
     MESSAGE_ORDERS {
         name: "message-orders",
         description: "Small random scenarios, in which messages arrive in any order.",
-        shares: Shares { raft: 5, other: 5, ..Shares::NONE },
+        shares: Shares { raft: 5, other: 5 },
         applies_to: |system| system.min_voters <= timed_runs::NODES_MAX,
         write: message_orders::write,
     }
     TRANSITIONS {
         name: "transitions",
         description: "Small random scenarios, with faults while a node catches up or the leader changes.",
-        shares: Shares { raft: 6, other: 6, ..Shares::NONE },
+        shares: Shares { raft: 6, other: 6 },
         applies_to: |system| system.min_voters <= timed_runs::NODES_MAX,
         write: transitions::write,
     }
     STAGED {
         name: "staged",
         description: "Small random scenarios, in which messages and writes are held until the leader has changed.",
-        shares: Shares { raft: 27, other: 17, ..Shares::NONE },
+        shares: Shares { raft: 27, other: 17 },
         applies_to: |_| true,
         write: staged::write,
     }
     LEADER_CHANGES {
         name: "leader-changes",
         description: "Small random scenarios, in which each successive leader has a different quorum.",
-        shares: Shares { raft: 6, other: 30, ..Shares::NONE },
+        shares: Shares { raft: 6, other: 30 },
         applies_to: |_| true,
         write: leader_changes::write,
     }
     RECONFIGURATIONS {
         name: "reconfigurations",
         description: "Small random scenarios, in which nodes miss membership changes.",
-        shares: Shares { raft: 17, other: 4, ..Shares::NONE },
+        shares: Shares { raft: 17, other: 4 },
         applies_to: |system| system.has(Feature::MembershipChanges),
         write: reconfigurations::write,
     }
     AFTERMATHS {
         name: "aftermaths",
         description: "Random scenarios with a few nodes and one long fault, under which the cluster must make progress.",
-        shares: Shares { raft: 4, other: 1, ..Shares::NONE },
+        shares: Shares { raft: 4, other: 1 },
         applies_to: |_| true,
         write: aftermaths::write,
     }
     STORMS {
         name: "storms",
         description: "Random scenarios with a few nodes under message loss, with busy clients, or with partitions and crashes that overlap.",
-        shares: Shares { raft: 1, other: 10, ..Shares::NONE },
+        shares: Shares { raft: 1, other: 10 },
         applies_to: |_| true,
         write: storms::write,
     }
     STORAGE_HISTORIES {
         name: "storage-histories",
         description: "Small random scenarios, in which one node truncates its log, stores snapshots and restarts, in any order.",
-        shares: Shares { raft: 6, other: 3, ..Shares::NONE },
+        shares: Shares { raft: 6, other: 3 },
         applies_to: |_| true,
         write: storage_histories::write,
     }
     HANDOVERS {
         name: "handovers",
         description: "Small random scenarios, in which clients act just as the leader or the membership changes.",
-        shares: Shares { raft: 5, other: 3, ..Shares::NONE },
+        shares: Shares { raft: 5, other: 3 },
         applies_to: |_| true,
         write: handovers::write,
     }
     RECOVERIES {
         name: "recoveries",
         description: "Random scenarios with a few nodes under load, which must be as fast after short outages as before.",
-        shares: Shares { raft: 1, other: 1, ..Shares::NONE },
+        shares: Shares { raft: 1, other: 1 },
         applies_to: |_| true,
         write: recoveries::write,
     }
     LATE_MESSAGES {
         name: "late-messages",
         description: "Small random scenarios, in which each kind of message in turn is late across each change of the cluster.",
-        shares: Shares { raft: 21, other: 19, ..Shares::NONE },
+        shares: Shares { raft: 21, other: 19 },
         applies_to: |_| true,
         write: late_messages::write,
     }
     SERVERS {
         name: "servers",
         description: "Random scenarios for a real server: busy clients, and a few kinds of faults once it answers.",
-        shares: Shares { server: 60, surveyed: 3, cluster: 3, ..Shares::NONE },
-        applies_to: |_| true,
-        write: long_runs::write_servers,
     }
     FILE_FAULTS {
         name: "file-faults",
         description: "Random scenarios for a real server, with faults at each kind of operation on each kind of file.",
-        shares: Shares { server: 20, surveyed: 5, cluster: 5, ..Shares::NONE },
-        applies_to: |_| true,
-        write: long_runs::write_file_faults,
     }
     RETURNS {
         name: "returns",
         description: "Random scenarios for a real server, with commands and faults just as a node returns, often from far behind.",
-        shares: Shares { server: 20, surveyed: 2, cluster: 2, ..Shares::NONE },
-        applies_to: |_| true,
-        write: long_runs::write_returns,
     }
     UPGRADES {
         name: "upgrades",
@@ -206,23 +197,14 @@ generators! {
     WINDOWS {
         name: "windows",
         description: "Short random scenarios for a real server: a few faults in one window, such as a catch-up or a file operation.",
-        shares: Shares { surveyed: 45, cluster: 20, ..Shares::NONE },
-        applies_to: |_| true,
-        write: short_runs::write_any_window,
     }
     WALK {
         name: "walk",
         description: "Short random scenarios for a real server: a series of outages, commands and requests at its own pace.",
-        shares: Shares { surveyed: 45, cluster: 45, ..Shares::NONE },
-        applies_to: |_| true,
-        write: short_runs::write_walk,
     }
     SITUATIONS {
         name: "situations",
         description: "Short random scenarios for a real cluster: each move in each situation, such as a kill during a transfer.",
-        shares: Shares { cluster: 25, ..Shares::NONE },
-        applies_to: |_| true,
-        write: short_runs::write_situations,
     }
     LOSS {
         name: "crash-test/loss",
@@ -296,27 +278,12 @@ generators! {
     }
 }
 
-/// A generator for each window. Each runs only where it is named.
-pub(crate) static SINGLE_WINDOWS: LazyLock<Vec<Generator>> = LazyLock::new(|| {
-    let generator = |window: &'static Window| Generator {
-        name: window.name,
-        description: window.description,
-        window: Some(window),
-        ..WINDOWS
-    };
-    servers::windows::WINDOWS.iter().map(generator).collect()
-});
-
 /// The runs of `sweep --exchanges`. It is in no list, because its seeds only count the interruptions.
-pub(crate) static EACH_EXCHANGE: Generator = Generator {
-    name: "each-exchange",
-    description: "One interruption of one exchange between services.",
-    write: each_exchange::write,
-    ..WINDOWS
-};
+pub static EACH_EXCHANGE: Generator =
+    Generator::for_servers("each-exchange", "One interruption of one exchange between services.");
 
 /// The system for which scenarios are drawn if a program names none.
-pub(crate) static FULL_RAFT: LazyLock<SystemDescription> = LazyLock::new(|| {
+pub static FULL_RAFT: LazyLock<SystemDescription> = LazyLock::new(|| {
     let commands = Arc::new(Store::specification());
     SystemDescription::new(
         "a Raft with all features".into(),
@@ -330,11 +297,15 @@ pub(crate) static FULL_RAFT: LazyLock<SystemDescription> = LazyLock::new(|| {
 });
 
 impl Generator {
-    fn all() -> impl Iterator<Item = &'static Self> {
-        GENERATORS.iter().chain(&*SINGLE_WINDOWS).chain([&EACH_EXCHANGE])
+    const fn for_servers(name: &'static str, description: &'static str) -> Self {
+        Self { name, description, shares: Shares::NONE, applies_to: |_| true, write: None }
     }
 
-    pub(crate) fn named(name: &str) -> Option<&'static Self> {
+    fn all() -> impl Iterator<Item = &'static Self> {
+        GENERATORS.iter().chain(&SINGLE_WINDOWS).chain([&EACH_EXCHANGE])
+    }
+
+    pub fn named(name: &str) -> Option<&'static Self> {
         Self::all().find(|generator| generator.name == name)
     }
 
@@ -355,23 +326,29 @@ impl Generator {
     /// Whether a file of its name is meant instead. Such a file could be named before the generator existed.
     pub(crate) fn yields_to_file(&self) -> bool {
         [WALK.name, EACH_EXCHANGE.name, LATE_MESSAGES.name, SITUATIONS.name].contains(&self.name)
-            || self.window.is_some()
+            || self.is_window()
     }
 
     fn is_for_servers(&self) -> bool {
-        0 < self.shares.surveyed + self.shares.cluster
+        self.write.is_none()
+    }
+
+    /// Whether it is one of the [`SINGLE_WINDOWS`].
+    fn is_window(&self) -> bool {
+        self.name.starts_with("windows/")
     }
 
     /// Whether it is meant for any protocol, and not only for servers or for a system with two versions.
-    pub(crate) fn is_for_protocols(&self) -> bool {
+    pub fn is_for_protocols(&self) -> bool {
         !self.is_for_servers() && self.name != UPGRADES.name
     }
 
     /// How many of a seed's runs this generator gets. With two versions, each generator keeps a quarter, and `upgrades` takes the rest.
-    pub(crate) fn share(&self, system: &SystemDescription) -> u64 {
-        let quarter = |generator: &Self| generator.shares.of(system).div_ceil(4);
+    pub fn share(&self, system: &SystemDescription) -> u64 {
+        let whole = |generator: &Self| system.subject.share(generator, system).unwrap_or(0);
+        let quarter = |generator: &Self| whole(generator).div_ceil(4);
         if !system.declaration.design.upgrades {
-            self.shares.of(system)
+            whole(self)
         } else if self.name == UPGRADES.name {
             RUNS_PER_SEED - GENERATORS.iter().filter(|other| other.suits(system)).map(quarter).sum::<u64>()
         } else {
@@ -393,34 +370,32 @@ impl Generator {
             SITUATIONS,
             UPGRADES,
         ];
-        self.window.is_some() || short.iter().any(|short| short.name == self.name)
+        self.is_window() || short.iter().any(|short| short.name == self.name)
     }
 
     /// Whether a system is meant to survive its scenarios.
-    pub(crate) fn suits(&self, system: &SystemDescription) -> bool {
+    pub fn suits(&self, system: &SystemDescription) -> bool {
         let declaration = &system.declaration;
         (self.applies_to)(&declaration.capabilities)
-            && (SystemKind::of(declaration) == SystemKind::Server || !self.is_for_servers())
             && (declaration.design.cluster_sizes.iter().max() != Some(&1)
                 || self.is_for_servers()
                 || self.name == UPGRADES.name)
             && (declaration.design.upgrades || self.name != UPGRADES.name)
-            && (self.name != SITUATIONS.name || situations::is_cluster(system))
-            && self.window.is_none_or(|window| short_runs::has_window(system, window))
+            && system.subject.share(self, system).is_some()
     }
 
     /// The scenario of `seed`, which is valid for the system. It is named after the generator and the seed.
-    pub(crate) fn scenario(&self, seed: u64, system: &SystemDescription) -> Scenario {
+    pub fn scenario(&self, seed: u64, system: &SystemDescription) -> Scenario {
         self.branch(seed, system, &[])
     }
 
     /// Whether it writes the short runs of a server.
     pub(crate) fn can_branch(&self) -> bool {
-        self.window.is_some() || [WALK.name, WINDOWS.name].contains(&self.name)
+        self.is_window() || [WALK.name, WINDOWS.name].contains(&self.name)
     }
 
     /// The same up to the first of the `points`, from where another walk goes on, and so on for each. See [`Self::can_branch`].
-    pub(crate) fn branch(&self, seed: u64, system: &SystemDescription, points: &[BranchPoint]) -> Scenario {
+    pub fn branch(&self, seed: u64, system: &SystemDescription, points: &[BranchPoint]) -> Scenario {
         let mut scenario = self.script(seed, system, points).finish(self.short_name());
         scenario.name.extend(points.last().map(|point| format!("-branch-{}", point.number)));
         system.declaration.rule_out_defaults(&mut scenario);
@@ -428,51 +403,33 @@ impl Generator {
     }
 
     /// The name of the window in the scenario of `seed`, if it has one.
-    pub(crate) fn window_of(&self, seed: u64, system: &SystemDescription) -> Option<&'static str> {
+    pub fn window_of(&self, seed: u64, system: &SystemDescription) -> Option<&'static str> {
         self.is_for_servers().then(|| self.script(seed, system, &[]).window).flatten()
     }
 
     /// The situations and moves that the run of `seed` could choose from.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn situation_table(seed: u64, system: &SystemDescription) -> SituationTable {
-        short_runs::situation_table(system, seed / SITUATIONS.runs_per_round(system))
-    }
-
-    fn runs_per_round(&self, system: &SystemDescription) -> u64 {
-        let Shares { surveyed, cluster, .. } = self.shares;
-        if system.is_file() && situations::is_cluster(system) || surveyed == 0 {
-            cluster.max(1)
-        } else {
-            surveyed
-        }
+    pub fn situation_table(seed: u64, system: &SystemDescription) -> Option<SituationTable> {
+        SITUATIONS.script(seed, system, &[]).situations
     }
 
     fn script<'a>(&self, seed: u64, system: &'a SystemDescription, points: &'a [BranchPoint]) -> Script<'a> {
-        let runs_per_round = self.runs_per_round(system);
-        let mut script = Script { branch_points: points, runs_per_round, ..Script::new(seed, system) };
+        let mut script = Script { branch_points: points, ..Script::new(seed, system) };
         // The swarm draws all these dimensions itself, and a class of the crash test must keep to its faults.
         if 0 < self.shares.raft && self.name != SWARM.name {
             script.variations = Some(Draw::seeded(!seed));
         }
-        match self.window {
-            Some(_) => short_runs::write_window(&mut script, self.window),
-            None => (self.write)(&mut script),
-        }
+        system.subject.write(self, &mut script);
         script
     }
 }
 
 impl Shares {
     /// The shares of a generator that only runs when the user names it.
-    const NONE: Self = Self { raft: 0, other: 0, server: 0, surveyed: 0, cluster: 0 };
+    const NONE: Self = Self { raft: 0, other: 0 };
+}
 
-    fn of(self, system: &SystemDescription) -> u64 {
-        match SystemKind::of(&system.declaration) {
-            SystemKind::Raft => self.raft,
-            SystemKind::Protocol => self.other,
-            SystemKind::Server if system.is_file() && situations::is_cluster(system) => self.cluster,
-            SystemKind::Server if system.is_file() => self.surveyed,
-            SystemKind::Server => self.server,
-        }
-    }
+/// Whether a generated scenario is one of the few whose faults do not wait for a server.
+pub fn has_fault_in_first_start(system: &SystemDescription, scenario: &Scenario) -> bool {
+    // The generators of protocols know no start, and set no final reads.
+    system.declaration.has_clients && scenario.has_final_reads() && !scenario.faults_after_first_answer
 }

@@ -4,8 +4,6 @@
 //! runs vary what clients and operators do, and most have no other fault.
 
 mod rollout;
-#[cfg(test)]
-mod tests;
 
 use super::language::draw::Odds::OneIn;
 use super::language::draw::whole_micros;
@@ -13,15 +11,13 @@ use super::language::schedule::millis;
 use super::language::script::Script;
 use super::language::settings::Setting::*;
 use super::language::timed_runs::Operations;
-use super::servers::cluster::choose_cluster;
-use super::servers::long_runs::{await_old_version, serve_until_the_end};
-use super::servers::parts::ServerRun;
 use super::{handovers, leader_changes, reconfigurations, staged, storage_histories};
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, Distribution, Fault, Nemesis};
 use crate::scenarios::scalar::Target;
+pub use rollout::HUNG_SYNC_TIME;
 use rollout::Rollout;
 
 /// The faults of which a run may have one.
@@ -36,12 +32,16 @@ const FAULTS: [Fault; 8] = [
     Fault::ResetConnections,
 ];
 
-pub(super) fn write<'a>(script: &mut Script<'a>) {
-    let (unit, add_clients): (Span, fn(&mut Script<'a>)) = match script.system.declaration.server {
-        Some(_) => (script.servers_to_upgrade(), Script::clients_of_servers),
-        None if script.draw.one_in(4) => return script.other_plot_with_two_versions(),
-        None => (script.cluster_to_upgrade(), Script::clients_with_varied_data),
-    };
+pub(super) fn write(script: &mut Script<'_>) {
+    if script.draw.one_in(4) {
+        return script.other_plot_with_two_versions();
+    }
+    let unit = script.cluster_to_upgrade();
+    write_rollout(script, unit, Script::clients_with_varied_data);
+}
+
+/// Upgrades the cluster that the script has chosen. `unit` is about the time of an election.
+pub fn write_rollout<'a>(script: &mut Script<'a>, unit: Span, add_clients: fn(&mut Script<'a>)) {
     let stop = Rollout::new(script, unit).write();
     script.end_at(script.schedule.now);
     add_clients(script);
@@ -56,29 +56,7 @@ pub(super) fn write<'a>(script: &mut Script<'a>) {
 }
 
 impl Script<'_> {
-    /// Returns the unit of time, which is about that of an election.
-    fn servers_to_upgrade(&mut self) -> Span {
-        let unit = ServerRun::continuing(self, |run| {
-            choose_cluster(run);
-            run.election_timeouts(1)
-        });
-        let system = &self.system.declaration;
-        let five = if system.design.cluster_sizes.contains(&5) { 5 } else { 1 };
-        let others = [(5, five), (1, 1)].into_iter().filter(|(size, _)| system.supports_voters(*size));
-        let sizes = Vec::from_iter(others.chain([(system.voters_near(3), 14)]));
-        self.scenario.cluster.nodes = self.draw.of(&sizes);
-        self.voters = Vec::from_iter(1..=self.scenario.cluster.nodes);
-        unit
-    }
-
-    fn clients_of_servers(&mut self) {
-        ServerRun::continuing(self, |run| {
-            serve_until_the_end(run);
-            await_old_version(run);
-        });
-    }
-
-    /// Chooses the cluster of a system that is no server, and returns the unit of time. Its limits are so small that a short run has
+    /// Chooses the cluster, and returns the unit of time. Its limits are so small that a short run has
     /// snapshots of several chunks.
     fn cluster_to_upgrade(&mut self) -> Span {
         self.choose(&[

@@ -6,7 +6,7 @@
 use super::continuation::any_command;
 use crate::base::time::Time;
 use crate::engine::call_watcher::CallWatcher;
-use crate::search::generators::language::draw::Draw;
+use crate::generators::language::draw::Draw;
 use seaworthy_core::application::Application;
 use seaworthy_core::kv::{Command, Store};
 use seaworthy_core::types::NodeId;

@@ -2,16 +2,16 @@
 
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
+use crate::generators::language::draw::Draw;
+use crate::generators::language::episodes::Episode;
+use crate::generators::language::late_arrivals::LateMessages;
+use crate::generators::language::moves::Act;
+use crate::generators::language::schedule::{Impairment, Messages, SYNC, Schedule};
+use crate::generators::language::script::{LATENCY, ROUNDS, Script};
+use crate::generators::leader_changes::BY_CAMPAIGN;
 use crate::scenarios::model::{Action, CRASH_POINTS, Distribution, Rule, TimelineEvent};
 use crate::scenarios::scalar::{Ppm, Target};
 use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::generators::language::draw::Draw;
-use crate::search::generators::language::episodes::Episode;
-use crate::search::generators::language::late_arrivals::LateMessages;
-use crate::search::generators::language::moves::Act;
-use crate::search::generators::language::schedule::{Impairment, Messages, SYNC, Schedule};
-use crate::search::generators::language::script::{LATENCY, ROUNDS, Script};
-use crate::search::generators::leader_changes::BY_CAMPAIGN;
 
 /// An action comes before a step at the same time, so it follows a step only after this.
 pub(super) const AT_ONCE: Span = Span::micros(1);

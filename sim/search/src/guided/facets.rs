@@ -12,7 +12,7 @@ use seaworthy_core::types::NodeId;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// The number of different facets. Most systems have a few thousand, so that few of them share a number.
-pub(crate) const FACETS: usize = 1 << 15;
+pub const FACETS: usize = 1 << 15;
 
 /// Sizes up to this one are told apart, since a limit in the code may be any of them. Of larger ones, the order of magnitude.
 const EXACT_SIZES: u64 = 72;

@@ -1,7 +1,7 @@
 //! What runs have reached, how much work has gone into each such goal, and a run that reaches it.
 
+use crate::generators::language::draw::Draw;
 use crate::output::artifact::FuzzInput;
-use crate::search::generators::language::draw::Draw;
 use std::sync::Arc;
 
 /// The effort that a run adds to each goal that it reaches in its own way. A goal that many runs reach needs no turn.
@@ -113,10 +113,7 @@ mod tests {
     fn the_rarest_goal_is_chosen_with_its_shortest_run_that_is_no_mutant_of_the_last_one() {
         let (mut goals, mut draw, mut number) = (Goals::new(64), Draw::seeded(1), 0);
         let mut pass = |goals: &mut Goals, reached: std::ops::Range<usize>, steps, turn| {
-            let input = Arc::new(FuzzInput {
-                scenario: crate::internal::built_in::generate("swarm", 1),
-                seed: steps,
-            });
+            let input = Arc::new(FuzzInput { scenario: crate::built_in::generate("swarm", 1), seed: steps });
             number += 1;
             reached
                 .for_each(|goal| assert!(goals.reach(goal, &Passed { number, input: &input, steps, turn })));

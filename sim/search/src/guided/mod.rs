@@ -11,25 +11,24 @@ mod danger;
 mod continuation;
 mod splits;
 mod mutation;
-#[cfg(feature = "system-cli")]
-pub(crate) mod harm;
+pub mod harm;
 
 #[cfg(test)]
 mod tests;
 
-pub(crate) use facets::FACETS;
+pub use facets::FACETS;
 
 use crate::base::time::Time;
 use crate::engine::call_watcher::CallWatcher;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::Record;
+use crate::generators::language::draw::Draw;
+use crate::injected_bug_search::{MAX_STEPS, run_within_limit};
 use crate::output::artifact::FuzzInput;
 use crate::scenarios::Diagnostics;
-use crate::search::generators::language::draw::Draw;
-use crate::search::injected_bug_search::{MAX_STEPS, run_within_limit};
-use crate::search::sweep::Mix;
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
+use crate::sweep::Mix;
 use branches::Branches;
 use continuation::calm;
 use goals::{Goals, Passed};
@@ -60,15 +59,15 @@ const ATTEMPTS: u64 = 20;
 
 /// What a user can choose.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Options {
+pub struct Options {
     /// The bug that all new inputs inject.
-    pub(crate) injected: Option<String>,
+    pub injected: Option<String>,
     /// Whether new scenarios have no faults, so that only mutations add any.
-    pub(crate) starts_calm: bool,
+    pub starts_calm: bool,
 }
 
-pub(crate) struct GuidedSearch {
-    pub(crate) simulator: Simulator,
+pub struct GuidedSearch {
+    pub simulator: Simulator,
     options: Options,
     mix: Mix,
     /// The first seed of the mix, from the fuzzer's first random number, and the number of scenarios drawn since.
@@ -92,7 +91,7 @@ pub(crate) struct GuidedSearch {
 
 impl GuidedSearch {
     /// `counters` are the fuzzer's counters of branches. Without them, only facets are goals.
-    pub(crate) fn new(simulator: Simulator, options: Options, counters: &'static [AtomicU64]) -> Self {
+    pub fn new(simulator: Simulator, options: Options, counters: &'static [AtomicU64]) -> Self {
         let branches = Branches::new(counters);
         Self {
             mix: Mix::random(simulator.system()),
@@ -113,7 +112,7 @@ impl GuidedSearch {
     }
 
     /// The run that these bytes stand for.
-    pub(crate) fn decode(&self, bytes: &[u8]) -> Result<Arc<FuzzInput>, Diagnostics> {
+    pub fn decode(&self, bytes: &[u8]) -> Result<Arc<FuzzInput>, Diagnostics> {
         match &self.made {
             Some((made, input)) if made == bytes => Ok(Arc::clone(input)),
             _ => FuzzInput::decode("input", bytes, self.simulator.system()).map(Arc::new),
@@ -121,7 +120,7 @@ impl GuidedSearch {
     }
 
     /// Runs an input. If it passes, calls `reach` with each of its facets, and leaves only the system's branches in the counters.
-    pub(crate) fn run(&mut self, input: &Arc<FuzzInput>, reach: &mut dyn FnMut(usize)) -> RunReport {
+    pub fn run(&mut self, input: &Arc<FuzzInput>, reach: &mut dyn FnMut(usize)) -> RunReport {
         let is_made = self.made.as_ref().is_some_and(|(_, made)| Arc::ptr_eq(made, input));
         if is_made && self.is_plain {
             let report = run_within_limit(&self.simulator, &input.scenario, input.seed);
@@ -158,7 +157,7 @@ impl GuidedSearch {
     }
 
     /// A run that leaves the counters of branches as they are.
-    pub(crate) fn repeat(&self, FuzzInput { scenario, seed }: &FuzzInput) -> RunReport {
+    pub fn repeat(&self, FuzzInput { scenario, seed }: &FuzzInput) -> RunReport {
         let shown =
             Vec::from_iter(self.branches.take().into_iter().filter(|branch| self.branches.is_own(*branch)));
         let report = run_within_limit(&self.simulator, scenario, *seed);
@@ -167,7 +166,7 @@ impl GuidedSearch {
     }
 
     /// The bytes of the next input, at most `length_max` of them; `None` if there is none so short. `seed` is a random number.
-    pub(crate) fn next_input(&mut self, length_max: usize, seed: u64) -> Option<&[u8]> {
+    pub fn next_input(&mut self, length_max: usize, seed: u64) -> Option<&[u8]> {
         let mut draw = Draw::seeded(seed);
         self.is_plain = false;
         if self.turn.as_ref().is_none_or(|turn| turn.end <= self.steps_of_mutants) {

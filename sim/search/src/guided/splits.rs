@@ -9,13 +9,13 @@ use super::danger::Danger;
 use crate::base::capabilities::Feature;
 use crate::base::quorums::Quorum;
 use crate::base::time::Span;
+use crate::generators::language::moves::Act;
+use crate::generators::language::schedule::{Impairment, Messages};
+use crate::generators::language::script::{LATENCY, ROUNDS, Script};
 use crate::interface::replica::MessageKind;
 use crate::scenarios::model::{Action, ReadModeName};
 use crate::scenarios::scalar::{Target, targets};
 use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::generators::language::moves::Act;
-use crate::search::generators::language::schedule::{Impairment, Messages};
-use crate::search::generators::language::script::{LATENCY, ROUNDS, Script};
 
 /// What goes wrong on the side of the leader. A continuation mostly has one kind, but may have it in several splits.
 #[derive(Clone, Copy, PartialEq, Eq)]

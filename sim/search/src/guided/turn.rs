@@ -5,9 +5,9 @@ use super::mutation::{Change, Start, mutate};
 use super::{GuidedSearch, STEPS_PER_INPUT, facets, run_with_records};
 use crate::base::property::Property;
 use crate::base::time::Time;
+use crate::generators::language::draw::Draw;
 use crate::output::artifact::FuzzInput;
 use crate::scenarios::SystemDescription;
-use crate::search::generators::language::draw::Draw;
 
 /// The steps of the mutants of one turn.
 const STEPS_PER_TURN: u64 = 10_000;

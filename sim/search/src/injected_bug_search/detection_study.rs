@@ -8,8 +8,8 @@ use crate::base::shared_sort::SharedSort;
 use crate::checking::{VISIBILITIES, Visibility};
 use crate::engine::report::{SCHEMA_VERSION, Verdict};
 use crate::interface::replica::InjectedBug;
-use crate::search::sweep::Mix;
 use crate::simulator::Simulator;
+use crate::sweep::Mix;
 use serde::Serialize;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -141,7 +141,7 @@ impl VisibilityResult {
 
 impl ControlRuns {
     /// Runs the random scenarios that a search over these seeds runs, until `interrupt` is true.
-    pub(crate) fn of_system(simulator: &Simulator, seeds: Range<u64>, interrupt: &AtomicBool) -> Self {
+    pub fn of_system(simulator: &Simulator, seeds: Range<u64>, interrupt: &AtomicBool) -> Self {
         let mut control = Self::default();
         for (scenario, seed) in Mix::random(simulator.system())
             .into_scenarios(seeds)

@@ -1,8 +1,8 @@
 //! The search for one injected bug: seed after seed is run, until a checker finds the bug.
 
-pub(crate) mod results;
-pub(crate) mod shrunk_sizes;
-pub(crate) mod detection_study;
+pub mod results;
+pub mod shrunk_sizes;
+pub mod detection_study;
 
 use crate::base::interleaving::{Need, run_tasks};
 use crate::base::property::Property;
@@ -11,9 +11,9 @@ use crate::engine::report::{FoundViolation, RunReport};
 use crate::engine::world::Options;
 use crate::interface::replica::InjectedBug;
 use crate::scenarios::Scenario;
-use crate::search::sweep::{Mix, Panic, SWARM, Source, SourceError, catch_panic};
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
+use crate::sweep::{Mix, Panic, SWARM, Source, SourceError, catch_panic};
 use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::Range;
@@ -112,12 +112,7 @@ impl BugSearch {
     }
 
     /// Searches a system with some of its generators; `None` if it has none of them.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn in_kinds(
-        simulator: &Simulator,
-        bug: &'static InjectedBug,
-        kinds: &[String],
-    ) -> Option<Self> {
+    pub fn in_kinds(simulator: &Simulator, bug: &'static InjectedBug, kinds: &[String]) -> Option<Self> {
         let mix = Mix::random(simulator.system()).restricted_to(kinds)?;
         Some(Self { simulator: simulator.clone(), bug, mix })
     }
@@ -141,7 +136,7 @@ impl BugSearch {
 
     /// The scenario that is run with `seed`, with this bug injected and no other. `source` is the
     /// [`found_in`](SearchResult::found_in) of a result.
-    pub(crate) fn scenario_of(&self, source: &str, seed: u64) -> Scenario {
+    pub fn scenario_of(&self, source: &str, seed: u64) -> Scenario {
         let named = self.mix.sources().find(|known| known.argument() == source);
         self.inject(named.unwrap_or(self.first_source()), seed)
     }
@@ -162,13 +157,7 @@ impl BugSearch {
     }
 
     /// As [`Self::run`], but the bug is missed when `goes_on` says no.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn run_while(
-        &self,
-        seeds: Range<u64>,
-        interrupt: &AtomicBool,
-        goes_on: GoesOn<'_>,
-    ) -> SearchResult {
+    pub fn run_while(&self, seeds: Range<u64>, interrupt: &AtomicBool, goes_on: GoesOn<'_>) -> SearchResult {
         self.search(&self.simulator, 0, seeds, interrupt, goes_on)
     }
 

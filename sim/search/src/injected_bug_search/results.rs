@@ -6,14 +6,14 @@ use crate::base::property::Property;
 use crate::base::shared_sort::SharedSort;
 use crate::engine::report::SCHEMA_VERSION;
 use crate::interface::replica::InjectedBug;
-use crate::search::sweep::SWARM;
+use crate::sweep::SWARM;
 use serde::Serialize;
 use std::ops::Range;
 use std::time::Duration;
 
 /// The results for all bugs, as one JSON object. Only the CPU seconds depend on more than the bugs and the seeds.
 #[derive(Clone, Debug, Serialize)]
-pub(crate) struct BugsReport {
+pub struct BugsReport {
     /// [`SCHEMA_VERSION`].
     pub schema_version: u32,
     /// Number of seeds per search, at most.
@@ -33,7 +33,7 @@ pub(crate) struct BugsReport {
 
 /// How soon the swarm finds bugs. The figure of a bug is the median over its searches.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-pub(crate) struct SwarmSummary {
+pub struct SwarmSummary {
     /// Number of bugs that were searched for in the swarm.
     pub bugs: usize,
     /// Number of bugs that most searches found.
@@ -48,7 +48,7 @@ pub(crate) struct SwarmSummary {
 
 /// One bug, and the results of the searches for it.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub(crate) struct BugResult {
+pub struct BugResult {
     /// Name of the bug.
     pub bug: &'static str,
     /// What the node does wrong.
@@ -100,7 +100,7 @@ pub struct MedianAndWorst<T> {
 /// The verdict over all searches for a bug, from the best to the worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum BugVerdict {
+pub enum BugVerdict {
     /// The bug was found, each time by one of the checkers that must find it.
     Found,
     /// The searches were interrupted before one found the bug.
@@ -160,7 +160,7 @@ impl<'a> SuccessfulSearches<'a> {
 
 impl BugResult {
     /// Sums up the results of `search` over several ranges of seeds, each with its CPU time.
-    pub(crate) fn new(search: &BugSearch, results: &[(SearchResult, Duration)]) -> Self {
+    pub fn new(search: &BugSearch, results: &[(SearchResult, Duration)]) -> Self {
         let bug = search.bug();
         let successful = SuccessfulSearches::of(bug, results);
         let panicked = results
@@ -247,7 +247,7 @@ pub(super) fn bases(ranges: &[Range<u64>]) -> Vec<u64> {
 
 impl BugsReport {
     /// An empty report on searches over these ranges of seeds.
-    pub(crate) fn new(ranges: &[Range<u64>]) -> Self {
+    pub fn new(ranges: &[Range<u64>]) -> Self {
         Self {
             schema_version: SCHEMA_VERSION,
             seeds: longest(ranges),
@@ -260,7 +260,7 @@ impl BugsReport {
     }
 
     /// Adds the next bug.
-    pub(crate) fn add(&mut self, bug: BugResult) {
+    pub fn add(&mut self, bug: BugResult) {
         self.bugs.push(bug);
         let swarm: Vec<&BugResult> = self.bugs.iter().filter(|bug| bug.searched_in == SWARM).collect();
         let medians: Vec<u64> = swarm.iter().filter_map(|bug| bug.runs.median).collect();
@@ -271,14 +271,14 @@ impl BugsReport {
     }
 
     /// Adds the shrunk run of the bug at `position`; `None` if it could not be shrunk.
-    pub(crate) fn add_shrunk(&mut self, position: usize, run: Option<ShrinkResult>) {
+    pub fn add_shrunk(&mut self, position: usize, run: Option<ShrinkResult>) {
         self.bugs[position].shrunk = run;
         self.shrunk =
             Some(ShrinkSummary::of(self.bugs.iter().filter_map(|bug| Some((bug.shrunk?, bug.depth)))));
     }
 
     /// The worst verdict over all bugs.
-    pub(crate) fn verdict(&self) -> BugVerdict {
+    pub fn verdict(&self) -> BugVerdict {
         self.bugs.iter().map(|bug| bug.verdict).max().unwrap_or(BugVerdict::Found)
     }
 }
@@ -288,9 +288,9 @@ mod tests {
     use super::*;
     use crate::base::time::Time;
     use crate::engine::report::FoundViolation;
-    use crate::search::shrink::Size;
-    use crate::search::sweep::Panic;
-    use crate::systems::builtin::bug_catalogue::find;
+    use crate::shrink::Size;
+    use crate::sweep::Panic;
+    use seaworthy_engine::systems::builtin::bug_catalogue::find;
 
     /// The result for a bug that `vote_once` must find, of searches that ended in these ways.
     fn result(ends: &[SearchEnd]) -> BugResult {

@@ -1,14 +1,14 @@
 //! How small the runs that find injected bugs become by shrinking.
 
-use crate::search::shrink::{ShrunkScenario, Size};
+use crate::shrink::{ShrunkScenario, Size};
 use serde::Serialize;
 
 /// Number of faults and operations that a person can still understand at once.
-pub(crate) const FEW: u64 = 10;
+pub const FEW: u64 = 10;
 
 /// The size of a run after shrinking.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct ShrinkResult {
+pub struct ShrinkResult {
     /// The numbers of nodes, faults, operations, events and steps.
     #[serde(flatten)]
     pub size: Size,
@@ -20,7 +20,7 @@ pub(crate) struct ShrinkResult {
 
 impl ShrinkResult {
     /// Number of faults and operations.
-    pub(crate) fn actions(&self) -> u64 {
+    pub fn actions(&self) -> u64 {
         self.size.actions()
     }
 }
@@ -33,7 +33,7 @@ impl From<&ShrunkScenario> for ShrinkResult {
 
 /// The sizes over all bugs whose run was shrunk.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
-pub(crate) struct ShrinkSummary {
+pub struct ShrinkSummary {
     /// Number of bugs whose run was shrunk.
     pub bugs: usize,
     /// Number of runs with at most [`FEW`] faults and operations.

@@ -5,7 +5,6 @@ use crate::interface::replica::InjectedBug;
 use crate::scenarios::SystemDescription;
 use crate::scenarios::model::HoldsFor;
 use seaworthy_core::Application;
-pub(crate) use seaworthy_engine::systems::builtin::{bug_catalogue, raft_replica};
 
 /// Completes the description of this Raft with an application.
 pub(crate) fn describe<A: Application>(
@@ -37,8 +36,8 @@ pub(crate) fn describe<A: Application>(
 
 #[cfg(test)]
 mod tests {
-    use super::bug_catalogue::{all, bugs, find};
     use seaworthy_core::injected_bug::InjectedBugs;
+    use seaworthy_engine::systems::builtin::bug_catalogue::{all, bugs, find};
 
     #[test]
     fn every_bug_has_a_unique_name_a_source_and_properties_that_find_it() {

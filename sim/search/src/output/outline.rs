@@ -13,7 +13,7 @@ use seaworthy_core::types::Term;
 use std::collections::BTreeMap;
 
 /// The actions, the leaders and the operations of the timeline in their order, and then the counts and the verdict.
-pub(crate) fn outline(scenario: &Scenario, report: &RunReport, recording: &Recording) -> String {
+pub fn outline(scenario: &Scenario, report: &RunReport, recording: &Recording) -> String {
     let mut events = Vec::from_iter(actions(recording).chain(leaders(recording)));
     events.extend(operations_of_timeline(scenario, recording));
     events.sort_by_key(|(at, _)| *at);

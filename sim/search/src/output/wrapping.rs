@@ -5,7 +5,7 @@ use textwrap::wrap_algorithms::wrap_first_fit;
 
 /// Fills lines of at most `width` columns with `pieces`, each of which includes the spaces that follow it. A piece is never split,
 /// however long it is. The first line begins with `start`, and the others with `indent` spaces.
-pub(crate) fn wrapped<'a>(
+pub fn wrapped<'a>(
     start: &str,
     pieces: impl IntoIterator<Item = &'a str>,
     indent: usize,

@@ -1,10 +1,6 @@
 //! Notes in files which runs are in progress and which have failed, so that another process can tell after a fatal signal.
 //!
 //! Nothing is noted until a folder is named. A note that cannot be written is left out: the runs matter more.
-#![cfg_attr(
-    not(all(unix, feature = "system-cli")),
-    allow(dead_code, reason = "only the command line reads the notes")
-)]
 
 use super::model::Scenario;
 use serde::de::DeserializeOwned;
@@ -26,20 +22,20 @@ static SLOTS: Mutex<Vec<(Option<ThreadId>, Arc<File>)>> = Mutex::new(Vec::new())
 
 /// All that is needed to repeat a run.
 #[derive(Serialize, Deserialize)]
-pub(crate) enum NotedRun<'a> {
+pub enum NotedRun<'a> {
     /// The argument that selects its scenario, and its seed. This is much shorter to write.
     Named(Cow<'a, str>, u64),
     Whole(Box<Cow<'a, Scenario>>, u64),
 }
 
 /// Withdraws the note of a run when it is dropped.
-pub(crate) struct InProgress {
+pub struct InProgress {
     slot: usize,
     file: Arc<File>,
 }
 
 /// Begins to take notes in this folder.
-pub(crate) fn open(folder: &Path) {
+pub fn open(folder: &Path) {
     FOLDER.get_or_init(|| folder.to_owned());
 }
 
@@ -52,7 +48,7 @@ pub(crate) fn begin<'a>(run: impl FnOnce() -> NotedRun<'a>) -> Option<InProgress
 
 /// Like `begin`, but identifies the run by its scenario's argument. This does nothing for a pipe, which can't be read
 /// again.
-pub(crate) fn begin_named(argument: &str, seed: u64) -> Option<InProgress> {
+pub fn begin_named(argument: &str, seed: u64) -> Option<InProgress> {
     let is_pipe = ["-", "/dev/", "/proc/"].iter().any(|start| argument.starts_with(start));
     if is_pipe || argument.contains("#run=") {
         None
@@ -92,7 +88,7 @@ impl Drop for InProgress {
 }
 
 /// Notes a failure, if there is one.
-pub(crate) fn add_failure<T: Serialize>(failure: impl FnOnce() -> Option<T>) {
+pub fn add_failure<T: Serialize>(failure: impl FnOnce() -> Option<T>) {
     if let Some(folder) = FOLDER.get()
         && let Some(Ok(line)) = failure().as_ref().map(serde_json::to_string)
         && let Ok(mut file) = File::options().create(true).append(true).open(folder.join(FAILURES))
@@ -102,19 +98,19 @@ pub(crate) fn add_failure<T: Serialize>(failure: impl FnOnce() -> Option<T>) {
 }
 
 /// The runs that a process has not finished.
-pub(crate) fn unfinished_runs(folder: &Path) -> Vec<NotedRun<'static>> {
+pub fn unfinished_runs(folder: &Path) -> Vec<NotedRun<'static>> {
     let files = (0_u32..).map_while(|slot| fs::read(folder.join(slot.to_string())).ok());
     files.filter_map(|bytes| parse(bytes.split(|byte| *byte == b'\n').next()?)).collect()
 }
 
 /// The failures that a process has noted, in order.
-pub(crate) fn failures<T: DeserializeOwned>(folder: &Path) -> Vec<T> {
+pub fn failures<T: DeserializeOwned>(folder: &Path) -> Vec<T> {
     let bytes = fs::read(folder.join(FAILURES)).unwrap_or_default();
     bytes.split(|byte| *byte == b'\n').filter_map(parse).collect()
 }
 
 /// What a process has noted; `None` if it was cut short.
-pub(crate) fn parse<T: DeserializeOwned>(line: &[u8]) -> Option<T> {
+pub fn parse<T: DeserializeOwned>(line: &[u8]) -> Option<T> {
     // With `from_slice`, the reader of scenarios would be compiled a second time.
     serde_json::from_str(str::from_utf8(line).ok()?).ok()
 }

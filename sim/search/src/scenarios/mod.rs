@@ -12,7 +12,7 @@
 //! validated anyway. Every error points to a line and column, and suggests a fix. A scenario never refers to another
 //! file.
 //!
-//! `seaworthy explain` lists the error codes. If you add one, give it a section in `cli/commands/error_codes.txt`.
+//! `seaworthy explain` lists the error codes. If you add one, give it a section in the command line's `error_codes.txt`.
 
 pub(crate) mod bundle;
 pub(crate) mod diagnostic;
@@ -20,30 +20,27 @@ mod reading;
 mod validation;
 mod template;
 mod system_description;
-mod calm;
-pub(crate) mod surveyor;
-pub(crate) mod main_process;
-pub(crate) mod suite;
-pub(crate) mod journal;
+pub mod surveyor;
+pub mod journal;
 
 pub use bundle::{Bundled, bundled, index};
 pub use diagnostic::{Diagnostic, Diagnostics, Problem};
 pub(crate) use reading::expectation_place::line_of_expectation;
 pub use reading::schema::schema;
-pub(crate) use reading::unused::warnings_about;
-pub(crate) use seaworthy_engine::scenarios::{
+pub use reading::unused::warnings_about;
+pub use seaworthy_engine::scenarios::{
     CommandText, Scenario, Unused, UnusedPart, exchange, json_text, message_wording, model,
     random_operations, restrictions, scalar, shown, survey_event,
 };
 pub use system_description::SystemDescription;
-pub(crate) use system_description::UsedImage;
+pub use system_description::UsedImage;
 pub use template::template;
-#[cfg(feature = "system-cli")]
-pub(crate) use template::template_for;
-pub(crate) use template::{name_for, schema_for};
-pub(crate) use validation::{MAX_CLIENT, MAX_NODES};
+pub use template::template_for;
+pub use template::{name_for, schema_for};
+pub use validation::{MAX_CLIENT, MAX_NODES};
 
 /// Reads a scenario for the built-in system, for which the bundled ones are written.
+#[inline]
 pub fn parse(name: &str, text: &str) -> Result<Scenario, Diagnostics> {
     SystemDescription::default().parse(name, text).map(|(scenario, _)| scenario)
 }

@@ -12,33 +12,33 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 type Finding = Arc<OnceLock<Box<dyn Any + Send + Sync>>>;
 
 /// Makes the runs of a survey, and remembers what was concluded from them.
-pub(crate) struct Surveyor {
+pub struct Surveyor {
     run: Box<dyn Fn(&Scenario) -> SurveyRun + Send + Sync>,
     findings: Mutex<BTreeMap<(&'static str, u64), Finding>>,
 }
 
-pub(crate) struct SurveyRun {
+pub struct SurveyRun {
     /// In the order of their times.
-    pub(crate) events: Vec<SurveyEvent>,
+    pub events: Vec<SurveyEvent>,
     /// The messages that the nodes of a protocol have sent. Empty for a server.
     pub(crate) messages: Vec<(Time, MessageFacts)>,
     /// The situation and the `next_move` of each wait that did not time out.
-    pub(crate) reached_pairs: Vec<(NodeSituation, String)>,
+    pub reached_pairs: Vec<(NodeSituation, String)>,
     /// Whether the run reached its end, rather than being cut short by a server crash or a limit.
-    pub(crate) is_whole: bool,
+    pub is_whole: bool,
 }
 
 impl Surveyor {
-    pub(crate) fn new(run: impl Fn(&Scenario) -> SurveyRun + Send + Sync + 'static) -> Self {
+    pub fn new(run: impl Fn(&Scenario) -> SurveyRun + Send + Sync + 'static) -> Self {
         Self { run: Box::new(run), findings: Mutex::default() }
     }
 
-    pub(crate) fn run(&self, scenario: &Scenario) -> SurveyRun {
+    pub fn run(&self, scenario: &Scenario) -> SurveyRun {
         (self.run)(scenario)
     }
 
     /// Calls `find` once for each question and seed. Other threads that ask the same wait for its result.
-    pub(crate) fn once<T: Any + Clone + Send + Sync>(
+    pub fn once<T: Any + Clone + Send + Sync>(
         &self,
         question: (&'static str, u64),
         find: impl FnOnce() -> T,

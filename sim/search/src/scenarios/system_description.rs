@@ -12,9 +12,10 @@ use crate::base::fault::FaultKind;
 use crate::base::nearest_name::nearest;
 use crate::base::program::program;
 use crate::base::property::{Property, PropertyRule};
-use crate::files::tested::ProgramFiles;
+use crate::files::tested::TestedFiles;
 use crate::interface::custom_property::When;
 use crate::interface::replica::InjectedBug;
+use crate::subject::{StateMachines, Subject};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::fmt;
@@ -27,58 +28,78 @@ const LISTED_BUGS_MAX: usize = 20;
 /// systems. The default describes `seaworthy-core` with the key-value store.
 #[derive(Clone)]
 pub struct SystemDescription {
-    pub(crate) name: String,
-    pub(crate) declaration: Declaration,
+    #[doc(hidden)]
+    pub name: String,
+    #[doc(hidden)]
+    pub declaration: Declaration,
+    /// How systems of its kind are searched.
+    #[doc(hidden)]
+    pub subject: &'static dyn Subject,
     /// The narrowest class of bundled scenarios that it must pass.
-    pub(crate) class: HoldsFor,
-    pub(crate) bugs: Arc<[InjectedBug]>,
+    #[doc(hidden)]
+    pub class: HoldsFor,
+    #[doc(hidden)]
+    pub bugs: Arc<[InjectedBug]>,
     /// The declared marks.
-    pub(crate) marks: &'static [&'static str],
-    pub(crate) fault_points: &'static [&'static str],
+    #[doc(hidden)]
+    pub marks: &'static [&'static str],
+    #[doc(hidden)]
+    pub fault_points: &'static [&'static str],
     /// Whether any random scenario may switch them on. Otherwise only a move of a generator does.
-    pub(crate) draws_fault_points: bool,
-    pub(crate) commands: Arc<dyn CommandText>,
-    pub(crate) properties: Vec<(Property, When)>,
+    #[doc(hidden)]
+    pub draws_fault_points: bool,
+    #[doc(hidden)]
+    pub commands: Arc<dyn CommandText>,
+    #[doc(hidden)]
+    pub properties: Vec<(Property, When)>,
     /// The `S` of `Sweep::<S>`; `None` if it has no Rust type.
-    pub(crate) type_in_tests: Option<String>,
+    #[doc(hidden)]
+    pub type_in_tests: Option<String>,
     /// The installed program that contains it, and so can repeat the runs of its tests and fuzz targets.
-    pub(crate) program: Option<&'static str>,
+    #[doc(hidden)]
+    pub program: Option<&'static str>,
     /// Whether `bugs` saves and prints the run that finds each bug, before its table.
-    pub(crate) saves_found_bugs: bool,
+    #[doc(hidden)]
+    pub saves_found_bugs: bool,
     /// Protocols and the servers of system files have one, if the description comes from their simulator.
-    pub(crate) surveyor: Option<Arc<Surveyor>>,
-    pub(crate) images: BTreeSet<UsedImage>,
+    #[doc(hidden)]
+    pub surveyor: Option<Arc<Surveyor>>,
+    #[doc(hidden)]
+    pub images: BTreeSet<UsedImage>,
     /// The real files of its program, and of the old version if it has one. Empty if the system is linked into this program.
-    pub(crate) files: Vec<Arc<ProgramFiles>>,
+    #[doc(hidden)]
+    pub files: Vec<Arc<dyn TestedFiles>>,
 }
 
 /// The image of a role, or of a system file without roles.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct UsedImage {
+pub struct UsedImage {
     /// Empty for the whole file.
-    pub(crate) role: String,
+    pub role: String,
     /// The key `image`, or else `root`.
-    pub(crate) name: String,
+    pub name: String,
     /// The SHA-256 of its configuration.
-    pub(crate) id: String,
+    pub id: String,
 }
 
 impl SystemDescription {
     /// The real files that have changed since one of the system's runs first used them.
-    pub(crate) fn changed_files(&self) -> Vec<String> {
+    #[doc(hidden)]
+    pub fn changed_files(&self) -> Vec<String> {
         self.files.iter().flat_map(|files| files.changed()).collect()
     }
 
     /// Like [`changed_files`](Self::changed_files), after two runs that should be equal have differed. Any new name in a listed folder
     /// can explain that, and counts as changed from now on.
-    pub(crate) fn blame_files(&self) -> Vec<String> {
+    #[doc(hidden)]
+    pub fn blame_files(&self) -> Vec<String> {
         self.files.iter().for_each(|files| files.blame_listings());
         self.changed_files()
     }
 
     /// Whether a real file belongs to one of the system's unpacked images.
-    #[cfg(feature = "process")]
-    pub(crate) fn has_in_image(&self, path: &std::path::Path) -> bool {
+    #[doc(hidden)]
+    pub fn has_in_image(&self, path: &std::path::Path) -> bool {
         self.images.iter().any(|image| path.iter().any(|part| *part == *image.id))
     }
 }
@@ -91,12 +112,14 @@ impl fmt::Debug for SystemDescription {
 
 impl SystemDescription {
     /// Whether the system comes from a system file.
-    pub(crate) fn is_file(&self) -> bool {
+    #[doc(hidden)]
+    pub fn is_file(&self) -> bool {
         self.surveyor.is_some() && self.declaration.server.is_some()
     }
 
-    /// A system without properties of its own.
-    pub(crate) fn new(
+    /// A state machine without properties of its own.
+    #[doc(hidden)]
+    pub fn new(
         name: String,
         declaration: Declaration,
         bugs: Vec<InjectedBug>,
@@ -110,6 +133,7 @@ impl SystemDescription {
                 HoldsFor::AnySystem
             },
             declaration,
+            subject: &StateMachines,
             bugs: bugs.into(),
             marks: &[],
             fault_points: &[],
@@ -131,8 +155,8 @@ impl SystemDescription {
     }
 
     /// The name, the properties that the user has switched off, and the rules that are off.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn name_with_unchecked(&self) -> String {
+    #[doc(hidden)]
+    pub fn name_with_unchecked(&self) -> String {
         let unchecked: crate::base::sorted_map::SortedSet<_> =
             self.declaration.unchecked.by_user.iter().collect();
         let text =
@@ -143,7 +167,8 @@ impl SystemDescription {
     }
 
     /// When a custom property, an assertion or a property of convergence is checked; `None` for all others.
-    pub(crate) fn when(&self, property: Property) -> Option<When> {
+    #[doc(hidden)]
+    pub fn when(&self, property: Property) -> Option<When> {
         if property.definition().is_some_and(|row| row.is_eventual) {
             return Some(When::Eventually);
         }
@@ -159,27 +184,32 @@ impl SystemDescription {
     }
 
     /// The properties that are checked: the built-in ones, and then the custom ones.
-    pub(crate) fn checked_properties(&self) -> impl Iterator<Item = Property> {
+    #[doc(hidden)]
+    pub fn checked_properties(&self) -> impl Iterator<Item = Property> {
         let built_in = crate::base::property::TABLE.iter().map(|row| row.property);
         built_in.chain(self.custom_properties()).filter(|property| self.checks(*property))
     }
 
     /// The custom properties and the assertions that the system declares.
-    pub(crate) fn custom_properties(&self) -> impl Iterator<Item = Property> {
+    #[doc(hidden)]
+    pub fn custom_properties(&self) -> impl Iterator<Item = Property> {
         let assertions = self.declaration.assertions().iter().map(|name| Property::custom(name));
         let own = self.properties.iter().map(|(property, _)| *property);
         own.chain(assertions.filter(|assertion| self.properties.iter().all(|(other, _)| other != assertion)))
     }
 
-    pub(crate) fn has(&self, feature: Feature) -> bool {
+    #[doc(hidden)]
+    pub fn has(&self, feature: Feature) -> bool {
         self.declaration.capabilities.has(feature)
     }
 
-    pub(crate) fn supports(&self, fault: FaultKind) -> bool {
+    #[doc(hidden)]
+    pub fn supports(&self, fault: FaultKind) -> bool {
         self.declaration.supports(fault)
     }
 
-    pub(crate) fn shows_raft_state(&self) -> bool {
+    #[doc(hidden)]
+    pub fn shows_raft_state(&self) -> bool {
         self.declaration.capabilities.shows_raft_state()
     }
 
@@ -193,13 +223,15 @@ impl SystemDescription {
     }
 
     /// The injected bug with this name, or a message that says what would be right.
-    pub(crate) fn find_bug(&self, name: &str) -> Result<&InjectedBug, String> {
+    #[doc(hidden)]
+    pub fn find_bug(&self, name: &str) -> Result<&InjectedBug, String> {
         let right = || self.help_for_bug(name, |name| format!("{name:?}"));
         self.bug(name).ok_or_else(|| format!("there is no injected bug {name:?}; {}", right()))
     }
 
     /// What would be right instead of the unknown name of a bug. `quoted` writes a name.
-    pub(crate) fn help_for_bug(&self, name: &str, quoted: fn(&str) -> String) -> String {
+    #[doc(hidden)]
+    pub fn help_for_bug(&self, name: &str, quoted: fn(&str) -> String) -> String {
         let names: Vec<&str> = self.bugs.iter().map(|bug| bug.name).collect();
         match (names.len(), nearest(name, names.iter().copied())) {
             (0, _) => format!(
@@ -251,7 +283,8 @@ impl SystemDescription {
 
     /// Makes a scenario suit this system that was not drawn for it: that of a user's function, or of a fuzzer's bytes.
     /// `None` if the result is not valid.
-    pub(crate) fn adapt(&self, mut scenario: Scenario, seed: u64) -> Option<Scenario> {
+    #[doc(hidden)]
+    pub fn adapt(&self, mut scenario: Scenario, seed: u64) -> Option<Scenario> {
         restrict(&mut scenario, &self.declaration);
         self.add_commands_and_fault_points(&mut scenario, seed);
         self.validate(&scenario).is_ok().then(|| self.declaration.with_defaults(&scenario).into_owned())
@@ -280,12 +313,8 @@ impl SystemDescription {
 
     /// Replaces the commands of the key-value store by those of this system's application. Leaves out an operation whose text
     /// cannot be read back, such as JSON with a number that is not finite.
-    pub(crate) fn adapt_commands(
-        &self,
-        timeline: &mut Vec<TimelineEvent>,
-        operations: &Operations,
-        seed: u64,
-    ) {
+    #[doc(hidden)]
+    pub fn adapt_commands(&self, timeline: &mut Vec<TimelineEvent>, operations: &Operations, seed: u64) {
         if !self.declaration.workloads().is_empty() {
             return RandomOperations::fill(timeline, self.declaration.workloads(), operations, seed);
         }

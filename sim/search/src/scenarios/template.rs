@@ -85,7 +85,7 @@ fn list(name: &str, elements: &[String]) -> String {
 
 /// Returns the `$schema` value for a scenario file. It points to the schema in the parent folder if there is one, and
 /// otherwise to a schema next to the file.
-pub(crate) fn schema_for(file: &Path) -> String {
+pub fn schema_for(file: &Path) -> String {
     const ABOVE: &str = "../scenario.schema.json";
     let is_above = file.parent().is_some_and(|folder| folder.join(ABOVE).is_file());
     if is_above { ABOVE } else { "scenario.schema.json" }.to_owned()
@@ -99,8 +99,7 @@ pub fn template(name: &str) -> String {
 }
 
 /// Like [`template`], but uses only what `system` supports.
-#[cfg(feature = "system-cli")]
-pub(crate) fn template_for(system: &crate::base::declaration::Declaration, name: &str) -> String {
+pub fn template_for(system: &crate::base::declaration::Declaration, name: &str) -> String {
     use crate::base::{fault::FaultKind, quorums::Quorum, time::Span};
     const CRASH: Outage =
         Outage { action: "crash", repair: r#""restart": "all""#, words: ["crashes", "starts again"] };
@@ -134,7 +133,7 @@ pub(crate) fn template_for(system: &crate::base::declaration::Declaration, name:
 
 /// Derives a scenario's name from a file name, by dropping the folder and extension and converting it to lowercase with
 /// dashes.
-pub(crate) fn name_for(name: &str) -> String {
+pub fn name_for(name: &str) -> String {
     let file = name.rsplit(['/', '\\']).next().unwrap_or(name);
     let stem = file.strip_suffix(".json").unwrap_or(file);
     let dashes = |c: char| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { '-' };
@@ -143,12 +142,11 @@ pub(crate) fn name_for(name: &str) -> String {
     if words.is_empty() { "scenario".into() } else { words.join("-") }
 }
 
-#[cfg(feature = "system-cli")]
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::generators::sample_systems::{any_design, systems};
     use crate::scenarios::SystemDescription;
-    use crate::search::generators::tests::{any_design, systems};
 
     #[test]
     fn the_scenario_for_each_kind_of_system_is_valid_for_it() {

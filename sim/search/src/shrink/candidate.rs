@@ -14,10 +14,10 @@ const FEW_EVENTS: u64 = 16;
 
 /// A candidate that has failed, with its run. The search can return to it.
 #[derive(Clone, Debug)]
-pub(super) struct Candidate {
+pub struct Candidate {
     pub(super) scenario: Scenario,
     /// Whether the candidate fails with every seed.
-    pub(super) any_seed: bool,
+    pub any_seed: bool,
     pub(super) run: RecordedRun,
 }
 
@@ -81,7 +81,7 @@ impl Candidate {
     }
 
     /// Whether this candidate is better even if `other` has rounder values and more defaults.
-    pub(super) fn is_clearly_smaller(&self, other: &Self) -> bool {
+    pub fn is_clearly_smaller(&self, other: &Self) -> bool {
         (!self.any_seed, self.run.size.actions()) < (!other.any_seed, other.run.size.actions())
             && self.cost() < other.cost()
     }

@@ -117,7 +117,7 @@ pub(super) fn without_bug(scenario: &Scenario, bug: &str) -> Scenario {
 }
 
 /// Whether a run goes on after its `duration`, with all faults healed.
-pub(super) fn has_last_phase(scenario: &Scenario) -> bool {
+pub fn has_last_phase(scenario: &Scenario) -> bool {
     scenario.liveness.check || scenario.has_final_reads()
 }
 

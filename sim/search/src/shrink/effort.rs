@@ -29,11 +29,11 @@ pub(super) fn cost_of_run(steps: u64, nodes: u64) -> u64 {
     steps + nodes * STEPS_PER_NODE
 }
 
-pub(super) struct Effort {
+pub struct Effort {
     /// The [cost](cost_of_run) of all candidates so far.
-    pub(super) cost: u64,
+    pub cost: u64,
     /// The other seeds for each candidate of a required stage.
-    pub(super) further_seeds: u64,
+    pub further_seeds: u64,
     /// The number of candidates tried so far.
     pub(super) candidates: u64,
     /// The number at which the current attempt ends, and that at which the search does.
@@ -41,7 +41,7 @@ pub(super) struct Effort {
     candidates_max: u64,
     allowance: u64,
     /// The allowance as a multiple of the default.
-    pub(super) multiple: u64,
+    pub multiple: u64,
     /// The steps since the search has gained something, or a required stage has begun.
     fruitless_steps: u64,
     /// The stages since the last gain that have used up their allowance. Each halves that of the next.

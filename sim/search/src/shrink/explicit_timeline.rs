@@ -159,7 +159,7 @@ fn kinds_of(action: &Action) -> Vec<String> {
 
 /// `scenario` with the faults of its run on the timeline, and with the same network and disks. The flags are those of
 /// [`TimelineOptions`].
-pub(super) fn written_unchanged(
+pub fn written_unchanged(
     scenario: &Scenario,
     recording: &Recording,
     report: &RunReport,

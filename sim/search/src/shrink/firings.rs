@@ -55,7 +55,7 @@ pub(super) fn name_firings(search: &mut Search<'_>) {
 }
 
 /// Tries one rule for each firing. Returns false if there are no rules, or the run is not known.
-pub(super) fn write_firings(search: &mut Search<'_>) -> bool {
+pub fn write_firings(search: &mut Search<'_>) -> bool {
     if search.best.fault_points.is_empty() {
         return false;
     }

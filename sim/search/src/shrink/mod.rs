@@ -22,7 +22,7 @@
 //! get there.
 //!
 //! A missed expectation takes the first three steps only, see `missed_expectation`. The violation of a server has other steps, which
-//! need far fewer runs: see `servers`.
+//! need far fewer runs: its [`Subject`](crate::subject::Subject) supplies them.
 //!
 //! The result is a function of the scenario, the seed and the number of candidates. It does not depend on the number of
 //! threads, but on when the shrinker is stopped.
@@ -31,42 +31,40 @@ mod name_and_claim;
 mod raft_settings;
 mod regression;
 mod resolved_waits;
-mod explicit_timeline;
-mod versions;
-mod recording_to_scenario;
-mod firings;
+pub mod explicit_timeline;
+pub mod versions;
+pub mod recording_to_scenario;
+pub mod firings;
 mod timing;
 mod ignored_campaigns;
 mod simplify_rules;
-mod simplify_values;
+pub mod simplify_values;
 mod wait;
-mod test_setup;
-mod search;
-mod candidate;
+pub mod test_setup;
+pub mod search;
+pub mod candidate;
 mod trials;
 mod same_failure;
-mod candidate_runs;
+pub mod candidate_runs;
 mod effort;
 mod environment;
 mod drop_events;
 mod missed_expectation;
 mod size;
-mod simplify_scenario;
-mod servers;
+pub mod simplify_scenario;
 
 #[cfg(test)]
 mod tests;
 
 use crate::base::property::Property;
-use crate::base::system_kind::SystemKind;
 use crate::scenarios::model::{Expectation, Liveness, Predicate};
 use crate::scenarios::{Scenario, json_text};
-use crate::search::sweep::Panic;
 use crate::simulator::Simulator;
+use crate::sweep::Panic;
 use candidate::Candidate;
 use search::{SEEDS_PER_ATTEMPT, Search};
 pub use size::Size;
-pub(crate) use size::steps_of_wait;
+pub use size::steps_of_wait;
 use std::fmt;
 use std::num::{NonZeroU64, NonZeroUsize};
 use timing::Timing;
@@ -172,15 +170,15 @@ pub struct ShrunkScenario {
     /// The size of the scenario.
     pub size: Size,
     /// The `faults` of that size, without the repairs.
-    pub(crate) injected_faults: u64,
+    pub injected_faults: u64,
     /// The number of candidates tried.
     pub candidates: u64,
     /// Whether [`Options::stop`] ended the search early.
     pub stopped: bool,
     /// Whether candidates were left out, because so many before them had passed.
-    pub(crate) has_given_up: bool,
+    pub has_given_up: bool,
     /// The fingerprint of the run that was shrunk, if it is known.
-    pub(crate) given_fingerprint: Option<u64>,
+    pub given_fingerprint: Option<u64>,
 }
 
 /// The reason why a run cannot be shrunk.
@@ -223,10 +221,10 @@ pub fn shrink(scenario: &Scenario, seed: u64, options: &Options<'_>) -> Result<S
 }
 
 /// Says whether the failure of a scenario with a seed counts.
-pub(crate) type Premise<'a> = &'a (dyn Fn(&Scenario, u64) -> bool + Sync);
+pub type Premise<'a> = &'a (dyn Fn(&Scenario, u64) -> bool + Sync);
 
 /// As [`shrink`], but each candidate must also meet a `premise`, as the given run does.
-pub(crate) fn shrink_with_premise(
+pub fn shrink_with_premise(
     scenario: &Scenario,
     seed: u64,
     options: &Options<'_>,
@@ -237,7 +235,7 @@ pub(crate) fn shrink_with_premise(
         .system()
         .validate(scenario)
         .map_err(|problems| ShrinkError::Invalid(problems[0].message.clone()))?;
-    let shrinker = Shrinker::of(SystemKind::of(&options.simulator.system().declaration));
+    let shrinker = options.simulator.system().subject.shrinker();
     let resolved = resolved_waits::same_failure_without_waits(options.simulator, scenario, seed);
     let scenario = resolved.as_ref().map_or(scenario, |resolved| &resolved.scenario);
     let mut search = Search::begin(scenario, seed, options, premise, shrinker.has_slow_runs)?;
@@ -257,22 +255,15 @@ pub(crate) fn shrink_with_premise(
 }
 
 /// How the violations of one kind of system are shrunk.
-struct Shrinker {
-    reduce: fn(&mut Search<'_>),
-    has_slow_runs: bool,
-}
-
-impl Shrinker {
-    fn of(kind: SystemKind) -> Self {
-        match kind {
-            SystemKind::Raft | SystemKind::Protocol => Self { reduce, has_slow_runs: false },
-            SystemKind::Server => Self { reduce: servers::reduce, has_slow_runs: true },
-        }
-    }
+pub struct Shrinker {
+    pub reduce: fn(&mut Search<'_>),
+    pub has_slow_runs: bool,
+    /// Rewrites a scenario that fails at a seed, so that it keeps failing when the program changes. Returns `None` if nothing helps.
+    pub pin: fn(&Simulator, &Scenario, u64) -> Option<Scenario>,
 }
 
 /// Makes all attempts to shrink a violation of a state machine.
-fn reduce(search: &mut Search<'_>) {
+pub(crate) fn reduce(search: &mut Search<'_>) {
     let given = search.best_candidate();
     search.is_last_attempt = false;
     search.effort.limit_candidates(CANDIDATES_PER_ATTEMPT);

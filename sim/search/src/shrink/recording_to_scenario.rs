@@ -111,7 +111,7 @@ pub(super) fn operations(recording: &Recording, clients: u32) -> Vec<TimelineEve
                 asked.get_or_default(client).push((line.at, node))
             }
             // A server gets packets instead of requests.
-            Some(Record::ReplyDelivered { client, node }) if recording.is_of_server() => {
+            Some(Record::ReplyDelivered { client, node }) if recording.is_of_server => {
                 asked.get_or_default(client).push((line.at, node));
             }
             _ => {}
@@ -127,7 +127,7 @@ pub(super) fn operations(recording: &Recording, clients: u32) -> Vec<TimelineEve
         let asked = asked.get(client).into_iter().flatten().rev();
         let mut last = asked.filter(|(when, _)| at <= when && *when <= until).peekable();
         let node = last.peek().map(|(_, node)| *node);
-        let at = if recording.is_of_server() {
+        let at = if recording.is_of_server {
             *at - Time::ZERO
         } else {
             // The time from which the client asked only that node.
@@ -151,14 +151,14 @@ fn invoke(client: ClientId, command: &str, mode: ReadMode, node: Option<NodeId>)
 }
 
 /// Changes the number of the client, if the action has one.
-pub(super) fn renumber(action: &mut Action, number: impl FnOnce(u32) -> u32) {
+pub fn renumber(action: &mut Action, number: impl FnOnce(u32) -> u32) {
     if let Action::Invoke { client, .. } | Action::CutClient { client, .. } = action {
         *client = number(*client);
     }
 }
 
 /// Removes the cuts of clients that are gone, with which the scenario would not be valid.
-pub(super) fn without_cuts_of_absent_clients(scenario: Scenario) -> Scenario {
+pub fn without_cuts_of_absent_clients(scenario: Scenario) -> Scenario {
     let stays = |event: &&TimelineEvent| !matches!(event.action, Action::CutClient { client, .. } if !scenario.has_client(client));
     Scenario { timeline: scenario.timeline.iter().filter(stays).cloned().collect(), ..scenario }
 }

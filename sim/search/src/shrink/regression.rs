@@ -12,10 +12,8 @@ use crate::engine::trace::RecordingLimit;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Expectation;
 use crate::scenarios::scalar::MAX_SPAN;
-use crate::search::similar_runs::with_places;
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
-use seaworthy_protocol::commands::STALL_POINTS;
 
 /// The seeds that are tried, to find some at which the scenario fails.
 const TRIED: u64 = 200;
@@ -28,7 +26,7 @@ const SPARE_TIME: Span = Span::seconds(5);
 
 impl ShrunkScenario {
     /// `scenario` as the result of shrinking, if it is one: the shrinker would give its run this very claim.
-    pub(crate) fn recognize(simulator: &Simulator, scenario: &Scenario, seed: u64) -> Option<Self> {
+    pub fn recognize(simulator: &Simulator, scenario: &Scenario, seed: u64) -> Option<Self> {
         if !scenario.expect.iter().any(Expectation::is_violation) {
             return None;
         }
@@ -97,19 +95,13 @@ impl ShrunkScenario {
                 scenario = longer;
             }
         }
-        // The place of a stall outlasts a change of the program, which the choice of a seed does not.
-        if scenario.fault_points.iter().any(|rule| STALL_POINTS.contains(&&*rule.name)) {
-            let (_, recording) = simulator
-                .execute(RunRequest::new(&scenario, self.seed).recorded_within(RecordingLimit::END_ONLY));
-            let placed = with_places(&scenario, &recording.stalls);
-            if placed != scenario {
-                let seeds = [self.seed].into_iter().chain(self.other_seeds(stop));
-                let seeds = Vec::from_iter(
-                    seeds.filter(|seed| fails_like(&report, simulator, &placed, *seed)).take(KEPT),
-                );
-                if !seeds.is_empty() {
-                    return Scenario { seeds, ..placed };
-                }
+        if let Some(pinned) = (simulator.system().subject.shrinker().pin)(simulator, &scenario, self.seed) {
+            let seeds = [self.seed].into_iter().chain(self.other_seeds(stop));
+            let seeds = Vec::from_iter(
+                seeds.filter(|seed| fails_like(&report, simulator, &pinned, *seed)).take(KEPT),
+            );
+            if !seeds.is_empty() {
+                return Scenario { seeds, ..pinned };
             }
         }
         if !self.any_seed {

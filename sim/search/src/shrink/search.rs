@@ -20,9 +20,9 @@ use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::interface::custom_property::When;
 use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::sweep::catch_panic;
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
+use crate::sweep::catch_panic;
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
 
@@ -39,14 +39,14 @@ const READABLE_OPERATIONS: u64 = 6;
 const READABLE_FAULTS: u64 = 4;
 
 /// The state of the search: the best scenario so far, and the limits for candidates.
-pub(super) struct Search<'a> {
+pub struct Search<'a> {
     /// The failing scenario from which candidates are made.
-    pub(super) best: Scenario,
+    pub best: Scenario,
     /// Whether `best` fails with every seed, in which case all later candidates must too.
     pub(super) any_seed: bool,
-    pub(super) effort: Effort,
+    pub effort: Effort,
     /// Whether each candidate must be fit for a result, because no attempt follows that could shorten it.
-    pub(super) is_last_attempt: bool,
+    pub is_last_attempt: bool,
     run: RecordedRun,
     /// The search may pass through larger scenarios. This is the smallest whose run is no longer than the given one.
     smallest: Candidate,
@@ -156,12 +156,12 @@ impl<'a> Search<'a> {
         Ok(())
     }
 
-    pub(super) fn system(&self) -> &SystemDescription {
+    pub fn system(&self) -> &SystemDescription {
         self.options.simulator.system()
     }
 
     /// The best scenario's longest election timeout, or the system's built-in one if that is longer.
-    pub(super) fn longest_election_timeout(&self) -> Span {
+    pub fn longest_election_timeout(&self) -> Span {
         let own = self.system().declaration.design.timeouts.map_or(Span::ZERO, |own| own.election_max);
         own.max(self.best.cluster.election_timeout_max)
     }
@@ -172,7 +172,7 @@ impl<'a> Search<'a> {
     }
 
     /// Whether candidates must violate this property.
-    pub(super) fn is_about(&self, property: Property) -> bool {
+    pub fn is_about(&self, property: Property) -> bool {
         self.same.failure == Failure::Violates(property)
     }
 
@@ -190,7 +190,7 @@ impl<'a> Search<'a> {
     }
 
     /// Begins a stage, whose name reports of progress show.
-    pub(super) fn enter(&mut self, stage: &'static str) {
+    pub fn enter(&mut self, stage: &'static str) {
         self.stage = stage;
         self.effort.on_stage(self.run.size.steps);
         if self.has_slow_runs {
@@ -199,7 +199,7 @@ impl<'a> Search<'a> {
     }
 
     /// Whether the stage has to end.
-    pub(super) fn is_over(&self) -> bool {
+    pub fn is_over(&self) -> bool {
         self.effort_left().contains(&0) || (self.options.stop)()
     }
 
@@ -211,16 +211,16 @@ impl<'a> Search<'a> {
     }
 
     /// Whether the best run has few operations and faults.
-    pub(super) fn is_readable(&self) -> bool {
+    pub fn is_readable(&self) -> bool {
         self.run.size.operations <= READABLE_OPERATIONS && self.run.size.faults <= READABLE_FAULTS
     }
 
-    pub(super) fn cost_of_best(&self) -> u64 {
+    pub fn cost_of_best(&self) -> u64 {
         cost_of_run(self.run.size.steps, self.run.size.nodes)
     }
 
     /// The run of the best scenario; `None` if the search is over, or the run is too long to be recorded whole.
-    pub(super) fn recorded(&self) -> Option<(RunReport, Arc<Recording>)> {
+    pub fn recorded(&self) -> Option<(RunReport, Arc<Recording>)> {
         let RecordedRun { report, recording, .. } = &self.run;
         (!self.is_over() && recording.omitted.until.is_none())
             .then(|| (report.clone(), Arc::clone(recording)))
@@ -228,7 +228,7 @@ impl<'a> Search<'a> {
 
     /// Tries `count` candidates in order, each at the seed of the best scenario and [perhaps at others](Effort::other_seeds),
     /// and accepts the first that fails. Returns its number.
-    pub(super) fn take(&mut self, count: usize, build: Build<'_>) -> Option<usize> {
+    pub fn take(&mut self, count: usize, build: Build<'_>) -> Option<usize> {
         self.take_with(count, build, self.effort.other_seeds(self.run.size.steps))
     }
 
@@ -244,7 +244,7 @@ impl<'a> Search<'a> {
     }
 
     /// As [`Search::take`], with the number of other seeds.
-    pub(super) fn take_with(&mut self, count: usize, build: Build<'_>, more: u64) -> Option<usize> {
+    pub fn take_with(&mut self, count: usize, build: Build<'_>, more: u64) -> Option<usize> {
         let mut trials = Vec::new();
         for candidate in 0..count {
             trials.push(Trial { candidate, seeds: self.seeds() });
@@ -256,14 +256,14 @@ impl<'a> Search<'a> {
     }
 
     /// As [`Search::take`], at one given seed.
-    pub(super) fn take_at(&mut self, seed: u64, count: usize, build: Build<'_>) -> Option<usize> {
+    pub fn take_at(&mut self, seed: u64, count: usize, build: Build<'_>) -> Option<usize> {
         let trials = Vec::from_iter((0..count).map(|candidate| Trial { candidate, seeds: vec![seed] }));
         self.first(&trials, build, self.max_steps())
     }
 
     /// As [`Search::take`], but accepts only a candidate that fails at every seed. From then on, all others must do so,
     /// too.
-    pub(super) fn take_for_any_seed(&mut self, count: usize, build: Build<'_>) -> Option<usize> {
+    pub fn take_for_any_seed(&mut self, count: usize, build: Build<'_>) -> Option<usize> {
         // A candidate that fails only at the own seed is asked for next, and that run is then known.
         let own = [self.seed()].into_iter();
         let seeds = Vec::from_iter(own.chain(SEEDS.into_iter().filter(|seed| *seed != self.seed())));
@@ -308,18 +308,18 @@ impl<'a> Search<'a> {
 
     /// Switches to another failing run of the best scenario, among so many `seeds` of the range with this number. Returns
     /// whether there is one.
-    pub(super) fn take_another(&mut self, number: u64, seeds: u64) -> bool {
+    pub fn take_another(&mut self, number: u64, seeds: u64) -> bool {
         let trials = self.at_other_seeds(0, 1_000 * number..1_000 * number + seeds);
         !self.any_seed && self.first(&trials, &|best, _| Some(best.clone()), self.max_steps()).is_some()
     }
 
     /// The current state.
-    pub(super) fn best_candidate(&self) -> Candidate {
+    pub fn best_candidate(&self) -> Candidate {
         Candidate { scenario: self.best.clone(), any_seed: self.any_seed, run: self.run.clone() }
     }
 
     /// Returns to an earlier state.
-    pub(super) fn restore(&mut self, candidate: Candidate) {
+    pub fn restore(&mut self, candidate: Candidate) {
         Candidate { scenario: self.best, any_seed: self.any_seed, run: self.run } = candidate;
     }
 
@@ -353,7 +353,7 @@ impl<'a> Search<'a> {
         is_confirmed
     }
 
-    pub(super) fn seed(&self) -> u64 {
+    pub fn seed(&self) -> u64 {
         self.run.report.seed
     }
 

@@ -99,7 +99,7 @@ pub(super) const CLIENT_LATENCY: Span = Span::millis(1);
 const SYNC: Span = Span::millis(1);
 
 /// Removes the parts that make a run long, so that all later candidates are cheap.
-pub(super) fn take_large_steps(search: &mut Search<'_>) {
+pub fn take_large_steps(search: &mut Search<'_>) {
     search.enter("removing faults, clients and nodes");
     shorten_run(search);
     drop_host_faults(search);
@@ -161,7 +161,7 @@ pub(super) fn reset_settings(search: &mut Search<'_>) {
     reset_some_settings(search, &all_simplifications());
 }
 
-pub(super) fn all_simplifications() -> Vec<Simplification> {
+pub fn all_simplifications() -> Vec<Simplification> {
     [SIMPLIFICATIONS.as_slice(), &USUAL_LIMITS].concat()
 }
 
@@ -268,7 +268,7 @@ fn drop_nemeses(search: &mut Search<'_>) {
 }
 
 /// Removes clients: all of them, all but one that starts at the end, or some.
-pub(super) fn drop_clients(search: &mut Search<'_>) {
+pub fn drop_clients(search: &mut Search<'_>) {
     search.take(1, &|scenario, _| {
         scenario
             .workload
@@ -307,7 +307,7 @@ pub(super) fn drop_slow_disks(search: &mut Search<'_>) {
 }
 
 /// Removes nodes, one by one.
-pub(super) fn drop_nodes(search: &mut Search<'_>) {
+pub fn drop_nodes(search: &mut Search<'_>) {
     search.minimize(&|scenario| scenario.cluster.servers() as usize, &|scenario, range| match range.len() {
         1 => without_node(scenario, range.end as u64),
         _ => None,
@@ -315,7 +315,7 @@ pub(super) fn drop_nodes(search: &mut Search<'_>) {
 }
 
 /// The scenario without the node `gone`. Higher numbers decrease by one.
-pub(super) fn without_node(scenario: &Scenario, gone: u64) -> Option<Scenario> {
+pub fn without_node(scenario: &Scenario, gone: u64) -> Option<Scenario> {
     let moved = |node: u64| if node > gone { Some(node - 1) } else { Some(node).filter(|_| node < gone) };
     let mut fewer = scenario.clone();
     let cluster = &mut fewer.cluster;

@@ -80,7 +80,7 @@ fn round_delays(search: &mut Search<'_>) {
 }
 
 /// Renumbers clients and renames keys and values in the order of their first use.
-pub(super) fn shorten_names(search: &mut Search<'_>) {
+pub fn shorten_names(search: &mut Search<'_>) {
     let renamed = |scenario: &Scenario, _| {
         let mut renamed = scenario.clone();
         let first = scenario.workload.as_ref().map_or(1, |workload| workload.clients + 1);

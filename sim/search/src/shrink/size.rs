@@ -27,12 +27,12 @@ pub struct Size {
 
 impl Size {
     /// The number of faults and operations.
-    pub(crate) fn actions(&self) -> u64 {
+    pub fn actions(&self) -> u64 {
         self.faults + self.operations
     }
 
     /// In words, if so many of its `faults` are `injected` ones.
-    pub(crate) fn text(&self, injected: u64) -> String {
+    pub fn text(&self, injected: u64) -> String {
         self.words(&count(injected, "fault"))
     }
 
@@ -70,7 +70,7 @@ pub(super) fn repairs_of_run(scenario: &Scenario, recording: &Recording) -> u64 
 }
 
 /// The steps of a run after its faults have ended.
-pub(crate) fn steps_of_wait(report: &RunReport, recording: &Recording) -> u64 {
+pub fn steps_of_wait(report: &RunReport, recording: &Recording) -> u64 {
     let repair = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)));
     repair.map_or(0, |line| report.steps.saturating_sub(line.step))
 }

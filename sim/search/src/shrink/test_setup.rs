@@ -5,7 +5,7 @@ use crate::base::time::Span;
 use crate::scenarios::model::{Action, Scenario, TimelineEvent};
 
 /// The time before which nothing may change; zero for a scenario without a setup.
-pub(super) fn end_of_setup(scenario: &Scenario) -> Span {
+pub fn end_of_setup(scenario: &Scenario) -> Span {
     let shared = scenario.shared_start.filter(|_| scenario.has_setup()).map(|start| start.until);
     shared.or_else(|| tests(scenario).map(|event| event.at).min()).unwrap_or_default()
 }

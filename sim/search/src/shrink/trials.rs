@@ -6,7 +6,7 @@ use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::scenarios::model::Scenario;
-use crate::search::sweep::spawn_for_runs;
+use crate::sweep::spawn_for_runs;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 

@@ -7,7 +7,7 @@ use crate::scenarios::model::{Action, Scenario, TimelineEvent};
 use crate::scenarios::scalar::Target;
 
 /// Tries the new version alone, and else lets as many nodes as possible begin as the new one, and on time.
-pub(super) fn drop_versions(search: &mut Search<'_>) {
+pub fn drop_versions(search: &mut Search<'_>) {
     if search.best.has_old_version() {
         let stop = search.system().declaration.gentlest_stop();
         search.take(1, &|scenario, _| Some(with_plain_restarts(scenario, stop)));

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 
 /// Empty for any other system.
-pub(crate) type CpuSeconds = BTreeMap<CpuPart, f64>;
+pub type CpuSeconds = BTreeMap<CpuPart, f64>;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum CpuPart {
+pub enum CpuPart {
     /// Nodes that have started.
     Nodes,
     /// The first start of each node in a run, with its `install`.

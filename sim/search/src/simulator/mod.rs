@@ -1,18 +1,11 @@
 //! Runs one scenario with one seed, on any system.
 
-pub(crate) mod cpu_part;
+pub mod cpu_part;
 mod request;
-mod second_run;
-mod standbys;
-mod one_shots;
-mod logs_of_failures;
-mod suite_controls;
 mod survey_runs;
-pub(crate) mod skipped_starts;
 
-pub(crate) use request::RunRequest;
+pub use request::RunRequest;
 
-#[cfg(feature = "system-cli")]
 use crate::base::property::{Property, broken_rules::BrokenRules};
 use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
@@ -22,44 +15,28 @@ use crate::engine::trace::Recording;
 use crate::engine::world::Options;
 use crate::scenarios::journal::{self, NotedRun};
 use crate::scenarios::{Scenario, SystemDescription};
-use seaworthy_protocol::blocks::{DescribeCode, ProgramCode};
+use crate::subject::{Subject, set_subject};
+use std::any::Any;
 use std::borrow::Cow;
-use std::path::Path;
 use std::sync::Arc;
+
+/// Makes the run of a request, with as many repetitions as its verdict needs.
+type Judged<'a> = &'a dyn Fn(&Scenario, &Randomness, Settings<'_>) -> (RunReport, Recording);
 
 type Run = dyn Fn(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + Send + Sync;
 
 /// Runs scenarios against one system. It hides the system's types, so that sweeps, shrinking and the command line only
 /// have to be compiled once.
-///
-/// Create one with [`System::simulator`](crate::System::simulator). The default runs `seaworthy-core` with the
-/// key-value store.
 #[derive(Clone)]
 pub struct Simulator {
     system: SystemDescription,
     run: Arc<Run>,
     visibility: Visibility,
-    makes_suite_controls: bool,
     determinism_check: Option<Arc<dyn DeterminismCheck>>,
-    /// `None` unless the system is a file that allows it.
-    pub(crate) code_observer: Option<Arc<dyn CodeObserver>>,
-}
-
-/// For a system whose hosts can report [the blocks](seaworthy_protocol::blocks) of their programs.
-pub(crate) trait CodeObserver: Send + Sync {
-    /// The runs of a sweep from now on use the marked copies in this folder, or none.
-    fn use_copies_in(&self, folder: Option<&Path>);
-    /// Whether runs are using the marked copies. The system stops using them on its own if their breakpoints make a run
-    /// fail.
-    fn uses_copies(&self) -> bool;
-    /// The system file's `covered_dependencies`.
-    fn dependencies(&self) -> &[String];
-    /// The error says why a program cannot be described.
-    fn describe(&self, request: &DescribeCode) -> Result<ProgramCode, String>;
 }
 
 /// For a system that can be checked more strictly than by repeating a run.
-pub(crate) trait DeterminismCheck: Send + Sync {
+pub trait DeterminismCheck: Any + Send + Sync {
     fn run_again(
         &self,
         scenario: &Scenario,
@@ -67,26 +44,29 @@ pub(crate) trait DeterminismCheck: Send + Sync {
         settings: Settings<'_>,
     ) -> (RunReport, Recording);
     fn first_difference(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> Option<String>;
+    /// Returns advice if the way in which the system is observed right now can make two runs differ.
+    fn disturbance(&self) -> Option<&'static str>;
 }
 
 impl Simulator {
-    pub(crate) fn new(
+    pub fn new(
         system: SystemDescription,
         run: impl Fn(&Scenario, &mut Randomness, Settings<'_>) -> (RunReport, Recording) + Send + Sync + 'static,
     ) -> Self {
-        Self {
-            system,
-            run: Arc::new(run),
-            visibility: Visibility::All,
-            makes_suite_controls: true,
-            determinism_check: None,
-            code_observer: None,
-        }
+        Self { system, run: Arc::new(run), visibility: Visibility::All, determinism_check: None }
     }
 
-    #[cfg(feature = "process")]
-    pub(crate) fn with_determinism_check(self, check: impl DeterminismCheck + 'static) -> Self {
+    pub fn with_determinism_check(self, check: impl DeterminismCheck + 'static) -> Self {
         Self { determinism_check: Some(Arc::new(check)), ..self }
+    }
+
+    pub fn determinism_check(&self) -> Option<&dyn DeterminismCheck> {
+        self.determinism_check.as_deref()
+    }
+
+    /// Returns a simulator of the same system that is searched in another way.
+    pub fn with_subject(&self, subject: &'static dyn Subject) -> Self {
+        Self { system: SystemDescription { subject, ..self.system.clone() }, ..self.clone() }
     }
 
     /// Returns a simulator whose checkers see only this part of each run.
@@ -95,29 +75,25 @@ impl Simulator {
     }
 
     /// Disables a property, which must be one that can be switched off.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn without(mut self, property: Property) -> Self {
+    pub fn without(mut self, property: Property) -> Self {
         self.system.declaration.unchecked.by_user.push(property);
         self
     }
 
     /// Disables one rule.
-    #[cfg(any(test, feature = "system-cli"))]
-    pub(crate) fn without_rule(mut self, rule: &'static crate::base::property::PropertyRule) -> Self {
+    pub fn without_rule(mut self, rule: &'static crate::base::property::PropertyRule) -> Self {
         self.system.declaration.unchecked.rules.push(rule);
         self
     }
 
     /// Disables every rule whose violation isn't a harm.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn harms_only(mut self) -> Self {
+    pub fn harms_only(mut self) -> Self {
         self.system.declaration.unchecked.harms_only = true;
         self
     }
 
     /// Returns a harms-only simulator for a single run, along with the list in which it notes the rules that the run
     /// breaks.
-    #[cfg(feature = "system-cli")]
     pub(crate) fn noting_broken_rules(&self) -> (Self, Arc<BrokenRules>) {
         let (mut simulator, notes) = (self.clone().harms_only(), Arc::<BrokenRules>::default());
         simulator.system.declaration.unchecked.broken_rules = Some(Arc::clone(&notes));
@@ -162,7 +138,7 @@ impl Simulator {
     }
 
     /// Makes a run. Every judged run goes through here, so that all of them make the same assumptions and control runs.
-    pub(crate) fn execute(&self, request: RunRequest<'_>) -> (RunReport, Recording) {
+    pub fn execute(&self, request: RunRequest<'_>) -> (RunReport, Recording) {
         if request.is_repeat {
             let request = RunRequest { is_repeat: false, ..request };
             let Some(check) = self.determinism_check.clone() else {
@@ -172,15 +148,28 @@ impl Simulator {
                 Arc::new(move |scenario, random, settings| check.run_again(scenario, random, settings));
             return Self { run, ..self.clone() }.execute(request);
         }
+        self.system.subject.run(self, request)
+    }
+
+    /// Prepares the run of a request, lets `judged` make it, and marks the result with its origin. Only a [`Subject`] calls this.
+    pub fn perform(&self, request: RunRequest<'_>, judged: Judged<'_>) -> (RunReport, Recording) {
         let settings = request.settings(self.settings(request.options));
-        let RunRequest { scenario, seed, needs_cause, .. } = request;
+        let RunRequest { scenario, seed, .. } = request;
         let random = request.random.unwrap_or_else(|| Randomness::seeded(seed));
-        let noted = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), seed));
-        let (report, recording) = self.run_doubting_recovery(scenario, &random, settings);
-        let report = self.with_suite_controls(scenario, &random, settings.declaration, report);
-        drop(noted);
-        let report = RunReport { seed, system: self.system.name.clone(), ..report };
-        (if needs_cause { self.with_evidence_from_logs(scenario, report) } else { report }, recording)
+        let _noted = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), seed));
+        let (report, mut recording) = judged(scenario, &random, settings);
+        set_subject(&mut recording, self.system.subject);
+        (RunReport { seed, system: self.system.name.clone(), ..report }, recording)
+    }
+
+    /// Runs the engine exactly once.
+    pub fn run_once(
+        &self,
+        scenario: &Scenario,
+        random: &Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        (self.run)(scenario, &mut random.clone(), settings)
     }
 
     /// For a system in another process, the first output that differs when the inputs of this run are sent again, with the
@@ -189,6 +178,3 @@ impl Simulator {
         self.determinism_check.as_ref()?.first_difference(scenario, seed, self.settings(Options::default()))
     }
 }
-
-#[cfg(test)]
-mod tests;

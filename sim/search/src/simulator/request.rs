@@ -2,31 +2,29 @@
 
 use crate::base::randomness::Randomness;
 use crate::engine::call_watcher::CallWatcher;
-use crate::engine::features::CollectedFeatures;
 use crate::engine::run::{ProcessUse, Settings};
 use crate::engine::trace::RecordingLimit;
 use crate::engine::world::Options;
 use crate::scenarios::Scenario;
 
 #[must_use]
-pub(crate) struct RunRequest<'a> {
-    pub(super) scenario: &'a Scenario,
-    pub(super) seed: u64,
-    pub(super) random: Option<Randomness>,
-    pub(super) options: Options,
-    pub(super) needs_cause: bool,
-    pub(super) is_repeat: bool,
-    pub(super) process_use: ProcessUse,
-    pub(super) limit: Option<RecordingLimit>,
-    pub(super) features: Option<CollectedFeatures>,
-    pub(super) keeps_records: bool,
-    pub(super) watcher: Option<&'a dyn CallWatcher>,
-    pub(super) hides_refusals: bool,
+pub struct RunRequest<'a> {
+    pub scenario: &'a Scenario,
+    pub seed: u64,
+    pub random: Option<Randomness>,
+    pub options: Options,
+    pub needs_cause: bool,
+    pub is_repeat: bool,
+    pub process_use: ProcessUse,
+    pub limit: Option<RecordingLimit>,
+    pub keeps_records: bool,
+    pub watcher: Option<&'a dyn CallWatcher>,
+    pub adjust: fn(&mut Settings<'_>),
 }
 
 impl<'a> RunRequest<'a> {
     /// A run that only produces a verdict. The scenario must be valid for the system.
-    pub(crate) fn new(scenario: &'a Scenario, seed: u64) -> Self {
+    pub fn new(scenario: &'a Scenario, seed: u64) -> Self {
         Self {
             scenario,
             seed,
@@ -36,10 +34,9 @@ impl<'a> RunRequest<'a> {
             is_repeat: false,
             process_use: ProcessUse::NewToRecord,
             limit: None,
-            features: None,
             keeps_records: false,
             watcher: None,
-            hides_refusals: false,
+            adjust: |_| {},
         }
     }
 
@@ -49,7 +46,7 @@ impl<'a> RunRequest<'a> {
     }
 
     /// Replaces all options, so it must come before the methods that ask for a recording.
-    pub(crate) fn with_options(self, options: Options) -> Self {
+    pub fn with_options(self, options: Options) -> Self {
         Self { options, ..self }
     }
 
@@ -59,7 +56,7 @@ impl<'a> RunRequest<'a> {
     }
 
     /// Marks the run as the repeat that verifies determinism. A system in another process then uses a separate process for each node.
-    pub(crate) fn repeated(self) -> Self {
+    pub fn repeated(self) -> Self {
         Self { is_repeat: true, ..self }
     }
 
@@ -69,12 +66,12 @@ impl<'a> RunRequest<'a> {
     }
 
     /// Records the run, but keeps only the end of a long one.
-    pub(crate) fn recorded_within(self, limit: RecordingLimit) -> Self {
+    pub fn recorded_within(self, limit: RecordingLimit) -> Self {
         Self { limit: Some(limit), ..self.recorded() }
     }
 
     /// Records the end of the run. A system in another process uses one that has already started, which is faster.
-    pub(crate) fn recorded_in_any_process(self) -> Self {
+    pub fn recorded_in_any_process(self) -> Self {
         self.recorded_within(RecordingLimit::END_ONLY).using(ProcessUse::Any)
     }
 
@@ -82,26 +79,27 @@ impl<'a> RunRequest<'a> {
         Self { process_use, ..self }
     }
 
-    /// Collects the run's coverage, and lets a failed run be recorded later with [`ProcessUse::KeptOutputs`].
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn for_sweep(self, features: CollectedFeatures, keeps_records: bool) -> Self {
+    /// Lets a failed run be recorded later with [`ProcessUse::KeptOutputs`].
+    pub fn for_sweep(self, keeps_records: bool) -> Self {
         let process_use = ProcessUse::KeepOutputs { seed: self.seed };
-        Self { process_use, features: Some(features), keeps_records, ..self.with_cause() }
+        Self { process_use, keeps_records, ..self.with_cause() }
     }
 
     /// Stops after `max_steps`, and keeps the records of the trace without any text.
-    pub(crate) fn with_records(self, max_steps: u64, watcher: Option<&'a dyn CallWatcher>) -> Self {
+    pub fn with_records(self, max_steps: u64, watcher: Option<&'a dyn CallWatcher>) -> Self {
         Self { options: Options { max_steps, ..self.options }, keeps_records: true, watcher, ..self }
     }
 
-    /// See [`Settings::hides_refusals`].
-    pub(crate) fn hiding_refusals(self) -> Self {
-        Self { hides_refusals: true, ..self }
+    /// Lets `adjust` change the settings that only one kind of system has.
+    pub fn adjusted(self, adjust: fn(&mut Settings<'_>)) -> Self {
+        Self { adjust, ..self }
     }
 
     /// Adds what this request observes to the simulator's own settings.
     pub(super) fn settings(&self, own: Settings<'a>) -> Settings<'a> {
-        let Self { process_use, limit, features, keeps_records, watcher, hides_refusals, .. } = *self;
-        Settings { process_use, limit, features, keeps_records, watcher, hides_refusals, ..own }
+        let Self { process_use, limit, keeps_records, watcher, adjust, .. } = *self;
+        let mut settings = Settings { process_use, limit, keeps_records, watcher, ..own };
+        adjust(&mut settings);
+        settings
     }
 }

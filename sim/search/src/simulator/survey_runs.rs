@@ -20,7 +20,7 @@ use std::sync::Arc;
 const PROTOCOL_STEPS_MAX: u64 = 300_000;
 
 impl Simulator {
-    pub(crate) fn with_survey(mut self) -> Self {
+    pub fn with_survey(mut self) -> Self {
         let plain = self.clone();
         self.system.surveyor = Some(Arc::new(Surveyor::new(move |scenario| plain.survey(scenario))));
         self

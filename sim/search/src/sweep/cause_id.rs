@@ -7,8 +7,8 @@
 use super::{Failure, FailureCause};
 use crate::base::property::{Evidence, Property};
 use crate::base::serialized_name::serialized_name;
+use crate::base::server_terms::Signature;
 use crate::engine::report::suspect_id;
-use seaworthy_protocol::process_end::Signature;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 use xxhash_rust::xxh3::xxh3_64;
@@ -42,7 +42,7 @@ enum Subject {
 
 impl Failure {
     /// `None` for a run without a verdict: the simulator has panicked, or the run does not repeat.
-    pub(crate) fn cause_id(&self) -> Option<String> {
+    pub fn cause_id(&self) -> Option<String> {
         let evidence = self.evidence();
         if let Some(rule) = evidence.rule.filter(|rule| rule.property == Property::SUSPECT) {
             return Some(suspect_id(rule, evidence));

@@ -14,7 +14,7 @@ const LASTING_ERROR_MAX: usize = 300;
 
 /// The failures that have the same cause.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
-pub(crate) struct CauseGroup {
+pub struct CauseGroup {
     /// [`Failure::cause_name`], but for a rule or a fact the name of its property, and for the error of a process its message.
     pub(crate) name: String,
     /// The [cause id](Failure::cause_id) of the smallest run.
@@ -32,7 +32,7 @@ pub(crate) struct CauseGroup {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     functions: Vec<String>,
     /// The broken rule, if its property has named ones.
-    pub(crate) rule: Option<&'static str>,
+    pub rule: Option<&'static str>,
     /// What tells it from other wrong answers by that rule, such as `after a failed sync`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) after: Option<String>,
@@ -50,24 +50,23 @@ pub(crate) struct CauseGroup {
     pub(crate) steps: Option<u64>,
     /// The version that made the smallest run, if only earlier versions have found this cause.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) earlier_version: Option<String>,
+    pub earlier_version: Option<String>,
     /// Positions in [`Summary::failures`], the smallest run first. The runs of earlier versions come last, because they may not repeat.
-    pub(crate) failures: Vec<usize>,
+    pub failures: Vec<usize>,
 }
 
-#[cfg(feature = "system-cli")]
 impl CauseGroup {
-    pub(crate) fn ids(&self) -> impl Iterator<Item = &String> {
+    pub fn ids(&self) -> impl Iterator<Item = &String> {
         self.id.iter().chain(&self.other_ids)
     }
 
     /// What tells one of its ids from the others; `None` if it has only one.
-    pub(crate) fn form_of(&self, id: &String) -> Option<&String> {
+    pub fn form_of(&self, id: &String) -> Option<&String> {
         self.printed.get(id).filter(|_| !self.other_ids.is_empty())
     }
 
     /// A sentence that names the causes which may be the same bug.
-    pub(crate) fn relation(&self) -> Option<String> {
+    pub fn relation(&self) -> Option<String> {
         (!self.related_ids.is_empty()).then(|| {
             format!(
                 "This may be the same bug as {}: one lost update can break each of these rules.",
@@ -77,7 +76,7 @@ impl CauseGroup {
     }
 
     /// A readable name for the cause.
-    pub(crate) fn title(&self) -> String {
+    pub fn title(&self) -> String {
         if let (Some(property), Some(function)) = (self.property, self.functions.first()) {
             let place = self.place.as_ref().map_or_else(String::new, |place| format!(" ({place})"));
             return format!("{property} in {function}{place}");
@@ -99,7 +98,7 @@ impl Failure {
     }
 
     /// A line that names the run and what it has broken, before its report: `staged seed 7 fails: vote_once.granted`.
-    pub(crate) fn notice(&self) -> String {
+    pub fn notice(&self) -> String {
         let evidence = self.evidence();
         let name = evidence.rule.map_or_else(|| self.short_name(), |rule| rule.name.to_owned());
         let after = evidence.circumstances().map_or_else(String::new, |words| format!(" {words}"));
@@ -110,7 +109,7 @@ impl Failure {
     /// What failures with the same cause have in common: what shrinking keeps of a violation and the circumstances of a wrong
     /// answer, the place of a panic, or the missed expectation with its scenario.
     /// Crashes also have the same innermost functions, and failures without a place the same templates.
-    pub(crate) fn cause_key(&self) -> String {
+    pub fn cause_key(&self) -> String {
         let evidence = self.evidence();
         let name = match &self.cause {
             FailureCause::Violation(found) if evidence.printed().is_some() => found.printed_cause(),
@@ -146,7 +145,7 @@ pub(super) fn with_lasting_error(line: String, error: Option<&str>) -> String {
 
 impl Summary {
     /// The number of steps after which a run failed; `None` if it did not end, or an older version made its shard.
-    pub(crate) fn steps_of(&self, failure: &Failure) -> Option<u64> {
+    pub fn steps_of(&self, failure: &Failure) -> Option<u64> {
         match &failure.cause {
             FailureCause::Violation(found) => Some(found.step),
             _ => self.steps_of_missed_expectations.get(&failure.fingerprint?.0).copied(),
@@ -159,7 +158,7 @@ impl Summary {
     }
 
     /// The causes of the failures, in the order of their smallest runs. Runs of equal size keep their order.
-    pub(crate) fn causes(&self) -> Vec<CauseGroup> {
+    pub fn causes(&self) -> Vec<CauseGroup> {
         let keyed = |(position, failure): (usize, &Failure)| {
             let is_earlier = self.earlier_version_of(&failure.argument, failure.seed).is_some();
             (failure.cause_key(), (is_earlier, self.size_of(failure)), position)
@@ -258,7 +257,7 @@ mod tests {
     use super::*;
     use crate::engine::report::{Missed, RunReport, Verdict};
     use crate::scenarios::Scenario;
-    use crate::search::sweep::Outcome;
+    use crate::sweep::Outcome;
     use seaworthy_engine::testing::sample;
 
     fn violation(property: Property, step: u64, detail: &str) -> Outcome {

@@ -8,28 +8,28 @@ use crate::base::shared_sort::{SharedSort, tree_of};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// The counts of one check. Together they are the runs that have ended with a verdict.
-pub(crate) struct CheckResult<'a> {
-    pub(crate) name: &'a str,
+pub struct CheckResult<'a> {
+    pub name: &'a str,
     /// `None` for a property or an assertion.
-    pub(crate) rule: Option<&'static PropertyRule>,
+    pub rule: Option<&'static PropertyRule>,
     /// `None` if the runs have not counted that: for an assertion that is not declared, and in the shards of the first releases.
-    pub(crate) held: Option<u64>,
-    pub(crate) violated: u64,
+    pub held: Option<u64>,
+    pub violated: u64,
     /// The runs that have violated it, and whose scenario expects a violation.
-    pub(crate) expected: u64,
+    pub expected: u64,
     /// The runs that have not judged it, the most frequent excuse first.
-    pub(crate) excuses: Vec<(Excuse, u64)>,
+    pub excuses: Vec<(Excuse, u64)>,
 }
 
 impl CheckResult<'_> {
-    pub(crate) fn not_judged(&self) -> u64 {
+    pub fn not_judged(&self) -> u64 {
         sum(&self.excuses)
     }
 }
 
 impl Summary {
     /// The checks that apply to the system, by their names. Of older shards, only those that a run has violated or not judged.
-    pub(crate) fn check_results(&self) -> Vec<CheckResult<'_>> {
+    pub fn check_results(&self) -> Vec<CheckResult<'_>> {
         let mut violated = BTreeMap::<&str, u64>::new();
         let names =
             self.failures.iter().filter_map(|failure| Some(violated_names(failure.cause.violation()?)));
@@ -85,7 +85,7 @@ impl Summary {
     }
 
     /// The steps that have led to a failure, if it is the smallest of its cause.
-    pub(crate) fn explanation_of(&self, failure: &Failure) -> Option<&str> {
+    pub fn explanation_of(&self, failure: &Failure) -> Option<&str> {
         self.explanations.get(&failure.run_key()).map(String::as_str)
     }
 }

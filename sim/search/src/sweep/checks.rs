@@ -9,14 +9,14 @@ use crate::base::ruled_out_faults::RuledOutFaults;
 use crate::base::workloads::promises;
 use crate::engine::report::{FoundViolation, RunReport, Verdict};
 use crate::files::tested::TestedProgram;
+use crate::generators::SituationTable;
 use crate::scenarios::{SystemDescription, UsedImage};
-use crate::search::generators::SituationTable;
 use seaworthy_history::workloads::Rule;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Checks {
+pub struct Checks {
     /// The properties, rules and declared assertions, without the properties that are switched off.
     pub(super) names: Vec<String>,
     /// By name, the runs that have violated it and have not failed for that, because their scenario expects a violation.
@@ -36,26 +36,26 @@ pub(crate) struct Checks {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) situations: Option<SituationTable>,
     /// Whether the system shows the state of a Raft.
-    pub(crate) is_raft: bool,
+    pub is_raft: bool,
     /// What the commands begin with that repeat the runs.
-    pub(crate) program: String,
+    pub program: String,
     /// What a shard has tested. Empty in the shards of releases up to 0.1.7.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) programs: Vec<TestedProgram>,
     /// The files that the page shows.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) files: BTreeSet<TestedFile>,
+    pub files: BTreeSet<TestedFile>,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub(crate) images: BTreeSet<UsedImage>,
+    pub images: BTreeSet<UsedImage>,
 }
 
 /// A program, a library or a setting of the system.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct TestedFile {
+pub struct TestedFile {
     /// The path starts with `./` if the file is under the system file's folder, so that shards can use different checkouts.
-    pub(crate) path: String,
-    pub(crate) bytes: u64,
-    pub(crate) hash: String,
+    pub path: String,
+    pub bytes: u64,
+    pub hash: String,
 }
 
 impl Checks {

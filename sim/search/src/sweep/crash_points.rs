@@ -5,16 +5,15 @@ use crate::base::time::Span;
 use crate::scenarios::SystemDescription;
 use crate::scenarios::model::{Action, FileFault, TimelineEvent};
 use crate::scenarios::scalar::Target;
-#[cfg(any(test, feature = "system-cli"))]
 use crate::simulator::RunRequest;
 
 /// After the name of a scenario file, and before a number, this selects the scenario with a crash at that point.
-pub(crate) const CRASH_POINT: &str = "#crash=";
+pub const CRASH_POINT: &str = "#crash=";
 
 impl Source {
     /// Makes each node lose power at its `nth` file operation, or kills it there if the server rules out power losses.
     /// The error explains why the scenario has no crash points.
-    pub(crate) fn with_crash_point(&self, nth: u32, system: &SystemDescription) -> Result<Self, String> {
+    pub fn with_crash_point(&self, nth: u32, system: &SystemDescription) -> Result<Self, String> {
         if system.declaration.server.is_none() {
             return Err(format!("only a server has crash points, and {} is not a server", system.name));
         }
@@ -54,8 +53,7 @@ impl Source {
     }
 
     /// Makes the run of a seed, and returns the number of its crash points.
-    #[cfg(any(test, feature = "system-cli"))]
-    pub(crate) fn count_crash_points(
+    pub fn count_crash_points(
         &self,
         simulator: &crate::simulator::Simulator,
         seed: u64,

@@ -21,7 +21,6 @@ impl EarlierRuns {
     }
 
     /// What `all` have left of a scenario's `seeds`.
-    #[cfg(feature = "system-cli")]
     pub(super) fn unused_seeds(all: &[Self], seeds: Seeds) -> Seeds {
         all.iter().fold(seeds, |seeds, earlier| seeds.beyond(&earlier.seeds))
     }

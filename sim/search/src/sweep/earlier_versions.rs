@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 impl Summary {
     /// The number of runs that each earlier version made.
-    pub(crate) fn earlier_versions(&self) -> BTreeMap<&str, u64> {
+    pub fn earlier_versions(&self) -> BTreeMap<&str, u64> {
         let mut versions = BTreeMap::<&str, u64>::new();
         for earlier in self.scenarios.iter().flat_map(|figures| &figures.earlier) {
             *versions.entry(&earlier.version).or_default() += earlier.runs;
@@ -15,7 +15,7 @@ impl Summary {
         versions
     }
 
-    pub(crate) fn runs_of_earlier_versions(&self) -> u64 {
+    pub fn runs_of_earlier_versions(&self) -> u64 {
         self.scenarios.iter().map(|figures| EarlierRuns::count(&figures.earlier)).sum()
     }
 

@@ -10,13 +10,12 @@ use crate::base::safe_text::path_argument;
 use crate::engine::report::{RunReport, headline, run_identity};
 use crate::engine::run::ProcessUse;
 use crate::engine::trace::{Recording, RecordingLimit};
+use crate::generators::has_fault_in_first_start;
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_or_renew};
 use crate::output::explanation::Explanation;
-#[cfg(feature = "system-cli")]
 use crate::output::explanation::explanation_text;
 use crate::scenarios::journal;
-use crate::search::generators::has_fault_in_first_start;
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use std::borrow::Cow;
@@ -24,16 +23,16 @@ use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 /// The outcome of a run, with what its repetition has added.
-pub(crate) struct ExaminedRun<'a> {
-    pub(crate) simulator: &'a Simulator,
-    pub(crate) source: Cow<'a, Source>,
-    pub(crate) seed: u64,
+pub struct ExaminedRun<'a> {
+    pub simulator: &'a Simulator,
+    pub source: Cow<'a, Source>,
+    pub seed: u64,
     /// If the repetition differed or panicked, that is the outcome, unless `has_differed` is set.
-    pub(crate) outcome: Outcome,
+    pub outcome: Outcome,
     /// Trace and history of the run, if it was repeated.
-    pub(crate) recording: Option<Recording>,
+    pub recording: Option<Recording>,
     /// The folder of a failing run, or why it could not be saved.
-    pub(crate) artifact: Option<Result<PathBuf, ArtifactError>>,
+    pub artifact: Option<Result<PathBuf, ArtifactError>>,
     failure: Option<Failure>,
     /// Whether the repetition differed, and the failure was kept because the system [shares state](shares_state).
     has_differed: bool,
@@ -44,7 +43,7 @@ pub(crate) struct ExaminedRun<'a> {
 
 impl<'a> ExaminedRun<'a> {
     /// Repeats a failing run with recording. With `record`, any other run is repeated, too.
-    pub(crate) fn new(
+    pub fn new(
         simulator: &'a Simulator,
         (source, seed): (&'a Source, u64),
         outcome: Outcome,
@@ -56,7 +55,7 @@ impl<'a> ExaminedRun<'a> {
     }
 
     /// The first part of [`new`](Self::new), after which the trace is complete.
-    pub(crate) fn without_controls(
+    pub fn without_controls(
         simulator: &'a Simulator,
         (source, seed): (&'a Source, u64),
         outcome: Outcome,
@@ -70,7 +69,7 @@ impl<'a> ExaminedRun<'a> {
     }
 
     /// A run that has not been repeated.
-    pub(crate) fn unrecorded(
+    pub fn unrecorded(
         simulator: &'a Simulator,
         (source, seed): (Cow<'a, Source>, u64),
         outcome: Outcome,
@@ -91,7 +90,7 @@ impl<'a> ExaminedRun<'a> {
     }
 
     /// Repeats the run with recording, if it has a report.
-    pub(crate) fn record(&mut self, process_use: ProcessUse, limit: RecordingLimit) {
+    pub fn record(&mut self, process_use: ProcessUse, limit: RecordingLimit) {
         let Outcome::Finished(report) = &self.outcome else { return };
         let _noted = journal::begin_named(self.source.argument(), self.seed);
         match catch_panic(|| {
@@ -133,7 +132,7 @@ impl<'a> ExaminedRun<'a> {
     }
 
     /// Makes the further runs that the explanation of a recorded run needs. For a server, they take several times as long as the run.
-    pub(crate) fn add_controls(&mut self) {
+    pub fn add_controls(&mut self) {
         if let (true, Outcome::Finished(report), Some(recording)) =
             (std::mem::take(&mut self.awaits_controls), &self.outcome, &mut self.recording)
         {
@@ -145,8 +144,7 @@ impl<'a> ExaminedRun<'a> {
 
     /// Whether the run still needs control runs that are slow enough that it should be saved and reported without them
     /// first.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn awaits_slow_controls(&self) -> bool {
+    pub fn awaits_slow_controls(&self) -> bool {
         let Outcome::Finished(report) = &self.outcome else { return false };
         self.awaits_controls
             && self.recording.is_some()
@@ -156,8 +154,7 @@ impl<'a> ExaminedRun<'a> {
 
     /// Adds the controls, and returns the sentences that the explanation has gained. A control that was cut short proves
     /// nothing, so all are dropped after an interruption.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn add_late_controls(&mut self, is_interrupted: fn() -> bool) -> Vec<String> {
+    pub fn add_late_controls(&mut self, is_interrupted: fn() -> bool) -> Vec<String> {
         self.add_controls();
         let Some(added) = self.recording.as_mut() else { return Vec::new() };
         if is_interrupted() {
@@ -169,7 +166,7 @@ impl<'a> ExaminedRun<'a> {
 
     /// Saves a failing run below `out`, also if its repetition has not ended. This computes its explanation, so print its verdict
     /// first.
-    pub(crate) fn save(&mut self, out: &Path) {
+    pub fn save(&mut self, out: &Path) {
         let (Outcome::Finished(report), Some(failure)) = (&self.outcome, &mut self.failure) else { return };
         let recording = self.recording.as_ref();
         match catch_panic(|| write_or_renew(out, &self.source.scenario(self.seed), report, recording)) {
@@ -186,19 +183,18 @@ impl<'a> ExaminedRun<'a> {
     }
 
     /// How the run failed; `None` if it did not.
-    pub(crate) fn failure(&self) -> Option<&Failure> {
+    pub fn failure(&self) -> Option<&Failure> {
         self.failure.as_ref()
     }
 
     /// See [`explanation_text`]; `None` also if the run was not recorded.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn explanation(&self) -> Option<String> {
+    pub fn explanation(&self) -> Option<String> {
         let Outcome::Finished(report) = &self.outcome else { return None };
         explanation_text(report, self.recording.as_ref()?)
     }
 
     /// The explanation of a recorded run, which its report and its advice share.
-    pub(crate) fn explained(&self) -> Option<&Explanation> {
+    pub fn explained(&self) -> Option<&Explanation> {
         let (Outcome::Finished(report), Some(recording)) = (&self.outcome, &self.recording) else {
             return None;
         };
@@ -206,7 +202,7 @@ impl<'a> ExaminedRun<'a> {
     }
 
     /// The window of a generated run that has failed, if it has one.
-    pub(crate) fn window(&self) -> Option<&'static str> {
+    pub fn window(&self) -> Option<&'static str> {
         match (&*self.source, &self.outcome) {
             (Source::Generated(random), Outcome::Finished(report)) if report.fails() => {
                 random.window_of(self.seed)
@@ -216,20 +212,19 @@ impl<'a> ExaminedRun<'a> {
     }
 
     /// The folder in which the run was saved.
-    pub(crate) fn folder(&self) -> Option<&Path> {
+    pub fn folder(&self) -> Option<&Path> {
         self.artifact.as_ref()?.as_deref().ok()
     }
 
     /// The commands with which to examine the failure. If the run panicked or was not deterministic, that comes first.
-    pub(crate) fn advice(&self) -> Vec<String> {
+    pub fn advice(&self) -> Vec<String> {
         let (simulator, source) = (self.simulator, &*self.source);
         let mut lines = match (&self.outcome, self.folder()) {
             (Outcome::Finished(report), Some(folder)) => {
                 let commands = next_commands(folder, report).into_iter();
                 let replay = format!("{} replay {}", program(), path_argument(folder));
                 let explained = if test_command(self.seed).is_none() { self.explained() } else { None };
-                let debug = explained
-                    .and_then(|explained| explained.debug_line(&replay, report, self.recording.as_ref()?));
+                let debug = explained.and_then(|explained| explained.debug_line(&replay));
                 commands.map(|(what, command)| format!("{what:8} {command}")).chain(debug).collect()
             }
             (Outcome::Finished(_), None) => vec![replay_line(source, self.seed)],
@@ -264,23 +259,19 @@ const SHARED_STATE: &str =
     "All runs share state that cannot be reset, such as each `static` and the seeds of hashbrown and ahash.";
 
 /// Whether the system is a server in this process. Its libraries were not written for a simulator.
-pub(crate) fn shares_state(simulator: &Simulator) -> bool {
+pub fn shares_state(simulator: &Simulator) -> bool {
     let declaration = &simulator.system().declaration;
     declaration.is_linked && declaration.server.is_some()
 }
 
 /// The explanation of a failing run, after the place of the expectation that it has missed.
-pub(crate) fn explanation(
-    source: Option<&Source>,
-    explained: &Explanation,
-    recording: &Recording,
-) -> Vec<String> {
+pub fn explanation(source: Option<&Source>, explained: &Explanation, recording: &Recording) -> Vec<String> {
     let place = recording.missed.as_ref().and_then(|missed| source?.place_of(missed));
     place.map(|place| format!("  {place}:")).into_iter().chain(explained.text_lines()).collect()
 }
 
 /// The lines about a panic outside of the steps of a node.
-pub(crate) fn panic_report(source: &Source, seed: u64, panic: &Panic) -> Vec<String> {
+pub fn panic_report(source: &Source, seed: u64, panic: &Panic) -> Vec<String> {
     vec![
         format!("PANIC in the simulator or the core: {panic}"),
         format!("seed {seed} · scenario {}", source.name()),
@@ -306,13 +297,7 @@ fn not_deterministic(
         lines.extend(failed.map(headline).map(|(word, rest)| format!("{word} {rest}")));
         lines.push(SHARED_STATE.to_owned());
     }
-    if simulator.code_observer.as_ref().is_some_and(|observer| observer.uses_copies()) {
-        lines.push(
-            "This sweep sets breakpoints to measure coverage. If the program reads its own code, write `code_coverage = false` \
-             in the system file."
-                .to_owned(),
-        );
-    }
+    lines.extend(simulator.determinism_check().and_then(|check| check.disturbance()).map(str::to_owned));
     let scenario = source.scenario(seed);
     let compare = || {
         let [one, other] = [(); 2].map(|()| {

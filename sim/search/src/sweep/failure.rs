@@ -9,7 +9,7 @@ use std::path::PathBuf;
 
 /// A failed run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Failure {
+pub struct Failure {
     /// Name of the scenario.
     pub scenario: String,
     /// The argument that selects the scenario on the command line.
@@ -26,7 +26,7 @@ pub(crate) struct Failure {
 
 /// Why a run failed.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum FailureCause {
+pub enum FailureCause {
     /// A property was violated.
     Violation(FoundViolation),
     /// An expectation of the scenario was missed.
@@ -49,7 +49,7 @@ impl FailureCause {
     }
 
     /// What happened, as reports print it.
-    pub(crate) fn detail(&self) -> String {
+    pub fn detail(&self) -> String {
         match self {
             Self::Violation(found) => found.text(),
             Self::Expectation(Missed { text, .. })
@@ -58,21 +58,21 @@ impl FailureCause {
         }
     }
 
-    pub(crate) fn violation(&self) -> Option<&FoundViolation> {
+    pub fn violation(&self) -> Option<&FoundViolation> {
         if let Self::Violation(found) = self { Some(found) } else { None }
     }
 }
 
 impl Failure {
     /// The name of the violated property, or else of the cause, as in files.
-    pub(crate) fn short_name(&self) -> String {
+    pub fn short_name(&self) -> String {
         self.cause
             .violation()
             .map_or_else(|| self.cause.name().to_owned(), |found| found.property.to_string())
     }
 
     /// The cause in one sentence: `election_safety at 3.39s (step 1247): n1@3 and n2@3 both lead`.
-    pub(crate) fn headline(&self) -> String {
+    pub fn headline(&self) -> String {
         match &self.cause {
             FailureCause::Violation(found) => found.to_string(),
             other => format!("{}: {}", other.name(), other.detail()),
@@ -80,7 +80,7 @@ impl Failure {
     }
 
     /// What the failure rests on.
-    pub(crate) fn evidence(&self) -> &Evidence {
+    pub fn evidence(&self) -> &Evidence {
         match &self.cause {
             FailureCause::Violation(FoundViolation { evidence, .. })
             | FailureCause::Expectation(Missed { evidence, .. })
@@ -90,12 +90,12 @@ impl Failure {
     }
 
     /// `None` if the run has not failed.
-    pub(crate) fn of_run(source: &Source, seed: u64, outcome: &Outcome) -> Option<Self> {
+    pub fn of_run(source: &Source, seed: u64, outcome: &Outcome) -> Option<Self> {
         Self::of(source.name(), source.argument(), seed, outcome)
     }
 
     /// The command that repeats the run.
-    pub(crate) fn replay_command(&self) -> String {
+    pub fn replay_command(&self) -> String {
         match (&self.artifact, &self.cause) {
             (Some(artifact), _) => {
                 format!("{} replay {}", program(), path_argument(artifact))
@@ -106,7 +106,7 @@ impl Failure {
     }
 
     /// `None` if the run has not failed.
-    pub(crate) fn of(scenario: &str, argument: &str, seed: u64, outcome: &Outcome) -> Option<Self> {
+    pub fn of(scenario: &str, argument: &str, seed: u64, outcome: &Outcome) -> Option<Self> {
         let cause = match outcome {
             Outcome::Panicked(panic) => {
                 FailureCause::Panic { text: panic.to_string(), evidence: Box::new(evidence_of_panic(panic)) }
@@ -133,11 +133,11 @@ impl Failure {
 }
 
 /// The command that repeats a run that was not saved.
-pub(crate) fn replay_command(argument: &str, seed: u64) -> String {
+pub fn replay_command(argument: &str, seed: u64) -> String {
     format!("{} replay {} --seed {seed}", program(), path_argument(argument))
 }
 
 /// The command that runs a seed twice and compares the runs.
-pub(crate) fn verify_command(argument: &str, seed: u64) -> String {
+pub fn verify_command(argument: &str, seed: u64) -> String {
     format!("{} run {} --seed {seed} --verify-determinism", program(), path_argument(argument))
 }

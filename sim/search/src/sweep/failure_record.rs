@@ -9,12 +9,12 @@ use std::path::PathBuf;
 
 impl Failure {
     /// The form in which a worker notes the failure for its supervisor.
-    pub(crate) fn journal_entry(&self) -> (Self, Evidence) {
+    pub fn journal_entry(&self) -> (Self, Evidence) {
         (self.clone(), self.evidence().clone())
     }
 
     /// Completes a failure that was read from a file. `stored` is `None` if a release up to 0.1.4 wrote the file.
-    pub(crate) fn restore_evidence(&mut self, stored: Option<Evidence>) {
+    pub fn restore_evidence(&mut self, stored: Option<Evidence>) {
         match &mut self.cause {
             FailureCause::Violation(found) => found.restore_evidence(stored),
             FailureCause::Expectation(missed) => missed.restore_evidence(stored),

@@ -9,7 +9,7 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 #[derive(Default)]
-pub(crate) struct FailuresByCause<'a> {
+pub struct FailuresByCause<'a> {
     /// In the order of [`Summary::failures`], each after the position of its batch.
     runs: Vec<(usize, FailedRun<'a>)>,
     causes: BTreeSet<String>,
@@ -28,7 +28,7 @@ enum FailedRun<'a> {
 
 /// A failure in the saved progress of a sweep.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct StoredFailure {
+pub struct StoredFailure {
     position: usize,
     failure: Failure,
     /// The JSON of a failure leaves out its violation's node.
@@ -38,7 +38,7 @@ pub(crate) struct StoredFailure {
 
 impl StoredFailure {
     /// Moves each failure to the new position of its scenario.
-    pub(crate) fn rearrange(all: &mut [Self], new_positions: &[Option<usize>]) {
+    pub fn rearrange(all: &mut [Self], new_positions: &[Option<usize>]) {
         for stored in &mut *all {
             stored.position = new_positions.get(stored.position).copied().flatten().unwrap_or(usize::MAX);
         }
@@ -47,7 +47,7 @@ impl StoredFailure {
 }
 
 /// The further runs that [`FailuresByCause::finish`] needs. Each returns `None` if it was interrupted.
-pub(crate) trait Repetitions<'a> {
+pub trait Repetitions<'a> {
     /// Makes a run from before the sweep was resumed, in the same way as then.
     fn repeat(&self, source: Cow<'a, Source>, seed: u64) -> Option<ExaminedRun<'a>>;
 
@@ -56,17 +56,17 @@ pub(crate) trait Repetitions<'a> {
 }
 
 impl<'a> FailuresByCause<'a> {
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.runs.is_empty()
     }
 
     /// Whether a run has failed, and no earlier one with the same cause.
-    pub(crate) fn has_new_cause(&self, run: &ExaminedRun<'_>) -> bool {
+    pub fn has_new_cause(&self, run: &ExaminedRun<'_>) -> bool {
         run.failure().is_some_and(|failure| !self.causes.contains(&failure.cause_key()))
     }
 
     /// Keeps a run of the batch at `position` if it has failed. Only the first of a cause keeps its recording.
-    pub(crate) fn add(&mut self, position: usize, mut run: ExaminedRun<'a>) {
+    pub fn add(&mut self, position: usize, mut run: ExaminedRun<'a>) {
         let Some(cause) = run.failure().map(|failure| failure.cause_key()) else {
             return;
         };
@@ -78,11 +78,11 @@ impl<'a> FailuresByCause<'a> {
     }
 
     /// Each failure, with the position of its batch.
-    pub(crate) fn iter(&self) -> impl Iterator<Item = (usize, &Failure)> {
+    pub fn iter(&self) -> impl Iterator<Item = (usize, &Failure)> {
         self.runs.iter().filter_map(|(position, run)| Some((*position, run.failure()?)))
     }
 
-    pub(crate) fn to_stored(&self) -> Vec<StoredFailure> {
+    pub fn to_stored(&self) -> Vec<StoredFailure> {
         let stored = |(position, found): (usize, &Failure)| StoredFailure {
             position,
             failure: found.clone(),
@@ -93,11 +93,7 @@ impl<'a> FailuresByCause<'a> {
     }
 
     /// `None` if a failure belongs to none of the scenarios of `summary`.
-    pub(crate) fn restored(
-        stored: Vec<StoredFailure>,
-        batches: &'a [Batch],
-        summary: &Summary,
-    ) -> Option<Self> {
+    pub fn restored(stored: Vec<StoredFailure>, batches: &'a [Batch], summary: &Summary) -> Option<Self> {
         let mut all = Self::default();
         for StoredFailure { position, mut failure, node, evidence } in stored {
             let source =
@@ -126,11 +122,7 @@ impl<'a> FailuresByCause<'a> {
     ///
     /// Returns the failures from before the sweep was resumed that did not happen again when we repeated their runs. A failure of an
     /// earlier version need not happen again, and stays as it was.
-    pub(crate) fn finish(
-        &mut self,
-        summary: &mut Summary,
-        repetitions: &impl Repetitions<'a>,
-    ) -> Vec<Failure> {
+    pub fn finish(&mut self, summary: &mut Summary, repetitions: &impl Repetitions<'a>) -> Vec<Failure> {
         let mut unrepeatable = Vec::new();
         loop {
             summary.failures = self.iter().map(|(_, found)| found.clone()).collect();
@@ -170,7 +162,7 @@ impl<'a> FailuresByCause<'a> {
     }
 
     /// Lets `complete` add to the smallest run of each cause, and gives `summary` their explanations.
-    pub(crate) fn explain(&mut self, summary: &mut Summary, mut complete: impl FnMut(&mut ExaminedRun<'a>)) {
+    pub fn explain(&mut self, summary: &mut Summary, mut complete: impl FnMut(&mut ExaminedRun<'a>)) {
         for cause in summary.causes() {
             let (_, FailedRun::Examined(run)) = &mut self.runs[cause.failures[0]] else { continue };
             complete(run);
@@ -182,7 +174,7 @@ impl<'a> FailuresByCause<'a> {
 
     /// The smallest run that can explain a cause. It becomes the first of the group, if an interruption has left smaller ones.
     /// `None` if that run is from before the sweep was resumed, and could not be repeated.
-    pub(crate) fn explaining_run(&self, cause: &mut CauseGroup) -> Option<&ExaminedRun<'a>> {
+    pub fn explaining_run(&self, cause: &mut CauseGroup) -> Option<&ExaminedRun<'a>> {
         let first = cause.failures.iter().position(|place| self.runs[*place].1.can_explain()).unwrap_or(0);
         cause.failures[..=first].rotate_right(1);
         match &self.runs[cause.failures[0]].1 {

@@ -4,15 +4,15 @@ use super::checks::Checks;
 use super::{Batch, KnownFile, Seeds, Source, Summary};
 use crate::base::counted_faults::injected_faults;
 use crate::engine::report::{Extent, Findings, Gap, RunReport};
+use crate::generators::{EACH_EXCHANGE, Generator};
 use crate::scenarios::SystemDescription;
-use crate::search::generators::{EACH_EXCHANGE, Generator};
 
 /// If so many random runs in a row end at a known cause, that is no longer chance.
 const KNOWN_RUNS_MIN: u64 = 5;
 
 impl Summary {
     /// An empty summary of runs that are not part of a sweep's report.
-    pub(crate) fn of_system(system: &SystemDescription, batches: &[Batch], known: &KnownFile) -> Self {
+    pub fn of_system(system: &SystemDescription, batches: &[Batch], known: &KnownFile) -> Self {
         let mut summary = Self::of(batches);
         summary.checks = Some(Checks::of(system));
         summary.add_known(known);
@@ -21,7 +21,7 @@ impl Summary {
 
     /// Stores in `report` what a command that asked for this run has found. The known causes only apply to its suspects, because a
     /// user who asks for a failing run wants to see it fail.
-    pub(crate) fn conclude(&self, source: &Source, report: &mut RunReport) {
+    pub fn conclude(&self, source: &Source, report: &mut RunReport) {
         let mut alone = Self::of(&[Batch { source: source.clone(), seeds: Seeds::only(report.seed) }]);
         alone.checks = self.checks.clone().map(|checks| Checks { expected_violations: [].into(), ..checks });
         alone.known_causes.clone_from(&self.known_causes);
@@ -34,7 +34,7 @@ impl Summary {
         report.reached.findings_of_command = Some(Box::new(alone.findings()));
     }
 
-    pub(crate) fn findings(&self) -> Findings {
+    pub fn findings(&self) -> Findings {
         let extent = self.extent();
         let mut findings = self.reached.findings(extent);
         findings.has_new_failure =

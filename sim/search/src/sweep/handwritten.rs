@@ -4,10 +4,10 @@ use super::Source;
 use crate::base::safe_text::path_argument;
 use crate::base::serialized_name::serialized_name;
 use crate::engine::report::Gap;
+use crate::generators::Generator;
 use crate::interface::replica::MessageKind;
 use crate::scenarios::model::{Action, Purpose};
 use crate::scenarios::{Scenario, Unused, UnusedPart};
-use crate::search::generators::Generator;
 
 const SEE_WARNING: &str = "The warning about that place says why.";
 

@@ -15,7 +15,7 @@ use std::collections::BTreeMap;
 const REPETITIONS_MAX: usize = 16;
 
 /// What a run reaches and violates only after its false assertion; `None` if it has not ended with one of an SDK.
-pub(crate) fn behind_assertion(simulator: &Simulator, source: &Source, first: &Outcome) -> Option<Reached> {
+pub fn behind_assertion(simulator: &Simulator, source: &Source, first: &Outcome) -> Option<Reached> {
     let (Outcome::Finished(report), Some(mut violated)) = (first, false_assertion(first)) else {
         return None;
     };

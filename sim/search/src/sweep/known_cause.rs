@@ -8,14 +8,14 @@ use std::path::PathBuf;
 pub(super) const FORMS_MAX: usize = 30;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct KnownCause {
-    pub(crate) reason: String,
-    pub(crate) runs: u64,
+pub struct KnownCause {
+    pub reason: String,
+    pub runs: u64,
     /// The number of runs that violated each property or rule, by name.
     pub(super) violated: BTreeMap<String, u64>,
     /// The locations of the runs' panics. An id doesn't include a line number, so it may cover several.
-    pub(crate) places: BTreeSet<String>,
-    pub(crate) shortest: Option<KnownRun>,
+    pub places: BTreeSet<String>,
+    pub shortest: Option<KnownRun>,
     /// Sorted by their ids and texts. Releases up to 0.1.6 stored none for a cause without a message.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) forms: Vec<Form>,
@@ -39,10 +39,10 @@ pub(super) struct Form {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct KnownRun {
+pub struct KnownRun {
     pub(super) steps: u64,
-    pub(crate) argument: String,
-    pub(crate) seed: u64,
+    pub argument: String,
+    pub seed: u64,
     /// The folder in which the run was saved, if it was.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) artifact: Option<PathBuf>,
@@ -50,8 +50,7 @@ pub(crate) struct KnownRun {
 
 impl KnownCause {
     /// Forgets the folders of saved runs that are on another machine, so that those runs are replayed by their seeds.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn forget_missing_folders(&mut self) {
+    pub fn forget_missing_folders(&mut self) {
         for run in self.shortest.iter_mut().chain(self.forms.iter_mut().map(|form| &mut form.shortest)) {
             run.artifact.take_if(|folder| !folder.exists());
         }

@@ -10,11 +10,11 @@ const FOLDER: &str = "known";
 
 /// The runs that are currently the shortest of a form, by their argument and seed.
 #[derive(Default)]
-pub(crate) struct KnownExamples<'a>(BTreeMap<(String, u64), ExaminedRun<'a>>);
+pub struct KnownExamples<'a>(BTreeMap<(String, u64), ExaminedRun<'a>>);
 
 impl<'a> KnownExamples<'a> {
     /// Keeps a known run that `summary` has just counted if it is an example now, and forgets the run that it replaces.
-    pub(crate) fn add(&mut self, run: ExaminedRun<'a>, summary: &Summary) {
+    pub fn add(&mut self, run: ExaminedRun<'a>, summary: &Summary) {
         self.0.insert((run.source.argument().to_owned(), run.seed), run);
         let forms = summary.known_causes.values().flat_map(|cause| &cause.forms);
         let examples = BTreeSet::from_iter(forms.map(|form| key_of(&form.shortest)));
@@ -22,13 +22,13 @@ impl<'a> KnownExamples<'a> {
     }
 
     /// The arguments and seeds of the examples that `summary` counted before the sweep was resumed.
-    pub(crate) fn missing(&self, summary: &Summary) -> BTreeSet<(String, u64)> {
+    pub fn missing(&self, summary: &Summary) -> BTreeSet<(String, u64)> {
         let forms = summary.known_causes.values().flat_map(|cause| &cause.forms);
         forms.map(|form| key_of(&form.shortest)).filter(|key| !self.0.contains_key(key)).collect()
     }
 
     /// Calls `save` with each example and the folder for it below `out`, and notes in `summary` where it was saved.
-    pub(crate) fn save(mut self, summary: &mut Summary, out: &Path, save: fn(&mut ExaminedRun<'a>, &Path)) {
+    pub fn save(mut self, summary: &mut Summary, out: &Path, save: fn(&mut ExaminedRun<'a>, &Path)) {
         self.0.values_mut().for_each(|run| save(run, &out.join(FOLDER)));
         for cause in summary.known_causes.values_mut() {
             for run in cause.forms.iter_mut().map(|form| &mut form.shortest).chain(&mut cause.shortest) {

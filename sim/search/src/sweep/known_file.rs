@@ -12,11 +12,11 @@ const BYTES_MAX: u64 = 1 << 20;
 
 /// The reasons by their ids, as the file spells them.
 #[derive(Debug, Default)]
-pub(crate) struct KnownFile(pub(super) BTreeMap<String, String>);
+pub struct KnownFile(pub(super) BTreeMap<String, String>);
 
 impl KnownFile {
     /// Without a path, no cause is known. The error names the file and the line.
-    pub(crate) fn read(path: Option<&Path>) -> Result<Self, String> {
+    pub fn read(path: Option<&Path>) -> Result<Self, String> {
         let Some(path) = path else { return Ok(Self::default()) };
         let cannot = |why: &str| format!("cannot read the known causes in {}: {why}", path.display());
         let mut bytes = Vec::new();
@@ -38,8 +38,7 @@ impl KnownFile {
         Ok(known)
     }
 
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn ids(&self) -> impl Iterator<Item = &String> {
+    pub fn ids(&self) -> impl Iterator<Item = &String> {
         self.0.keys()
     }
 

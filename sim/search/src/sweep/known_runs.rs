@@ -29,8 +29,7 @@ pub(super) fn id_of_withdrawn_failure(report: &RunReport) -> Option<String> {
 
 impl KnownFile {
     /// Turns an undecided run back into a failure if the file lists that failure.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn restore_listed_failure(&self, outcome: Outcome) -> Outcome {
+    pub fn restore_listed_failure(&self, outcome: Outcome) -> Outcome {
         match outcome {
             Outcome::Finished(report) if !report.fails() && self.covers(&report) => {
                 Outcome::Finished(with_withdrawn_failure(&report).into_owned())
@@ -40,12 +39,12 @@ impl KnownFile {
     }
 
     /// Whether a run has failed for a listed cause.
-    pub(crate) fn covers(&self, report: &RunReport) -> bool {
+    pub fn covers(&self, report: &RunReport) -> bool {
         self.id_for(report).is_some()
     }
 
     /// The listed id that covers the failure of a run, as the file spells it.
-    pub(crate) fn id_for(&self, report: &RunReport) -> Option<String> {
+    pub fn id_for(&self, report: &RunReport) -> Option<String> {
         let report = &*with_withdrawn_failure(report);
         if self.0.is_empty() || !report.fails() {
             return None;
@@ -55,7 +54,7 @@ impl KnownFile {
     }
 
     /// One for each listed id that matches nothing, with the ids of those `failures` that it has matched in 0.1.5.
-    pub(crate) fn warnings(&self, failures: &[Failure]) -> Vec<String> {
+    pub fn warnings(&self, failures: &[Failure]) -> Vec<String> {
         let warning = |id: &String| {
             let matched = failures.iter().filter(|it| it.older_ids().contains(id));
             let new = BTreeSet::from_iter(matched.filter_map(|it| it.cause_id()));
@@ -123,14 +122,14 @@ impl KnownCause {
 
 impl Tally {
     /// The runs that have failed for a known cause.
-    pub(crate) fn known(&self) -> u64 {
+    pub fn known(&self) -> u64 {
         self.runs.saturating_sub(self.ok + self.cutoffs + self.failed())
     }
 }
 
 impl Summary {
     /// Adds the causes of a file, and takes the runs of all known causes out of the failures.
-    pub(crate) fn add_known(&mut self, file: &KnownFile) {
+    pub fn add_known(&mut self, file: &KnownFile) {
         for (id, reason) in &file.0 {
             self.known_causes.entry(id.clone()).or_default().reason.clone_from(reason);
         }
@@ -149,7 +148,7 @@ impl Summary {
     }
 
     /// Counts a run of the batch at `position` that the added file [covers](KnownFile::covers).
-    pub(crate) fn count_known_run(&mut self, position: usize, source: &Source, report: &RunReport) {
+    pub fn count_known_run(&mut self, position: usize, source: &Source, report: &RunReport) {
         let outcome = Outcome::Finished(with_withdrawn_failure(report).into_owned());
         self.count_run(position, (source.argument(), report.seed), &outcome);
         let failure =
@@ -159,7 +158,7 @@ impl Summary {
     }
 
     /// The hidden failures that aren't known causes, each with its id.
-    pub(crate) fn hidden_failures(&self) -> impl Iterator<Item = (&String, &HiddenFailure)> {
+    pub fn hidden_failures(&self) -> impl Iterator<Item = (&String, &HiddenFailure)> {
         let all = self.reached.sdk.iter().flat_map(|sdk| &sdk.hidden_failures);
         all.filter(|(id, hidden)| {
             let older = Vec::from_iter(hidden.older_ids.iter().chain(&hidden.former_id).cloned());

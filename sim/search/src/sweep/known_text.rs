@@ -7,7 +7,6 @@ use crate::base::program::program;
 use crate::base::safe_text::path_argument;
 use crate::base::short_text::printable;
 use crate::scenarios::message_wording::count;
-#[cfg(feature = "system-cli")]
 use {super::known_cause::FORMS_MAX, crate::engine::report::Gap};
 
 const REASON_MAX: usize = 300;
@@ -15,7 +14,7 @@ const LINE_MAX: usize = 600;
 
 impl KnownCause {
     /// `known cause no_panic-3fa91c07 in 3 runs (store.c:4): the reason`
-    pub(crate) fn line(&self, id: &str) -> String {
+    pub fn line(&self, id: &str) -> String {
         let runs = self.absence(id).map_or_else(|| format!("in {}", count(self.runs, "run")), str::to_owned);
         let places = Vec::from_iter(self.places.iter().map(String::as_str)).join(", ");
         let places = if places.is_empty() { places } else { format!(" ({places})") };
@@ -24,13 +23,13 @@ impl KnownCause {
     }
 
     /// The words for a cause without runs.
-    pub(crate) fn absence(&self, id: &str) -> Option<&'static str> {
+    pub fn absence(&self, id: &str) -> Option<&'static str> {
         (self.runs == 0).then(|| if is_wordless(id) { "matches nothing" } else { "did not appear" })
     }
 
     /// Lines that say why `id` may be too coarse to tell bugs apart, followed by each form and the command for its shortest run.
     /// There are none if the id is specific and all of its runs look alike.
-    pub(crate) fn lines_of_forms(&self, id: &str) -> Vec<String> {
+    pub fn lines_of_forms(&self, id: &str) -> Vec<String> {
         let is_older = !id.starts_with(EXACT) && self.forms.iter().any(|form| form.id != id);
         let title = match self.forms.as_slice() {
             _ if is_older => {
@@ -58,7 +57,6 @@ impl KnownCause {
     }
 
     /// Reports the forms that did not fit into the list.
-    #[cfg(feature = "system-cli")]
     pub(crate) fn gap(&self, id: &str) -> Option<Gap> {
         self.has_more_forms.then(|| Gap {
             what: format!("the known cause {id} has more than {FORMS_MAX} forms, and the rest were neither listed nor saved"),
@@ -67,13 +65,13 @@ impl KnownCause {
     }
 
     /// Formats the cause's line, followed by an indented line for each of its forms.
-    pub(crate) fn text(&self, id: &str) -> String {
+    pub fn text(&self, id: &str) -> String {
         self.lines_of_forms(id).iter().fold(self.line(id), |text, line| text + "\n  " + line)
     }
 }
 
 impl KnownRun {
-    pub(crate) fn replay_command(&self) -> String {
+    pub fn replay_command(&self) -> String {
         match &self.artifact {
             Some(folder) => format!("{} replay {}", program(), path_argument(folder)),
             None => replay_command(&self.argument, self.seed),

@@ -11,22 +11,22 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
-pub(crate) struct Limits<'a> {
-    pub(crate) failures: NonZeroU64,
+pub struct Limits<'a> {
+    pub failures: NonZeroU64,
     /// Once this is true, no run starts, except the first. The sweep waits for one more run, and ends the others.
-    pub(crate) is_time_up: &'a (dyn Fn() -> bool + Sync),
+    pub is_time_up: &'a (dyn Fn() -> bool + Sync),
     /// Once this is true, no run starts.
-    pub(crate) interrupt: &'a AtomicBool,
+    pub interrupt: &'a AtomicBool,
     /// Makes the runs in progress end without a verdict.
-    pub(crate) end_started_runs: &'a dyn Fn(),
+    pub end_started_runs: &'a dyn Fn(),
     /// For so long, only one thread makes runs.
-    pub(crate) one_job_for: Duration,
+    pub one_job_for: Duration,
     /// If it is set, a run starts only when the one that comes so many before it is counted.
-    pub(crate) runs_ahead: Option<u64>,
+    pub runs_ahead: Option<u64>,
 }
 
 /// The runs of a sweep.
-pub(crate) trait NumberedRuns: Sync {
+pub trait NumberedRuns: Sync {
     type Run: Send;
 
     /// `None` if the run has ended without a verdict.
@@ -41,7 +41,7 @@ pub(crate) trait NumberedRuns: Sync {
 
 impl Limits<'_> {
     /// Makes up to `total` runs, and passes those that count to `count` in order, until it returns `Break`.
-    pub(crate) fn sweep<R: NumberedRuns>(
+    pub fn sweep<R: NumberedRuns>(
         &self,
         runs: &R,
         total: u64,

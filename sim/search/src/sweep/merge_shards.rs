@@ -1,7 +1,7 @@
 //! Joins the results of all shards to the summary of the whole sweep.
 
 use super::checks::Checks;
-use super::features::SweepFeatures;
+use super::observed;
 use super::summary::UNDECIDED_KEPT;
 use super::tested_files::{image_differences, program_differences};
 use super::{Failure, Plan, PlannedBatch, ScenarioFigures, ShardResult, Summary};
@@ -22,7 +22,7 @@ const MISSING_NAMED: usize = 50;
 /// # Errors
 /// Returns a message for each result that is a duplicate or belongs to another sweep or system, and one that lists any missing
 /// shards.
-pub(crate) fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<String>> {
+pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<String>> {
     let shards = one_of_each(results)?;
     let plan = &shards[0].plan;
     let mut whole = Summary::of(&[]);
@@ -47,7 +47,7 @@ pub(crate) fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary
     }
     add_former_scenarios(&mut whole, &shards, failures);
     whole.checks = Checks::merged(shards.iter().map(|result| result.summary.checks.as_ref()));
-    whole.set_features(SweepFeatures::merged(shards.iter().map(|result| result.summary.features.as_ref())));
+    whole.set_observed(observed::merged(shards.iter().map(|result| result.summary.observed.clone())));
     let mut slowest = Duration::ZERO;
     for ShardResult { summary, .. } in shards {
         whole.planned = whole.planned.saturating_add(summary.planned);

@@ -2,13 +2,13 @@
 
 use super::scenario_source::Source;
 use super::turns::Turns;
+use crate::generators::{GENERATORS, Generator, RUNS_PER_SEED, SERVERS, SWARM};
 use crate::scenarios::{MAX_NODES, Scenario, SystemDescription};
-use crate::search::generators::{GENERATORS, Generator, RUNS_PER_SEED, SERVERS, SWARM};
 use std::ops::Range;
 
 /// Sources of scenarios. Each seed of the mix stands for some runs of each source, whose seeds no other seed has.
 #[derive(Clone, Debug)]
-pub(crate) struct Mix {
+pub struct Mix {
     parts: Vec<Source>,
     /// A seed is one round.
     turns: Turns,
@@ -16,14 +16,14 @@ pub(crate) struct Mix {
 
 impl Mix {
     /// The runs per seed of [`Mix::random`], if every generator applies to the system.
-    pub(crate) const RANDOM_RUNS_PER_SEED: u64 = RUNS_PER_SEED;
+    pub const RANDOM_RUNS_PER_SEED: u64 = RUNS_PER_SEED;
 
     fn new(parts: Vec<Source>) -> Self {
         Self { turns: Turns::of(parts.iter()), parts }
     }
 
     /// The random scenarios of `sweep`, of `bugs` and of `Sweep::random`.
-    pub(crate) fn random(system: &SystemDescription) -> Self {
+    pub fn random(system: &SystemDescription) -> Self {
         // One generator stays, so that a system which no scenario suits gets an error and no empty sweep.
         let generators = if MAX_NODES < system.min_voters() { &[SWARM, SERVERS] } else { GENERATORS };
         let is_part = |generator: &&Generator| 0 < generator.share(system) && generator.suits(system);
@@ -31,7 +31,6 @@ impl Mix {
     }
 
     /// Keeps only the sources that one of these arguments selects. Returns `None` if there are none.
-    #[cfg(feature = "system-cli")]
     pub(crate) fn restricted_to(mut self, arguments: &[String]) -> Option<Self> {
         self.parts.retain(|part| arguments.iter().any(|argument| argument == part.argument()));
         (!self.parts.is_empty()).then(|| Self::new(self.parts))
@@ -43,16 +42,16 @@ impl Mix {
     }
 
     /// The mix's sources, of which there is at least one.
-    pub(crate) fn sources(&self) -> impl Iterator<Item = &Source> {
+    pub fn sources(&self) -> impl Iterator<Item = &Source> {
         self.parts.iter()
     }
 
-    pub(crate) fn runs_per_seed(&self) -> u64 {
+    pub fn runs_per_seed(&self) -> u64 {
         self.turns.runs_per_round()
     }
 
     /// Each source with its own seeds, for these seeds of the mix.
-    pub(crate) fn into_parts(self, seeds: Range<u64>) -> impl Iterator<Item = (Source, Range<u64>)> {
+    pub fn into_parts(self, seeds: Range<u64>) -> impl Iterator<Item = (Source, Range<u64>)> {
         let scaled = move |runs| seeds.start.saturating_mul(runs)..seeds.end.saturating_mul(runs);
         self.parts.into_iter().zip(self.turns.shares.into_iter().map(scaled))
     }
@@ -64,7 +63,7 @@ impl Mix {
     }
 
     /// The source and the seed of a run, by its number among those from `first_seed` on. The sources take turns.
-    pub(crate) fn locate(&self, first_seed: u64, number: u64) -> (&Source, u64) {
+    pub fn locate(&self, first_seed: u64, number: u64) -> (&Source, u64) {
         let (part, seed) = self.turns.locate(first_seed, number);
         (&self.parts[part], seed)
     }
@@ -74,7 +73,7 @@ impl Mix {
 mod tests {
     use super::*;
     use crate::base::capabilities::Feature;
-    use crate::search::generators::tests::systems;
+    use crate::generators::sample_systems::systems;
 
     #[test]
     fn runs_in_turns_are_the_runs_of_the_parts() {

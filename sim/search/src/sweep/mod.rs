@@ -4,7 +4,6 @@
 //! thread was faster. So the results of a sweep do not depend on the number of threads.
 
 mod parallel;
-#[cfg(feature = "system-cli")]
 mod limits;
 mod seeds_and_shards;
 mod selection;
@@ -12,16 +11,11 @@ mod scenario_source;
 mod crash_points;
 mod scenario_folder;
 mod scenario_names;
-#[cfg(feature = "system-cli")]
-pub(crate) mod skipped_scenarios;
+pub mod skipped_scenarios;
 mod source_lookup;
 mod failing_run;
 mod controls;
 mod one_version;
-mod needed_faults;
-mod needed_interruption;
-mod needed_settings;
-#[cfg(feature = "system-cli")]
 mod start_check;
 mod turns;
 mod mix;
@@ -31,20 +25,15 @@ mod run_difference;
 mod reached;
 mod checks;
 mod tested_files;
-#[cfg(feature = "system-cli")]
 mod check_results;
-mod features;
-#[cfg(feature = "system-cli")]
-mod branching;
+mod observed;
+mod branches;
 mod findings;
 mod handwritten;
 mod undecided;
 mod suspects;
-#[cfg(feature = "system-cli")]
 mod not_tested;
-#[cfg(feature = "system-cli")]
 mod spared_nodes;
-#[cfg(feature = "system-cli")]
 mod situation_pairs;
 mod failure_record;
 mod summary_record;
@@ -57,87 +46,60 @@ mod known_file;
 mod known_cause;
 mod known_text;
 mod known_runs;
-#[cfg(feature = "system-cli")]
 mod known_examples;
-#[cfg(feature = "system-cli")]
 mod hidden_failures;
-#[cfg(feature = "system-cli")]
 mod failures_by_cause;
-#[cfg(feature = "system-cli")]
 mod stored_summary;
 mod plan;
-#[cfg(feature = "system-cli")]
 mod planned_runs;
 mod shard_result;
 mod merge_shards;
 
-pub(crate) use crate::base::catch_panic::{Panic, catch_panic};
-#[cfg(feature = "system-cli")]
-pub(crate) use crate::base::counted_faults::{CountedAs, injected_faults};
-#[cfg(feature = "system-cli")]
-pub(crate) use branching::{Branching, PlannedRun, RUNS_AHEAD, StoredBranching, branches_until};
-#[cfg(feature = "system-cli")]
-pub(crate) use causes::CauseGroup;
-#[cfg(feature = "system-cli")]
-pub(crate) use check_results::CheckResult;
-#[cfg(feature = "system-cli")]
-pub(crate) use checks::TestedFile;
-pub(crate) use controls::compare_with_controls;
-#[cfg(feature = "system-cli")]
-pub(crate) use controls::{has_slow_controls, has_slow_runs};
-#[cfg(feature = "system-cli")]
-pub(crate) use crash_points::CRASH_POINT;
-#[cfg(feature = "system-cli")]
-pub(crate) use failing_run::panic_report;
-pub(crate) use failing_run::{ExaminedRun, explanation, shares_state};
-pub(crate) use failure::{Failure, FailureCause, replay_command, verify_command};
-#[cfg(feature = "system-cli")]
-pub(crate) use failures_by_cause::{FailuresByCause, Repetitions, StoredFailure};
-#[cfg(feature = "system-cli")]
-pub(crate) use features::{
-    CalmRuns, CodeReport, FunctionReport, LineUnderFaults, MarkedPrograms, ProgramReport, SweepFeatures,
-    remove_abandoned_copies, unmatched_text,
-};
-#[cfg(feature = "system-cli")]
-pub(crate) use hidden_failures::behind_assertion;
-pub(crate) use known_cause::KnownCause;
-#[cfg(feature = "system-cli")]
-pub(crate) use known_examples::KnownExamples;
-pub(crate) use known_file::KnownFile;
-#[cfg(feature = "system-cli")]
-pub(crate) use limits::{Limits, NumberedRuns};
-pub(crate) use merge_shards::merge;
-pub(crate) use mix::Mix;
-#[cfg(feature = "system-cli")]
-pub(crate) use not_tested::{Lists, MARK_OF_HOST, fault_name_for};
-pub(crate) use parallel::run_parallel_ordered;
+pub use crate::base::catch_panic::{Panic, catch_panic};
+pub use crate::base::counted_faults::{CountedAs, injected_faults};
+pub use branches::{PlannedRun, RUNS_AHEAD, branches_until};
+pub use causes::CauseGroup;
+pub use check_results::CheckResult;
+pub use checks::TestedFile;
+pub use controls::{Controls, compare_with_controls};
+pub use controls::{has_slow_controls, has_slow_runs};
+pub use crash_points::CRASH_POINT;
+pub use failing_run::panic_report;
+pub use failing_run::{ExaminedRun, explanation, shares_state};
+pub use failure::{Failure, FailureCause, replay_command, verify_command};
+pub use failures_by_cause::{FailuresByCause, Repetitions, StoredFailure};
+pub use hidden_failures::behind_assertion;
+pub use known_cause::KnownCause;
+pub use known_examples::KnownExamples;
+pub use known_file::KnownFile;
+pub use limits::{Limits, NumberedRuns};
+pub use merge_shards::merge;
+pub use mix::Mix;
+pub use not_tested::{Lists, MARK_OF_HOST, fault_name_for};
+pub use observed::{Observed, ObservedRecord};
+pub use parallel::run_parallel_ordered;
 pub(crate) use parallel::spawn_for_runs;
-pub(crate) use plan::{Plan, PlannedBatch};
-#[cfg(feature = "system-cli")]
-pub(crate) use planned_runs::PlannedRuns;
-pub(crate) use run_difference::difference;
-pub(crate) use scenario_names::built_in_names;
-pub(crate) use scenario_source::SWARM;
+pub use plan::{Plan, PlannedBatch};
+pub use planned_runs::PlannedRuns;
+pub use run_difference::difference;
+pub use scenario_names::built_in_names;
+pub use scenario_source::SWARM;
 pub use scenario_source::Source;
-pub(crate) use seeds_and_shards::{Seeds, Shard, ShardError};
-pub(crate) use shard_result::ShardResult;
+pub use seeds_and_shards::{Seeds, Shard, ShardError};
+pub use shard_result::ShardResult;
 pub use source_lookup::bundled_sources;
-pub(crate) use source_lookup::{SourceError, bundled_name, find_sources, refuse_topic, skipped_paths};
+pub use source_lookup::{SourceError, bundled_name, find_sources, refuse_topic, skipped_paths};
 use speed::Speed;
-#[cfg(feature = "system-cli")]
-pub(crate) use start_check::{difference_after_start, has_left_shared_start};
-#[cfg(feature = "system-cli")]
-pub(crate) use stored_summary::StoredSummary;
-pub(crate) use summary::{ScenarioFigures, Summary, Tally, UndecidedRun};
-pub(crate) use suspects::{SuspectSources, SuspectText};
-#[cfg(feature = "system-cli")]
-pub(crate) use tested_files::{image_differences, named_list, program_differences, tested_programs};
-pub(crate) use undecided::changed_files_text;
+pub use start_check::{difference_after_start, has_left_shared_start};
+pub use stored_summary::StoredSummary;
+pub use summary::{ScenarioFigures, Summary, Tally, UndecidedRun};
+pub use suspects::{SuspectSources, SuspectText};
+pub use tested_files::{image_differences, named_list, program_differences, tested_programs};
+pub use undecided::changed_files_text;
 
 use crate::engine::report::{RunReport, Verdict};
 use crate::scenarios::Scenario;
 use crate::scenarios::journal;
-#[cfg(feature = "system-cli")]
 use std::borrow::Cow;
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
@@ -145,7 +107,7 @@ use std::sync::atomic::AtomicBool;
 use turns::{FiniteTurns, Turns};
 
 /// The function that runs a scenario with a seed.
-pub(crate) type Runner<'a> = &'a (dyn Fn(&Scenario, u64) -> RunReport + Sync);
+pub type Runner<'a> = &'a (dyn Fn(&Scenario, u64) -> RunReport + Sync);
 
 /// One scenario, or the swarm, and the seeds to run it with.
 #[derive(Clone, Debug)]
@@ -159,7 +121,7 @@ pub struct Batch {
 impl Batch {
     /// The seeds of `range`, after those at which the scenario is known to have failed. With `shard`, only the part of
     /// them that belongs to it.
-    pub(crate) fn new(source: Source, range: &Range<u64>, shard: Option<Shard>) -> Self {
+    pub fn new(source: Source, range: &Range<u64>, shard: Option<Shard>) -> Self {
         let seeds = shard.map_or_else(|| range.clone().into(), |shard| Seeds::of_shard(range, shard));
         Self { seeds: seeds.after(source.listed_seeds(), shard), source }
     }
@@ -195,19 +157,18 @@ pub enum Outcome {
 
 impl Outcome {
     /// Whether a signal has ended the run. It then counts as not started.
-    pub(crate) fn is_interrupted(&self) -> bool {
+    pub fn is_interrupted(&self) -> bool {
         matches!(self, Self::Finished(report) if report.is_interrupted())
     }
 }
 
 /// Number of runs of all batches together.
-pub(crate) fn runs(batches: &[Batch]) -> u64 {
+pub fn runs(batches: &[Batch]) -> u64 {
     batches.iter().fold(0, |sum: u64, batch| sum.saturating_add(batch.seeds.len()))
 }
 
 /// The source that a run's argument selects among `batches` and their branches.
-#[cfg(feature = "system-cli")]
-pub(crate) fn source_in<'a>(batches: &'a [Batch], argument: &str) -> Option<Cow<'a, Source>> {
+pub fn source_in<'a>(batches: &'a [Batch], argument: &str) -> Option<Cow<'a, Source>> {
     if let Some(batch) = batches.iter().find(|batch| batch.source.argument() == argument) {
         return Some(Cow::Borrowed(&batch.source));
     }
@@ -242,19 +203,19 @@ fn sweep_by(
 }
 
 /// The runs of some batches, numbered so that the batches take turns.
-pub(crate) struct RunsInTurns<'a> {
+pub struct RunsInTurns<'a> {
     batches: &'a [Batch],
     turns: FiniteTurns,
 }
 
 impl<'a> RunsInTurns<'a> {
-    pub(crate) fn new(batches: &'a [Batch]) -> Self {
+    pub fn new(batches: &'a [Batch]) -> Self {
         let lengths = Vec::from_iter(batches.iter().map(|batch| batch.seeds.len()));
         Self { batches, turns: Turns::of(batches.iter().map(|batch| &batch.source)).within(&lengths) }
     }
 
     /// As [`sweep`], but the batches take turns, so that each has had its share whenever the sweep ends.
-    pub(crate) fn sweep(
+    pub fn sweep(
         &self,
         options: Options<'_>,
         runner: Runner<'_>,
@@ -275,12 +236,7 @@ impl<'a> RunsInTurns<'a> {
 }
 
 /// Runs one seed with `runner`, and compares the report with that of `second_run`.
-pub(crate) fn run_seed(
-    source: &Source,
-    seed: u64,
-    second_run: Option<Runner<'_>>,
-    runner: Runner<'_>,
-) -> Outcome {
+pub fn run_seed(source: &Source, seed: u64, second_run: Option<Runner<'_>>, runner: Runner<'_>) -> Outcome {
     let _noted = journal::begin_named(source.argument(), seed);
     let result = catch_panic(|| {
         let scenario = source.scenario(seed);

@@ -7,15 +7,15 @@ use super::Summary;
 use crate::base::counted_faults::{CountedAs, injected_faults};
 use crate::base::fault::FaultKind;
 use crate::base::missing_checks::MissingChecks;
+use crate::base::server_terms::STALL_POINTS;
 use crate::base::short_text::{first_items, grouped, printable};
 use crate::engine::report::{ExchangeChoice, Gap};
+use crate::generators::{EACH_EXCHANGE, Generator, LATE_MESSAGES};
 use crate::interface::host::machine::ADVICE_ON_MARKS;
-use crate::search::generators::{EACH_EXCHANGE, Generator, LATE_MESSAGES};
-use seaworthy_protocol::commands::STALL_POINTS;
 use std::collections::BTreeMap;
 
 /// How the host of Linux programs begins the name of a mark for a feature that it lacks.
-pub(crate) const MARK_OF_HOST: &str = "a program did without ";
+pub const MARK_OF_HOST: &str = "a program did without ";
 
 /// How the names of the missing features begin that runtimes and allocators only probe. No code of the user's depends on them.
 const HARMLESS_PROBES: [&str; 3] = ["/sys/", "/proc/sys/", "its true resident size"];
@@ -28,7 +28,7 @@ const SHORT_WIDTH: usize = 120;
 
 /// Whether long lists of names are cut short.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Lists {
+pub enum Lists {
     Short,
     Whole,
 }
@@ -46,7 +46,7 @@ impl Lists {
 
 impl Summary {
     /// The most important item comes first.
-    pub(crate) fn not_tested(&self, lists: Lists) -> Vec<Gap> {
+    pub fn not_tested(&self, lists: Lists) -> Vec<Gap> {
         if self.tally.runs == 0 {
             return Vec::new();
         }
@@ -62,15 +62,14 @@ impl Summary {
         gaps.extend(self.untried_late_messages());
         gaps.extend(self.unreached_situations(lists));
         gaps.extend(self.unreached_code(lists));
-        gaps.extend(self.features.as_ref().and_then(|features| features.gap_of_code()));
-        gaps.extend(self.features.as_ref().and_then(|features| features.gap_of_dependencies()));
+        gaps.extend(self.observed.iter().flat_map(|observed| observed.gaps()));
         gaps.extend(self.scenarios_left_out(lists));
         gaps.extend(self.never_judged(lists));
         self.findings().before(gaps)
     }
 
     /// Whether the gaps say something about the system. If failures ended the sweep or all of its runs, they are the reason for most gaps.
-    pub(crate) fn has_telling_gaps(&self) -> bool {
+    pub fn has_telling_gaps(&self) -> bool {
         self.tally.failed() == 0 || 0 < self.tally.ok && self.planned <= self.tally.runs
     }
 
@@ -92,7 +91,7 @@ impl Summary {
     }
 
     /// The faults that were enabled but never happened, or that no generator chose.
-    pub(crate) fn untested_faults(&self, lists: Lists) -> Option<Gap> {
+    pub fn untested_faults(&self, lists: Lists) -> Option<Gap> {
         let is_raft = self.checks.as_ref().is_none_or(|checks| checks.is_raft);
         // A host's setting has no effect on a program that never makes the calls concerned, and the user cannot change that.
         let is_listed = |name: &str| lists == Lists::Whole || CountedAs::of(name) != CountedAs::Setting;
@@ -242,7 +241,7 @@ impl Summary {
 }
 
 /// A system that is not a Raft may have no elections.
-pub(crate) fn fault_name_for(name: &str, is_raft: bool) -> &str {
+pub fn fault_name_for(name: &str, is_raft: bool) -> &str {
     if name == "campaign" && !is_raft { "early timeout" } else { name }
 }
 

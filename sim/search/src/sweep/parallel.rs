@@ -27,7 +27,7 @@ const COLLECTS_AFTER: u64 = 256;
 ///
 /// While a run waits for a process that takes batches, its thread may continue another call of `work`. So `work` must hold
 /// no lock during a run.
-pub(crate) fn run_parallel_ordered<T: Send>(
+pub fn run_parallel_ordered<T: Send>(
     total: u64,
     jobs: NonZeroUsize,
     interrupt: &AtomicBool,

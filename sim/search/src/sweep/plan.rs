@@ -9,7 +9,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 /// Describes a whole sweep, leaving out the options that may differ between machines.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Plan {
+pub struct Plan {
     /// The version of the simulator.
     pub version: String,
     /// The name of the system under test.
@@ -26,7 +26,7 @@ pub(crate) struct Plan {
 
 /// A scenario, and its seeds in all shards together.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct PlannedBatch {
+pub struct PlannedBatch {
     /// The argument that selects the scenario.
     pub argument: String,
     /// The scenario's file, or `None` if it was generated or built in code.
@@ -42,7 +42,7 @@ pub(crate) struct PlannedBatch {
 
 impl Plan {
     /// What is different in `other`; `None` if it is the same sweep.
-    pub(crate) fn difference(&self, other: &Self) -> Option<String> {
+    pub fn difference(&self, other: &Self) -> Option<String> {
         let batches = self.batches.iter().zip(&other.batches).find(|(ours, theirs)| ours != theirs);
         Some(match batches {
             _ if self == other => return None,

@@ -7,11 +7,11 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 /// The scenarios and the seeds of all shards together.
-pub(crate) struct PlannedRuns(Vec<(Source, PlannedBatch)>);
+pub struct PlannedRuns(Vec<(Source, PlannedBatch)>);
 
 impl PlannedRuns {
     /// Each source must have a run.
-    pub(crate) fn new(requested: Vec<(Source, Range<u64>)>) -> Self {
+    pub fn new(requested: Vec<(Source, Range<u64>)>) -> Self {
         let planned = |(source, seeds)| {
             let batch = PlannedBatch::of(&source, &seeds);
             (source, batch)
@@ -21,7 +21,7 @@ impl PlannedRuns {
 
     /// Keeps at most so many runs. Each source gets one, the generators first, and they take turns at the rest. So a larger number
     /// only adds runs. Returns the number of sources that get none.
-    pub(crate) fn limit(&mut self, runs: u64) -> u64 {
+    pub fn limit(&mut self, runs: u64) -> u64 {
         let sources = self.0.len() as u64;
         let further = Vec::from_iter(self.0.iter().map(|(_, batch)| batch.all_seeds().len() - 1));
         let turns = Turns::of(self.0.iter().map(|(source, _)| source)).within(&further);
@@ -39,7 +39,7 @@ impl PlannedRuns {
     }
 
     /// Lets the shards take turns across the batches. By their seeds, all batches of a single run would go to one shard.
-    pub(crate) fn balance_shards(&mut self) {
+    pub fn balance_shards(&mut self) {
         let mut turn = 0_u64;
         for (_, batch) in &mut self.0 {
             batch.first_turn = Some(turn);
@@ -48,7 +48,7 @@ impl PlannedRuns {
     }
 
     /// The runs of one shard, or all.
-    pub(crate) fn batches(&self, shard: Option<Shard>) -> Vec<Batch> {
+    pub fn batches(&self, shard: Option<Shard>) -> Vec<Batch> {
         let batch = |(source, planned): &(Source, PlannedBatch)| Batch {
             source: source.clone(),
             seeds: planned.seeds_in(shard),
@@ -56,7 +56,7 @@ impl PlannedRuns {
         self.0.iter().map(batch).collect()
     }
 
-    pub(crate) fn to_plan(&self) -> Vec<PlannedBatch> {
+    pub fn to_plan(&self) -> Vec<PlannedBatch> {
         self.0.iter().map(|(_, batch)| batch.clone()).collect()
     }
 }

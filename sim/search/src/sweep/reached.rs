@@ -3,15 +3,14 @@
 use super::checks::Checks;
 use super::{Source, Summary};
 use crate::engine::report::{Reached, RunReport};
+use crate::generators::Generator;
+use crate::generators::{LATE_MESSAGES, late_messages};
 use crate::scenarios::{Diagnostics, SystemDescription, warnings_about};
-#[cfg(feature = "system-cli")]
-use crate::search::generators::Generator;
-use crate::search::generators::{LATE_MESSAGES, late_messages};
 
 impl Summary {
     /// Registers the marks and fault points that `system` declares, so that unreached ones appear with a count of 0.
     /// This also records which properties the system checks.
-    pub(crate) fn declare(&mut self, system: &SystemDescription) {
+    pub fn declare(&mut self, system: &SystemDescription) {
         self.reached.add(&Reached::declared(system.marks, system.fault_points));
         let has_late_messages = self.scenarios.iter().any(|figures| figures.scenario == LATE_MESSAGES.name);
         let late_message_pairs = has_late_messages.then(|| late_messages::pairs(system));
@@ -20,8 +19,7 @@ impl Summary {
     }
 
     /// The checks that the system does not get.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn missing_checks(&self) -> &[crate::base::missing_checks::MissingChecks] {
+    pub fn missing_checks(&self) -> &[crate::base::missing_checks::MissingChecks] {
         self.checks.as_ref().map_or(&[], |checks| &checks.missing)
     }
 
@@ -43,13 +41,11 @@ impl Summary {
         self.scenarios[position].note_unexercised();
     }
 
-    #[cfg(feature = "system-cli")]
     pub(super) fn has_random_scenarios(&self) -> bool {
         self.scenarios.iter().any(|figures| Generator::named(&figures.argument).is_some())
     }
 
     /// The faults that a server supports, and that none of its random scenarios has had. The author of a written one knows its faults.
-    #[cfg(feature = "system-cli")]
     pub(crate) fn never_generated(&self) -> impl Iterator<Item = &str> {
         let is_random = self.has_random_scenarios();
         let activity = self.reached.activity.as_ref().filter(|_| is_random && self.tally.failed() == 0);
@@ -58,7 +54,7 @@ impl Summary {
 
     /// The warnings about the rules and actions that had no effect in any run of the batch at `position`; `None` if
     /// there are none, or `source` is bundled or was not read from text.
-    pub(crate) fn unused_warnings(&self, position: usize, source: &Source) -> Option<Diagnostics> {
+    pub fn unused_warnings(&self, position: usize, source: &Source) -> Option<Diagnostics> {
         let Source::Fixed { scenario, diagnostics: Some(file), .. } = source else { return None };
         let unused = self.scenarios[position].unused.as_ref()?;
         // A user cannot change those, and they are written for many systems.

@@ -4,7 +4,7 @@ use crate::base::property::Property;
 use crate::engine::report::{Fingerprint, RunReport};
 
 /// How two runs of the same seed differ, as text.
-pub(crate) fn difference(first: &RunReport, second: &RunReport) -> String {
+pub fn difference(first: &RunReport, second: &RunReport) -> String {
     let [one, other] = [first, second].map(|report| Fingerprint(report.fingerprint));
     let ended = |report: &RunReport| {
         let found = report.violation.as_ref()?;

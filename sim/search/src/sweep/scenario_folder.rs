@@ -15,11 +15,11 @@ pub(super) struct ScenarioFolder {
 }
 
 /// A file or a folder that is not run.
-pub(crate) struct SkippedPath {
+pub struct SkippedPath {
     pub(super) path: PathBuf,
     pub(super) reason: String,
     /// Whether the user might expect this path to be run.
-    pub(crate) may_be_scenario: bool,
+    pub may_be_scenario: bool,
 }
 
 impl ScenarioFolder {

@@ -3,9 +3,9 @@
 use super::scenario_folder::ScenarioFolder;
 use crate::base::program::program;
 use crate::base::safe_text::path_argument;
+use crate::generators::{GENERATORS, Generator};
 use crate::output::artifact::{RESULT, program_of, system_of};
 use crate::scenarios::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
-use crate::search::generators::{GENERATORS, Generator};
 use std::path::Path;
 
 /// Whether a system supports a bundled scenario, and must pass it.
@@ -34,7 +34,7 @@ pub(super) fn names_where(
 }
 
 /// The names of the random and the bundled scenarios that a system must pass.
-pub(crate) fn built_in_names(system: &SystemDescription) -> impl Iterator<Item = &'static str> {
+pub fn built_in_names(system: &SystemDescription) -> impl Iterator<Item = &'static str> {
     names_where(|random| random.suits(system), |entry| holds_for(entry, system))
 }
 

@@ -1,14 +1,14 @@
 //! Where a scenario comes from: a file, the bundled scenarios, or a generator.
 
 use super::selection::{RandomSelection, inject};
+use crate::generators::{self, BranchPoint, Generator};
+use crate::moved_times::with_varied_times;
 use crate::scenarios::model::Expectation;
 use crate::scenarios::{Diagnostics, Scenario, SystemDescription, bundled, line_of_expectation};
-use crate::search::generators::{self, BranchPoint, Generator};
-use crate::search::moved_times::with_varied_times;
 use std::borrow::Cow;
 
 /// The argument that selects the swarm.
-pub(crate) const SWARM: &str = generators::SWARM.name;
+pub const SWARM: &str = generators::SWARM.name;
 
 /// After the name of a scenario with injected bugs, this selects the same scenario without them.
 pub(super) const WITHOUT_BUGS: &str = "#without-bugs";
@@ -38,7 +38,7 @@ pub enum Source {
 }
 
 impl Source {
-    pub(crate) fn of_generator(generator: &'static Generator, system: &SystemDescription) -> Self {
+    pub fn of_generator(generator: &'static Generator, system: &SystemDescription) -> Self {
         Self::Generated(RandomSelection {
             argument: generator.name.into(),
             generator,
@@ -49,13 +49,13 @@ impl Source {
     }
 
     /// A scenario that `argument` selects.
-    pub(crate) fn fixed(argument: &str, scenario: Scenario) -> Self {
+    pub fn fixed(argument: &str, scenario: Scenario) -> Self {
         let (argument, scenario) = (argument.to_owned(), Box::new(scenario));
         Self::Fixed { argument, file: None, scenario, diagnostics: None }
     }
 
     /// A scenario that was read from text.
-    pub(crate) fn parsed(
+    pub fn parsed(
         argument: &str,
         file: Option<String>,
         (scenario, diagnostics): (Scenario, Diagnostics),
@@ -68,7 +68,7 @@ impl Source {
         }
     }
 
-    pub(crate) fn is_bundled(&self) -> bool {
+    pub fn is_bundled(&self) -> bool {
         let Self::Fixed { diagnostics: Some(file), .. } = self else { return false };
         bundled().iter().any(|entry| (entry.path, entry.text) == file.file())
     }
@@ -91,7 +91,7 @@ impl Source {
 
     /// Injects one more bug, and adds it to the argument so that the argument still reproduces the runs.
     #[must_use]
-    pub(crate) fn with_bug(mut self, bug: &str) -> Self {
+    pub fn with_bug(mut self, bug: &str) -> Self {
         match &mut self {
             Self::Fixed { argument, scenario, .. } => {
                 *argument = format!("{argument}{INJECT}{bug}");
@@ -106,18 +106,17 @@ impl Source {
     }
 
     /// Whether the source generates a server's short runs, which are the only ones that can branch.
-    pub(crate) fn can_branch(&self) -> bool {
+    pub fn can_branch(&self) -> bool {
         matches!(self, Self::Generated(random) if random.generator.can_branch())
     }
 
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn is_of_generator(&self, generator: &Generator) -> bool {
+    pub fn is_of_generator(&self, generator: &Generator) -> bool {
         matches!(self, Self::Generated(random) if random.generator.name == generator.name)
     }
 
     /// Makes the scenarios branch off at `point`, if the source [can branch](Self::can_branch).
     #[must_use]
-    pub(crate) fn with_branch(mut self, point: BranchPoint) -> Self {
+    pub fn with_branch(mut self, point: BranchPoint) -> Self {
         if let Self::Generated(random) = &mut self {
             random.argument = format!("{}{BRANCH}{point}", random.argument).into();
             random.branch_points.push(point);
@@ -126,24 +125,23 @@ impl Source {
     }
 
     /// Where its runs leave their parents; `None` unless they are branches.
-    pub(crate) fn branch_point(&self) -> Option<BranchPoint> {
+    pub fn branch_point(&self) -> Option<BranchPoint> {
         let Self::Generated(random) = self else { return None };
         random.branch_points.last().copied()
     }
 
     /// Whether the scenario has injected bugs, or is the control of one that has.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn tests_checkers(&self) -> bool {
+    pub fn tests_checkers(&self) -> bool {
         matches!(self, Self::Fixed { scenario, .. } if !scenario.injected.is_empty()) || self.is_control()
     }
 
     /// Whether this is a scenario whose injected bugs were removed.
-    pub(crate) fn is_control(&self) -> bool {
+    pub fn is_control(&self) -> bool {
         self.argument().ends_with(WITHOUT_BUGS)
     }
 
     /// Name of the scenario, or of the generator, such as `"swarm"`.
-    pub(crate) fn name(&self) -> &str {
+    pub fn name(&self) -> &str {
         match self {
             Self::Fixed { scenario, .. } => &scenario.name,
             Self::Generated(random) => &random.argument,
@@ -151,7 +149,7 @@ impl Source {
     }
 
     /// The argument that selects it again.
-    pub(crate) fn argument(&self) -> &str {
+    pub fn argument(&self) -> &str {
         match self {
             Self::Fixed { argument, .. } => argument,
             Self::Generated(random) => &random.argument,
@@ -159,7 +157,7 @@ impl Source {
     }
 
     /// The scenario's file, or `None` if it was generated or built in code.
-    pub(crate) fn file(&self) -> Option<&str> {
+    pub fn file(&self) -> Option<&str> {
         match self {
             Self::Fixed { file, .. } => file.as_deref(),
             Self::Generated(_) => None,
@@ -167,8 +165,7 @@ impl Source {
     }
 
     /// What should be changed in the file although it still works, if anything.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn warnings(&self) -> Option<&Diagnostics> {
+    pub fn warnings(&self) -> Option<&Diagnostics> {
         match self {
             Self::Fixed { diagnostics, .. } => {
                 diagnostics.as_ref().filter(|found| !found.warnings.is_empty())
@@ -185,7 +182,7 @@ impl Source {
     }
 
     /// The seeds at which the scenario is known to have failed.
-    pub(crate) fn listed_seeds(&self) -> &[u64] {
+    pub fn listed_seeds(&self) -> &[u64] {
         match self {
             Self::Fixed { scenario, .. } => &scenario.seeds,
             Self::Generated(_) => &[],
@@ -193,8 +190,7 @@ impl Source {
     }
 
     /// The first of them, or 0.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn first_seed(&self) -> u64 {
+    pub fn first_seed(&self) -> u64 {
         self.listed_seeds().first().copied().unwrap_or(0)
     }
 

@@ -18,8 +18,7 @@ pub struct Shard {
 
 impl Shard {
     /// The number of shards in its sweep.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn count(self) -> NonZeroU64 {
+    pub fn count(self) -> NonZeroU64 {
         self.of
     }
 
@@ -125,14 +124,12 @@ impl Seeds {
     }
 
     /// Keeps the first `count` seeds.
-    #[cfg(feature = "system-cli")]
     pub(super) fn truncated(mut self, count: u64) -> Self {
         self.listed.truncate(usize::try_from(count).unwrap_or(usize::MAX));
         Self { count: self.count.min(count - self.listed.len() as u64), ..self }
     }
 
     /// Leaves out the `used` seeds. If the two ranges overlap, this one begins after the other.
-    #[cfg(feature = "system-cli")]
     pub(super) fn beyond(mut self, used: &Self) -> Self {
         self.listed.retain(|seed| !used.contains(*seed));
         if let Some((last, last_used)) = self.last_of_range().zip(used.last_of_range())
@@ -146,7 +143,6 @@ impl Seeds {
         self
     }
 
-    #[cfg(feature = "system-cli")]
     fn last_of_range(&self) -> Option<u64> {
         self.first.checked_add(self.count.checked_sub(1)?.checked_mul(self.step.get())?)
     }

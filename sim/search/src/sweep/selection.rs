@@ -1,7 +1,7 @@
 //! The random scenarios that an argument selects.
 
+use crate::generators::{BranchPoint, Generator};
 use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::generators::{BranchPoint, Generator};
 use std::borrow::Cow;
 
 /// A scenario for each seed.

@@ -3,24 +3,24 @@
 use super::causes::CauseGroup;
 use super::checks::Checks;
 use super::earlier_runs::EarlierRuns;
-use super::features::SweepFeatures;
 use super::summary::UNDECIDED_KEPT;
 use super::{Plan, Shard, Summary, Tally};
 use crate::base::property::Evidence;
 use crate::engine::report::{Cutoff, Fingerprint, check_schema_version};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use serde_json::value::RawValue;
 use std::time::Duration;
 
 /// The result of one shard. Its counts, runs and failures agree with each other and with the plan.
 #[derive(Debug, Serialize)]
-pub(crate) struct ShardResult {
+pub struct ShardResult {
     #[serde(flatten)]
-    pub(crate) summary: Summary,
+    pub summary: Summary,
     causes: Vec<CauseGroup>,
     /// For each failure.
     evidence: Vec<Evidence>,
-    pub(crate) plan: Plan,
+    pub plan: Plan,
     runs_by_scenario: Vec<Runs>,
     /// For each scenario; empty unless the shard was resumed after an upgrade.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -29,9 +29,9 @@ pub(crate) struct ShardResult {
     #[serde(skip_serializing_if = "Option::is_none")]
     checks: Option<Checks>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    features: Option<SweepFeatures>,
+    features: Option<Box<RawValue>>,
     #[serde(skip)]
-    pub(crate) shard: Shard,
+    pub shard: Shard,
 }
 
 /// What the JSON of a summary rounds or leaves out.
@@ -45,7 +45,7 @@ struct Runs {
 
 impl ShardResult {
     /// The result of running `shard` of `plan`.
-    pub(crate) fn new(plan: Plan, shard: Shard, summary: Summary) -> Self {
+    pub fn new(plan: Plan, shard: Shard, summary: Summary) -> Self {
         let runs = summary.scenarios.iter().map(|figures| Runs {
             virtual_time: figures.tally.virtual_time,
             fingerprints: figures.fingerprints.clone(),
@@ -65,19 +65,19 @@ impl ShardResult {
             causes: summary.causes(),
             evidence: summary.failures.iter().map(|failure| failure.evidence().clone()).collect(),
             checks: summary.checks.clone(),
-            features: summary.features.clone(),
+            features: summary.observed.as_ref().map(|observed| observed.stored()),
             summary,
             plan,
             shard,
         }
     }
 
-    /// Parses a shard's result from JSON.
+    /// Parses a shard's result from JSON. Its key `features` is left to the caller, who knows what was [observed](super::Observed).
     ///
     /// # Errors
     /// Fails if the JSON isn't a shard's result, or is inconsistent. The message refers to the file as "it", so name
     /// the file first.
-    pub(crate) fn read(json: &Value) -> Result<Self, String> {
+    pub fn read(json: &Value) -> Result<Self, String> {
         let version = json["schema_version"].as_u64().ok_or("it is damaged: it has no schema_version")?;
         check_schema_version(version).map_err(|reason| format!("its {reason}"))?;
         let damaged = |error: serde_json::Error| format!("it is damaged: {error}");
@@ -98,7 +98,6 @@ impl ShardResult {
             figures.earlier = earlier;
         }
         // Older versions write none of these.
-        summary.features = Option::deserialize(&json["features"]).map_err(damaged)?;
         summary.checks = Option::deserialize(&json["checks"]).map_err(damaged)?;
         let missed = Option::<Vec<(Fingerprint, u64)>>::deserialize(&json["steps_of_missed_expectations"]);
         let missed = missed.map_err(damaged)?.unwrap_or_default();

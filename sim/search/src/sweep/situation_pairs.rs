@@ -4,24 +4,24 @@ use super::{Batch, Lists, Summary};
 use crate::base::serialized_name::serialized_name;
 use crate::base::short_text::printable;
 use crate::engine::report::Gap;
+use crate::generators::{Generator, SITUATIONS, SituationTable};
 use crate::scenarios::SystemDescription;
-use crate::search::generators::{Generator, SITUATIONS, SituationTable};
 
 /// The most characters of a move's label.
 const LABEL_MAX: usize = 60;
 
 impl Summary {
     /// Notes the pairs that the generator could have tried. Its first run has already made the survey that this needs.
-    pub(crate) fn note_situation_table(&mut self, system: &SystemDescription, batches: &[Batch]) {
+    pub fn note_situation_table(&mut self, system: &SystemDescription, batches: &[Batch]) {
         let mut with_runs = batches.iter().zip(&self.scenarios).filter(|(_, figures)| 0 < figures.tally.runs);
         let batch = with_runs.find(|(batch, _)| batch.source.is_of_generator(&SITUATIONS));
         if let (Some((batch, _)), Some(checks)) = (batch, &mut self.checks) {
-            checks.situations = Some(Generator::situation_table(batch.seeds.at(0), system));
+            checks.situations = Generator::situation_table(batch.seeds.at(0), system);
         }
     }
 
     /// The generator's table, along with the labels that written scenarios use. `None` if there is neither.
-    pub(crate) fn situation_table(&self) -> Option<SituationTable> {
+    pub fn situation_table(&self) -> Option<SituationTable> {
         let of_generator = self.checks.as_ref().and_then(|checks| checks.situations.clone());
         let mut table = of_generator.unwrap_or(SituationTable { situations: Vec::new(), moves: Vec::new() });
         for (situation, moves) in &self.reached.waits.moves {

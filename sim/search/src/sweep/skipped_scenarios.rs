@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 /// The numbers of skipped scenarios, by the part of the declaration that they contradict. Only those of the topics among
 /// the `arguments` count, unless there are no arguments. Those of the `batches` are not read again.
-pub(crate) fn skipped_scenarios(
+pub fn skipped_scenarios(
     system: &SystemDescription,
     arguments: &[String],
     batches: &[Batch],

@@ -7,9 +7,9 @@ use super::scenario_names::{
 };
 use super::scenario_source::{BRANCH, INJECT, Source, WITHOUT_BUGS};
 use crate::base::safe_text::portable_path;
+use crate::generators::{GENERATORS, Generator, SINGLE_WINDOWS, UPGRADES};
 use crate::scenarios::model::Expectation;
 use crate::scenarios::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
-use crate::search::generators::{GENERATORS, Generator, SINGLE_WINDOWS, UPGRADES};
 use std::path::Path;
 
 /// Why an argument selects no scenario.
@@ -125,7 +125,7 @@ impl Source {
 
     /// As [`Source::find`], but a folder stands for all scenarios in it and in the folders below, and a topic such as
     /// `elections` for those of its scenarios that the system must pass.
-    pub(crate) fn find_all(argument: &str, system: &SystemDescription) -> Result<Vec<Self>, SourceError> {
+    pub fn find_all(argument: &str, system: &SystemDescription) -> Result<Vec<Self>, SourceError> {
         let files = folder_of(argument).files;
         if !files.is_empty() {
             return files.iter().map(|file| Self::find(&file.to_string_lossy(), system)).collect();
@@ -154,7 +154,7 @@ impl Source {
     }
 
     /// As [`Source::find`], but only among the generators.
-    pub(crate) fn find_generator(argument: &str, system: &SystemDescription) -> Result<Self, String> {
+    pub fn find_generator(argument: &str, system: &SystemDescription) -> Result<Self, String> {
         let name = argument.split_once(INJECT).map_or(argument, |(name, _)| name);
         if Generator::named(name).is_none() {
             let applying = GENERATORS.iter().filter(|generator| generator.suits(system));
@@ -205,7 +205,7 @@ fn folder_of(argument: &str) -> ScenarioFolder {
 }
 
 /// What [`Source::find_all`] has left out, if `argument` is a folder.
-pub(crate) fn skipped_paths(argument: &str) -> Vec<SkippedPath> {
+pub fn skipped_paths(argument: &str) -> Vec<SkippedPath> {
     let ScenarioFolder { files, mut skipped } = folder_of(argument);
     if files.is_empty() && Path::new(argument).is_dir() {
         let reason = "this name selects the built-in scenarios, and not the folder".to_owned();
@@ -215,13 +215,13 @@ pub(crate) fn skipped_paths(argument: &str) -> Vec<SkippedPath> {
 }
 
 /// For a caller that asks for bundled scenarios: their name, if `argument` is their path in the repository.
-pub(crate) fn bundled_name(argument: &str) -> String {
+pub fn bundled_name(argument: &str) -> String {
     let (path, changes) = argument.split_at(argument.find('#').unwrap_or(argument.len()));
     if Path::new(path).exists() { argument.to_owned() } else { format!("{}{changes}", name_in_path(path)) }
 }
 
 /// For a caller that asks for files: an error if `path` would select a bundled topic instead.
-pub(crate) fn refuse_topic(path: &str, system: &SystemDescription) -> Result<(), String> {
+pub fn refuse_topic(path: &str, system: &SystemDescription) -> Result<(), String> {
     if names_in_topic(path, system).is_some()
         && folder_of(path).files.is_empty()
         && !Path::new(path).is_file()
@@ -245,7 +245,7 @@ pub fn bundled_sources(system: &SystemDescription) -> Result<Vec<Source>, Source
 ///
 /// # Errors
 /// If it names no scenario, or one that is not valid.
-pub(crate) fn find_sources(argument: &str, system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
+pub fn find_sources(argument: &str, system: &SystemDescription) -> Result<Vec<Source>, SourceError> {
     Source::find_all(argument, system).map(with_controls)
 }
 
@@ -261,8 +261,8 @@ fn with_controls(sources: Vec<Source>) -> Vec<Source> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::internal::built_in::{generate, generators};
-    use crate::search::sweep::built_in_names;
+    use crate::built_in::{generate, generators};
+    use crate::sweep::built_in_names;
 
     #[test]
     fn a_bundled_scenario_is_found_by_its_path_its_name_and_its_file() {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 /// Real time and speed. They depend on the machine, and have no influence on the runs.
 #[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Speed {
+pub struct Speed {
     /// Real time, in seconds.
     pub wall_seconds: f64,
     /// Checked steps per second of real time.

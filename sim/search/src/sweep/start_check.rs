@@ -10,13 +10,13 @@ use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 
 /// Whether a run has gone on after a shared start.
-pub(crate) fn has_left_shared_start(scenario: &Scenario, report: &RunReport) -> bool {
+pub fn has_left_shared_start(scenario: &Scenario, report: &RunReport) -> bool {
     scenario.shared_start.is_some_and(|start| start.until < report.virtual_time)
         && (0 < report.operations.ok || !scenario.faults_after_first_answer)
 }
 
 /// Runs that start and a restart twice: from its copies, and from nothing. Returns how the two differ.
-pub(crate) fn difference_after_start(simulator: &Simulator, scenario: &Scenario) -> Option<String> {
+pub fn difference_after_start(simulator: &Simulator, scenario: &Scenario) -> Option<String> {
     let sample = with_one_restart(simulator, scenario);
     let (first, second) = match catch_panic(|| {
         (simulator.run(&sample, 0), simulator.execute(RunRequest::new(&sample, 0).repeated()).0)

@@ -5,15 +5,15 @@ use super::checks::Checks;
 use super::earlier_runs::EarlierRuns;
 use super::{Batch, KnownCause, PlannedBatch, ScenarioFigures, Shard, Summary, Tally, UndecidedRun};
 use crate::engine::report::{Fingerprint, Reached};
+use crate::protocol_coverage::Coverage;
 use crate::scenarios::{SystemDescription, Unused};
-use crate::search::protocol_coverage::Coverage;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 /// Everything that counting a run changes in a summary, apart from the [failures](super::StoredFailure) and their evidence.
 #[derive(Serialize, Deserialize)]
-pub(crate) struct StoredSummary {
+pub struct StoredSummary {
     tally: ExactTally,
     reached: Reached,
     coverage: Option<Coverage>,
@@ -49,7 +49,7 @@ struct ExactTally {
 
 impl StoredSummary {
     /// Fails if JSON would lose a part of [`Reached`]. The engine skips some of its fields, which are meant to stay empty in a sum.
-    pub(crate) fn of(summary: &Summary) -> Result<Self, String> {
+    pub fn of(summary: &Summary) -> Result<Self, String> {
         let reached = serde_json::to_vec(&summary.reached).and_then(|json| serde_json::from_slice(&json));
         let reached = reached.ok().filter(|reached| *reached == summary.reached);
         let missed = summary.steps_of_missed_expectations.iter();
@@ -71,13 +71,13 @@ impl StoredSummary {
         })
     }
 
-    pub(crate) fn runs(&self) -> u64 {
+    pub fn runs(&self) -> u64 {
         self.tally.counts.runs
     }
 
     /// Notes that `version` made the runs under the `old` plan, and arranges the scenarios as in the `new` plan. Returns the new
     /// position of each scenario that has runs.
-    pub(crate) fn carry_over(
+    pub fn carry_over(
         &mut self,
         version: &str,
         (old, new): (&[PlannedBatch], &[PlannedBatch]),
@@ -115,12 +115,12 @@ impl StoredSummary {
         stored.into_iter().map(place).collect()
     }
 
-    pub(crate) fn has_earlier_versions(&self) -> bool {
+    pub fn has_earlier_versions(&self) -> bool {
         self.scenarios.iter().any(|figures| !figures.earlier.is_empty())
     }
 
     /// The batches without the seeds that earlier versions have used.
-    pub(crate) fn without_used_seeds(&self, batches: &[Batch]) -> Vec<Batch> {
+    pub fn without_used_seeds(&self, batches: &[Batch]) -> Vec<Batch> {
         let rest = |(batch, figures): (&Batch, &StoredFigures)| Batch {
             source: batch.source.clone(),
             seeds: EarlierRuns::unused_seeds(&figures.earlier, batch.seeds.clone()),
@@ -129,7 +129,7 @@ impl StoredSummary {
     }
 
     /// Puts the counts into the empty summary of the same batches.
-    pub(crate) fn restore(self, summary: &mut Summary, system: &SystemDescription) {
+    pub fn restore(self, summary: &mut Summary, system: &SystemDescription) {
         summary.tally = self.tally.into_tally();
         summary.reached = self.reached;
         summary.coverage = self.coverage;

@@ -2,8 +2,8 @@
 
 use super::checks::Checks;
 use super::earlier_runs::EarlierRuns;
-use super::features::SweepFeatures;
 use super::handwritten::{Handwritten, Runs};
+use super::observed::Observed;
 use super::{Batch, Failure, KnownCause, Outcome, Shard, Speed, replay_command, runs};
 use crate::base::counted_faults::injected_faults;
 use crate::base::shared_sort::tree_of;
@@ -11,17 +11,18 @@ use crate::engine::report::{
     Cutoff, Fingerprint, Gap, MessageCounts, OperationCounts, Reached, RunReport, SCHEMA_VERSION, Verdict,
 };
 use crate::engine::trace;
+use crate::protocol_coverage::Coverage;
 use crate::scenarios::Unused;
-use crate::search::protocol_coverage::Coverage;
 use crate::simulator::cpu_part::CpuSeconds;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 /// The results of a sweep, which serialize to one JSON object. Everything except [`Summary::speed`] is determined by the batches.
 // A field that changes with each run also belongs in `StoredSummary`, or a resumed sweep loses it.
 #[derive(Clone, Debug, Deserialize)]
-pub(crate) struct Summary {
+pub struct Summary {
     /// [`SCHEMA_VERSION`].
     pub schema_version: u32,
     /// Number of requested runs. Fewer are made if the sweep is interrupted or stops early.
@@ -57,15 +58,15 @@ pub(crate) struct Summary {
     pub skipped_scenarios: BTreeMap<String, u64>,
     /// The number of scenarios and generators for which `--runs` left no run.
     #[serde(default)]
-    pub(crate) scenarios_beyond_runs: u64,
+    pub scenarios_beyond_runs: u64,
     /// Whether the sweep stopped early because all its runs were undecided for the same reason.
     #[serde(default)]
     pub(super) stopped_undecided: bool,
     /// The system's files whose change has stopped the sweep. All counted runs ended before it.
     #[serde(default)]
-    pub(crate) changed_files: BTreeSet<String>,
+    pub changed_files: BTreeSet<String>,
     #[serde(default)]
-    pub(crate) known_causes: BTreeMap<String, KnownCause>,
+    pub known_causes: BTreeMap<String, KnownCause>,
     /// The steps of the runs that missed an expectation, by their fingerprints.
     #[serde(skip)]
     pub(super) steps_of_missed_expectations: BTreeMap<u64, u64>,
@@ -74,19 +75,19 @@ pub(crate) struct Summary {
     pub(super) explanations: BTreeMap<(String, u64), String>,
     /// The CPU time depends on the machine. Scripts rely on `speed` being the only such part of the JSON.
     #[serde(skip)]
-    pub(crate) cpu_seconds: CpuSeconds,
+    pub cpu_seconds: CpuSeconds,
     /// `None` if no system is declared, or a release up to 0.1.3 made the shards.
     #[serde(skip)]
-    pub(crate) checks: Option<Checks>,
+    pub checks: Option<Checks>,
     /// `None` unless the command line sweeps a system file.
     #[serde(skip)]
-    pub(crate) features: Option<SweepFeatures>,
+    pub observed: Option<Arc<dyn Observed>>,
     /// The number of runs that were branches; `None` without `--branch`.
     #[serde(skip)]
-    pub(crate) branches: Option<u64>,
+    pub branches: Option<u64>,
     /// Whether a new suspect makes the sweep fail, instead of leaving it undecided.
     #[serde(skip)]
-    pub(crate) fail_on_suspects: bool,
+    pub fail_on_suspects: bool,
     #[serde(skip)]
     fingerprints: BTreeSet<u64>,
     #[serde(skip)]
@@ -98,7 +99,7 @@ pub(super) const UNDECIDED_KEPT: usize = 10;
 
 /// A run that exceeded a limit, so that its verdict is unknown.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct UndecidedRun {
+pub struct UndecidedRun {
     /// Name of the scenario.
     pub scenario: String,
     /// The argument that selects the scenario on the command line.
@@ -114,7 +115,7 @@ pub(crate) struct UndecidedRun {
 
 /// Counts over several runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Tally {
+pub struct Tally {
     /// Finished runs.
     pub runs: u64,
     /// Runs in which all properties and expectations held.
@@ -150,7 +151,7 @@ pub(crate) struct Tally {
 
 /// The counts of one scenario.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct ScenarioFigures {
+pub struct ScenarioFigures {
     /// Name of the scenario.
     pub scenario: String,
     /// The argument that selects the scenario on the command line.
@@ -163,7 +164,7 @@ pub(crate) struct ScenarioFigures {
     pub(super) fingerprints: Vec<Option<Fingerprint>>,
     /// For each failed run, in the same order, the number of runs of all scenarios that were counted before it.
     #[serde(skip)]
-    pub(crate) failed_runs: Vec<u64>,
+    pub failed_runs: Vec<u64>,
     /// What no run has used of the scenario; `None` before the first run.
     #[serde(skip)]
     pub(super) unused: Option<Unused>,
@@ -208,7 +209,7 @@ impl ScenarioFigures {
 
 impl Summary {
     /// An empty summary of `batches`.
-    pub(crate) fn of(batches: &[Batch]) -> Self {
+    pub fn of(batches: &[Batch]) -> Self {
         let scenarios = batches.iter().map(|Batch { source, .. }| ScenarioFigures {
             handwritten: Handwritten::of(source),
             ..ScenarioFigures::without_runs(source.name(), source.argument())
@@ -237,7 +238,7 @@ impl Summary {
             explanations: BTreeMap::new(),
             steps_of_missed_expectations: BTreeMap::new(),
             checks: None,
-            features: None,
+            observed: None,
             branches: None,
             fail_on_suspects: false,
             fingerprints: BTreeSet::new(),
@@ -247,19 +248,19 @@ impl Summary {
 
     /// Counts an outcome from the batch at `position`. If the run failed, this returns the failure, and you should save
     /// the run and then add the failure to [`Summary::failures`].
-    pub(crate) fn count(&mut self, position: usize, seed: u64, outcome: &Outcome) -> Option<Failure> {
+    pub fn count(&mut self, position: usize, seed: u64, outcome: &Outcome) -> Option<Failure> {
         let argument = self.scenarios[position].argument.clone();
         self.count_run(position, (&argument, seed), outcome);
         Failure::of(&self.scenarios[position].scenario, &argument, seed, outcome)
     }
 
     /// Like [`count_run`](Self::count_run), for a run that has a report.
-    pub(crate) fn count_report(&mut self, position: usize, argument: &str, report: &RunReport) {
+    pub fn count_report(&mut self, position: usize, argument: &str, report: &RunReport) {
         self.count_run(position, (argument, report.seed), &Outcome::Finished(report.clone()));
     }
 
     /// `argument` is that of the batch, unless the run is a branch.
-    pub(crate) fn count_run(&mut self, position: usize, (argument, seed): (&str, u64), outcome: &Outcome) {
+    pub fn count_run(&mut self, position: usize, (argument, seed): (&str, u64), outcome: &Outcome) {
         let figures = &mut self.scenarios[position];
         let tally = Tally::of(outcome);
         figures.failed_runs.extend((0 < tally.failed()).then_some(self.tally.runs));
@@ -287,7 +288,6 @@ impl Summary {
     }
 
     /// Counts a failed run of the batch at `position` as another kind of failure. Its other counts stay.
-    #[cfg(feature = "system-cli")]
     pub(super) fn change_verdict(&mut self, position: usize, old: &Outcome, new: &Outcome) {
         let [old, new] = [old, new].map(Tally::of);
         for tally in [&mut self.tally, &mut self.scenarios[position].tally] {
@@ -299,12 +299,12 @@ impl Summary {
     }
 
     /// Sets the real time of the sweep, and calculates its speed.
-    pub(crate) fn set_wall_time(&mut self, wall: Duration) {
+    pub fn set_wall_time(&mut self, wall: Duration) {
         self.speed = Speed::of(wall, self.tally.steps, self.tally.virtual_time);
     }
 
     /// Calculates the fingerprint again, scenario by scenario, for runs that were counted in another order.
-    pub(crate) fn hash_in_order(&mut self) {
+    pub fn hash_in_order(&mut self) {
         self.running = Default::default();
         self.fingerprint = Fingerprint(self.running.value());
         let scenarios = std::mem::take(&mut self.scenarios);
@@ -324,16 +324,16 @@ impl Summary {
     }
 
     /// Adds what the runs have shown, and notes whether the list of log lines is incomplete.
-    pub(crate) fn set_features(&mut self, features: Option<SweepFeatures>) {
-        let is_sample = features.as_ref().is_some_and(|features| features.lines.is_sample());
+    pub fn set_observed(&mut self, observed: Option<Arc<dyn Observed>>) {
+        let is_sample = observed.as_ref().is_some_and(|observed| observed.is_sample());
         self.reached.dropped_lines.is_sample = is_sample;
-        self.features = features;
+        self.observed = observed;
     }
 }
 
 impl Tally {
     /// Number of failed runs.
-    pub(crate) fn failed(&self) -> u64 {
+    pub fn failed(&self) -> u64 {
         self.violations + self.expectations + self.panics + self.not_deterministic
     }
 
@@ -391,7 +391,7 @@ impl Tally {
 
 impl UndecidedRun {
     /// The limit that ended the run, in words.
-    pub(crate) fn reason(&self) -> &str {
+    pub fn reason(&self) -> &str {
         self.unsupported.as_deref().unwrap_or(self.cutoff.words())
     }
 
@@ -402,7 +402,7 @@ impl UndecidedRun {
     }
 
     /// The command that repeats the run.
-    pub(crate) fn replay_command(&self) -> String {
+    pub fn replay_command(&self) -> String {
         replay_command(&self.argument, self.seed)
     }
 }

@@ -1,10 +1,10 @@
 //! A [`Summary`] as JSON. It is not derived, because some of its keys are computed.
 
-use super::features::{CodeReport, LineUnderFaults};
+use super::observed::ObservedRecord;
 use super::{Failure, KnownCause, ScenarioFigures, Shard, Speed, Summary, Tally, UndecidedRun};
 use crate::base::counted_faults::injected_faults;
 use crate::engine::report::{Conclusion, Fingerprint, Gap, Reached};
-use crate::search::protocol_coverage::Coverage;
+use crate::protocol_coverage::Coverage;
 use serde::{Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -28,10 +28,8 @@ struct SummaryRecord<'a> {
     speed: Speed,
     #[serde(skip_serializing_if = "Option::is_none")]
     coverage: &'a Option<Coverage>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    lines_under_faults: Option<Vec<LineUnderFaults<'a>>>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    code: Option<CodeReport<'a>>,
+    #[serde(flatten)]
+    observed: Option<ObservedRecord>,
     #[serde(skip_serializing_if = "Option::is_none")]
     branches: Option<u64>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -70,8 +68,7 @@ impl Serialize for Summary {
             fingerprint: self.fingerprint,
             speed: self.speed,
             coverage: &self.coverage,
-            lines_under_faults: self.features.as_ref().map(|features| features.lines.under_faults()),
-            code: self.features.as_ref().and_then(|features| Some(features.code.as_ref()?.report())),
+            observed: self.observed.as_ref().map(|observed| observed.record()),
             branches: self.branches,
             earlier_versions: self.earlier_versions(),
             scenarios: &self.scenarios,

@@ -19,11 +19,11 @@ use std::path::{Path, PathBuf};
 
 impl Summary {
     /// The suspects that are not listed as known, the most likely bug first.
-    pub(crate) fn new_suspects(&self) -> impl Iterator<Item = &Suspect> + Clone {
+    pub fn new_suspects(&self) -> impl Iterator<Item = &Suspect> + Clone {
         self.suspects().iter().filter(|suspect| suspect.known.is_none())
     }
 
-    pub(crate) fn suspects(&self) -> &[Suspect] {
+    pub fn suspects(&self) -> &[Suspect] {
         &self.reached.suspects.ranked
     }
 
@@ -33,7 +33,7 @@ impl Summary {
     }
 
     /// Marks the suspects that are listed as known causes. Their ids leave that list, which would say that they did not appear.
-    pub(crate) fn mark_known_suspects(&mut self) {
+    pub fn mark_known_suspects(&mut self) {
         for suspect in &mut self.reached.suspects.ranked {
             let Some(id) = listed_id(&self.known_causes, &suspect.id, &[]) else { continue };
             let cause = &self.known_causes[&id];
@@ -46,23 +46,23 @@ impl Summary {
 }
 
 /// The lines that describe a suspect, for every format that is text.
-pub(crate) struct SuspectText<'a> {
-    pub(crate) suspect: &'a Suspect,
+pub struct SuspectText<'a> {
+    pub suspect: &'a Suspect,
     /// What the commands begin with.
-    pub(crate) program: &'a str,
+    pub program: &'a str,
     /// The number of runs in the sweep.
-    pub(crate) runs: u64,
+    pub runs: u64,
 }
 
 impl SuspectText<'_> {
     /// For example, `in 3 of 100 runs`.
-    pub(crate) fn frequency(&self) -> String {
+    pub fn frequency(&self) -> String {
         let noun = if self.runs == 1 { "run" } else { "runs" };
         format!("in {} of {} {noun}", grouped(self.suspect.runs), grouped(self.runs))
     }
 
     /// Each command with its label. Without a saved run, the only command repeats the seed.
-    pub(crate) fn commands(&self) -> Vec<(&'static str, String)> {
+    pub fn commands(&self) -> Vec<(&'static str, String)> {
         let Self { suspect, program, .. } = self;
         match (&suspect.artifact, &suspect.argument, suspect.seed) {
             (Some(folder), ..) => vec![
@@ -77,7 +77,7 @@ impl SuspectText<'_> {
     }
 
     /// The headline, then the commands and the id on lines of their own.
-    pub(crate) fn whole(&self) -> String {
+    pub fn whole(&self) -> String {
         let commands = self.commands().into_iter().map(|(label, command)| format!("\n{label:8} {command}"));
         let Suspect { headline, id, .. } = self.suspect;
         format!("{headline} ({}){}\nSuspect: {id}", self.frequency(), String::from_iter(commands))
@@ -86,18 +86,17 @@ impl SuspectText<'_> {
 
 /// The scenarios of the runs that showed suspects, by their arguments.
 #[derive(Default)]
-pub(crate) struct SuspectSources(BTreeMap<String, Source>);
+pub struct SuspectSources(BTreeMap<String, Source>);
 
 impl SuspectSources {
-    pub(crate) fn note(&mut self, source: &Source, report: &RunReport) {
+    pub fn note(&mut self, source: &Source, report: &RunReport) {
         if !report.reached.suspects.ranked.is_empty() && !self.0.contains_key(source.argument()) {
             self.0.insert(source.argument().to_owned(), source.clone());
         }
     }
 
     /// The sources of the suspects in a resumed `summary`; `None` if one of this version belongs to none of the batches.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn restored(summary: &Summary, batches: &[super::Batch]) -> Option<Self> {
+    pub fn restored(summary: &Summary, batches: &[super::Batch]) -> Option<Self> {
         let mut sources = Self::default();
         let examples =
             summary.suspects().iter().filter_map(|suspect| suspect.argument.as_ref().zip(suspect.seed));
@@ -112,7 +111,7 @@ impl SuspectSources {
     }
 
     /// Saves a run of each new suspect below `out`, until `must_stop`. Returns a warning for each that could not be saved.
-    pub(crate) fn save(
+    pub fn save(
         &self,
         simulator: &Simulator,
         summary: &mut Summary,

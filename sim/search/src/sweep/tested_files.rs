@@ -3,7 +3,7 @@
 use super::Summary;
 use super::checks::TestedFile;
 use crate::base::short_text::{first_items, printable};
-use crate::files::tested::{Differences, FileState, ProgramFiles, TestedProgram};
+use crate::files::tested::{Differences, FileState, TestedFiles, TestedProgram};
 use crate::scenarios::{SystemDescription, UsedImage};
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -12,7 +12,7 @@ use std::path::Path;
 const NAMES_WIDTH: usize = 400;
 
 /// The system's program, followed by its old version if it has one.
-pub(crate) fn tested_programs(system: &SystemDescription) -> Vec<TestedProgram> {
+pub fn tested_programs(system: &SystemDescription) -> Vec<TestedProgram> {
     if system.files.is_empty() {
         return vec![TestedProgram::linked()];
     }
@@ -20,7 +20,7 @@ pub(crate) fn tested_programs(system: &SystemDescription) -> Vec<TestedProgram> 
 }
 
 /// A phrase for each way in which the `later` programs differ, such as `changed files: server`.
-pub(crate) fn program_differences(earlier: &[TestedProgram], later: &[TestedProgram]) -> Vec<String> {
+pub fn program_differences(earlier: &[TestedProgram], later: &[TestedProgram]) -> Vec<String> {
     let mut phrases = Vec::new();
     if earlier.len() != later.len() {
         phrases.push("only one has --upgrade-from".to_owned());
@@ -38,22 +38,19 @@ pub(crate) fn program_differences(earlier: &[TestedProgram], later: &[TestedProg
     phrases
 }
 
-pub(crate) fn image_differences(
-    earlier: &BTreeSet<UsedImage>,
-    later: &BTreeSet<UsedImage>,
-) -> Option<String> {
+pub fn image_differences(earlier: &BTreeSet<UsedImage>, later: &BTreeSet<UsedImage>) -> Option<String> {
     named_list("changed images", later.difference(earlier).map(|image| &image.name))
 }
 
 /// Such as `new scenarios: a.json, b.json`; `None` without any name.
-pub(crate) fn named_list<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Option<String> {
+pub fn named_list<'a>(what: &str, names: impl Iterator<Item = &'a String>) -> Option<String> {
     let names = Vec::from_iter(names.map(|name| printable(name, NAMES_WIDTH)));
     (!names.is_empty()).then(|| format!("{what}: {}", first_items(&names, NAMES_WIDTH, "")))
 }
 
 impl Summary {
     /// Completes the summary for a shard's result or a page.
-    pub(crate) fn note_tested_files(&mut self, system: &SystemDescription) {
+    pub fn note_tested_files(&mut self, system: &SystemDescription) {
         let Some(checks) = &mut self.checks else { return };
         checks.programs = tested_programs(system);
         for (files, program) in system.files.iter().zip(&checks.programs) {
@@ -62,12 +59,12 @@ impl Summary {
                 _ => None,
             });
             checks.files.extend(opened);
-            checks.files.extend(system_file(files, program).filter(|_| system.is_file()));
+            checks.files.extend(system_file(&**files, program).filter(|_| system.is_file()));
         }
     }
 }
 
-fn system_file(files: &ProgramFiles, program: &TestedProgram) -> Option<TestedFile> {
+fn system_file(files: &dyn TestedFiles, program: &TestedProgram) -> Option<TestedFile> {
     let part = program.parts.first()?;
     let name = Path::new(&part.name).file_name()?.to_str()?;
     TestedFile::shown(&files.path_of(name), name, part.hash.as_ref()?)

@@ -4,7 +4,7 @@
 
 use super::Source;
 use crate::base::shared_sort::SharedSort;
-use crate::search::generators::RUNS_PER_SEED;
+use crate::generators::RUNS_PER_SEED;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -128,7 +128,6 @@ fn in_turns(sources: &[(usize, Range<u64>)]) -> Vec<usize> {
 
 impl FiniteTurns {
     /// How many of the first `runs` runs each source has. `lengths` are those that [`Turns::within`] has got.
-    #[cfg(feature = "system-cli")]
     pub(super) fn counts(&self, runs: u64, lengths: &[u64]) -> Vec<u64> {
         let stage = self.stage_of(runs);
         let (offset, length) = (runs - stage.first_index, stage.round.len() as u64);
@@ -157,8 +156,8 @@ impl FiniteTurns {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::generators::{FULL_RAFT, HANDOVERS, MESSAGE_ORDERS, SWARM, TRANSITIONS};
     use crate::scenarios::Scenario;
-    use crate::search::generators::{FULL_RAFT, HANDOVERS, MESSAGE_ORDERS, SWARM, TRANSITIONS};
 
     fn turns() -> Turns {
         Turns::of(

@@ -11,7 +11,7 @@ use crate::engine::report::{Gap, RunReport};
 const FILES_WIDTH: usize = 300;
 
 /// Such as `server.py changed`.
-pub(crate) fn changed_files_text<'a>(files: impl IntoIterator<Item = &'a String>) -> String {
+pub fn changed_files_text<'a>(files: impl IntoIterator<Item = &'a String>) -> String {
     let names = Vec::from_iter(files.into_iter().map(|name| printable(name, FILES_WIDTH)));
     format!("{} changed", first_items(&names, FILES_WIDTH, ""))
 }
@@ -27,7 +27,7 @@ impl Summary {
     }
 
     /// Whether the sweep ends with the run that was counted last: its first ten runs are all undecided for one cause.
-    pub(crate) fn stop_if_undecided(&mut self) -> bool {
+    pub fn stop_if_undecided(&mut self) -> bool {
         let Self { tally, undecided, planned, .. } = &*self;
         // The host and the place may differ.
         let cause = |run: &UndecidedRun| run.reason().split(", at ").next().map(template);
@@ -46,7 +46,7 @@ impl Summary {
     }
 
     /// The sentence that says why the sweep stopped early, unless that was for failures or time.
-    pub(crate) fn early_stop(&self) -> Option<String> {
+    pub fn early_stop(&self) -> Option<String> {
         if let Some(doubt) = self.doubt_of_changed_files() {
             return Some(doubt.to_string());
         }

@@ -8,8 +8,8 @@ use crate::base::time::Span;
 use crate::engine::report::FoundViolation;
 use crate::frontend::system::System;
 use crate::simulator::Simulator;
-use crate::systems::process::system_file::{FILE_TIMEOUT, SystemFile};
 use seaworthy_core::Raft;
+use seaworthy_systems::process::system_file::{FILE_TIMEOUT, SystemFile};
 use std::path::Path;
 
 /// A [`Sweep`] of the programs in a system file. It requires the `seaworthy` executable, which must be on the `PATH` or

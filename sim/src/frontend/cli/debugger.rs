@@ -11,7 +11,7 @@ pub(super) fn set_breakpoint(arguments: &Arguments) -> Option<u64> {
     let step = replay.break_at?.get();
     #[cfg(feature = "process")]
     if arguments.system.system.is_some() {
-        crate::systems::process::debugger::enable();
+        seaworthy_systems::process::debugger::enable();
         breakpoint::request(step, None);
         return Some(step);
     }

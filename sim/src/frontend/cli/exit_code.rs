@@ -23,7 +23,7 @@ pub(crate) enum Exit {
     /// The simulator panicked outside of a run, or the output could not be written.
     Internal,
     /// The command of `replay --exec` has ended with this code.
-    #[cfg(all(unix, feature = "process"))]
+    #[cfg(unix)]
     OfCommand(u8),
     /// The process received Ctrl-C or SIGTERM.
     Interrupted,
@@ -40,7 +40,7 @@ impl Exit {
             Self::NothingRan => 4,
             Self::NotDeterministic => 5,
             Self::Internal => 70,
-            #[cfg(all(unix, feature = "process"))]
+            #[cfg(unix)]
             Self::OfCommand(code) => code,
             Self::Interrupted => super::terminal::interrupt::exit_code(),
         }

@@ -7,8 +7,6 @@
 
 mod terminal;
 mod exit_code;
-#[cfg(feature = "process")]
-mod pack;
 mod arguments;
 mod output_file;
 mod formats;
@@ -30,11 +28,10 @@ use crate::frontend::cli::terminal::output::stderr_line;
 use crate::frontend::system::{Simulated, System};
 use crate::interface::replica::InjectedBug;
 use crate::output::artifact::ArtifactError;
+use crate::scenarios::Diagnostics;
 use crate::search::shrink::ShrinkError;
 use crate::search::sweep::{Source, SourceError, skipped_paths};
 use crate::simulator::Simulator;
-#[cfg(feature = "process")]
-use crate::systems::process::system_file::FileError;
 use advice::TypedCommand;
 use arguments::definition::{definition, parse, with_examples, with_short_help};
 use clap::ArgMatches;
@@ -58,18 +55,15 @@ pub(crate) enum Error {
     #[error(transparent)]
     Artifact(#[from] ArtifactError),
     /// The process of `--system` does not speak the protocol.
-    #[cfg(feature = "process")]
+    #[error("{text}")]
+    Process { text: String, detail: String },
+    /// The system file of `--system` is not valid.
     #[error(transparent)]
-    Process(#[from] crate::systems::process::StartError),
-    /// The system file of `--system` is not valid, or cannot be run here.
-    #[cfg(feature = "process")]
-    #[error(transparent)]
-    SystemFile(#[from] FileError),
+    SystemFile(Diagnostics),
     /// The system's process isn't deterministic, so no failure could be replayed.
     #[error("the system is not deterministic: {0}")]
     NotDeterministic(String),
     /// The system's process exited, hung or broke the protocol outside a run.
-    #[cfg(feature = "process")]
     #[error("{0}")]
     ProcessFailed(String),
     /// The simulator has panicked, or an SDK has reported a mistake of its own.
@@ -115,7 +109,7 @@ impl<S: Simulated> System<S> {
     }
 }
 
-impl Simulator {
+impl crate::frontend::run::Simulator {
     /// Parses the process's arguments, runs the command, and returns its exit code.
     ///
     /// On Unix, commands that execute runs start a second copy of the program, so that they can report a fatal signal
@@ -140,15 +134,12 @@ impl Simulator {
             command = command.term_width(80);
         }
         let exit = match parse(command, std::env::args_os()) {
-            #[cfg_attr(not(feature = "process"), allow(unused_mut, reason = "only --system is completed"))]
             Ok((mut arguments, matches)) => {
                 output::set_quiet(arguments.quiet);
-                #[cfg(feature = "process")]
                 arguments.system.complete(&arguments.command, self.system().program.is_none());
                 if let Some(advice) = advice::for_unused_system(&typed, &matches) {
                     output::note(format_args!("without --system, this tests the built-in Raft. {advice}"));
                 }
-                #[cfg(feature = "process")]
                 let name = variable("SEAWORTHY_SYSTEM_COMMAND")
                     .unwrap_or_else(|| name.clone() + &arguments.system.as_options())
                     + &arguments.system.upgrade_option();
@@ -250,16 +241,13 @@ fn report_error(error: &Error) -> Exit {
                 output::note(format_args!("\nExplain: {} explain {}", program(), first.code));
             }
         }
-        #[cfg(feature = "process")]
-        Error::SystemFile(FileError::Invalid(diagnostics)) => output::print_diagnostics(diagnostics),
+        Error::SystemFile(diagnostics) => output::print_diagnostics(diagnostics),
         error => stderr_line!("{}error:{:#} {error}", output::BAD, output::BAD),
     }
     match error {
         Error::Input(_) | Error::Source(_) | Error::Artifact(_) => Exit::BadInput,
-        #[cfg(feature = "process")]
-        Error::Process(_) | Error::SystemFile(_) => Exit::BadInput,
+        Error::Process { .. } | Error::SystemFile(_) => Exit::BadInput,
         Error::NotDeterministic(_) => Exit::NotDeterministic,
-        #[cfg(feature = "process")]
         Error::ProcessFailed(_) => Exit::Failed,
         Error::Internal(_) | Error::Io(_) => Exit::Internal,
     }

@@ -8,9 +8,17 @@ use std::fs;
 use std::io::{self, ErrorKind};
 use std::path::Path;
 
-impl OutputKind {
+/// What the command line does with a file of an [`OutputKind`].
+pub(super) trait OutputFile {
     /// Refuses a path that must not or cannot be written. `inputs` are the arguments that the command reads.
-    pub(super) fn check(self, path: &Path, inputs: &[String]) -> Result<(), Error> {
+    fn check(self, path: &Path, inputs: &[String]) -> Result<(), Error>;
+
+    /// Writes the file. It is checked again, because the command may have saved a failure there meanwhile.
+    fn write(self, path: &Path, text: &str) -> Result<(), Error>;
+}
+
+impl OutputFile for OutputKind {
+    fn check(self, path: &Path, inputs: &[String]) -> Result<(), Error> {
         let refusal = |why: &str| {
             Err(Error::Input(format!("{} {why}, and was not changed: name another file", path.display())))
         };
@@ -47,8 +55,7 @@ impl OutputKind {
         })
     }
 
-    /// Writes the file. It is checked again, because the command may have saved a failure there meanwhile.
-    pub(super) fn write(self, path: &Path, text: &str) -> Result<(), Error> {
+    fn write(self, path: &Path, text: &str) -> Result<(), Error> {
         let is_stdout = is_same_file(path, Path::new("/dev/stdout"));
         if !is_stdout {
             self.check(path, &[])?;

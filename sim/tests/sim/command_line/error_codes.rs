@@ -47,7 +47,8 @@ fn quoted_codes(path: &Path) -> Vec<String> {
 
 #[test]
 fn every_code_in_the_source_is_explained() {
-    let found = ["sim/src", "sim/engine/src"].map(|folder| quoted_codes(&Path::new(ROOT).join(folder)));
+    let found = ["sim/src", "sim/search/src", "sim/engine/src", "programs/systems/src"]
+        .map(|folder| quoted_codes(&Path::new(ROOT).join(folder)));
     assert_eq!(explained_codes(), BTreeSet::from_iter(found.concat()));
 }
 

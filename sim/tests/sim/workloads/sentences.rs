@@ -98,13 +98,15 @@ pub(super) fn run_recorded(scenario: &serde_json::Value, seed: u64) -> (RunRepor
         (serde_json::from_value(scenario.clone()).unwrap(), Declaration::of::<Server>());
     let mut settings = Settings::of(&declaration);
     settings.options.record = true;
-    run_replica::<Server>(
+    let (report, mut recording) = run_replica::<Server>(
         &(),
         &Workloads::specification(),
         &scenario,
         &mut Randomness::seeded(seed),
         settings,
-    )
+    );
+    seaworthy_search::subject::set_subject(&mut recording, seaworthy_systems::subject_of(&declaration));
+    (report, recording)
 }
 
 pub(super) fn what_happened(report: &RunReport, recording: &Recording) -> Option<String> {

@@ -2,9 +2,9 @@
 
 use super::ServerRun;
 use super::survey_results::Occasion;
-use crate::base::fault::FaultKind;
-use crate::scenarios::model::{Action, FileFault};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::scenarios::model::{Action, FileFault};
+use seaworthy_engine::scenarios::scalar::Target;
 
 impl ServerRun<'_> {
     pub(crate) fn works_on_files(&self) -> bool {

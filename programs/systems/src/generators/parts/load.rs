@@ -2,12 +2,12 @@
 
 use super::ServerRun;
 use super::outages::number_of;
-use crate::base::time::Span;
-use crate::base::workloads::Kind;
-use crate::scenarios::random_operations::COLD_KEY;
-use crate::scenarios::scalar::{Ppm, Target};
 use Request::*;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::workloads::Kind;
+use seaworthy_engine::scenarios::random_operations::COLD_KEY;
+use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 
 /// The clients that the start of a run has already used. Each further one is a new process, which is expensive.
 pub(crate) const STARTED_CLIENTS: u32 = 3;

@@ -1,8 +1,8 @@
 //! The nodes at which parts can aim, and which losses the cluster tolerates.
 
 use super::ServerRun;
-use crate::base::quorums::Quorum;
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::quorums::Quorum;
+use seaworthy_engine::scenarios::scalar::Target;
 
 impl ServerRun<'_> {
     pub(crate) fn all_nodes(&self) -> Vec<Target> {

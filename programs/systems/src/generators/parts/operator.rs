@@ -2,11 +2,11 @@
 
 use super::ServerRun;
 use super::survey_results::Occasion;
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
-use crate::scenarios::MAX_NODES;
-use crate::scenarios::model::{Action, FileFault};
-use crate::scenarios::scalar::{Target, targets};
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, FileFault};
+use seaworthy_engine::scenarios::scalar::{Target, targets};
+use seaworthy_search::scenarios::MAX_NODES;
 
 /// The most nodes that join a cluster besides its founders.
 const SPARES_MAX: u64 = 2;

@@ -2,14 +2,14 @@
 
 use super::ServerRun;
 use super::survey_results::Occasion;
-use crate::base::fault::FaultKind as Kind;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Distribution, FaultPointRule, FileFault, StartFault};
-use crate::scenarios::scalar::{Ppm, Target};
-use crate::search::generators::language::draw::whole_micros;
-use crate::search::generators::language::schedule::{Impairment, Messages, millis};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::fault::FaultKind as Kind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Distribution, FaultPointRule, FileFault, StartFault};
+use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 use seaworthy_protocol::commands::{SHORT_STALL, STALL};
+use seaworthy_search::generators::language::draw::whole_micros;
+use seaworthy_search::generators::language::schedule::{Impairment, Messages, millis};
 use {Needs::*, Process::*};
 
 pub(crate) struct Outage {

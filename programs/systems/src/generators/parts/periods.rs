@@ -6,10 +6,10 @@
 
 use super::ServerRun;
 use super::outages::{Outage, Process, number_of};
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, TimelineEvent};
-use crate::scenarios::scalar::Target;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, TimelineEvent};
+use seaworthy_engine::scenarios::scalar::Target;
 
 const LENGTH_MIN: Span = Span::millis(1);
 

@@ -1,9 +1,9 @@
 //! What a generator knows about a server from looking at it. The default stands for a server at which nobody has looked.
 
-use crate::base::time::Span;
-use crate::scenarios::model::TimelineEvent;
-use crate::scenarios::scalar::Target;
 use crate::scenarios::suite::{Suite, TestCommand};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::TimelineEvent;
+use seaworthy_engine::scenarios::scalar::Target;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Survey {

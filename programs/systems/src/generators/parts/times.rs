@@ -2,8 +2,8 @@
 
 use super::ServerRun;
 use super::outages::{SLOW_DISK, SLOW_LINKS};
-use crate::base::time::Span;
-use crate::search::generators::language::draw::whole_micros;
+use seaworthy_engine::base::time::Span;
+use seaworthy_search::generators::language::draw::whole_micros;
 
 /// With a shorter election timeout, a run would be over before its clients have had many answers.
 const ELECTION_TIMEOUT_MIN: Span = Span::millis(300);

@@ -3,10 +3,10 @@
 use super::episode::Episode;
 use super::moves::{self, Move};
 use super::odds;
-use crate::base::time::Span;
-use crate::scenarios::model::NodeSituation;
-use crate::search::generators::servers::parts::load::Load;
-use crate::search::generators::servers::parts::outages::ENDINGS;
+use crate::generators::parts::load::Load;
+use crate::generators::parts::outages::ENDINGS;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::NodeSituation;
 
 impl Episode<'_, '_> {
     pub(super) fn write(&mut self, (situation, first): (NodeSituation, Move), is_last: bool) {

@@ -2,18 +2,18 @@
 
 use super::episode::Episode;
 use super::odds;
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
-use crate::base::workloads::Kind;
-use crate::scenarios::model::NodeSituation::{self, *};
-use crate::scenarios::model::Wait;
-use crate::scenarios::scalar::Target;
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::load::Load;
-use crate::search::generators::servers::parts::load::Request::Write;
-use crate::search::generators::servers::parts::outages::*;
-use crate::search::generators::servers::parts::survey_results::Trigger;
-use crate::search::generators::servers::survey::transfers::TRANSFER_MIN;
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::load::Load;
+use crate::generators::parts::load::Request::Write;
+use crate::generators::parts::outages::*;
+use crate::generators::parts::survey_results::Trigger;
+use crate::generators::survey::transfers::TRANSFER_MIN;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::workloads::Kind;
+use seaworthy_engine::scenarios::model::NodeSituation::{self, *};
+use seaworthy_engine::scenarios::model::Wait;
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// The updates that a node misses before it counts as far behind.
 const MISSED_UPDATES: u64 = 12;

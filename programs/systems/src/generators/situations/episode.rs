@@ -1,15 +1,15 @@
 //! The nodes that an episode is about, and the waits, outages and requests from which it is built.
 
 use super::odds;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Distribution, NodeSituation, Wait};
-use crate::scenarios::scalar::Target;
-use crate::search::generators::language::draw::whole_micros;
-use crate::search::generators::servers::parts::load::Load;
-use crate::search::generators::servers::parts::load::Request::{self, Delete, Write, WriteNewKey};
-use crate::search::generators::servers::parts::outages::*;
-use crate::search::generators::servers::parts::{PeriodId, ServerRun};
+use crate::generators::parts::load::Load;
+use crate::generators::parts::load::Request::{self, Delete, Write, WriteNewKey};
+use crate::generators::parts::outages::*;
+use crate::generators::parts::{PeriodId, ServerRun};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Distribution, NodeSituation, Wait};
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_search::generators::language::draw::whole_micros;
 
 /// The final reads ask each node for each key, so only this many updates of a run can add one.
 const KEYS_MAX: u64 = 20;

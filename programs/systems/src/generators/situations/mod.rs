@@ -11,22 +11,16 @@ mod moves;
 mod course;
 
 use super::parts::ServerRun;
-use crate::base::time::Span;
-use crate::scenarios::SystemDescription;
-use crate::scenarios::model::NodeSituation;
-use crate::scenarios::scalar::Ppm;
 use episode::Episode;
 use moves::Move;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::NodeSituation;
+use seaworthy_engine::scenarios::scalar::Ppm;
+use seaworthy_search::generators::SituationTable;
+use seaworthy_search::scenarios::SystemDescription;
 
 /// The fastest links and disks, such as loopback and a disk with a battery.
 const FASTEST: Span = Span::micros(10);
-
-/// The situations and moves that a system allows, by the names under which a sweep counts them.
-#[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
-pub(crate) struct SituationTable {
-    pub(crate) situations: Vec<NodeSituation>,
-    pub(crate) moves: Vec<String>,
-}
 
 /// Whether the system is a cluster that clients can put into situations. Applications and single nodes keep all of their windows.
 pub(crate) fn is_cluster(system: &SystemDescription) -> bool {

@@ -2,14 +2,14 @@
 
 use super::episode::Episode;
 use super::odds;
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
-use crate::scenarios::model::Action;
-use crate::scenarios::scalar::Target;
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::load::Load;
-use crate::search::generators::servers::parts::load::Request::{Read, Write};
-use crate::search::generators::servers::parts::outages::*;
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::load::Load;
+use crate::generators::parts::load::Request::{Read, Write};
+use crate::generators::parts::outages::*;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::Target;
 
 #[derive(Clone, Copy)]
 pub(super) enum Move {

@@ -1,6 +1,6 @@
 //! How likely each random choice of an episode is.
 
-use crate::search::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
+use seaworthy_search::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
 
 /// A server that starts slowly gets a second episode.
 pub(super) const SECOND_EPISODE_IF_SLOW: Odds = OneIn(2);

@@ -4,16 +4,16 @@
 use super::readiness::is_socket_call;
 use super::start::{ready_time, start_until};
 use super::suites::openings;
-use crate::base::time::Span;
-use crate::engine::trace::count_file_operations;
-use crate::scenarios::model::{Action, FileFault, Operations};
-use crate::scenarios::scalar::Target;
-use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
-use crate::scenarios::surveyor::Surveyor;
-use crate::search::generators::language::schedule::Schedule;
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::load::STARTED_CLIENTS;
-use crate::search::generators::servers::parts::survey_results::{Calibration, FileWork, Occasion};
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::load::STARTED_CLIENTS;
+use crate::generators::parts::survey_results::{Calibration, FileWork, Occasion};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::trace::count_file_operations;
+use seaworthy_engine::scenarios::model::{Action, FileFault, Operations};
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
+use seaworthy_search::generators::language::schedule::Schedule;
+use seaworthy_search::scenarios::surveyor::Surveyor;
 use std::ops::Range;
 
 /// The updates in a row whose time is measured.
@@ -156,7 +156,7 @@ fn file_work(occasion: Occasion, node: u64, events: &[&SurveyEvent]) -> FileWork
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::search::generators::FULL_RAFT;
+    use seaworthy_search::generators::FULL_RAFT;
 
     #[test]
     fn a_cluster_goes_on_at_once_only_if_it_answers_each_update() {

@@ -1,6 +1,6 @@
 //! Chooses the words by which an `interrupt_exchange` finds an exchange again in another run.
 
-use crate::scenarios::exchange::{Exchange, words};
+use seaworthy_engine::scenarios::exchange::{Exchange, words};
 use std::collections::BTreeSet;
 
 /// The most words from the beginning of a request. Further ones are added only to tell it from other requests.

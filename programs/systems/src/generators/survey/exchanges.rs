@@ -5,16 +5,16 @@
 
 use super::exchange_names::{Name, Names};
 use super::start::start_until;
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Span;
-use crate::scenarios::exchange::{Effect, Exchange, REPETITIONS_MAX, words};
-use crate::scenarios::scalar::Target;
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::survey_results::{ExchangePoint, ReadySuite, Urgency};
 use crate::scenarios::suite::TestCommand;
-use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
-use crate::scenarios::surveyor::Surveyor;
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::survey_results::{ExchangePoint, ReadySuite, Urgency};
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::exchange::{Effect, Exchange, REPETITIONS_MAX, words};
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_search::scenarios::surveyor::Surveyor;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeBounds};
 

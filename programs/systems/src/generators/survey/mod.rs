@@ -9,6 +9,7 @@ pub(super) mod calibration;
 pub(super) mod transfers;
 
 use super::parts::ServerRun;
+use crate::scenarios::suite::SuiteScenarios;
 use readiness::await_readiness;
 use seaworthy_protocol::commands::READY;
 use suites::survey_suite;

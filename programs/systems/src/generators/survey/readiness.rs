@@ -4,16 +4,16 @@
 //! runs of the sweep that share this start.
 
 use super::start::{stages, start_until};
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::{Span, Time};
-use crate::scenarios::model::CrashPoint;
+use crate::generators::parts::survey_results::ReadyCluster;
+use crate::generators::parts::{START, ServerRun};
 use crate::scenarios::suite::shows_suite;
-use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
-use crate::scenarios::surveyor::Surveyor;
-use crate::search::generators::servers::parts::survey_results::ReadyCluster;
-use crate::search::generators::servers::parts::{START, ServerRun};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::scenarios::model::CrashPoint;
+use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use seaworthy_protocol::commands::READY;
+use seaworthy_search::scenarios::surveyor::Surveyor;
 use std::cmp::Reverse;
 
 /// The survey waits for so long, or for [`TIMEOUTS_MAX`], if no node answers or the command `ready` fails.

@@ -1,12 +1,12 @@
 //! The scenario of a start, from which the runs of a survey and of a sweep go on.
 
-use crate::base::time::Span;
-use crate::scenarios::Scenario;
-use crate::scenarios::model::{Operations, SharedStart};
-use crate::scenarios::scalar::Target;
-use crate::search::generators::language::schedule::Schedule;
-use crate::search::generators::servers::parts::load::STARTED_CLIENTS;
-use crate::search::generators::servers::parts::{START, ServerRun};
+use crate::generators::parts::load::STARTED_CLIENTS;
+use crate::generators::parts::{START, ServerRun};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Operations, SharedStart};
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_search::generators::language::schedule::Schedule;
 
 pub(crate) fn ready_time(run: &ServerRun<'_>) -> Span {
     let start = &run.survey.start;

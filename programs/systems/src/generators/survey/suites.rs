@@ -2,16 +2,17 @@
 
 use super::exchanges::list_exchanges;
 use super::start::{ready_time, start_until};
-use crate::base::time::Span;
-use crate::scenarios::Scenario;
+use crate::generators::parts::survey_results::{Pace, ReadySuite};
+use crate::generators::parts::{START, ServerRun};
 use crate::scenarios::main_process::periods_of_work;
-use crate::scenarios::model::{Setup, SharedStart};
+use crate::scenarios::suite::SuiteScenarios;
 use crate::scenarios::suite::{Suite, TIME_MAX, TestCommand};
-use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
-use crate::scenarios::surveyor::Surveyor;
-use crate::search::generators::servers::parts::survey_results::{Pace, ReadySuite};
-use crate::search::generators::servers::parts::{START, ServerRun};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Setup, SharedStart};
+use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_search::scenarios::surveyor::Surveyor;
 
 /// The survey waits so long for a `first_`, and for the trial of an ordinary suite.
 const FIRST_TIME_MAX: Span = Span::seconds(600);

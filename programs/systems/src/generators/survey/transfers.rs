@@ -1,14 +1,14 @@
 //! The last part of a cluster's survey: one run that finds out what makes one node send another a lot of data.
 
 use super::start::{ready_time, start_until};
-use crate::base::time::Span;
-use crate::base::workloads::Kind;
-use crate::scenarios::model::{Action, NodeSituation, Operations, Wait};
-use crate::scenarios::scalar::{Ppm, Target};
-use crate::search::generators::language::schedule::Schedule;
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::load::STARTED_CLIENTS;
-use crate::search::generators::servers::parts::survey_results::Trigger;
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::load::STARTED_CLIENTS;
+use crate::generators::parts::survey_results::Trigger;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::workloads::Kind;
+use seaworthy_engine::scenarios::model::{Action, NodeSituation, Operations, Wait};
+use seaworthy_engine::scenarios::scalar::{Ppm, Target};
+use seaworthy_search::generators::language::schedule::Schedule;
 
 const KEYS: u32 = 12;
 const VALUE_SIZE: u64 = 4_000;

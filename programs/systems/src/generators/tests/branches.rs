@@ -1,9 +1,9 @@
 //! What a branch keeps of its parent, and what it adds.
 
 use super::short_runs::system_file;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Scenario};
-use crate::search::generators::{BranchPoint, WALK, WINDOWS};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Scenario};
+use seaworthy_search::generators::{BranchPoint, WALK, WINDOWS};
 
 /// All that can have an effect until `at`.
 fn beginning(mut scenario: Scenario, at: Span) -> Scenario {
@@ -48,7 +48,7 @@ fn a_branch_is_its_parent_until_its_point() {
 fn many_branches_end_the_node_of_their_point_at_once() {
     let all = branches();
     let strikes = all.iter().filter(|(_, point, branch)| {
-        let node = vec![crate::scenarios::scalar::Target::Node(point.node)];
+        let node = vec![seaworthy_engine::scenarios::scalar::Target::Node(point.node)];
         let endings = [Action::Kill(node.clone()), Action::Crash(node)];
         branch
             .timeline

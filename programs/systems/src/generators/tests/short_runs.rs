@@ -1,21 +1,20 @@
 //! The parts, the walk and the windows.
 
 use super::server_with;
-use crate::base::fault::FaultKind::{self, *};
-use crate::base::server_design::DeclaredServer;
-use crate::base::time::Span;
-use crate::base::workloads::{Kind, Workload};
-use crate::scenarios::SystemDescription;
-use crate::scenarios::model::{Action, Scenario};
-use crate::scenarios::scalar::Target::{self, Node};
-use crate::search::generators::language::script::Script;
-use crate::search::generators::servers::cluster::choose_cluster_of;
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::outages::{
-    FULL_DISK, ISOLATION, KILL, MUTE, PAUSE, POWER_LOSS,
-};
-use crate::search::generators::servers::windows::Window;
-use crate::search::generators::{Generator, SINGLE_WINDOWS, WALK, WINDOWS};
+use crate::generators::cluster::choose_cluster_of;
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::outages::{FULL_DISK, ISOLATION, KILL, MUTE, PAUSE, POWER_LOSS};
+use crate::generators::windows;
+use crate::generators::windows::Window;
+use seaworthy_engine::base::fault::FaultKind::{self, *};
+use seaworthy_engine::base::server_design::DeclaredServer;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::workloads::{Kind, Workload};
+use seaworthy_engine::scenarios::model::{Action, Scenario};
+use seaworthy_engine::scenarios::scalar::Target::{self, Node};
+use seaworthy_search::generators::language::script::Script;
+use seaworthy_search::generators::{Generator, SINGLE_WINDOWS, WALK, WINDOWS};
+use seaworthy_search::scenarios::SystemDescription;
 use std::collections::BTreeSet;
 
 pub(super) fn system_file(sizes: &[u64]) -> SystemDescription {
@@ -124,7 +123,7 @@ fn faults_of(
     turn: u64,
     prepare: impl FnOnce(&mut ServerRun<'_>, &Window),
 ) -> BTreeSet<FaultKind> {
-    let window = Generator::named(name).unwrap().window.unwrap();
+    let window = windows::named(name).unwrap();
     let actions = actions_of(|run| {
         prepare(run, window);
         run.draw.take_turn(turn);
@@ -168,13 +167,19 @@ fn the_first_runs_have_each_window_that_suits_the_system() {
 }
 
 #[test]
+fn each_window_has_a_generator_of_its_own() {
+    assert!(windows::WINDOWS.iter().map(|it| it.name).eq(SINGLE_WINDOWS.iter().map(|it| it.name)));
+}
+
+#[test]
 fn the_manual_has_the_table_of_windows() {
     let row = |it: &Generator| {
-        let Window { name, weight, cluster_weight, description, .. } = it.window.unwrap();
+        let Window { name, weight, cluster_weight, .. } = windows::named(it.name).unwrap();
+        let description = it.description;
         format!("| `{name}` | {weight} | {cluster_weight} | {description} |\n")
     };
     let head = "| window | weight | in a cluster | what happens |\n|---|---|---|---|\n";
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/generators.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/generators.md");
     let page = std::fs::read_to_string(path).unwrap();
     let (before, rest) = page.split_once(head).unwrap();
     let rows = String::from_iter(SINGLE_WINDOWS.iter().map(row));

@@ -1,10 +1,9 @@
 //! The generator that makes every move in every situation.
 
 use super::short_runs::system_file;
-use crate::scenarios::model::{Action, Distribution};
-use crate::scenarios::surveyor::Surveyor;
-use crate::search::generators::servers::short_runs::situation_table;
-use crate::search::generators::{SITUATIONS, WALK, WINDOWS};
+use seaworthy_engine::scenarios::model::{Action, Distribution};
+use seaworthy_search::generators::{Generator, SITUATIONS, WALK, WINDOWS};
+use seaworthy_search::scenarios::surveyor::Surveyor;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -19,7 +18,7 @@ fn the_seeds_go_through_every_pair_with_valid_scenarios() {
             assert!(lost_disks.count() <= 1, "{scenario}");
             pairs.extend(scenario.waits().filter_map(|wait| Some((wait.situation, wait.next_move.clone()?))));
         }
-        let table = situation_table(&system, 0);
+        let table = Generator::situation_table(0, &system).unwrap();
         assert_eq!(pairs.len(), table.situations.len() * table.moves.len(), "{sizes:?}");
     }
 }

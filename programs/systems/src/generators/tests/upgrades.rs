@@ -1,23 +1,23 @@
 use crate::amount::short_or_full;
-use crate::base::capabilities::Capabilities;
-use crate::base::declaration::Declaration;
-use crate::base::design::Design;
-use crate::base::server_design::ServerDesign;
-use crate::engine::report::{Verdict, headline};
-use crate::engine::specification::TestedApplication;
-use crate::scenarios::SystemDescription;
-use crate::search::generators::tests::{any_design, systems};
-use crate::search::generators::{FULL_RAFT, UPGRADES};
-use crate::search::sweep::Mix;
-use crate::simulator::Simulator;
 use seaworthy_core::kv::Store;
+use seaworthy_engine::base::capabilities::Capabilities;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::design::Design;
+use seaworthy_engine::base::server_design::ServerDesign;
+use seaworthy_engine::engine::report::{Verdict, headline};
+use seaworthy_engine::engine::specification::TestedApplication;
+use seaworthy_search::generators::sample_systems::{any_design, systems};
+use seaworthy_search::generators::{FULL_RAFT, UPGRADES};
+use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::Mix;
 use std::collections::BTreeSet;
 
 fn server(design: ServerDesign) -> SystemDescription {
     let design =
         Design::new().server(design.operator_command("compact")).cluster_sizes([1, 3, 5]).downgrades();
     let declaration = Declaration::new(Capabilities::BASIC).with_design(design).unwrap();
-    SystemDescription { declaration, ..FULL_RAFT.clone() }
+    SystemDescription { declaration, subject: &crate::subject::SERVERS, ..FULL_RAFT.clone() }
 }
 
 fn systems_with_two_versions() -> impl Iterator<Item = SystemDescription> {

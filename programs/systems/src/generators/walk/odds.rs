@@ -1,7 +1,7 @@
 //! How likely each of a walk's choices is.
 
-use crate::search::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
-use crate::search::generators::servers::parts::ServerRun;
+use crate::generators::parts::ServerRun;
+use seaworthy_search::generators::language::draw::Odds::{self, AllButOneIn, OneIn};
 
 #[derive(Clone, Copy)]
 pub(super) struct WalkOdds {

@@ -1,12 +1,12 @@
 //! Operations that overlap. Clients that think between their operations hardly ever meet within one.
 
-use crate::base::time::Span;
-use crate::base::workloads::Kind;
-use crate::scenarios::scalar::{Ppm, Target};
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::load::Load;
-use crate::search::generators::servers::parts::load::Request::{Read, Write};
-use crate::search::generators::servers::parts::outages::{SHORT_STALLS, SLOW_DISK, STALLS};
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::load::Load;
+use crate::generators::parts::load::Request::{Read, Write};
+use crate::generators::parts::outages::{SHORT_STALLS, SLOW_DISK, STALLS};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::workloads::Kind;
+use seaworthy_engine::scenarios::scalar::{Ppm, Target};
 
 /// Operations overlap while threads stall, syncs are slow, or the operator gives commands.
 pub(super) fn contention(run: &mut ServerRun<'_>) {

@@ -3,18 +3,16 @@
 //! A fault at a random time nearly always meets the log. Other files change during a command of the operator, a stop or a start,
 //! or once enough data has come. So a window brings that about, and lets a fault wait for one of the operations.
 
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, CrashPoint, FileFault};
-use crate::scenarios::scalar::Target;
-use crate::search::generators::servers::audit::write_and_restart_sometimes;
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::load::Load;
-use crate::search::generators::servers::parts::outages::*;
-use crate::search::generators::servers::parts::survey_results::Occasion;
-
-/// Outlasts the 5 s after which ext4 has committed all names, but not the 30 s after which Linux writes data back.
-pub(crate) const HUNG_SYNC_TIME: Span = Span::seconds(6);
+use crate::generators::audit::write_and_restart_sometimes;
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::load::Load;
+use crate::generators::parts::outages::*;
+use crate::generators::parts::survey_results::Occasion;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, CrashPoint, FileFault};
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_search::generators::upgrades::HUNG_SYNC_TIME;
 
 /// A fault, and the outage after which only the files are left.
 pub(crate) type FaultAtFile = (FileFault, &'static Outage);

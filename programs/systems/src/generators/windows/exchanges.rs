@@ -1,16 +1,16 @@
 //! A request that changes two things can be interrupted between them. So each fault meets each exchange of the drivers in turn.
 
-use crate::base::fault::FaultKind;
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, ExchangeFault};
-use crate::scenarios::scalar::Target;
-use crate::search::generators::language::draw::whole_micros;
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::survey_results::{ExchangePoint, ReadySuite, Urgency};
-use crate::search::generators::servers::parts::times::BEYOND_LEASES;
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::survey_results::{ExchangePoint, ReadySuite, Urgency};
+use crate::generators::parts::times::BEYOND_LEASES;
 use ExchangeFault::*;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, ExchangeFault};
+use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_protocol::test_commands::TestKind;
+use seaworthy_search::generators::language::draw::whole_micros;
 
 /// Several interruptions share the cost of one run and its final check.
 const INTERRUPTIONS_PER_RUN: usize = 16;

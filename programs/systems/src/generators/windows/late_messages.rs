@@ -1,9 +1,9 @@
 //! Messages that arrive after an election.
 
-use crate::search::generators::language::schedule::{Impairment, Messages};
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::load::Load;
-use crate::search::generators::servers::parts::outages::number_of;
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::load::Load;
+use crate::generators::parts::outages::number_of;
+use seaworthy_search::generators::language::schedule::{Impairment, Messages};
 
 /// The replies to a node, and then its own messages, are on their way until the others have gone on without it.
 pub(super) fn late_messages(run: &mut ServerRun<'_>) {

@@ -3,13 +3,13 @@
 //! The caller may give up and retry, take the reply for the answer to its next request, or act on it after the state has changed.
 //! A slow link rarely shows these bugs, because it delays all messages alike.
 
-use crate::base::fault::FaultKind;
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, ExchangeFault};
-use crate::scenarios::scalar::Target;
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::load::Load;
-use crate::search::generators::servers::parts::times::BEYOND_LEASES;
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::load::Load;
+use crate::generators::parts::times::BEYOND_LEASES;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, ExchangeFault};
+use seaworthy_engine::scenarios::scalar::Target;
 
 /// The delayed reply is one of the first so many after the load begins.
 const REPLIES_MAX: u64 = 8;

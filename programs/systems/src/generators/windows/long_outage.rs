@@ -1,8 +1,8 @@
 //! One node is out for longer than an election, and often than a lease or a session. Clients ask it meanwhile, and just as it returns.
 
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::load::Load;
-use crate::search::generators::servers::parts::outages::*;
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::load::Load;
+use crate::generators::parts::outages::*;
 
 /// After these, a node goes on with what it has believed before.
 pub(super) static LASTING: [&Outage; 9] =

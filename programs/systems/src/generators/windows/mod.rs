@@ -17,8 +17,6 @@ use super::parts::outages::*;
 pub(crate) struct Window {
     /// The argument that selects it.
     pub(crate) name: &'static str,
-    /// For `seaworthy list` and the manual.
-    pub(crate) description: &'static str,
     /// The window's share of the `windows` generator's runs, relative to the other windows that apply to the system.
     pub(crate) weight: u64,
     /// The same for a cluster, where `situations` already does the work of some windows.
@@ -27,10 +25,10 @@ pub(crate) struct Window {
     pub(super) write: fn(&mut ServerRun<'_>),
 }
 
+/// Each also has a generator of its own in [`SINGLE_WINDOWS`](seaworthy_search::generators::SINGLE_WINDOWS).
 pub(crate) static WINDOWS: [Window; 15] = [
     Window {
         name: "windows/service-outage",
-        description: "Each service of an application with tests suffers each kind of outage in turn.",
         weight: 48,
         cluster_weight: 48,
         needs: services::has_services,
@@ -38,7 +36,6 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/exchanges",
-        description: "A request between two services is lost, its reply is lost or late, or its caller dies. Each request that the drivers cause is targeted in turn.",
         weight: 64,
         cluster_weight: 64,
         needs: |run| !exchanges::interruptions(run).is_empty(),
@@ -46,7 +43,6 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/long-outage",
-        description: "One node is paused, cut off in some way, or has a hung sync or a full disk, often for longer than a lease.",
         weight: 3,
         cluster_weight: 2,
         needs: |run| !run.allowed(&long_outage::LASTING).is_empty(),
@@ -54,7 +50,6 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/contention",
-        description: "Clients compete for one key, while threads stall or syncs are slow.",
         weight: 3,
         cluster_weight: 2,
         needs: |_| true,
@@ -62,7 +57,6 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/transactions",
-        description: "Up to eight transactions begin at nearly the same moment, again and again. Often, each one reads a key that the next one changes.",
         weight: 5,
         cluster_weight: 5,
         needs: contention::has_transactions,
@@ -70,7 +64,6 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/file-operation",
-        description: "A fault hits a particular operation on one file, while clients write, a command runs, or the node stops or starts.",
         weight: 6,
         cluster_weight: 5,
         needs: |run| !disks::file_faults(run).is_empty(),
@@ -78,7 +71,6 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/catch-up",
-        description: "A node misses writes, deletions and commands. As it returns, it is hit by a command or a fault, or its transfer is interrupted.",
         weight: 6,
         cluster_weight: 0,
         needs: |run| run.has_peers() && !run.allowed(&ABSENCES).is_empty(),
@@ -86,7 +78,6 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/rival-updates",
-        description: "In a cluster without a leader, two nodes update one key through a third, while messages are late or lost and a node restarts.",
         weight: 12,
         cluster_weight: 12,
         needs: |run| run.is_leaderless() && run.tolerates_node_loss() && run.allows(&BRIDGE),
@@ -94,7 +85,6 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/late-messages",
-        description: "A node's messages arrive after the others have moved on without it.",
         weight: 1,
         cluster_weight: 3,
         needs: |run| run.allows(&LATE_PACKETS),
@@ -102,7 +92,6 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/late-replies",
-        description: "A single reply between two nodes is late, while clients keep writing and reading.",
         weight: 3,
         cluster_weight: 2,
         needs: late_replies::can_delay_replies,
@@ -110,7 +99,6 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/torn-record",
-        description: "The power fails in the middle of a small write.",
         weight: 2,
         cluster_weight: 2,
         needs: |run| run.allows(&TORN_WRITE),
@@ -118,7 +106,6 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/relay",
-        description: "Several nodes are away, and the only node with the newest writes loses power, or has only just caught up itself.",
         weight: 2,
         cluster_weight: 2,
         needs: |run| run.has_peers() && 2 < run.replicas().len() && !run.allowed(&ABSENCES).is_empty(),
@@ -126,7 +113,6 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/damaged-disk",
-        description: "Files of one node are damaged, and the leader is lost. The run does not check recovery.",
         weight: 2,
         cluster_weight: 2,
         needs: disks::may_damage_a_disk,
@@ -134,7 +120,6 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/unsynced-data",
-        description: "A node is killed before a sync, is read after its next start, and then loses power.",
         weight: 1,
         cluster_weight: 1,
         needs: |run| {
@@ -144,7 +129,6 @@ pub(crate) static WINDOWS: [Window; 15] = [
     },
     Window {
         name: "windows/growing-file",
-        description: "Clients write large values, and the power fails before the first sync of a file that was made larger.",
         weight: 1,
         cluster_weight: 1,
         needs: |run| {
@@ -154,3 +138,8 @@ pub(crate) static WINDOWS: [Window; 15] = [
         write: disks::growing_file,
     },
 ];
+
+/// The only window that a generator such as `windows/catch-up` writes.
+pub(super) fn named(generator: &str) -> Option<&'static Window> {
+    WINDOWS.iter().find(|window| window.name == generator)
+}

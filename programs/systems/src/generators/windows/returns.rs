@@ -1,15 +1,15 @@
 //! Commands and faults that meet a node while it catches up.
 
-use crate::base::fault::FaultKind;
-use crate::scenarios::model::{Action, FileFault};
-use crate::scenarios::scalar::Target::{self, Leader};
-use crate::search::generators::servers::audit::write_and_restart_sometimes;
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::load::Request::{Delete, Write, WriteNewKey};
-use crate::search::generators::servers::parts::load::{Load, STARTED_CLIENTS};
-use crate::search::generators::servers::parts::outages::*;
-use crate::search::generators::servers::parts::survey_results::Occasion;
+use crate::generators::audit::write_and_restart_sometimes;
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::load::Request::{Delete, Write, WriteNewKey};
+use crate::generators::parts::load::{Load, STARTED_CLIENTS};
+use crate::generators::parts::outages::*;
+use crate::generators::parts::survey_results::Occasion;
 use FaultAfterReturn::*;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::scenarios::model::{Action, FileFault};
+use seaworthy_engine::scenarios::scalar::Target::{self, Leader};
 
 #[derive(Clone, Copy)]
 enum FaultAfterReturn {

@@ -2,16 +2,16 @@
 //!
 //! There each operation is a little election. So slow links stretch its phases, and the faults fall between them.
 
-use crate::base::time::Span;
-use crate::scenarios::model::{Action, Distribution};
-use crate::scenarios::scalar::Target;
-use crate::search::generators::language::draw::whole_micros;
-use crate::search::generators::language::schedule::{Impairment, Messages};
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::load::Load;
-use crate::search::generators::servers::parts::load::Request::Write;
-use crate::search::generators::servers::parts::outages::*;
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::load::Load;
+use crate::generators::parts::load::Request::Write;
+use crate::generators::parts::outages::*;
 use FaultDuringUpdates::*;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Distribution};
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_search::generators::language::draw::whole_micros;
+use seaworthy_search::generators::language::schedule::{Impairment, Messages};
 
 #[derive(Clone, Copy)]
 enum FaultDuringUpdates {

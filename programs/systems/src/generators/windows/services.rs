@@ -1,11 +1,11 @@
 //! An application with tests of its own has no leader to aim at, so each kind of outage meets each service in turn.
 
-use crate::base::shared_sort::SharedSort;
-use crate::base::time::Span;
-use crate::scenarios::scalar::Target;
-use crate::search::generators::servers::parts::ServerRun;
-use crate::search::generators::servers::parts::outages::*;
-use crate::search::generators::servers::parts::times::BEYOND_LEASES;
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::outages::*;
+use crate::generators::parts::times::BEYOND_LEASES;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::scalar::Target;
 
 static ORDER: [&Outage; 11] =
     [&PAUSE, &POWER_LOSS, &ISOLATION, &KILL, &RESET, &MUTE, &PAUSE, &STOP, &CUT_LINK, &KILL, &SLOW_LINKS];

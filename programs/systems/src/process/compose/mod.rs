@@ -1,4 +1,4 @@
-//! `seaworthy new --compose`: turns a compose file into a system file. `docs/compose.md` is the guide.
+//! Turns a compose file into a system file. `docs/compose.md` is the guide.
 
 mod model;
 mod reading;
@@ -10,84 +10,66 @@ mod faults;
 mod suite;
 mod roles;
 
-use super::file_generators::create_file;
-use crate::base::program::program;
-use crate::base::quorums::MAX_NODES;
-use crate::base::safe_text::{path_argument, shell_quoted};
-use crate::frontend::cli::arguments::new::NewArguments;
-use crate::frontend::cli::output_file::{cannot_create, check_new};
-use crate::frontend::cli::terminal::output::stderr_line;
-use crate::frontend::cli::{Error, Exit, Output};
+use super::system_file::check_without_images;
 use model::Project;
 use remarks::Remarks;
+use seaworthy_engine::base::program::program;
+use seaworthy_engine::base::quorums::MAX_NODES;
+use seaworthy_engine::base::safe_text::{path_argument, shell_quoted};
 use secrets::Secrets;
+pub use secrets::write as write_secrets;
 use std::collections::BTreeSet;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use suite::Suite;
 use toml_text::quoted;
 
 /// The archive beside the system file.
 const IMAGES: &str = "images.tar";
 
-/// Creates the system file. An existing file is not changed.
-pub(crate) fn convert(arguments: &NewArguments, output: &mut Output) -> Result<Exit, Error> {
+/// The arguments of `seaworthy new --compose`.
+pub struct Conversion<'a> {
+    pub compose: &'a [PathBuf],
+    pub suite: Option<&'a str>,
+    /// Where the system file will be, or `-` if it is only printed.
+    pub file: &'a Path,
+}
+
+/// A valid system file that is not written yet.
+pub struct Converted {
+    pub text: String,
+    /// The path and the text of the file with the values that may be secret, if there are any.
+    pub secrets: Option<(PathBuf, String)>,
+    /// What the system file lacks of the compose file, and what the user should do next.
+    pub advice: Vec<String>,
+}
+
+/// Converts a compose project, and passes the warnings of Compose itself to `warn`. The error says why it cannot be converted.
+pub fn convert(arguments: &Conversion<'_>, warn: &dyn Fn(&str)) -> Result<Converted, String> {
     // The paths of Windows would end up in a file that only Linux can run.
     if cfg!(not(unix)) {
-        return Err(Error::Input(
-            "an application needs Linux on x86-64; on Windows, run this command in WSL 2".into(),
-        ));
+        return Err("an application needs Linux on x86-64; on Windows, run this command in WSL 2".into());
     }
-    let path = &arguments.file;
-    let mut project = reading::read(&arguments.compose).map_err(Error::Input)?;
+    let path = arguments.file;
+    let mut project = reading::read(arguments.compose, warn)?;
     let secrets = Secrets::extract(&mut project).text();
     let secrets_file = secrets.as_ref().map(|_| secrets::file_for(path));
-    let suite = arguments.suite.as_ref().map(|argument| suite::add(&mut project, argument));
-    let suite = suite.transpose().map_err(Error::Input)?;
+    let suite = arguments.suite.map(|argument| suite::add(&mut project, argument)).transpose()?;
     let folder = (path.with_file_name(".").canonicalize())
-        .map_err(|error| Error::Input(format!("cannot create {}: {error}", path.display())))?;
+        .map_err(|error| format!("cannot create {}: {error}", path.display()))?;
     let mut remarks = Remarks::default();
     let text = system_file(&project, suite.as_ref(), secrets_file.as_deref(), &folder, &mut remarks);
     if let Some(refusal) = remarks.refusal() {
-        return Err(Error::Input(refusal));
+        return Err(refusal);
     }
-    // Without this feature, the program cannot load any system file.
-    #[cfg(feature = "process")]
     check_loading(path, &folder, &text, secrets.as_deref())?;
-    if path != "-" {
-        check_new(path)?;
-    }
-    let of_secrets =
-        secrets_file.zip(secrets).map(|(file, text)| write_secrets(&path.with_file_name(file), &text));
-    let advice =
-        of_secrets.transpose()?.into_iter().chain(remarks.lines()).chain(next_steps(&project, arguments));
-    if path == "-" {
-        output.line(text.trim_end())?;
-        for line in advice {
-            stderr_line!("{line}");
-        }
-    } else {
-        create_file(path, &text)?;
-        output.line(format_args!("wrote {}", path.display()))?;
-        for line in advice {
-            output.line(line)?;
-        }
-    }
-    output.flush()?;
-    Ok(Exit::Ok)
+    Ok(Converted {
+        text,
+        secrets: secrets_file.map(|file| path.with_file_name(file)).zip(secrets),
+        advice: remarks.lines().into_iter().chain(next_steps(&project, arguments)).collect(),
+    })
 }
 
-/// Returns the line that tells the user.
-fn write_secrets(file: &Path, text: &str) -> Result<String, Error> {
-    secrets::write(file, text).map_err(|error| cannot_create(file.parent().unwrap_or(file), &error))?;
-    Ok(format!(
-        "wrote {} with the values that may be secret; only you can read it, and Git ignores it",
-        file.display()
-    ))
-}
-
-#[cfg(feature = "process")]
-fn check_loading(path: &Path, folder: &Path, text: &str, secrets: Option<&str>) -> Result<(), Error> {
-    use crate::systems::process::system_file::check_without_images;
+fn check_loading(path: &Path, folder: &Path, text: &str, secrets: Option<&str>) -> Result<(), String> {
     let name = if path == "-" { Path::new("seaworthy.toml") } else { path };
     check_without_images(
         &name.to_string_lossy(),
@@ -95,9 +77,7 @@ fn check_loading(path: &Path, folder: &Path, text: &str, secrets: Option<&str>) 
         &folder.join(name.file_name().unwrap_or_default()),
         secrets,
     )
-    .map_err(|mistakes| {
-        Error::Input(format!("the system file would not be valid, so nothing was written:\n{mistakes}"))
-    })
+    .map_err(|mistakes| format!("the system file would not be valid, so nothing was written:\n{mistakes}"))
 }
 
 fn system_file(
@@ -143,7 +123,7 @@ fn system_file(
     )
 }
 
-fn next_steps(project: &Project, arguments: &NewArguments) -> Vec<String> {
+fn next_steps(project: &Project, arguments: &Conversion<'_>) -> Vec<String> {
     let files = arguments.compose.iter().filter(|file| *file != "-");
     let compose = String::from_iter(files.map(|file| format!(" -f {}", path_argument(file))));
     let mut lines = vec!["\nSave the images, and save them again whenever one changes:".to_owned()];
@@ -164,7 +144,7 @@ fn next_steps(project: &Project, arguments: &NewArguments) -> Vec<String> {
     lines.push(format!("  docker save -o {archive}{}", String::from_iter(images)));
     let is_default = arguments.file == Path::new("seaworthy.toml") || arguments.file == Path::new("-");
     let system =
-        if is_default { String::new() } else { format!(" --system {}", path_argument(&arguments.file)) };
+        if is_default { String::new() } else { format!(" --system {}", path_argument(arguments.file)) };
     lines.push(match arguments.suite {
         Some(_) => "Then:".into(),
         None => {

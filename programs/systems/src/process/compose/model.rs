@@ -1,6 +1,6 @@
 //! The JSON of `docker compose config`, in which each key has its long form.
 
-use crate::base::node_role::{NAME_MAX, is_name, is_plain};
+use seaworthy_engine::base::node_role::{NAME_MAX, is_name, is_plain};
 use seaworthy_protocol::commands::RestartPolicy;
 use serde::Deserialize;
 use serde_json::Value;

@@ -2,10 +2,9 @@
 #![allow(clippy::disallowed_methods, reason = "the environment has the values of secrets; no run sees it")]
 
 use super::model::{Project, Service};
-use crate::base::short_text::{listed, printable};
-use crate::files::{note_input, note_private_input};
-use crate::frontend::cli::terminal::output::note;
+use seaworthy_engine::base::short_text::{listed, printable};
 use seaworthy_history::formats::decode_text;
+use seaworthy_search::files::{note_input, note_private_input};
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -21,7 +20,7 @@ const LINE_MAX: usize = 500;
 const PROGRAMS: [(&str, &[&str]); 2] = [("docker", &["compose"]), ("docker-compose", &[])];
 
 /// `files` are compose files, or the one file with the output of Compose.
-pub(super) fn read(files: &[PathBuf]) -> Result<Project, String> {
+pub(super) fn read(files: &[PathBuf], warn: &dyn Fn(&str)) -> Result<Project, String> {
     let first = &files[0];
     let mut json = content(first).map_err(|error| format!("cannot read {}: {error}", first.display()))?;
     if 1 < files.len() && files.iter().any(|file| file == Path::new("-")) {
@@ -32,7 +31,7 @@ pub(super) fn read(files: &[PathBuf]) -> Result<Project, String> {
     if needs_compose {
         let warnings;
         (json, warnings) = resolve(files, None)?;
-        warnings.iter().for_each(|line| note(format_args!("Compose says: {line}")));
+        warnings.iter().for_each(|line| warn(line));
     }
     let mut project = parse(&json).map_err(|mistake| {
         format!(

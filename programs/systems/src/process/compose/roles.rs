@@ -5,7 +5,7 @@ use super::remarks::Remarks;
 use super::suite::Suite;
 use super::toml_text::{key, list, quoted, texts};
 use super::{faults, mounts};
-use crate::base::time::Span;
+use seaworthy_engine::base::time::Span;
 use seaworthy_protocol::commands::RestartPolicy;
 use std::collections::BTreeSet;
 use std::path::Path;

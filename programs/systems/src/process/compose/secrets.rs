@@ -5,7 +5,7 @@
 
 use super::model::Project;
 use super::toml_text::{key, quoted};
-use crate::files::{self, Readers};
+use seaworthy_search::files::{self, Readers};
 use std::collections::BTreeMap;
 use std::fs;
 use std::io;
@@ -126,7 +126,7 @@ pub(super) fn file_for(system_file: &Path) -> PathBuf {
 
 /// Creates the file in a new folder that only the user can enter, and that Git ignores. It succeeds if an earlier attempt has already
 /// written the same text.
-pub(super) fn write(path: &Path, text: &str) -> io::Result<()> {
+pub fn write(path: &Path, text: &str) -> io::Result<()> {
     if fs::read(path).is_ok_and(|saved| saved == text.as_bytes()) {
         return Ok(());
     }

@@ -2,16 +2,16 @@
 //! moves on to the next deadline of any node.
 
 use super::step::Step;
-use crate::base::capabilities::Feature;
-use crate::base::declaration::Declaration;
-use crate::systems::process::ProcessSystem;
-use crate::systems::process::connection::{Connection, Exchange, Placement};
-use crate::systems::process::hello::ProcessFeature;
-use crate::systems::process::input::MICROSECOND;
-use crate::systems::process::line::quote;
-use crate::systems::process::output::Output;
+use crate::process::ProcessSystem;
+use crate::process::connection::{Connection, Exchange, Placement};
+use crate::process::hello::ProcessFeature;
+use crate::process::input::MICROSECOND;
+use crate::process::line::quote;
+use crate::process::output::Output;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::capabilities::Feature;
+use seaworthy_engine::base::declaration::Declaration;
 use serde_json::{Value, json};
 use std::collections::VecDeque;
 use std::ops::RangeInclusive;

@@ -4,12 +4,12 @@
 use super::cluster::{Cluster, TIMEOUTS};
 use super::inputs::{ask, change_membership, commit, elect, new_proposal};
 use super::step::Step;
-use crate::base::fault::FaultKind;
-use crate::base::quorums::Quorum;
-use crate::base::time::Span;
-use crate::interface::replica::MessageKind;
-use crate::systems::process::hello::ProcessFeature;
+use crate::process::hello::ProcessFeature;
 use seaworthy_core::role::Role;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::quorums::Quorum;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::interface::replica::MessageKind;
 use serde_json::json;
 
 /// A measured time may differ from its setting by this factor, because libraries count ticks, or add up several timers.

@@ -2,11 +2,11 @@
 
 use super::cluster::Cluster;
 use super::step::Step;
-use crate::interface::replica::MessageKind;
-use crate::systems::process::hello::ProcessFeature;
-use crate::systems::process::output::Record;
+use crate::process::hello::ProcessFeature;
+use crate::process::output::Record;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::EntryId;
+use seaworthy_engine::interface::replica::MessageKind;
 use serde_json::{Value, json};
 
 /// How often a request is sent.

@@ -23,7 +23,7 @@ use step::Step;
 
 /// The result of one check.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum CheckResult {
+pub enum CheckResult {
     /// The process does what the specification says.
     Passed,
     /// The process can be tested, but bugs may stay hidden or a valid design may be reported as a bug. Contains the
@@ -58,7 +58,7 @@ impl CheckResult {
 
 /// Runs all the conformance checks, and passes each name and result to `report`. A system file's results are reported one at
 /// a time, because each may take a while. `hello` and `reset` have already been checked when the system started.
-pub(crate) fn check_each(system: &ProcessSystem, report: &mut dyn FnMut(&'static str, CheckResult)) {
+pub fn check_each(system: &ProcessSystem, report: &mut dyn FnMut(&'static str, CheckResult)) {
     match &system.file {
         Some(file) => first_run::check(system, file, report),
         None => check_protocol(system).into_iter().for_each(|(name, result)| report(name, result)),
@@ -137,16 +137,16 @@ impl Results {
 #[cfg(test)]
 mod tests {
     use super::cluster::EXAMPLES;
-    use crate::base::property::Property;
-    use crate::systems::process::any_system::NodeOutput;
-    use crate::systems::process::hello::Hello;
-    use crate::systems::process::input::{HELLO, RESET};
-    use crate::systems::process::line::parse;
-    use crate::systems::process::output::{Output, Record};
+    use crate::process::any_system::NodeOutput;
+    use crate::process::hello::Hello;
+    use crate::process::input::{HELLO, RESET};
+    use crate::process::line::parse;
+    use crate::process::output::{Output, Record};
+    use seaworthy_engine::base::property::Property;
 
     /// The parts of the specification for a Raft, and for other systems.
     fn parts() -> (&'static str, &'static str) {
-        include_str!(concat!(env!("SEAWORTHY_INCLUDED"), "/docs/process-protocol.md"))
+        include_str!("../../../../../docs/process-protocol.md")
             .split_once("\n## Systems other than Raft")
             .unwrap()
     }

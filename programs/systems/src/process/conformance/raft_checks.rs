@@ -3,10 +3,10 @@
 use super::cluster::Cluster;
 use super::step::Step;
 use super::{CheckResult, Results, design, inputs};
-use crate::base::quorums::MAX_NODES;
-use crate::base::serialized_name::serialized_name;
-use crate::systems::process::ProcessSystem;
-use crate::systems::process::hello::ProcessFeature;
+use crate::process::ProcessSystem;
+use crate::process::hello::ProcessFeature;
+use seaworthy_engine::base::quorums::MAX_NODES;
+use seaworthy_engine::base::serialized_name::serialized_name;
 use serde_json::json;
 
 /// How far a cluster has come.

@@ -4,12 +4,12 @@
 
 use super::CheckResult::{self, Failed, Warning};
 use super::step::Step;
-use crate::base::sorted_map::{SortedMap, SortedSet};
-use crate::systems::process::ProcessSystem;
-use crate::systems::process::hello::ProcessFeature;
-use crate::systems::process::output::Record;
-use crate::systems::process::shared_fields::Number;
+use crate::process::ProcessSystem;
+use crate::process::hello::ProcessFeature;
+use crate::process::output::Record;
+use crate::process::shared_fields::Number;
 use seaworthy_core::role::Role;
+use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
 use serde_json::json;
 use std::collections::BTreeSet;
 

@@ -1,19 +1,19 @@
 //! Checks by short simulated runs: all those of a process that is no Raft, and the sample run and the fault points of any process.
 
 use super::{CheckResult, Results};
-use crate::base::fault::FaultKind;
-use crate::base::property::Property;
-use crate::base::version::Version;
-use crate::engine::report::RunReport;
-use crate::engine::run::Settings;
-use crate::scenarios::Scenario;
-use crate::systems::process::ProcessSystem;
-use crate::systems::process::SAMPLE_BYTES_MAX;
-use crate::systems::process::any_system::NodeOutput;
-use crate::systems::process::connection::{Connection, Exchange, Placement};
-use crate::systems::process::line::{quote, quote_exchange};
-use crate::systems::process::promises::Promises;
+use crate::process::ProcessSystem;
+use crate::process::SAMPLE_BYTES_MAX;
+use crate::process::any_system::NodeOutput;
+use crate::process::connection::{Connection, Exchange, Placement};
+use crate::process::line::{quote, quote_exchange};
+use crate::process::promises::Promises;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::version::Version;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::run::Settings;
+use seaworthy_engine::scenarios::Scenario;
 use serde_json::{Value, json};
 
 /// The checks of a process that has declared a guarantee. Returns whether its nodes start.

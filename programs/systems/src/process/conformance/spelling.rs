@@ -1,16 +1,16 @@
 //! Finds keys that are nearly those of the protocol. A run ignores them, as it ignores all unknown fields.
 
 use super::CheckResult;
-use crate::base::nearest_name::nearest;
-use crate::base::short_text::printable;
-use crate::systems::process::any_system::NodeOutput;
-use crate::systems::process::connection::Exchange;
-use crate::systems::process::design::DesignJson;
-use crate::systems::process::hello::{Hello, ProcessFeature};
-use crate::systems::process::input::HELLO;
-use crate::systems::process::line::quote_exchange;
-use crate::systems::process::output::Output;
-use crate::systems::process::promises::Promises;
+use crate::process::any_system::NodeOutput;
+use crate::process::connection::Exchange;
+use crate::process::design::DesignJson;
+use crate::process::hello::{Hello, ProcessFeature};
+use crate::process::input::HELLO;
+use crate::process::line::quote_exchange;
+use crate::process::output::Output;
+use crate::process::promises::Promises;
+use seaworthy_engine::base::nearest_name::nearest;
+use seaworthy_engine::base::short_text::printable;
 use serde::de::{self, DeserializeOwned, Visitor};
 use serde::{Deserialize, Deserializer, forward_to_deserialize_any};
 use serde_json::Value;

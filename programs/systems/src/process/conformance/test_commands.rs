@@ -1,15 +1,17 @@
 //! Tries each test command of a system file in a run without faults.
 
 use super::CheckResult;
-use crate::base::short_text::printable;
-use crate::base::time::Span;
-use crate::engine::report::Reached;
-use crate::scenarios::model::SharedStart;
+use crate::scenarios::suite::SuiteScenarios;
 use crate::scenarios::suite::{Suite, TestCommand, as_on_one_machine};
-use crate::scenarios::{Scenario, SystemDescription};
-use crate::simulator::RunRequest;
-use crate::simulator::Simulator;
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::Reached;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::SharedStart;
 use seaworthy_protocol::test_commands::{TestKind, template_of};
+use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_search::simulator::RunRequest;
+use seaworthy_search::simulator::Simulator;
 use std::collections::BTreeSet;
 
 const NAME: &str = "test commands";

@@ -1,17 +1,17 @@
 //! A run of a system file with the lines that its hosts have got and given, in which a check looks for the cause of a mistake.
 
-use crate::base::node_role::name_of_node;
-use crate::base::property::Property;
-use crate::base::short_text::{printable, without_colors};
-use crate::base::time::Span;
-use crate::base::version::Version;
-use crate::engine::report::RunReport;
-use crate::engine::run::Settings;
-use crate::interface::host::HostId;
-use crate::scenarios::Scenario;
-use crate::simulator::skipped_starts::with_skipped_starts;
-use crate::systems::process::line::quote;
-use crate::systems::process::{ProcessSystem, TRANSCRIPT_BYTES_MAX};
+use crate::process::line::quote;
+use crate::process::{ProcessSystem, TRANSCRIPT_BYTES_MAX};
+use crate::runs::skipped_starts::with_skipped_starts;
+use seaworthy_engine::base::node_role::name_of_node;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::short_text::{printable, without_colors};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::version::Version;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::run::Settings;
+use seaworthy_engine::interface::host::HostId;
+use seaworthy_engine::scenarios::Scenario;
 use seaworthy_protocol::inputs::Lookup;
 use serde::Deserialize;
 use serde_json::Value;

@@ -2,10 +2,10 @@
 //!
 //! The simulator's streams have no sequence numbers and no acknowledgements, so these are made up to fit the data.
 
-use crate::base::node_role::NodeRoles;
-use crate::base::time::Time;
-use crate::engine::inspection::{Arrival, Content};
-use crate::interface::host::HostId;
+use seaworthy_engine::base::node_role::NodeRoles;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::inspection::{Arrival, Content};
+use seaworthy_engine::interface::host::HostId;
 use seaworthy_protocol::host::machine::free_address_of;
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -33,7 +33,7 @@ const SEGMENT_MAX: usize = 0xf000;
 /// The address and the port of the sender, and those of the receiver.
 type Route = [(Ipv4Addr, u16); 2];
 
-pub(super) struct Capture {
+pub struct Capture {
     file: BufWriter<File>,
     roles: NodeRoles,
     /// By the number of an end of a stream.
@@ -46,17 +46,17 @@ struct Sender {
 }
 
 impl Capture {
-    pub(super) fn create(path: &Path, roles: NodeRoles) -> io::Result<Self> {
+    pub fn create(path: &Path, roles: NodeRoles) -> io::Result<Self> {
         let mut file = BufWriter::new(File::create_new(path)?);
         file.write_all(&FILE_HEADER.map(u32::to_le_bytes).concat())?;
         Ok(Self { file, roles, senders: BTreeMap::new() })
     }
 
-    pub(super) fn finish(mut self) -> io::Result<()> {
+    pub fn finish(mut self) -> io::Result<()> {
         self.file.flush()
     }
 
-    pub(super) fn add(&mut self, now: Time, arrival: &Arrival<'_>) -> io::Result<()> {
+    pub fn add(&mut self, now: Time, arrival: &Arrival<'_>) -> io::Result<()> {
         let fixed = |host: HostId| self.roles.deployment_of(host.node()?).address;
         let chosen = self.roles.chosen_addresses();
         let [from, to] = [arrival.from, arrival.to].map(|(host, port)| {

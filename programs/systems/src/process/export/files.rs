@@ -3,7 +3,7 @@
 //! Each name is created anew in a directory that was created here, so nothing is written through a link. A link first goes up
 //! through such directories and then only down, so no chain of links leads out.
 
-use crate::interface::host::{FileKind, ROOT, StoredFile};
+use seaworthy_engine::interface::host::{FileKind, ROOT, StoredFile};
 use std::collections::BTreeMap;
 use std::ffi::OsStr;
 use std::fs::{self, File, Permissions};
@@ -19,7 +19,7 @@ const MOUNT: &str = "/data";
 const SPECIAL_KINDS: u32 = 0o170_000;
 
 /// Creates `top`. Returns a line for each name that is left out.
-pub(super) fn write(disk: &[StoredFile], top: &Path) -> io::Result<Vec<String>> {
+pub fn write(disk: &[StoredFile], top: &Path) -> io::Result<Vec<String>> {
     let files = BTreeMap::from_iter(disk.iter().map(|stored| (stored.file, stored)));
     let (mut written, mut left_out) = (BTreeMap::new(), Vec::new());
     let mut pending = vec![(PathBuf::new(), ROOT)];

@@ -1,6 +1,6 @@
 //! The output and the log files of the hosts, with the virtual time before each line.
 
-use crate::base::time::Time;
+use seaworthy_engine::base::time::Time;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::fs::{self, File};
@@ -12,7 +12,7 @@ const NAME_MAX: usize = 200;
 
 /// By the folder of a host, and by the path of a log on it. `None` stands for stdout and stderr.
 #[derive(Default)]
-pub(super) struct Logs(BTreeMap<(PathBuf, Option<String>), Log>);
+pub struct Logs(BTreeMap<(PathBuf, Option<String>), Log>);
 
 /// An exported log file. It isn't kept open, because a server may have more logs than this process has file
 /// descriptors.
@@ -22,7 +22,7 @@ struct Log {
 }
 
 impl Logs {
-    pub(super) fn append(
+    pub fn append(
         &mut self,
         folder: PathBuf,
         source: Option<String>,

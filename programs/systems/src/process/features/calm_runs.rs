@@ -4,35 +4,38 @@
 //! its answers to the final reads. They are not judged.
 
 use super::SweepFeatures;
-use crate::base::catch_panic::catch_panic;
-use crate::engine::features::CollectedFeatures;
-use crate::scenarios::Scenario;
-use crate::scenarios::model::Purpose;
-use crate::search::sweep::{Batch, runs};
-use crate::simulator::RunRequest;
-use crate::simulator::Simulator;
+use super::collecting;
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::engine::features::CollectedFeatures;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::Purpose;
+use seaworthy_search::simulator::RunRequest;
+use seaworthy_search::simulator::Simulator;
+use seaworthy_search::sweep::{Batch, runs};
 
 /// A sweep gets one for so many of its runs,
 const RUNS_PER_CALM_RUN: u64 = 16;
 /// and at most so many.
 const CALM_RUNS_MAX: u64 = 3;
 
-pub(crate) struct CalmRuns<'a> {
-    pub(crate) simulator: &'a Simulator,
+pub struct CalmRuns<'a> {
+    pub simulator: &'a Simulator,
     /// The whole sweep's batches, so that every shard makes the same calm runs.
-    pub(crate) batches: &'a [Batch],
+    pub batches: &'a [Batch],
 }
 
 impl CalmRuns<'_> {
     /// Makes them unless they cannot change the result. `made` is the number of runs of a sweep that has ended early.
-    pub(crate) fn make_at_end(&self, features: &mut SweepFeatures, made: Option<u64>) {
+    pub fn make_at_end(&self, features: &mut SweepFeatures, made: Option<u64>) {
         for (scenario, seed) in self.scenarios(made.unwrap_or_else(|| runs(self.batches))) {
             if !features.has_any_under_faults() {
                 return;
             }
             let run = || {
-                self.simulator
-                    .execute(RunRequest::new(&scenario, seed).for_sweep(CollectedFeatures::First, false))
+                self.simulator.execute(collecting(
+                    RunRequest::new(&scenario, seed).for_sweep(false),
+                    CollectedFeatures::First,
+                ))
             };
             if let Ok((_, recording)) = catch_panic(run) {
                 features.add_calm_run(&recording.features);

@@ -1,68 +1,68 @@
 //! Turns the blocks that a sweep has reached into functions and lines.
 
 use super::reached_code::{ReachedCode, ReachedProgram, Visits, unmatched_in_all};
-use crate::base::shared_sort::SharedSort;
+use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_protocol::blocks::{BlockCode, Function, LeftOut};
 use serde::Serialize;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Serialize)]
-pub(crate) struct CodeReport<'a> {
+pub struct CodeReport<'a> {
     #[serde(skip)]
-    pub(crate) runs: u64,
+    pub runs: u64,
     /// The largest first.
-    pub(crate) programs: Vec<ProgramReport<'a>>,
+    pub programs: Vec<ProgramReport<'a>>,
     /// Of these, only the logs are seen.
-    pub(crate) interpreters: &'a BTreeSet<String>,
+    pub interpreters: &'a BTreeSet<String>,
     /// Other programs for which only the logs are seen, each with the reason.
-    pub(crate) unseen: BTreeMap<&'a str, &'a str>,
+    pub unseen: BTreeMap<&'a str, &'a str>,
     /// The system's tools and the shared libraries that servers have used. Their code is not counted.
-    pub(crate) tools: &'a BTreeSet<String>,
-    pub(crate) libraries: &'a BTreeSet<String>,
+    pub tools: &'a BTreeSet<String>,
+    pub libraries: &'a BTreeSet<String>,
     /// The names in `covered_dependencies` that match no code.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(crate) unmatched_dependencies: Vec<&'a str>,
+    pub unmatched_dependencies: Vec<&'a str>,
 }
 
 /// The coverage of one program, counting only its own code.
 #[derive(Serialize)]
-pub(crate) struct ProgramReport<'a> {
-    pub(crate) names: &'a BTreeSet<String>,
+pub struct ProgramReport<'a> {
+    pub names: &'a BTreeSet<String>,
     /// The coverage of the functions that have names.
-    pub(crate) functions: Share,
-    pub(crate) lines: Share,
-    pub(crate) blocks: Share,
+    pub functions: Share,
+    pub lines: Share,
+    pub blocks: Share,
     /// The blocks that lie in functions without names.
-    pub(crate) unnamed_blocks: u64,
+    pub unnamed_blocks: u64,
     /// Divided by the number of runs, this estimates how many new blocks a further run reaches (Good and Turing).
-    pub(crate) blocks_of_one_run: u64,
+    pub blocks_of_one_run: u64,
     /// The largest first.
-    pub(crate) unreached: Vec<FunctionReport<'a>>,
+    pub unreached: Vec<FunctionReport<'a>>,
     /// The functions with code that has run only after a fault, those with the most first.
-    pub(crate) under_faults: Vec<FunctionReport<'a>>,
-    pub(crate) left_out: &'a [LeftOut],
+    pub under_faults: Vec<FunctionReport<'a>>,
+    pub left_out: &'a [LeftOut],
 }
 
 #[derive(Clone, Copy, Default, Serialize)]
-pub(crate) struct Share {
-    pub(crate) reached: u64,
-    pub(crate) all: u64,
+pub struct Share {
+    pub reached: u64,
+    pub all: u64,
 }
 
 /// A function, or a part of it.
 #[derive(Serialize)]
-pub(crate) struct FunctionReport<'a> {
-    pub(crate) name: &'a str,
+pub struct FunctionReport<'a> {
+    pub name: &'a str,
     /// Empty without debug information.
     #[serde(skip_serializing_if = "str::is_empty")]
-    pub(crate) file: &'a str,
+    pub file: &'a str,
     /// The first line of a whole function, or all lines of a part.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub(crate) lines: Vec<u32>,
+    pub lines: Vec<u32>,
     /// Of machine code.
-    pub(crate) bytes: u64,
-    pub(crate) is_whole: bool,
+    pub bytes: u64,
+    pub is_whole: bool,
 }
 
 /// What the blocks of one function show.
@@ -73,7 +73,7 @@ struct FunctionUse {
 }
 
 impl ReachedCode {
-    pub(crate) fn report(&self) -> CodeReport<'_> {
+    pub fn report(&self) -> CodeReport<'_> {
         let mut programs = Vec::from_iter(self.of_servers().map(ReachedProgram::report));
         programs.sort_shared_by_key(|program| (Reverse(program.blocks.all), program.names));
         let unseen = self.unseen.iter().map(|(name, why)| (name.as_str(), why.as_str())).collect();
@@ -93,7 +93,7 @@ impl ReachedCode {
     }
 
     /// For each file of the source, whether a run has reached each of its lines with code.
-    pub(crate) fn lines_by_file(&self) -> BTreeMap<&str, BTreeMap<u32, bool>> {
+    pub fn lines_by_file(&self) -> BTreeMap<&str, BTreeMap<u32, bool>> {
         let mut files = BTreeMap::<&str, BTreeMap<u32, bool>>::new();
         for ((file, line), Visits(runs, _)) in self.of_servers().flat_map(ReachedProgram::lines) {
             *files.entry(file).or_default().entry(line).or_default() |= 0 < runs;

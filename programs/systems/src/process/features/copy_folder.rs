@@ -33,7 +33,7 @@ impl CopyFolder {
 }
 
 /// Removes the folders of sweeps that have ended. A folder that cannot be removed, such as another user's, stays.
-pub(crate) fn remove_abandoned_copies() {
+pub fn remove_abandoned_copies() {
     for entry in fs::read_dir(tempfile::env::temp_dir()).into_iter().flatten().flatten() {
         let is_ours = entry.file_name().to_string_lossy().starts_with(PREFIX)
             && entry.file_type().is_ok_and(|kind| kind.is_dir());

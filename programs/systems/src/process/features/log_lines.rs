@@ -1,10 +1,10 @@
 //! Counts the templates in the logs of a sweep, and lists those that have appeared only after a fault.
 
-use crate::base::safe_text::path_argument;
-use crate::base::shared_sort::SharedSort;
-use crate::base::short_text::printable;
-use crate::base::time::{Span, Time};
-use crate::engine::features::{RunFeatures, Severity, Template};
+use seaworthy_engine::base::safe_text::path_argument;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::features::{RunFeatures, Severity, Template};
 use seaworthy_protocol::mistakes::contains_phrase;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -19,7 +19,7 @@ const EXAMPLE_MAX: usize = 300;
 /// By their rank, and the hash of their text.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(from = "Vec<CountedTemplate>", into = "Vec<CountedTemplate>")]
-pub(crate) struct LogLines(BTreeMap<(Rank, u64), CountedTemplate>);
+pub struct LogLines(BTreeMap<(Rank, u64), CountedTemplate>);
 
 /// The severity, and whether the line is free of crash messages and exceptions such as `KeyError`. The lowest rank is the gravest.
 type Rank = (Severity, bool);
@@ -33,33 +33,33 @@ struct CountedTemplate {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Occurrences {
-    pub(crate) runs: u64,
+pub struct Occurrences {
+    pub runs: u64,
     /// The occurrence with the lowest seed.
     #[serde(flatten)]
-    pub(crate) first: Occurrence,
+    pub first: Occurrence,
 }
 
 /// The first line with a template in one run.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(crate) struct Occurrence {
+pub struct Occurrence {
     seed: u64,
     argument: String,
-    pub(crate) node: u64,
-    pub(crate) at: Span,
-    pub(crate) line: String,
+    pub node: u64,
+    pub at: Span,
+    pub line: String,
     /// The path of its log file; `None` for stdout and stderr.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) file: Option<String>,
+    pub file: Option<String>,
 }
 
 /// A template that no run has shown without a fault.
 #[derive(Serialize)]
-pub(crate) struct LineUnderFaults<'a> {
-    pub(crate) severity: Severity,
-    pub(crate) template: &'a str,
+pub struct LineUnderFaults<'a> {
+    pub severity: Severity,
+    pub template: &'a str,
     #[serde(flatten)]
-    pub(crate) seen: &'a Occurrences,
+    pub seen: &'a Occurrences,
 }
 
 impl LogLines {
@@ -112,7 +112,7 @@ impl LogLines {
     }
 
     /// Crashes first, then other errors, and among lines of one rank the rarest.
-    pub(crate) fn under_faults(&self) -> Vec<LineUnderFaults<'_>> {
+    pub fn under_faults(&self) -> Vec<LineUnderFaults<'_>> {
         let lines = self.0.values().filter_map(|CountedTemplate { severity, template, under_faults }| {
             Some(LineUnderFaults { severity: *severity, template, seen: under_faults.as_ref()? })
         });
@@ -124,7 +124,7 @@ impl LogLines {
     }
 
     /// Whether there may have been more templates than it keeps.
-    pub(crate) fn is_sample(&self) -> bool {
+    pub fn is_sample(&self) -> bool {
         self.0.len() == TEMPLATES_MAX
     }
 }
@@ -139,7 +139,7 @@ fn rank_of(severity: Severity, template: &str) -> Rank {
 
 impl LineUnderFaults<'_> {
     /// The command that shows the line. A trace lacks the lines of log files.
-    pub(crate) fn command(&self, program: &str) -> String {
+    pub fn command(&self, program: &str) -> String {
         let Occurrence { seed, argument, node, file, .. } = &self.seen.first;
         let how = if file.is_some() { "--export logs".to_owned() } else { format!("--trace --node {node}") };
         format!("{program} replay {} --seed {seed} {how}", path_argument(argument))
@@ -163,8 +163,8 @@ impl From<LogLines> for Vec<CountedTemplate> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::engine::features::Appearance;
     use seaworthy_core::types::NodeId;
+    use seaworthy_engine::engine::features::Appearance;
     use seaworthy_protocol::log_lines::NewLine;
 
     /// Each run has one error in common with all others, and 500 lines of its own.

@@ -1,26 +1,30 @@
 //! The folder with the [marked copies](seaworthy_protocol::blocks) of the programs, for as long as a sweep lasts.
 
+use super::collecting;
 use super::copy_folder::CopyFolder;
 use super::reached_code::{ReachedCode, unmatched_in_all};
-use crate::base::catch_panic::catch_panic;
-use crate::base::time::Span;
-use crate::engine::features::{CollectedFeatures, RunFeature, RunFeatures};
-use crate::scenarios::Scenario;
-use crate::scenarios::model::{Action, TimelineEvent};
-use crate::scenarios::scalar::Target;
-use crate::simulator::RunRequest;
-use crate::simulator::{CodeObserver, Simulator};
+use crate::process::code_observer;
+use crate::process::code_observer::HostObserver;
+use crate::scenarios::calm::CalmScenarios;
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::features::{CollectedFeatures, RunFeature, RunFeatures};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Action, TimelineEvent};
+use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_protocol::blocks::{
     Block, DescribeCode, ProgramCode, ProgramId, ProgramKind, dependencies_file, marked_copy,
 };
+use seaworthy_search::simulator::RunRequest;
+use seaworthy_search::simulator::Simulator;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Seek, SeekFrom, Write};
 
 const CHANGED_RUN: &str = "breakpoints changed a run; if the program reads its own code, write `code_coverage = false` in the system file";
 
-pub(crate) struct MarkedPrograms<'a> {
-    observer: &'a dyn CodeObserver,
+pub struct MarkedPrograms<'a> {
+    observer: &'a HostObserver,
     folder: CopyFolder,
     /// The blocks that have lost their breakpoints, each with the `is_after_fault` of that copy.
     unmarked: BTreeSet<(ProgramId, bool, u32)>,
@@ -32,9 +36,8 @@ pub(crate) struct MarkedPrograms<'a> {
 
 impl<'a> MarkedPrograms<'a> {
     /// Lets all later runs of a sweep report their blocks. It must come before any survey. The error says why they cannot.
-    pub(crate) fn begin(simulator: &'a Simulator) -> Result<Self, String> {
-        let observer =
-            simulator.code_observer.as_deref().ok_or("the system file has `code_coverage = false`")?;
+    pub fn begin(simulator: &'a Simulator) -> Result<Self, String> {
+        let observer = code_observer(simulator).ok_or("the system file has `code_coverage = false`")?;
         let folder =
             CopyFolder::create().map_err(|error| format!("cannot make a temporary folder: {error}"))?;
         let dependencies = serde_json::json!(observer.dependencies()).to_string();
@@ -43,7 +46,10 @@ impl<'a> MarkedPrograms<'a> {
         let scenario = trial_scenario(simulator);
         let trial = || {
             let run = || {
-                simulator.execute(RunRequest::new(&scenario, 0).for_sweep(CollectedFeatures::First, false))
+                simulator.execute(collecting(
+                    RunRequest::new(&scenario, 0).for_sweep(false),
+                    CollectedFeatures::First,
+                ))
             };
             catch_panic(run).ok().filter(|(report, _)| !report.is_interrupted())
         };
@@ -71,17 +77,17 @@ impl<'a> MarkedPrograms<'a> {
     }
 
     /// Fails if the system has noticed the breakpoints in some run, after which the runs have gone on without them.
-    pub(crate) fn check(&self) -> Result<(), String> {
+    pub fn check(&self) -> Result<(), String> {
         if self.observer.uses_copies() { Ok(()) } else { Err(CHANGED_RUN.into()) }
     }
 
     /// Goes on without breakpoints, because the system noticed them before the sweep was resumed.
-    pub(crate) fn give_up(&self) {
+    pub fn give_up(&self) {
         self.observer.use_copies_in(None);
     }
 
     /// Removes the breakpoints that are needless since `code` has counted this run, except those that `stays` names.
-    pub(crate) fn after_run(
+    pub fn after_run(
         &mut self,
         code: &ReachedCode,
         features: &RunFeatures,
@@ -102,7 +108,7 @@ impl<'a> MarkedPrograms<'a> {
     }
 
     /// The offsets of the blocks of a program's own code.
-    pub(crate) fn own_blocks(&mut self, program: ProgramId, real_path: &str) -> BTreeSet<u32> {
+    pub fn own_blocks(&mut self, program: ProgramId, real_path: &str) -> BTreeSet<u32> {
         let code = self.take_code(program, real_path);
         let offsets = code.iter().flat_map(|code| &code.blocks).map(|block| block.0).collect();
         self.described.insert(program, code);
@@ -110,7 +116,7 @@ impl<'a> MarkedPrograms<'a> {
     }
 
     /// The `covered_dependencies` that match nothing in the programs that [`own_blocks`](Self::own_blocks) has read.
-    pub(crate) fn unmatched_dependencies(&self) -> Vec<&str> {
+    pub fn unmatched_dependencies(&self) -> Vec<&str> {
         unmatched_in_all(self.described.values().flatten())
     }
 
@@ -124,7 +130,7 @@ impl<'a> MarkedPrograms<'a> {
     }
 
     /// Gives each program of a server its functions and lines.
-    pub(crate) fn describe(&mut self, code: &mut ReachedCode) {
+    pub fn describe(&mut self, code: &mut ReachedCode) {
         let mut errors = Vec::new();
         for (id, program) in code.programs.iter_mut().filter(|(_, program)| !program.names.is_empty()) {
             match self.take_code(*id, &program.real_path) {

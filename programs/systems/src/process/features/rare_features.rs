@@ -1,11 +1,11 @@
 //! Knows the first moments at which runs have shown each feature after a fault, and chooses the one that has the next turn.
 
 use super::reached_code::RUNS_MAX;
-use crate::base::time::{Span, Time};
-use crate::engine::features::{RunFeature, RunFeatures};
-use crate::search::generators::language::draw::Draw;
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::features::{RunFeature, RunFeatures};
 use seaworthy_protocol::blocks::ProgramId;
+use seaworthy_search::generators::language::draw::Draw;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -39,9 +39,9 @@ pub(crate) struct Moment<R> {
     pub(crate) node: NodeId,
 }
 
-pub(crate) struct RareFeatures<R> {
+pub struct RareFeatures<R> {
     /// The offsets of each program's own blocks. Those of its runtime and its libraries are noise.
-    pub(crate) own_blocks: BTreeMap<ProgramId, BTreeSet<u32>>,
+    pub own_blocks: BTreeMap<ProgramId, BTreeSet<u32>>,
     runs: u64,
     features: BTreeMap<RunFeature, Rarity<R>>,
     /// The number of those that are lines or marks.
@@ -165,7 +165,7 @@ impl<R: Clone> RareFeatures<R> {
     }
 
     /// Whether another run that reaches this coverage point would still be counted. Once false, this stays false.
-    pub(crate) fn counts(&self, feature: &RunFeature) -> bool {
+    pub fn counts(&self, feature: &RunFeature) -> bool {
         match (self.features.get(feature), feature) {
             (Some(rarity), _) => rarity.limit_at.is_none(),
             (None, RunFeature::Block(id, offset)) => {

@@ -2,7 +2,7 @@
 //!
 //! A count stops at a limit, from which on the block needs no breakpoint. So it does not matter which later runs still report it.
 
-use crate::engine::features::RunFeatures;
+use seaworthy_engine::engine::features::RunFeatures;
 use seaworthy_protocol::blocks::{ProgramCode, ProgramId, ProgramKind};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,7 +15,7 @@ const CALM_RUNS_MAX: u8 = 2;
 pub(super) const RUNS_MAX: u8 = 4;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct ReachedCode {
+pub struct ReachedCode {
     pub(super) runs: u64,
     /// By their ids.
     pub(super) programs: BTreeMap<ProgramId, ReachedProgram>,
@@ -24,7 +24,7 @@ pub(crate) struct ReachedCode {
     pub(super) unseen: BTreeSet<(String, String)>,
     /// The items of `unseen` whose reason is an error of the real machine, such as a full disk.
     #[serde(default)]
-    pub(crate) errors: BTreeSet<(String, String)>,
+    pub errors: BTreeSet<(String, String)>,
     /// The names of the system's tools and of the shared libraries that servers have used. Their code is not counted.
     #[serde(default)]
     pub(super) tools: BTreeSet<String>,

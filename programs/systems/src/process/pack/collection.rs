@@ -1,11 +1,11 @@
 //! Collects the inputs of a run, lists them, and writes them as a pack.
 
 use super::{Checks, FORMAT, INDEX, Index, LIMITS, PackedSystem, SAVED};
-use crate::base::short_text::{grouped, printable};
-use crate::base::version::Version;
-use crate::files::private_part;
-use crate::systems::process::system_file::{images_and_secrets, text_and_real_path};
+use crate::process::system_file::{images_and_secrets, text_and_real_path};
+use seaworthy_engine::base::short_text::{grouped, printable};
+use seaworthy_engine::base::version::Version;
 use seaworthy_protocol::inputs::{Entry, Lookup, names_in, real_path};
+use seaworthy_search::files::private_part;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, ErrorKind, Read, Write};
@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 
 const COMPRESSION_LEVEL: i32 = 3;
 
-pub(crate) struct Collection {
+pub struct Collection {
     index: Index,
     /// The real path of each input, by its number.
     files: Vec<PathBuf>,
@@ -23,7 +23,7 @@ pub(crate) struct Collection {
 
 impl Collection {
     /// The strings are the paths of the system file and of its old version.
-    pub(in crate::frontend::cli) fn of(
+    pub fn of(
         (new, old): (&str, Option<&str>),
         lookups: &BTreeSet<(Version, Lookup)>,
         checks: Checks,
@@ -48,7 +48,7 @@ impl Collection {
     }
 
     /// The private files that would be packed although `included` does not cover them. A private folder stands for the files in it.
-    pub(crate) fn private_inputs(&self, included: &[PathBuf]) -> BTreeSet<PathBuf> {
+    pub fn private_inputs(&self, included: &[PathBuf]) -> BTreeSet<PathBuf> {
         let images = Vec::from_iter(self.index.systems().flat_map(|system| system.inputs.images.values()));
         // Seaworthy itself keeps unpacked images private. The system file names them as the programs to run.
         let is_in_image = |file: &Path| images.iter().any(|image| file.starts_with(&image.folder));
@@ -65,7 +65,7 @@ impl Collection {
     }
 
     /// `saved` is the folder of the saved failure.
-    pub(crate) fn write(&self, saved: &Path, file: &mut dyn Write) -> io::Result<()> {
+    pub fn write(&self, saved: &Path, file: &mut dyn Write) -> io::Result<()> {
         let mut encoder = zstd::Encoder::new(file, COMPRESSION_LEVEL)?;
         encoder.include_checksum(true)?;
         let mut archive = tar::Builder::new(encoder);
@@ -86,7 +86,7 @@ impl Collection {
     }
 
     /// Lines that name each real path in the pack.
-    pub(crate) fn listing(&self) -> Vec<String> {
+    pub fn listing(&self) -> Vec<String> {
         let shown = |path: &Path| printable(&path.to_string_lossy(), usize::MAX);
         let mut whole = BTreeMap::from_iter(self.files.iter().zip(self.index.sizes.iter().copied()));
         whole.extend(self.index.systems().map(|system| (&system.path, system.text.len() as u64)));

@@ -6,14 +6,14 @@
 mod collection;
 mod unpacking;
 
-pub(super) use collection::Collection;
-pub(super) use unpacking::{Unpacked, is_pack};
+pub use collection::Collection;
+pub use unpacking::{Unpacked, is_pack};
 
 use seaworthy_protocol::inputs::PackedInputs;
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
 
-pub(super) const EXTENSION: &str = "pack";
+pub const EXTENSION: &str = "pack";
 
 const INDEX: &str = "seaworthy-pack.json";
 const FORMAT: u64 = 1;
@@ -49,9 +49,9 @@ struct PackedSystem {
 
 /// The options that decide at which violation a run ends.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Checks {
-    pub(super) without: Vec<String>,
-    pub(super) harms_only: bool,
+pub struct Checks {
+    pub without: Vec<String>,
+    pub harms_only: bool,
 }
 
 impl Index {

@@ -3,9 +3,8 @@
 use super::{
     BYTES_MAX, Checks, EXTENSION, FORMAT, INDEX, INDEX_BYTES_MAX, Index, LIMITS, PackedSystem, SAVED,
 };
-use crate::base::short_text::printable;
-use crate::frontend::cli::Error;
-use crate::systems::process::system_file::PackedFile;
+use crate::process::system_file::PackedFile;
+use seaworthy_engine::base::short_text::printable;
 use seaworthy_protocol::inputs::Entry;
 use std::fs::{self, File};
 use std::io::{self, Read};
@@ -16,16 +15,16 @@ use tempfile::TempDir;
 const PADDING_MAX: u64 = 64 << 10;
 
 #[derive(Debug)]
-pub(crate) struct Unpacked {
+pub struct Unpacked {
     /// The unpacked failure, with its inputs next to its usual files.
-    pub(crate) folder: TempDir,
-    pub(crate) system: PackedFile,
-    pub(crate) old_system: Option<PackedFile>,
-    pub(in crate::frontend::cli) checks: Checks,
+    pub folder: TempDir,
+    pub system: PackedFile,
+    pub old_system: Option<PackedFile>,
+    pub checks: Checks,
 }
 
 /// Whether a file has the name or the beginning of a pack.
-pub(crate) fn is_pack(path: &Path) -> bool {
+pub fn is_pack(path: &Path) -> bool {
     let mut name = [0; INDEX.len()];
     let mut read_name = || zstd::Decoder::new(File::open(path)?)?.read_exact(&mut name);
     path.is_file()
@@ -34,16 +33,16 @@ pub(crate) fn is_pack(path: &Path) -> bool {
 }
 
 impl Unpacked {
-    pub(crate) fn open(path: &Path) -> Result<Self, Error> {
-        crate::files::note_input(path);
+    pub fn open(path: &Path) -> Result<Self, String> {
+        seaworthy_search::files::note_input(path);
         Self::read(path).map_err(|error| {
             let reason = printable(&error.to_string(), 300);
-            Error::Input(match error.kind() {
+            match error.kind() {
                 io::ErrorKind::Other | io::ErrorKind::InvalidData | io::ErrorKind::UnexpectedEof => {
                     format!("{} is damaged or is not a pack: {reason}", path.display())
                 }
                 _ => format!("cannot unpack {}: {reason}", path.display()),
-            })
+            }
         })
     }
 

@@ -3,14 +3,14 @@
 use super::Mistake;
 use super::document::Document;
 use super::schema::example;
-use crate::base::short_text::printable;
-use crate::scenarios::UsedImage;
-use crate::scenarios::scalar::MAX_SPAN;
-use crate::systems::process::images::{ImageError, Images};
+use crate::process::images::{ImageError, Images};
+use seaworthy_engine::base::short_text::printable;
+use seaworthy_engine::scenarios::scalar::MAX_SPAN;
 use seaworthy_protocol::commands::containers::{Container, Mount};
 use seaworthy_protocol::commands::{CommandLine, Commands, Role};
 use seaworthy_protocol::images::Image;
 use seaworthy_protocol::inputs::PackedInputs;
+use seaworthy_search::scenarios::UsedImage;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path};
 

@@ -3,7 +3,7 @@
 use super::keys::Keys;
 use super::overridden_settings;
 use super::{services, workloads};
-use crate::base::excuse::Excuse;
+use seaworthy_engine::base::excuse::Excuse;
 use seaworthy_protocol::commands::services::JOB_FINISHED;
 use seaworthy_protocol::commands::{Commands, Guarantee, Property, READY, STALL_POINTS};
 use seaworthy_protocol::process_end::FINISHED;

@@ -3,7 +3,7 @@
 use super::Mistake;
 use super::conversion::convert;
 use super::keys::Keys;
-use crate::base::fault::FaultKind;
+use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_protocol::commands::Guarantee;
 use serde::Deserialize;
 use std::ops::Range;

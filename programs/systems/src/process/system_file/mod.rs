@@ -24,16 +24,16 @@ mod tests;
 use super::ProcessSystem;
 use super::code_observer::HostObserver;
 use super::hello::Hello;
-use crate::base::invalid_field::InvalidField;
-use crate::base::safe_text::Shell;
-use crate::base::time::Time;
-use crate::engine::report::FoundViolation;
-use crate::files::tested::ProgramFiles;
-use crate::scenarios::{Diagnostics, Problem};
+use crate::tested::ProgramFiles;
 use document::Document;
+use seaworthy_engine::base::invalid_field::InvalidField;
+use seaworthy_engine::base::safe_text::Shell;
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::report::FoundViolation;
 use seaworthy_protocol::commands::{COMMANDS_VARIABLE, Commands, HELLO_VARIABLE, TRACE_VARIABLE};
 use seaworthy_protocol::images::Image;
 use seaworthy_protocol::platform::{EXPLAINED_FAILURE, rejection_of_platform};
+use seaworthy_search::scenarios::{Diagnostics, Problem};
 use secrets::SecretsFile;
 use serde_json::Value;
 use std::io;
@@ -47,7 +47,7 @@ use std::time::Duration;
 pub const HOST_ARGUMENT: &str = "linux-host";
 
 /// The default for the time of one step. A runtime may compile for seconds before it first waits.
-pub(crate) const FILE_TIMEOUT: Duration = Duration::from_secs(20);
+pub const FILE_TIMEOUT: Duration = Duration::from_secs(20);
 
 const CODE: &str = "E0401";
 const WARNING_CODE: &str = "W0401";
@@ -64,23 +64,23 @@ pub fn use_this_program_as_host() {
 
 /// How the system of a file is started.
 #[derive(Clone)]
-pub(crate) struct SystemFile {
-    pub(crate) path: String,
-    pub(crate) timeout: Duration,
+pub struct SystemFile {
+    pub path: String,
+    pub timeout: Duration,
     /// Whether each system call is a line of the log.
-    pub(crate) traces_calls: bool,
+    pub traces_calls: bool,
     /// With it, `path` is only a name for messages.
-    pub(crate) packed: Option<PackedFile>,
+    pub packed: Option<PackedFile>,
 }
 
 /// A system file from a pack.
 #[derive(Clone, Debug)]
-pub(crate) struct PackedFile {
+pub struct PackedFile {
     pub(crate) text: String,
     /// The path of the pack.
     pub(crate) pack: String,
     /// The file's original path.
-    pub(crate) path: PathBuf,
+    pub path: PathBuf,
     /// See [`Commands::packed_inputs`].
     pub(crate) inputs: PathBuf,
     /// The text of the file that the `secrets` key names.
@@ -89,7 +89,7 @@ pub(crate) struct PackedFile {
 
 /// Why a system file cannot be used.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum FileError {
+pub enum FileError {
     #[error(transparent)]
     Invalid(#[from] Diagnostics),
     #[error("cannot run {path}: {detail}")]
@@ -118,8 +118,7 @@ struct Mistake {
 
 impl SystemFile {
     /// Whether the value of `--system` names a file. A command may end with such a name too.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn is_named_by(value: &str) -> bool {
+    pub fn is_named_by(value: &str) -> bool {
         value.to_ascii_lowercase().ends_with(".toml")
             && (!value.contains(char::is_whitespace) || Path::new(value).is_file())
     }
@@ -133,7 +132,7 @@ impl SystemFile {
         files
     }
 
-    pub(crate) fn start(&self) -> Result<ProcessSystem, FileError> {
+    pub fn start(&self) -> Result<ProcessSystem, FileError> {
         let content = Content::read(&self.path, self.packed.as_ref())?;
         let files = Arc::new(self.real_files(&content));
         // Windows cannot even start a host to ask it.
@@ -165,7 +164,7 @@ impl SystemFile {
             FileError::NoHost { path: self.path.clone(), detail }
         })?;
         system.description.images = containers::used_images(&content.commands);
-        system.description.files = vec![files];
+        system.files = vec![files];
         let warnings = content.warnings.into_iter().map(|warning| warning.with_code(WARNING_CODE));
         let warnings = Diagnostics::warnings_of_other_file(&self.path, &content.text, warnings);
         let code_observer = content
@@ -192,7 +191,6 @@ fn passable(commands: String, has_secrets: bool) -> io::Result<String> {
 
 /// Loads a text as the file at this real path would be loaded, before its images are saved. Each image is taken to have a command and
 /// a health check. `secrets` is the text of the file that its `secrets` key names.
-#[cfg(feature = "system-cli")]
 pub(crate) fn check_without_images(
     name: &str,
     text: &str,
@@ -214,13 +212,11 @@ fn refusal(name: &str, text: &str, mut mistakes: Vec<Mistake>) -> Diagnostics {
 }
 
 /// What a pack holds of a system file.
-#[cfg(feature = "system-cli")]
 pub(crate) fn text_and_real_path(name: &str) -> Result<(String, PathBuf), String> {
     text::read(Path::new(name)).map_err(|mistake| format!("{name}: {}", mistake.message))
 }
 
 /// The inputs of a pack that no host looks up: the images and the secrets of a system file.
-#[cfg(feature = "system-cli")]
 pub(crate) fn images_and_secrets(
     name: &str,
 ) -> Result<(seaworthy_protocol::inputs::PackedInputs, Option<SecretsFile>), String> {

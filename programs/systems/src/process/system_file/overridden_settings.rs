@@ -2,7 +2,7 @@
 
 use super::Mistake;
 use super::document::Document;
-use crate::base::short_text::listed;
+use seaworthy_engine::base::short_text::listed;
 use seaworthy_protocol::commands::{CommandLine, Commands};
 use std::collections::BTreeMap;
 

@@ -13,7 +13,6 @@ const SECRET_START: &str = "{{secret:";
 const SECRET_END: &str = "}}";
 
 /// The file with the values.
-#[cfg_attr(not(feature = "system-cli"), expect(dead_code, reason = "only `pack` reads it"))]
 pub(crate) struct SecretsFile {
     pub(crate) path: PathBuf,
     pub(crate) text: String,

@@ -2,10 +2,10 @@
 
 use super::Mistake;
 use super::document::Document;
-use crate::base::deployment::{Deployment, NETWORK};
-use crate::base::fault::FAULT_KINDS;
-use crate::base::nearest_name::right_spelling;
-use crate::base::quorums::MAX_NODES;
+use seaworthy_engine::base::deployment::{Deployment, NETWORK};
+use seaworthy_engine::base::fault::FAULT_KINDS;
+use seaworthy_engine::base::nearest_name::right_spelling;
+use seaworthy_engine::base::quorums::MAX_NODES;
 use seaworthy_protocol::commands::services::{Milestone, Service};
 use seaworthy_protocol::commands::{Commands, RestartPolicy, Role, STALL_POINTS};
 use serde_json::{Value, json};

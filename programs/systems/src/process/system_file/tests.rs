@@ -29,7 +29,7 @@ fn mistakes(text: &str) -> Vec<String> {
 
 #[test]
 fn the_stored_schema_matches_the_keys() {
-    let path = concat!(env!("SEAWORTHY_INCLUDED"), "/linux/system.schema.json");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../linux/system.schema.json");
     let expected = format!("{:#}\n", *schema::SCHEMA);
     if std::env::var_os("INSTA_UPDATE").is_some_and(|value| value == "always") {
         std::fs::write(path, &expected).unwrap();
@@ -349,7 +349,7 @@ fn a_shell_script_with_crlf_is_warned_of() {
 /// A warning that is wrong would teach users to ignore all.
 #[test]
 fn the_examples_have_no_warning() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let below =
         |folder: &str| std::fs::read_dir(root.join(folder)).unwrap().map(|entry| entry.unwrap().path());
     let folders =

@@ -1,8 +1,8 @@
 //! Reads the text of a system file, however an editor has saved it.
 
 use super::Mistake;
-use crate::files::note_input;
 use seaworthy_history::formats::{EncodingError, decode_text};
+use seaworthy_search::files::note_input;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};

@@ -17,8 +17,7 @@ pub(super) fn operation_named(name: &str) -> Option<&'static Operation> {
 
 /// The options of each named workload. With `operations`, they say which optional commands the file has.
 pub(super) fn declared(workloads: &Value, commands: &Commands) -> Map<String, Value> {
-    let mut declared =
-        crate::systems::process::workloads::by_name(workloads).expect("the schema has checked it");
+    let mut declared = crate::process::workloads::by_name(workloads).expect("the schema has checked it");
     for operation in OPERATIONS.iter().filter(|it| it.is_optional && !commands.operations.is_empty()) {
         let Some(Value::Object(options)) = declared.get_mut(&operation.workload.name()) else { continue };
         match (operation.name, commands.operations.contains_key(operation.name)) {

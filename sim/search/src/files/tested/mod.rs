@@ -1,13 +1,31 @@
 //! Knows which real files a system consists of, and what was in them.
 //!
-//! A program's [`ProgramFiles`] grow while it runs, and notice when one of them changes. Their [`TestedProgram`] is what progress and
+//! A program's [`TestedFiles`] grow while it runs, and notice when one of them changes. Their [`TestedProgram`] is what progress and
 //! shards store, so that results about different builds are never added up.
 
 mod state;
 mod stored;
-mod command;
-mod program_files;
 
-pub(crate) use program_files::ProgramFiles;
-pub(crate) use state::{FileState, RealTime, hash, now};
-pub(crate) use stored::{Differences, TestedProgram};
+pub use state::{FileState, hash};
+pub(crate) use stored::Differences;
+pub use stored::{Part, TestedProgram};
+
+use std::path::{Path, PathBuf};
+
+/// The real files that one program has used so far. A system that is linked into this program has none.
+pub trait TestedFiles: Send + Sync {
+    /// Adds the files that earlier runs have used, in their present state.
+    fn include(&self, earlier: &TestedProgram);
+    /// The files that have changed since a run first used them.
+    fn changed(&self) -> Vec<String>;
+    /// Counts each name that has entered or left a listed folder as a changed file.
+    fn blame_listings(&self);
+    /// What the runs so far have tested.
+    fn tested(&self) -> TestedProgram;
+    /// Like [`tested`](Self::tested), but with all files that `earlier` has.
+    fn counterpart_of(&self, earlier: &TestedProgram) -> TestedProgram;
+    /// The name under which a path is stored. It is relative inside the program's folder, so that the folder can be moved.
+    fn name_of(&self, path: &Path) -> String;
+    /// The real path of a stored name.
+    fn path_of(&self, name: &str) -> PathBuf;
+}

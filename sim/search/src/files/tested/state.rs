@@ -1,21 +1,14 @@
 //! What is at a real path, in a form that is the same on every machine and in every checkout.
-#![allow(
-    clippy::disallowed_types,
-    reason = "the times of real files only show that they have changed; no run sees them"
-)]
 
-use seaworthy_protocol::inputs::{Entry, names_in};
 use serde::{Deserialize, Serialize};
-use std::ffi::OsString;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::Path;
-use std::time::SystemTime;
 use xxhash_rust::xxh3::Xxh3;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(crate) enum FileState {
+pub enum FileState {
     Missing,
     Link(String),
     /// With a hash of its names if a run has listed it.
@@ -25,30 +18,12 @@ pub(crate) enum FileState {
 }
 
 impl FileState {
-    /// A link that leads into the `project` folder is stored relative to that folder.
-    pub(super) fn at(path: &Path, project: &Path, with_hash: bool) -> Self {
-        match Entry::at(path) {
-            Entry::Missing => Self::Missing,
-            Entry::Link(target) => {
-                Self::Link(target.strip_prefix(project).unwrap_or(&target).display().to_string())
-            }
-            Entry::Folder => Self::Folder(with_hash.then(|| {
-                hash_of_names(
-                    names_in(path).into_iter().filter(|name| !is_by_product(&name.to_string_lossy())),
-                )
-            })),
-            Entry::File { .. } => {
-                Self::File(with_hash.then(|| hash(path).unwrap_or_else(|_| "unreadable".to_owned())))
-            }
-        }
-    }
-
-    pub(super) fn has_hash(&self) -> bool {
+    pub fn has_hash(&self) -> bool {
         matches!(self, Self::Folder(Some(_)) | Self::File(Some(_)))
     }
 
     /// Whether the two cannot describe the same thing. A state without a hash fits any content.
-    pub(super) fn contradicts(&self, other: &Self) -> bool {
+    pub fn contradicts(&self, other: &Self) -> bool {
         match (self, other) {
             (Self::Folder(one), Self::Folder(other)) | (Self::File(one), Self::File(other)) => {
                 one.is_some() && other.is_some() && one != other
@@ -58,57 +33,9 @@ impl FileState {
     }
 }
 
-/// Whether editors and interpreters leave files with this name beside the sources.
-fn is_by_product(name: &str) -> bool {
-    name.starts_with(['.', '#']) || name.ends_with('~') || name == "__pycache__"
-}
-
-/// Changes whenever a file does, and takes only one system call to get.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) struct Stamp {
-    bytes: u64,
-    modified: Option<SystemTime>,
-    /// The inode and the time of its last change, which a program cannot set back.
-    #[cfg(unix)]
-    inode: (u64, i64, i64),
-}
-
-impl Stamp {
-    /// `None` if nothing is there.
-    pub(super) fn at(path: &Path) -> Option<Self> {
-        #[cfg(unix)]
-        use std::os::unix::fs::MetadataExt;
-        let metadata = path.symlink_metadata().ok()?;
-        Some(Self {
-            bytes: metadata.len(),
-            modified: metadata.modified().ok(),
-            #[cfg(unix)]
-            inode: (metadata.ino(), metadata.ctime(), metadata.ctime_nsec()),
-        })
-    }
-}
-
-/// When a run or a process began, to compare with the times of files.
-#[derive(Clone, Copy)]
-pub(crate) struct RealTime(SystemTime);
-
-pub(crate) fn now() -> RealTime {
-    RealTime(SystemTime::now())
-}
-
-impl RealTime {
-    /// A file from the future was written by a machine with another clock, and doesn't count.
-    pub(super) fn precedes(self, stamp: Option<Stamp>) -> bool {
-        stamp.and_then(|stamp| stamp.modified).is_some_and(|time| self.0 < time && time <= SystemTime::now())
-    }
-}
-
-/// The hash of a file's content, or of the names in a folder.
-pub(crate) fn hash(path: &Path) -> io::Result<String> {
+/// The hash of a file's content. Anything but a regular file counts as empty.
+pub fn hash(path: &Path) -> io::Result<String> {
     let metadata = path.metadata()?;
-    if metadata.is_dir() {
-        return Ok(hash_of_names(names_in(path)));
-    }
     let mut hasher = Xxh3::new();
     if metadata.is_file() {
         let mut file = File::open(path)?.take(metadata.len());
@@ -118,13 +45,4 @@ pub(crate) fn hash(path: &Path) -> io::Result<String> {
         }
     }
     Ok(format!("{:016x}", hasher.digest()))
-}
-
-fn hash_of_names(names: impl IntoIterator<Item = OsString>) -> String {
-    let mut hasher = Xxh3::new();
-    for name in names {
-        hasher.update(name.as_encoded_bytes());
-        hasher.update(b"/");
-    }
-    format!("{:016x}", hasher.digest())
 }

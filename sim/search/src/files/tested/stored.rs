@@ -8,21 +8,21 @@ use std::path::Path;
 use std::sync::OnceLock;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct TestedProgram {
+pub struct TestedProgram {
     /// What selects the program: its system file, its pack, its executable, or the words and modules of its command. They are
     /// compared by position, because the same program may be built into another folder each time.
-    pub(crate) parts: Vec<Part>,
+    pub parts: Vec<Part>,
     /// What its runs have found at each path. Relative paths start at the folder of the system file.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(crate) files: BTreeMap<String, FileState>,
+    pub files: BTreeMap<String, FileState>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Part {
-    pub(crate) name: String,
+pub struct Part {
+    pub name: String,
     /// `None` for a word that names no input.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) hash: Option<String>,
+    pub hash: Option<String>,
 }
 
 /// The names that differ between an earlier and a later program.
@@ -44,7 +44,7 @@ impl TestedProgram {
     }
 
     /// On Linux, this reads the running program even if a build has replaced its file.
-    pub(crate) fn hash_of_executable() -> Option<String> {
+    pub fn hash_of_executable() -> Option<String> {
         static HASH: OnceLock<Option<String>> = OnceLock::new();
         HASH.get_or_init(|| hash(Path::new("/proc/self/exe")).or_else(|_| hash(&env::current_exe()?)).ok())
             .clone()

@@ -6,23 +6,18 @@ use std::str::FromStr;
 
 /// Where a branch leaves its parent. Its text is like `17,n2,2345678us`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct BranchPoint {
+pub struct BranchPoint {
     /// The seed of the new moves. Branches from the same moment have consecutive numbers.
-    pub(crate) number: u64,
+    pub number: u64,
     /// The node that most of the new moves target.
-    pub(crate) node: u64,
+    pub node: u64,
     /// Whole microseconds since the start of the run. All that happens until then is the same as in the parent.
-    pub(crate) at: Span,
+    pub at: Span,
 }
 
 impl BranchPoint {
     /// Right after a step that `node` has made at this time.
-    #[cfg(feature = "system-cli")]
-    pub(crate) fn after(
-        step: crate::base::time::Time,
-        node: seaworthy_core::types::NodeId,
-        number: u64,
-    ) -> Self {
+    pub fn after(step: crate::base::time::Time, node: seaworthy_core::types::NodeId, number: u64) -> Self {
         Self { number, node: node.get(), at: Span::micros(step.0.div_ceil(1_000)) }
     }
 }

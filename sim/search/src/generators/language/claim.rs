@@ -96,7 +96,7 @@ pub(crate) fn describe(scenario: &Scenario) -> String {
 }
 
 /// The same, without the settings of a Raft that mean nothing to `system`.
-pub(crate) fn describe_for(system: &SystemDescription, scenario: &Scenario) -> String {
+pub fn describe_for(system: &SystemDescription, scenario: &Scenario) -> String {
     let capabilities = &system.declaration.capabilities;
     if system.declaration.server.is_some() {
         return describe_for_server(scenario);

@@ -6,7 +6,7 @@ use crate::scenarios::scalar::Ppm;
 
 /// How likely a choice is. A certain one takes no random number.
 #[derive(Clone, Copy)]
-pub(crate) enum Odds {
+pub enum Odds {
     Never,
     OneIn(u64),
     AllButOneIn(u64),
@@ -20,43 +20,43 @@ impl Odds {
 }
 
 /// The random numbers of a scenario. A run draws from other streams, so the same seed can be used for both.
-pub(crate) struct Draw {
+pub struct Draw {
     random: Randomness,
     /// For [`Self::in_turn`]: the digits of the turn that are not used yet, and the sum of the others.
     turn: Option<(u64, u64)>,
 }
 
 impl Draw {
-    pub(crate) fn seeded(seed: u64) -> Self {
+    pub fn seeded(seed: u64) -> Self {
         Self { random: Randomness::seeded(seed), turn: None }
     }
 
-    pub(crate) fn take_turn(&mut self, turn: u64) {
+    pub fn take_turn(&mut self, turn: u64) {
         self.turn = Some((turn, 0));
     }
 
     /// Turns in a row go through all combinations of these choices, and neighbours mostly differ in each. Without a turn, it is random.
-    pub(crate) fn in_turn<T: Copy>(&mut self, values: &[T]) -> T {
+    pub fn in_turn<T: Copy>(&mut self, values: &[T]) -> T {
         let Some((rest, sum)) = &mut self.turn else { return self.any_of(values) };
         let count = values.len() as u64;
         (*sum, *rest) = (*sum + *rest % count, *rest / count);
         values[(*sum % count) as usize]
     }
 
-    pub(crate) fn below(&mut self, bound: u64) -> u64 {
+    pub fn below(&mut self, bound: u64) -> u64 {
         self.random.below(Stream::Swarm, bound)
     }
 
-    pub(crate) fn between(&mut self, min: u64, max: u64) -> u64 {
+    pub fn between(&mut self, min: u64, max: u64) -> u64 {
         self.random.between(Stream::Swarm, min, max)
     }
 
     /// `true` with a probability of 1 in `count`.
-    pub(crate) fn one_in(&mut self, count: u64) -> bool {
+    pub fn one_in(&mut self, count: u64) -> bool {
         self.below(count) == count - 1
     }
 
-    pub(crate) fn happens(&mut self, odds: Odds) -> bool {
+    pub fn happens(&mut self, odds: Odds) -> bool {
         match odds {
             Odds::Never => false,
             Odds::OneIn(count) => self.one_in(count),
@@ -66,7 +66,7 @@ impl Draw {
     }
 
     /// One of the values, with a probability in proportion to its weight.
-    pub(crate) fn of<T: Copy>(&mut self, weighted: &[(T, u32)]) -> T {
+    pub fn of<T: Copy>(&mut self, weighted: &[(T, u32)]) -> T {
         let weights = weighted.iter().map(|(_, weight)| *weight).collect::<Vec<_>>();
         weighted[self.random.weighted(Stream::Swarm, &weights)].0
     }
@@ -84,23 +84,23 @@ impl Draw {
         })
     }
 
-    pub(crate) fn any_of<T: Copy>(&mut self, values: &[T]) -> T {
+    pub fn any_of<T: Copy>(&mut self, values: &[T]) -> T {
         values[self.below(values.len() as u64) as usize]
     }
 
     /// A number from 1 to 2 to the power of `bits`. Each order of magnitude is equally likely.
-    pub(crate) fn any_magnitude(&mut self, bits: u64) -> u64 {
+    pub fn any_magnitude(&mut self, bits: u64) -> u64 {
         let least = 1 << self.below(bits);
         self.between(least, 2 * least)
     }
 
     /// A probability from 0.1 % to `percent`, in steps of 0.1 %.
-    pub(crate) fn percent(&mut self, percent: u64) -> Ppm {
+    pub fn percent(&mut self, percent: u64) -> Ppm {
         Ppm::new(self.between(1, percent * 10) as u32 * 1_000)
     }
 }
 
 /// `span` in whole microseconds, at least one, so that scenarios are easier to read.
-pub(crate) fn whole_micros(span: Span) -> Span {
+pub fn whole_micros(span: Span) -> Span {
     Span::micros((span.0 / 1_000).max(1))
 }

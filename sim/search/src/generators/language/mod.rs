@@ -4,10 +4,11 @@
 //! Each move draws its details, and writes only what the system supports. The order of the draws decides what a seed stands
 //! for, so a new draw in a move changes the scenarios of all generators that use it.
 
-pub(crate) mod draw;
-pub(crate) mod schedule;
-pub(crate) mod branch_point;
-pub(crate) mod script;
+pub mod draw;
+pub mod schedule;
+pub mod branch_point;
+pub(crate) mod situation_table;
+pub mod script;
 pub(crate) mod settings;
 mod initial_logs;
 pub(crate) mod moves;
@@ -20,4 +21,4 @@ mod contested_election;
 mod operators;
 mod variations;
 mod leaders_learners;
-pub(crate) mod claim;
+pub mod claim;

@@ -24,17 +24,17 @@ const SHORTEST_IMPAIRMENT: Span = Span::millis(1);
 const CLIENTS: u32 = 100;
 
 /// The number of the first of them. Lower ones are left to a workload.
-pub(crate) const FIRST_CLIENT: u32 = 10;
+pub const FIRST_CLIENT: u32 = 10;
 
 /// All appends of a run may be open at once, and the search for their order takes time that is exponential in their number.
 const APPENDS_MAX: u32 = 6;
 
 #[derive(Clone)]
-pub(crate) struct Schedule<'a> {
+pub struct Schedule<'a> {
     system: &'a Declaration,
-    pub(crate) now: Span,
+    pub now: Span,
     /// The end of the faults, if it is set in advance. Actions from then on are left out.
-    pub(crate) end: Option<Span>,
+    pub end: Option<Span>,
     pub(super) events: Vec<TimelineEvent>,
     rules: Vec<Rule>,
     /// The rules that decide after those of the impairments.
@@ -46,19 +46,19 @@ pub(crate) struct Schedule<'a> {
 
 /// Some of the messages between nodes.
 #[derive(Clone, Copy)]
-pub(crate) struct Messages {
+pub struct Messages {
     /// `None` for all senders.
-    pub(crate) from: Option<u64>,
+    pub from: Option<u64>,
     /// `None` for all receivers.
-    pub(crate) to: Option<u64>,
-    pub(crate) kind: Option<MessageKind>,
+    pub to: Option<u64>,
+    pub kind: Option<MessageKind>,
     /// Only those that are sent within this time after the impairment begins. Otherwise those until it ends.
-    pub(crate) within: Option<Span>,
+    pub within: Option<Span>,
 }
 
 /// A fault that lasts until it is released.
 #[derive(Clone, Copy)]
-pub(crate) enum Impairment {
+pub enum Impairment {
     Drop(Messages),
     /// The messages arrive from the release on.
     Hold(Messages),
@@ -79,15 +79,15 @@ pub(crate) enum Impairment {
 }
 
 impl Messages {
-    pub(crate) fn of_link(from: u64, to: u64) -> Self {
+    pub fn of_link(from: u64, to: u64) -> Self {
         Self { from: Some(from), ..Self::to(to) }
     }
 
-    pub(crate) fn to(node: u64) -> Self {
+    pub fn to(node: u64) -> Self {
         Self { from: None, to: Some(node), kind: None, within: None }
     }
 
-    pub(crate) fn from(node: u64) -> Self {
+    pub fn from(node: u64) -> Self {
         Self { from: Some(node), to: None, kind: None, within: None }
     }
 
@@ -126,7 +126,7 @@ impl Impairment {
 }
 
 impl<'a> Schedule<'a> {
-    pub(crate) fn new(system: &'a Declaration) -> Self {
+    pub fn new(system: &'a Declaration) -> Self {
         Self {
             system,
             now: Span::ZERO,
@@ -141,7 +141,7 @@ impl<'a> Schedule<'a> {
     }
 
     /// A schedule that begins `now`, in a run that has this `timeline`. Its clients are new ones, as far as there are any.
-    pub(crate) fn within(system: &'a Declaration, timeline: &[TimelineEvent], now: Span) -> Self {
+    pub fn within(system: &'a Declaration, timeline: &[TimelineEvent], now: Span) -> Self {
         let operations =
             timeline.iter().filter(|event| matches!(event.action, Action::Invoke { .. })).count();
         Self { now, operations: operations as u32, ..Self::new(system) }
@@ -153,11 +153,11 @@ impl<'a> Schedule<'a> {
     }
 
     /// The same by any client, after its earlier operations.
-    pub(crate) fn ask_as(&mut self, client: u32, command: String, node: Target) {
+    pub fn ask_as(&mut self, client: u32, command: String, node: Target) {
         self.invoke(client, command, node, None);
     }
 
-    pub(crate) fn wait(&mut self, span: Span) {
+    pub fn wait(&mut self, span: Span) {
         self.now.0 += span.0;
     }
 
@@ -169,19 +169,19 @@ impl<'a> Schedule<'a> {
     }
 
     /// The time of the last thing that it has so far.
-    pub(crate) fn last_time(&self) -> Span {
+    pub fn last_time(&self) -> Span {
         let ends = self.impairments.iter().filter_map(|period| period.end);
         self.events.iter().map(|event| event.at).chain(ends).fold(self.now, Span::max)
     }
 
-    pub(crate) fn faults_and_repairs(&self) -> impl Iterator<Item = &TimelineEvent> {
+    pub fn faults_and_repairs(&self) -> impl Iterator<Item = &TimelineEvent> {
         self.events
             .iter()
             .filter(|event| !matches!(event.action.facts().purpose, Purpose::Load | Purpose::Wait))
     }
 
     /// The clients that have an operation.
-    pub(crate) fn clients(&self) -> BTreeSet<u32> {
+    pub fn clients(&self) -> BTreeSet<u32> {
         let client = |event: &TimelineEvent| match event.action {
             Action::Invoke { client, .. } => Some(client),
             _ => None,
@@ -190,19 +190,19 @@ impl<'a> Schedule<'a> {
     }
 
     /// Adds events as [`Self::act`] does, but before all others of the same time.
-    pub(crate) fn precede_with(&mut self, mut events: Vec<TimelineEvent>) {
+    pub fn precede_with(&mut self, mut events: Vec<TimelineEvent>) {
         events.retain(|event| self.admits(event.at, &event.action));
         self.events.splice(..0, events);
     }
 
     /// Leaves out all that begins after `time`, and goes on from there.
-    pub(crate) fn cut_at(&mut self, time: Span) {
+    pub fn cut_at(&mut self, time: Span) {
         self.retain(|start| start <= time);
         (self.now, self.end) = (time, None);
     }
 
     /// Replaces all that begins by the current time of `beginning`.
-    pub(crate) fn begin_with(&mut self, beginning: Self) {
+    pub fn begin_with(&mut self, beginning: Self) {
         self.retain(|start| beginning.now < start);
         self.events.splice(..0, beginning.events);
         self.rules.splice(..0, beginning.rules);
@@ -222,7 +222,7 @@ impl<'a> Schedule<'a> {
     }
 
     /// Adds an action, unless the system does not support it.
-    pub(crate) fn act(&mut self, action: Action) {
+    pub fn act(&mut self, action: Action) {
         if self.admits(self.now, &action) {
             self.events.push(TimelineEvent { at: self.now, action });
         }
@@ -268,12 +268,12 @@ impl<'a> Schedule<'a> {
     }
 
     /// The same by a client that may have a session already, so that its first entry is the write itself.
-    pub(crate) fn write_as(&mut self, client: u32, node: Target) {
+    pub fn write_as(&mut self, client: u32, node: Target) {
         self.ask_as(client, format!("SET a0 v{}", self.operations + 1), node);
     }
 
     /// The same to a key that no other write uses.
-    pub(crate) fn write_cold_as(&mut self, client: u32, node: Target) {
+    pub fn write_cold_as(&mut self, client: u32, node: Target) {
         self.ask_as(client, format!("SET {COLD_KEY}{0} v{0}", self.operations + 1), node);
     }
 
@@ -298,7 +298,7 @@ impl<'a> Schedule<'a> {
     }
 
     /// The client of the last operation asks no other node than its first.
-    pub(crate) fn insist(&mut self) {
+    pub fn insist(&mut self) {
         if let Some(TimelineEvent { action: Action::Invoke { stay, .. }, .. }) = self.events.last_mut() {
             *stay = true;
         }
@@ -310,7 +310,7 @@ impl<'a> Schedule<'a> {
     }
 
     /// A read by a client that may have made others.
-    pub(crate) fn read_as(&mut self, client: u32, node: Target) {
+    pub fn read_as(&mut self, client: u32, node: Target) {
         self.ask_as(client, "GET a0".into(), node);
     }
 
@@ -326,7 +326,7 @@ impl<'a> Schedule<'a> {
     }
 
     /// The same for an impairment that needs no release. Its `length` is also the delay of the messages that it holds.
-    pub(crate) fn impair_for(&mut self, choices: &[Impairment], length: Span) {
+    pub fn impair_for(&mut self, choices: &[Impairment], length: Span) {
         let count = self.impairments.len();
         self.impair(choices);
         self.impairments[count..]
@@ -378,7 +378,7 @@ impl<'a> Schedule<'a> {
     }
 
     /// The timeline in its order, the rules, and the time of the end, which releases all impairments.
-    pub(crate) fn finish(mut self) -> (Vec<TimelineEvent>, Vec<Rule>, Span) {
+    pub fn finish(mut self) -> (Vec<TimelineEvent>, Vec<Rule>, Span) {
         if let Some(end) = self.end {
             self.now = Span(end.0 - SHORTEST_IMPAIRMENT.0);
         }
@@ -423,6 +423,6 @@ pub(crate) fn rule_for_all(before: Span, verdict: Verdict) -> Rule {
 }
 
 /// The whole milliseconds of `span`.
-pub(crate) fn millis(span: Span) -> u64 {
+pub fn millis(span: Span) -> u64 {
     span.0 / 1_000_000
 }

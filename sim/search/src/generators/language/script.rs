@@ -4,6 +4,7 @@ use super::branch_point::BranchPoint;
 use super::claim::claim;
 use super::draw::Draw;
 use super::schedule::{SYNC, Schedule, rule_for_all};
+use super::situation_table::SituationTable;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, Fault, Nemesis, Verdict, Workload};
 use crate::scenarios::scalar::Target;
@@ -18,30 +19,32 @@ pub(crate) const ROUNDS: Span = Span::millis(35);
 /// All nodes are alike at first, so a fixed number leaves out no schedule.
 pub(crate) const FIRST_LEADER: u64 = 1;
 
-pub(crate) struct Script<'a> {
-    pub(crate) seed: u64,
-    pub(crate) draw: Draw,
+pub struct Script<'a> {
+    pub seed: u64,
+    pub draw: Draw,
     /// Random numbers for the [variations](super::variations); `None` if there are none. They leave `draw` as it is.
     pub(crate) variations: Option<Draw>,
-    pub(crate) system: &'a SystemDescription,
+    pub system: &'a SystemDescription,
     /// The settings. The rules, the duration and the timeline after a shared start come from the schedule.
-    pub(crate) scenario: Scenario,
-    pub(crate) schedule: Schedule<'a>,
+    pub scenario: Scenario,
+    pub schedule: Schedule<'a>,
     /// The node that is meant to lead.
     pub(crate) leader: u64,
     /// Another node, at which most moves aim.
     pub(crate) victim: u64,
     /// The nodes that are meant to have a vote.
-    pub(crate) voters: Vec<u64>,
+    pub voters: Vec<u64>,
     pub(crate) wanted: Wanted,
     /// How much longer than usual a server takes to start. All moves happen so much later.
-    pub(crate) delay: Span,
+    pub delay: Span,
     /// The name of the window, for a short run of a server.
-    pub(crate) window: Option<&'static str>,
+    pub window: Option<&'static str>,
+    /// What a run of `situations` could choose from.
+    pub situations: Option<SituationTable>,
     /// How many seeds in a row share the starts of such runs. This is the generator's share, so that generators share them too.
-    pub(crate) runs_per_round: u64,
+    pub runs_per_round: u64,
     /// Where such a run leaves the one of its seed.
-    pub(crate) branch_points: &'a [BranchPoint],
+    pub branch_points: &'a [BranchPoint],
 }
 
 /// The choices that only some systems support, as they were drawn. The scenario has those that its system supports.
@@ -64,7 +67,7 @@ impl<'a> Script<'a> {
     ///
     /// # Panics
     /// If the system needs more nodes than a scenario can have.
-    pub(crate) fn new(seed: u64, system: &'a SystemDescription) -> Self {
+    pub fn new(seed: u64, system: &'a SystemDescription) -> Self {
         assert!(
             system.min_voters() <= MAX_NODES,
             "no scenario suits the capabilities of {system:?}: a cluster has at most {MAX_NODES} nodes"
@@ -85,6 +88,7 @@ impl<'a> Script<'a> {
             wanted: Wanted::default(),
             delay: Span::ZERO,
             window: None,
+            situations: None,
             runs_per_round: 1,
             branch_points: &[],
         }
@@ -147,7 +151,7 @@ impl<'a> Script<'a> {
     }
 
     /// The scenario, named `<name>-<seed>`, with the commands and fault points of the system.
-    pub(crate) fn finish(mut self, name: &str) -> Scenario {
+    pub fn finish(mut self, name: &str) -> Scenario {
         let time_limit = self.time_to_recover();
         let empty = Schedule::new(&self.system.declaration);
         let (schedule, scenario) = (std::mem::replace(&mut self.schedule, empty), &mut self.scenario);

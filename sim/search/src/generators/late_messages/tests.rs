@@ -1,9 +1,9 @@
 use super::*;
 use crate::base::capabilities::Capabilities;
 use crate::engine::trace::Record;
+use crate::generators::LATE_MESSAGES;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Verdict;
-use crate::search::generators::LATE_MESSAGES;
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
 use seaworthy_core::role::Role;

@@ -3,11 +3,11 @@
 use crate::base::fault::FaultKind;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
+use crate::generators::language::draw::Odds::{AllButOneIn, OneIn};
+use crate::generators::language::script::Script;
+use crate::generators::language::settings::Setting::*;
 use crate::scenarios::model::ReadModeName;
 use crate::scenarios::scalar::Ppm;
-use crate::search::generators::language::draw::Odds::{AllButOneIn, OneIn};
-use crate::search::generators::language::script::Script;
-use crate::search::generators::language::settings::Setting::*;
 
 /// Mostly 3 and 5 nodes: their majorities are small, and split votes are rare. Sometimes an even number, which has other
 /// majorities, or one node, which commits alone.

@@ -3,12 +3,12 @@
 use super::STEPS;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
+use crate::generators::language::draw::Odds::OneIn;
+use crate::generators::language::draw::{Draw, whole_micros};
+use crate::generators::language::script::Script;
+use crate::generators::language::settings::Setting::*;
 use crate::scenarios::model::{Clock, Cluster, CpuOfNode, Cpus, Disk, Disks, Distribution, Link};
 use crate::scenarios::scalar::Ppm;
-use crate::search::generators::language::draw::Odds::OneIn;
-use crate::search::generators::language::draw::{Draw, whole_micros};
-use crate::search::generators::language::script::Script;
-use crate::search::generators::language::settings::Setting::*;
 
 impl Script<'_> {
     /// The length of the run, and its network, disks and clocks.

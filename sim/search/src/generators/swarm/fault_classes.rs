@@ -4,12 +4,12 @@
 use super::faults::{Intensity, nemesis_of};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
+use crate::generators::language::draw::Odds::{Always, Never};
+use crate::generators::language::draw::whole_micros;
+use crate::generators::language::lasting_faults::LastingFault;
+use crate::generators::language::script::Script;
+use crate::generators::language::settings::Setting::*;
 use crate::scenarios::model::{Distribution, Fault};
-use crate::search::generators::language::draw::Odds::{Always, Never};
-use crate::search::generators::language::draw::whole_micros;
-use crate::search::generators::language::lasting_faults::LastingFault;
-use crate::search::generators::language::script::Script;
-use crate::search::generators::language::settings::Setting::*;
 
 pub(crate) fn loss(script: &mut Script<'_>) {
     script.crash_test_base();
@@ -123,8 +123,8 @@ impl Script<'_> {
 
 #[cfg(test)]
 mod tests {
+    use crate::generators::{FULL_RAFT, GENERATORS};
     use crate::scenarios::SystemDescription;
-    use crate::search::generators::{FULL_RAFT, GENERATORS};
     use std::collections::BTreeSet;
 
     #[test]

@@ -2,12 +2,12 @@
 
 use crate::base::fault::{FaultProperties, SWARM_FAULTS};
 use crate::base::time::Span;
+use crate::generators::language::draw::Draw;
+use crate::generators::language::draw::Odds::AllButOneIn;
+use crate::generators::language::script::Script;
+use crate::generators::language::settings::Setting::*;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, Cluster, Distribution, Fault, Nemesis, Rule};
-use crate::search::generators::language::draw::Draw;
-use crate::search::generators::language::draw::Odds::AllButOneIn;
-use crate::search::generators::language::script::Script;
-use crate::search::generators::language::settings::Setting::*;
 
 /// The faults of a run, unless it gets one lasting fault instead.
 #[derive(Default)]

@@ -3,13 +3,13 @@
 
 use super::faults::{Intensity, ShortFaults, nemesis_of};
 use crate::base::time::Span;
+use crate::generators::language::draw::{Draw, Odds};
+use crate::generators::language::schedule::{millis, rule_for_all};
+use crate::generators::language::script::Script;
 use crate::interface::replica::MessageKind;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Action, Cluster, Fault, Rule, Verdict};
 use crate::scenarios::scalar::Target;
-use crate::search::generators::language::draw::{Draw, Odds};
-use crate::search::generators::language::schedule::{millis, rule_for_all};
-use crate::search::generators::language::script::Script;
 
 /// The kinds of messages whose delay or duplication can reveal a bug, with the weights by which they are drawn.
 const LATE_MESSAGE_KINDS: [(MessageKind, u32); 10] = [

@@ -1,13 +1,13 @@
 use super::*;
 use crate::amount::short_or_full;
 use crate::base::fault::SWARM_FAULTS;
+use crate::built_in::generate;
+use crate::generators::language::claim::describe;
+use crate::generators::{FULL_RAFT, MESSAGE_ORDERS, TRANSITIONS};
 use crate::interface::replica::MessageKind;
-use crate::internal::built_in::generate;
 use crate::scenarios::Scenario;
 use crate::scenarios::model::{Distribution, Fault, InitialDisk, ReadModeName, Rule, Verdict};
 use crate::scenarios::scalar::Ppm;
-use crate::search::generators::language::claim::describe;
-use crate::search::generators::{FULL_RAFT, MESSAGE_ORDERS, TRANSITIONS};
 use std::collections::{BTreeMap, BTreeSet};
 
 const DRAWS: u64 = 2_000;
@@ -210,7 +210,7 @@ fn a_seed_always_gives_the_same_scenario() {
 fn assert_short_and_effective(generate: fn(u64) -> Scenario, runs: u64, expected: &[&str]) {
     let (mut steps, mut faults) = (0, BTreeSet::new());
     for seed in 0..runs {
-        let report = crate::internal::built_in::run(&generate(seed), seed);
+        let report = crate::built_in::run(&generate(seed), seed);
         steps += report.steps;
         faults.extend(report.faults.into_keys());
     }

@@ -3,10 +3,10 @@
 use super::STEPS;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
+use crate::generators::language::draw::{Draw, whole_micros};
+use crate::generators::language::script::Script;
 use crate::scenarios::model::{Cluster, CommandName, Distribution, Workload};
 use crate::scenarios::scalar::Ppm;
-use crate::search::generators::language::draw::{Draw, whole_micros};
-use crate::search::generators::language::script::Script;
 use std::collections::BTreeMap;
 
 impl Script<'_> {

@@ -4,13 +4,15 @@ use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::base::version::Version;
+use crate::generators::language::draw::Odds::AllButOneIn;
+use crate::generators::language::script::Script;
+use crate::generators::language::settings::Setting::SurvivingQuorum;
 use crate::scenarios::model::{Action, CRASH_POINTS, Distribution, FileFault};
 use crate::scenarios::random_operations::COLD_KEY;
 use crate::scenarios::scalar::{Target, targets};
-use crate::search::generators::language::draw::Odds::AllButOneIn;
-use crate::search::generators::language::script::Script;
-use crate::search::generators::language::settings::Setting::SurvivingQuorum;
-use crate::search::generators::servers::windows::disks::HUNG_SYNC_TIME;
+
+/// Outlasts the 5 s after which ext4 has committed all names, but not the 30 s after which Linux writes data back.
+pub const HUNG_SYNC_TIME: Span = Span::seconds(6);
 
 /// A write without its value, and the read that shows it.
 const COLD_COMMANDS: [(&str, &str); 4] =

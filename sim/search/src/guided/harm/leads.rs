@@ -8,8 +8,8 @@ use crate::base::shared_sort::SharedSort;
 use crate::base::time::{Span, Time};
 use crate::engine::report::FoundViolation;
 use crate::engine::trace::Record;
+use crate::generators::language::draw::Draw;
 use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::generators::language::draw::Draw;
 use seaworthy_core::role::Role;
 use std::sync::Arc;
 

@@ -12,13 +12,13 @@ use crate::base::catch_panic::catch_panic;
 use crate::base::property::{Property, PropertyRule};
 use crate::base::time::Span;
 use crate::engine::report::{FoundViolation, Verdict};
+use crate::generators::language::draw::Draw;
+use crate::injected_bug_search::MAX_STEPS;
 use crate::scenarios::Scenario;
 use crate::scenarios::scalar::MAX_SPAN;
-use crate::search::generators::language::draw::Draw;
-use crate::search::injected_bug_search::MAX_STEPS;
-use crate::search::sweep::{Panic, run_parallel_ordered};
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
+use crate::sweep::{Panic, run_parallel_ordered};
 use leads::{Lead, Leads};
 use std::num::NonZeroUsize;
 use std::ops::ControlFlow;
@@ -50,7 +50,7 @@ const PANICS_AND_STANDSTILLS: [Property; 8] = [
 ];
 
 /// Why a run cannot be followed.
-pub(crate) enum NoBrokenRule {
+pub enum NoBrokenRule {
     /// The run does not violate anything.
     Passes(Verdict),
     IsHarm(FoundViolation),
@@ -59,22 +59,22 @@ pub(crate) enum NoBrokenRule {
     Panics(Panic),
 }
 
-pub(crate) struct HarmSearch<'a> {
+pub struct HarmSearch<'a> {
     /// With all checks.
     simulator: &'a Simulator,
     scenario: Scenario,
     seed: u64,
-    pub(crate) broken: FoundViolation,
-    pub(crate) rule: &'static PropertyRule,
+    pub broken: FoundViolation,
+    pub rule: &'static PropertyRule,
     /// The rules that another bug breaks. A run counts only until it breaks one of them.
-    pub(crate) avoided: Vec<&'static str>,
+    pub avoided: Vec<&'static str>,
 }
 
 /// How a search has ended.
-pub(crate) struct Followed {
-    pub(crate) runs: u64,
+pub struct Followed {
+    pub runs: u64,
     /// The scenario, and its violation if it is judged by harms alone.
-    pub(crate) harm: Option<(Scenario, FoundViolation)>,
+    pub harm: Option<(Scenario, FoundViolation)>,
     /// The number of runs at which the search ends by itself.
     last_run: u64,
 }
@@ -87,11 +87,7 @@ enum Outcome {
 
 impl<'a> HarmSearch<'a> {
     /// The search after the first violation of this run.
-    pub(crate) fn new(
-        simulator: &'a Simulator,
-        scenario: &Scenario,
-        seed: u64,
-    ) -> Result<Self, NoBrokenRule> {
+    pub fn new(simulator: &'a Simulator, scenario: &Scenario, seed: u64) -> Result<Self, NoBrokenRule> {
         let mut scenario = Scenario { expect: Vec::new(), seeds: Vec::new(), ..scenario.clone() };
         let report = catch_panic(|| simulator.run(&scenario, seed)).map_err(NoBrokenRule::Panics)?;
         let rule = report.evidence().rule;
@@ -110,7 +106,7 @@ impl<'a> HarmSearch<'a> {
     }
 
     /// Searches until a run has a harm, or `goes_on` says no after a number of runs. The first run is the given one.
-    pub(crate) fn run(&self, jobs: NonZeroUsize, goes_on: &mut dyn FnMut(u64) -> bool) -> Followed {
+    pub fn run(&self, jobs: NonZeroUsize, goes_on: &mut dyn FnMut(u64) -> bool) -> Followed {
         let mut followed = Followed { runs: 0, harm: None, last_run: u64::MAX };
         let (mut leads, mut draw) = (Leads::new(self.first_lead()), Draw::seeded(self.seed));
         let mut found = self.count(self.examine(self.scenario.clone(), &leads, false), &mut followed);
@@ -157,7 +153,7 @@ impl<'a> HarmSearch<'a> {
     }
 
     /// The names of the rules that a run breaks before its harm, in their order.
-    pub(crate) fn rules_in(&self, scenario: &Scenario, seed: u64) -> Vec<&'static str> {
+    pub fn rules_in(&self, scenario: &Scenario, seed: u64) -> Vec<&'static str> {
         let (simulator, broken_rules) = self.simulator.noting_broken_rules();
         simulator.run(&Scenario { expect: Vec::new(), ..scenario.clone() }, seed);
         let mut names = Vec::new();
@@ -170,13 +166,13 @@ impl<'a> HarmSearch<'a> {
     }
 
     /// Whether the harm of a run may be due to the rule: it breaks that one first, and none that is avoided.
-    pub(crate) fn may_be_cause_in(&self, scenario: &Scenario, seed: u64) -> bool {
+    pub fn may_be_cause_in(&self, scenario: &Scenario, seed: u64) -> bool {
         let is_avoided = || self.rules_in(scenario, seed).iter().any(|rule| self.avoided.contains(rule));
         self.same_rule_in(scenario, seed).is_some() && (self.avoided.is_empty() || !is_avoided())
     }
 
     /// The first violation in a run of `scenario` with all checks, if it breaks the rule that is followed.
-    pub(crate) fn same_rule_in(&self, scenario: &Scenario, seed: u64) -> Option<FoundViolation> {
+    pub fn same_rule_in(&self, scenario: &Scenario, seed: u64) -> Option<FoundViolation> {
         let report = self.simulator.run(&Scenario { expect: Vec::new(), ..scenario.clone() }, seed);
         report.violation.clone().filter(|found| found.evidence.rule == Some(self.rule))
     }

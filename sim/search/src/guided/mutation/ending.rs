@@ -5,9 +5,9 @@ use super::super::danger::Danger;
 use super::super::splits::splits;
 use super::{Aim, Moves, Mutation, times};
 use crate::base::time::Span;
+use crate::generators::language::late_arrivals::LateMessages;
+use crate::generators::language::schedule::Messages;
 use crate::scenarios::model::Verdict;
-use crate::search::generators::language::late_arrivals::LateMessages;
-use crate::search::generators::language::schedule::Messages;
 
 impl Mutation<'_> {
     /// Splits of the cluster take the place of all that follows a step.

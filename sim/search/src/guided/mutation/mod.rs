@@ -12,10 +12,10 @@ pub(crate) use start::Start;
 use super::continuation::{Aim, Moves, moves};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
+use crate::generators::language::draw::Draw;
+use crate::generators::language::schedule::FIRST_CLIENT;
 use crate::scenarios::model::{Action, FaultPointRule};
 use crate::scenarios::{Scenario, SystemDescription};
-use crate::search::generators::language::draw::Draw;
-use crate::search::generators::language::schedule::FIRST_CLIENT;
 
 /// The most events on a timeline, so that inputs stay small and their runs short.
 const EVENTS_MAX: usize = 400;

@@ -9,22 +9,22 @@ const MAGIC: [u8; 4] = [0x28, 0xb5, 0x2f, 0xfd];
 
 /// One run. It depends on no generator and no mutator, so that it keeps its meaning when those change.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct FuzzInput {
+pub struct FuzzInput {
     /// The scenario, with its `seeds` left empty.
-    pub(crate) scenario: Scenario,
-    pub(crate) seed: u64,
+    pub scenario: Scenario,
+    pub seed: u64,
 }
 
 impl FuzzInput {
     /// The size limit of an input, which is that of a scenario file.
-    pub(crate) const BYTES_MAX: u64 = 4 << 20;
+    pub const BYTES_MAX: u64 = 4 << 20;
 
-    pub(crate) fn is_compressed(bytes: &[u8]) -> bool {
+    pub fn is_compressed(bytes: &[u8]) -> bool {
         bytes.starts_with(&MAGIC)
     }
 
     /// Reads the content of the file `name`, which is only used in messages.
-    pub(crate) fn decode(name: &str, bytes: &[u8], system: &SystemDescription) -> Result<Self, Diagnostics> {
+    pub fn decode(name: &str, bytes: &[u8], system: &SystemDescription) -> Result<Self, Diagnostics> {
         let (mut scenario, _) = match Self::is_compressed(bytes).then(|| platform::decompress(bytes)) {
             Some(Ok(plain)) => system.read(name, plain)?,
             Some(Err(_)) | None => system.read(name, bytes)?,
@@ -33,7 +33,7 @@ impl FuzzInput {
         Ok(Self { scenario, seed })
     }
 
-    pub(crate) fn encode(&mut self) -> Vec<u8> {
+    pub fn encode(&mut self) -> Vec<u8> {
         self.scenario.seeds.push(self.seed);
         let text = serde_json::to_vec(&self.scenario).expect("a scenario is plain data with text keys");
         self.scenario.seeds.clear();
@@ -44,7 +44,7 @@ impl FuzzInput {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::search::sweep::Mix;
+    use crate::sweep::Mix;
 
     fn decode(bytes: &[u8]) -> Result<FuzzInput, String> {
         FuzzInput::decode("input", bytes, &SystemDescription::default()).map_err(|error| error.to_string())
@@ -70,7 +70,7 @@ mod tests {
 
     #[test]
     fn damage_is_an_error_and_never_another_run() {
-        let mut input = FuzzInput { scenario: crate::internal::built_in::generate("swarm", 1), seed: 1 };
+        let mut input = FuzzInput { scenario: crate::built_in::generate("swarm", 1), seed: 1 };
         let bytes = input.encode();
         for position in (0..bytes.len()).step_by(7) {
             assert!(decode(&bytes[..position]).is_err(), "cut at {position}");

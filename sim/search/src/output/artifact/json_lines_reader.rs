@@ -38,8 +38,7 @@ impl<T: DeserializeOwned> JsonLines<T> {
     }
 
     /// Reads `bytes` as if they were a plain file.
-    #[cfg(feature = "fuzzing")]
-    pub(crate) fn of_bytes(bytes: Vec<u8>) -> Self {
+    pub fn of_bytes(bytes: Vec<u8>) -> Self {
         Self::new(Path::new("bytes"), Box::new(std::io::Cursor::new(bytes)))
     }
 

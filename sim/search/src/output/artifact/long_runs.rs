@@ -7,7 +7,7 @@ use std::io::{self, Write};
 const IN_MEMORY: &str = "plain data is compressed into memory";
 
 /// For a run that may be saved. A history without its beginning would not be linearizable.
-pub(crate) const WHOLE_HISTORY: RecordingLimit = RecordingLimit {
+pub const WHOLE_HISTORY: RecordingLimit = RecordingLimit {
     pack_history: Some(|events, first| {
         compressed_lines(HistoryRecord::all(events).skip(first)).expect(IN_MEMORY)
     }),
@@ -15,8 +15,7 @@ pub(crate) const WHOLE_HISTORY: RecordingLimit = RecordingLimit {
 };
 
 /// For a run whose trace is also printed.
-#[cfg(feature = "system-cli")]
-pub(crate) const WHOLE_TRACE: RecordingLimit = RecordingLimit {
+pub const WHOLE_TRACE: RecordingLimit = RecordingLimit {
     pack_trace: Some(|lines, first| {
         compressed_lines(lines[first..].iter().map(super::TraceRecord::from)).expect(IN_MEMORY)
     }),
@@ -24,7 +23,7 @@ pub(crate) const WHOLE_TRACE: RecordingLimit = RecordingLimit {
 };
 
 /// Writes the history, with the part that [`WHOLE_HISTORY`] has compressed.
-pub(crate) fn write_history(recording: &Recording, file: &mut dyn Write) -> io::Result<()> {
+pub fn write_history(recording: &Recording, file: &mut dyn Write) -> io::Result<()> {
     for part in &recording.omitted.history {
         io::copy(&mut platform::decompress(&part[..])?, file)?;
     }
@@ -32,8 +31,7 @@ pub(crate) fn write_history(recording: &Recording, file: &mut dyn Write) -> io::
 }
 
 /// Visits the lines of the trace, with those that [`WHOLE_TRACE`] has compressed.
-#[cfg(feature = "system-cli")]
-pub(crate) fn for_each_line(
+pub fn for_each_line(
     recording: &Recording,
     visit: &mut dyn FnMut(&crate::engine::trace::TraceLine) -> io::Result<()>,
 ) -> io::Result<()> {
@@ -46,17 +44,16 @@ pub(crate) fn for_each_line(
     recording.trace[recording.omitted.carried_lines..].iter().try_for_each(visit)
 }
 
-#[cfg(feature = "system-cli")]
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::amount::plain_or_gate;
     use crate::base::time::Span;
-    use crate::internal::built_in::generate;
+    use crate::built_in::generate;
     use crate::output::explanation::Explanation;
     use crate::output::viewer;
     use crate::scenarios::parse;
-    use crate::search::shrink::Size;
+    use crate::shrink::Size;
     use crate::simulator::{RunRequest, Simulator};
 
     fn history_and_trace(recording: &Recording) -> Vec<u8> {

@@ -17,35 +17,35 @@ mod replay_comparison;
 mod difference_text;
 mod json_lines_reader;
 mod fuzz_input;
-mod inputs;
-pub(crate) mod long_runs;
+pub mod long_runs;
 mod checksums;
 mod read;
 mod record;
 #[cfg_attr(target_family = "wasm", path = "platform_wasm.rs")]
 mod platform;
 
-pub(crate) use fuzz_input::FuzzInput;
-pub(crate) use json_lines_reader::JsonLines;
-pub(crate) use read::Artifact;
-pub(crate) use read::find_artifact;
+pub use fuzz_input::FuzzInput;
+pub use json_lines_reader::JsonLines;
+pub use read::Artifact;
+pub use read::find_artifact;
 pub use read::read;
-pub(crate) use read::{program_of, system_of};
+pub use read::{program_of, system_of};
 pub(crate) use record::{HistoryKind, ResultRecord};
 pub use record::{HistoryRecord, TraceRecord};
-pub(crate) use replay_comparison::compare;
-pub(crate) use replay_comparison::{Difference, ReplayOutcome, compare_traces};
+pub use replay_comparison::compare;
+pub use replay_comparison::{Difference, ReplayOutcome, compare_traces};
 
 use crate::base::program::{program, test_command};
 use crate::base::property::Evidence;
 use crate::base::property::Property;
-pub(crate) use crate::base::safe_text::shell_quoted;
+pub use crate::base::safe_text::shell_quoted;
 use crate::base::safe_text::{path_argument, portable_path};
 use crate::engine::report::{Fingerprint, RunRecord, RunReport, VERSION, headline, run_identity};
 use crate::engine::trace::Recording;
 use crate::files::{self, Readers, write_draft};
 use crate::output::explanation::explain;
 use crate::scenarios::{Diagnostics, Scenario};
+use crate::subject::subject_of;
 use serde::Serialize;
 use serde_json::Value;
 use std::fs;
@@ -53,21 +53,22 @@ use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 
 /// The default folder for saved runs.
-pub(crate) const DEFAULT_OUT: &str = "seaworthy.out";
+pub const DEFAULT_OUT: &str = "seaworthy.out";
 
 /// The folder in `SEAWORTHY_OUT`, or else the default.
-pub(crate) fn out_of_environment() -> PathBuf {
+pub fn out_of_environment() -> PathBuf {
     std::env::var_os("SEAWORTHY_OUT").map_or_else(|| DEFAULT_OUT.into(), PathBuf::from)
 }
 
-pub(crate) const SCENARIO: &str = "scenario.json";
-pub(crate) const RESULT: &str = "result.json";
+pub const SCENARIO: &str = "scenario.json";
+pub const RESULT: &str = "result.json";
 
 /// The runs of suspects have a subfolder, so that they are not taken for failures.
-pub(crate) const SUSPECTS: &str = "suspects";
+pub const SUSPECTS: &str = "suspects";
 const HISTORY: &str = "history.jsonl";
-pub(crate) const TRACE: &str = "trace.jsonl.zst";
+pub const TRACE: &str = "trace.jsonl.zst";
 const REPRO: &str = "repro.txt";
+pub const INPUTS: &str = "inputs.json";
 
 /// Why a run could not be saved or read.
 #[derive(Debug, thiserror::Error)]
@@ -189,7 +190,7 @@ fn folder_for(out: &Path, scenario: &Scenario, report: &RunReport) -> PathBuf {
             && result["missed"].as_str() == report.missed.as_ref().map(|missed| &*missed.text)
             && injected == scenario.injected
     };
-    let written = [SCENARIO, RESULT, REPRO, HISTORY, TRACE, inputs::INPUTS];
+    let written = [SCENARIO, RESULT, REPRO, HISTORY, TRACE, INPUTS];
     files::numbered(&first)
         // The path ends up in JSON results, which are also read on other systems.
         .map(|folder| if cfg!(windows) { portable_path(folder).into() } else { folder })
@@ -200,7 +201,7 @@ fn folder_for(out: &Path, scenario: &Scenario, report: &RunReport) -> PathBuf {
 }
 
 /// Whether the saved failure in this folder has its recording.
-pub(crate) fn has_trace(folder: &Path) -> bool {
+pub fn has_trace(folder: &Path) -> bool {
     folder.join(TRACE).exists()
 }
 
@@ -220,11 +221,8 @@ fn contents(
         let omitted = &recording.omitted;
         files.push((TRACE, compressed_lines(trace[omitted.carried_lines..].iter().map(TraceRecord::from))?));
     }
-    if let Some(recording) = recording.filter(|recording| !recording.inputs.is_empty()) {
-        files.push((
-            inputs::INPUTS,
-            file_text(&serde_json::to_string_pretty(&inputs::Inputs::of(recording))?),
-        ));
+    if let Some(json) = recording.and_then(|recording| subject_of(recording).inputs(recording)) {
+        files.push((INPUTS, file_text(&json?)));
     }
     files.extend([
         (REPRO, file_text(&repro(target, report, recording))),
@@ -266,7 +264,7 @@ fn write_lines(file: &mut dyn Write, records: impl Iterator<Item = impl Serializ
 }
 
 /// Turns an I/O error into an error that names the file.
-fn at(path: &Path) -> impl FnOnce(io::Error) -> ArtifactError {
+pub fn at(path: &Path) -> impl FnOnce(io::Error) -> ArtifactError {
     let path = path.to_owned();
     |source| ArtifactError::Io { path, source }
 }
@@ -294,7 +292,7 @@ pub(crate) fn next_commands(artifact: &Path, report: &RunReport) -> Vec<(&'stati
 }
 
 /// Like `next_commands`, for the run that `target` names, which is either a folder or a scenario with its seed.
-pub(crate) fn commands_for(
+pub fn commands_for(
     program: &str,
     target: &str,
     fails: bool,

@@ -18,7 +18,7 @@ const RESULT_MAX: u64 = 1 << 20;
 #[derive(Clone, Debug)]
 pub struct Artifact {
     /// The folder that the run was saved in.
-    pub(crate) dir: PathBuf,
+    pub dir: PathBuf,
     /// The run's scenario.
     pub scenario: Scenario,
     /// The run's seed, verdict and counts.
@@ -26,7 +26,7 @@ pub struct Artifact {
 }
 
 /// Finds the folder of a saved run, given either that folder or the scenario file inside it.
-pub(crate) fn find_artifact(path: &Path) -> Option<PathBuf> {
+pub fn find_artifact(path: &Path) -> Option<PathBuf> {
     let dir = if path.is_dir() {
         path
     } else if path.file_name()? == SCENARIO {
@@ -65,12 +65,12 @@ pub fn read(dir: &Path, system: &SystemDescription) -> Result<Artifact, Artifact
 }
 
 /// The name of the system whose run is saved in `dir`; `None` if its result is damaged.
-pub(crate) fn system_of(dir: &Path) -> Option<String> {
+pub fn system_of(dir: &Path) -> Option<String> {
     text_in_result(dir, "system")
 }
 
 /// What the commands begin with that repeat the run in `dir`; `None` if a test has made it, or its result is damaged.
-pub(crate) fn program_of(dir: &Path) -> Option<String> {
+pub fn program_of(dir: &Path) -> Option<String> {
     let program = text_in_result(dir, "program").filter(|program| !program.is_empty())?;
     Some(printable(&program, usize::MAX))
 }
@@ -130,17 +130,17 @@ fn bounded(path: &Path) -> Result<Vec<u8>, ArtifactError> {
 
 impl Artifact {
     /// What the saved failure rests on.
-    pub(crate) fn evidence(&self) -> &Evidence {
+    pub fn evidence(&self) -> &Evidence {
         self.result.run.evidence()
     }
 
     /// Whether another version of the simulator saved it, in which the same seed may produce a different run.
-    pub(crate) fn is_of_another_version(&self) -> bool {
+    pub fn is_of_another_version(&self) -> bool {
         self.result.version != VERSION
     }
 
     /// A warning if another version made the run, so that a comparison may be misleading.
-    pub(crate) fn warning(&self) -> Option<String> {
+    pub fn warning(&self) -> Option<String> {
         let version = printable(&self.result.version, usize::MAX);
         self.is_of_another_version().then(|| {
             format!(

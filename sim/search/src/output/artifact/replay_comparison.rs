@@ -8,7 +8,7 @@ use std::convert::Infallible;
 
 /// How a replay compares with the saved run.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Comparison {
+pub struct Comparison {
     /// Whether the failure is still the same.
     pub outcome: ReplayOutcome,
     /// The first difference between the traces; `None` if the runs are equal, or if no trace was saved.
@@ -17,7 +17,7 @@ pub(crate) struct Comparison {
 
 /// How a replay's verdict compares with the saved one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ReplayOutcome {
+pub enum ReplayOutcome {
     /// The verdict, its reason and the fingerprint are all unchanged.
     Same,
     /// The same property is violated or the same expectation is missed, but the fingerprint differs.
@@ -38,7 +38,7 @@ pub(crate) enum ReplayOutcome {
 
 /// The first event at which two traces differ.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Difference {
+pub struct Difference {
     /// Number of the event, from 1.
     pub event: u64,
     /// The event in the saved trace; `None` if that trace is shorter.
@@ -51,7 +51,7 @@ pub(crate) struct Difference {
 ///
 /// # Errors
 /// If the saved trace is needed and cannot be read.
-pub(crate) fn compare(
+pub fn compare(
     artifact: &Artifact,
     report: &RunReport,
     trace: &[TraceLine],
@@ -71,7 +71,7 @@ pub(crate) fn compare(
 
 impl Artifact {
     /// Whether both runs miss the same expectation, whatever they have found instead, or neither misses one.
-    pub(crate) fn misses_the_same_as(&self, report: &RunReport) -> bool {
+    pub fn misses_the_same_as(&self, report: &RunReport) -> bool {
         // Releases differ in whether they write a term of 0.
         let lasting = |text: Option<&str>| text.map(|text| text.replace("@0", ""));
         lasting(self.evidence().expected.as_deref()) == lasting(report.evidence().expected.as_deref())
@@ -81,7 +81,7 @@ impl Artifact {
 
     /// Whether a panic, an exit or a failed test command in `report` is unrelated to the saved one. An edit moves lines and changes
     /// numbers, so the same place is enough, and so are the same templates with the same exit code in the same function.
-    pub(crate) fn has_other_end_than(&self, report: &RunReport) -> bool {
+    pub fn has_other_end_than(&self, report: &RunReport) -> bool {
         let saved = self.evidence();
         let new = report.evidence();
         // Any change of a server may change what it logs during the same standstill.
@@ -147,7 +147,7 @@ fn outcome(saved: &RunRecord, report: &RunReport, misses_the_same: bool) -> Repl
 }
 
 /// The first difference between the traces of two runs of the same seed.
-pub(crate) fn compare_traces(before: &[TraceLine], now: &[TraceLine]) -> Option<Difference> {
+pub fn compare_traces(before: &[TraceLine], now: &[TraceLine]) -> Option<Difference> {
     let before = before.iter().map(|line| Ok::<_, Infallible>(TraceRecord::from(line)));
     match first_difference(before, now) {
         Ok(difference) => difference,

@@ -6,7 +6,7 @@ use crate::scenarios::model::{Action, Distribution};
 use crate::scenarios::scalar::{Ppm, Target};
 
 /// `None` if the line that the action leaves in the trace says all about it.
-pub(super) fn action_text(action: &Action) -> Option<String> {
+pub fn action_text(action: &Action) -> Option<String> {
     Some(match action {
         Action::Partition { groups } => {
             let rest = if groups.len() == 1 { " | the others" } else { "" };

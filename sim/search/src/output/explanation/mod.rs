@@ -11,7 +11,7 @@
 //!    survived shrinking.
 //! 5. `step_text`, `action_text` and `summary` describe the best steps in words.
 //!
-//! A server's run produces different trace lines, so `servers` selects from those instead.
+//! A server's run produces different trace lines, so its [`Subject`](crate::subject::Subject) selects from those instead.
 //!
 //! All of this uses only what the checkers see, so it works for every system. The less a system exposes, the more its
 //! explanation relies on the recent causal past. The report and the [page](super::viewer) show the same
@@ -28,39 +28,38 @@ mod unwritten_entries;
 mod late_messages;
 mod stalled_transfer;
 mod disagreement;
-mod servers;
+mod services;
+mod path_item;
 mod versions;
 mod selection;
 mod small_runs;
 mod causal_past;
 mod step_text;
-mod action_text;
-mod summary;
+pub mod action_text;
+pub mod summary;
 mod property_text;
 
 pub(crate) use causal_past::causal_depth;
-#[cfg(feature = "system-cli")]
-pub(crate) use property_text::rule_text;
+pub use path_item::{Part, PathItem};
+pub use property_text::rule_text;
 pub(crate) use property_text::statement;
-pub(crate) use property_text::statement_for;
-pub(crate) use servers::{PathItem, line_with_names, path_of_data, with_names};
+pub use property_text::statement_for;
+pub use services::{line_with_names, with_names};
 
 use crate::base::history::OperationId;
 use crate::base::property::Property;
 use crate::base::property::rule::{OF_APPLICATIONS, OF_LAGGING_NODES, OF_LIVELOCKS};
 use crate::base::sorted_map::SortedMap;
-use crate::base::system_kind::SystemKind;
 use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::output::wrapping;
+use crate::subject::subject_of;
 use seaworthy_core::types::NodeId;
 use selection::Rank;
-pub(crate) use servers::{TOLD_INTERRUPTIONS_MAX, interruptions};
 use std::time::Duration;
 use steps::Steps;
-use subjects::Subjects;
-pub(super) use subjects::subjects_of;
+pub use subjects::{Subjects, subjects_of};
 
 /// The most lines that the steps of an explanation take, unless the facts alone need more.
 const STEP_LINES_MAX: usize = 32;
@@ -70,7 +69,7 @@ const STEP_LINES_MAX: usize = 32;
 const OWN_STEP_LINES_MAX: usize = 64;
 
 /// How the note begins that says what became of the data of a server.
-pub(crate) const LEAD: &str = "What happened: ";
+pub const LEAD: &str = "What happened: ";
 
 /// The column at which lines are wrapped.
 const WIDTH: usize = 120;
@@ -90,6 +89,10 @@ pub struct Explanation {
     pub states: Vec<String>,
     /// The operations whose answers contradict each other. The first one is wrong.
     pub operations: Vec<OperationId>,
+    /// The way of the values that the failure is about, which only the page draws. It is empty for a state machine.
+    pub path: Vec<PathItem>,
+    /// The options with which `replay` stops at the most telling step.
+    pub debug_options: Option<String>,
 }
 
 /// One input of a node with its effects, an event of a client, or a fault.
@@ -147,21 +150,22 @@ impl Explanation {
         let subjects = subjects_of(report, recording);
         let names = &recording.services;
         notes.extend(versions::notes(report, recording).iter().map(|note| with_names(note, names)));
-        let explain = match recording.system_kind {
-            SystemKind::Raft | SystemKind::Protocol => Self::of_state_machine,
-            SystemKind::Server => servers::explain,
-        };
-        explain(statement, notes, report, recording, &subjects)
+        subject_of(recording).explain(
+            Self { statement, notes, ..Self::default() },
+            report,
+            recording,
+            &subjects,
+        )
     }
 
-    /// The explanation by steps. It has the `statement` and the `notes` that any system gets.
-    fn of_state_machine(
-        statement: Option<String>,
-        mut notes: Vec<String>,
+    /// Completes the explanation with the steps that establish the facts, and those that led to them.
+    pub(crate) fn with_steps_of_state_machine(
+        self,
         report: &RunReport,
         recording: &Recording,
         subjects: &Subjects,
     ) -> Self {
+        let Self { statement, mut notes, .. } = self;
         let run = Steps::new(recording, Time::ZERO + report.virtual_time);
         let mut selection = evidence::select(report, &run, subjects);
         notes.extend(summary::notes(&run, subjects));
@@ -209,11 +213,14 @@ impl Explanation {
         if run.has_system_text {
             notes.extend(summary::notation(&run, shown.keys().copied()));
         }
+        let steps = Vec::from_iter(shown.into_values());
         Self {
             statement,
             notes,
-            left_out: run.steps.len() - shown.len(),
-            steps: shown.into_values().collect(),
+            left_out: run.steps.len() - steps.len(),
+            debug_options: break_options(&steps),
+            steps,
+            path: Vec::new(),
             states: summary::states(&run),
             operations: subjects.operations.clone(),
         }
@@ -242,28 +249,19 @@ impl Explanation {
     }
 
     /// The line that says how to stop at one of the steps. `replay` is the command that repeats the run.
-    pub(crate) fn debug_line(
-        &self,
-        replay: &str,
-        report: &RunReport,
-        recording: &Recording,
-    ) -> Option<String> {
-        let step = self.steps.iter().filter(|step| step.node.is_some()).max_by_key(|step| step.is_fact);
-        // Only the hosts of Linux programs look up real files.
-        if recording.lookups.is_empty() {
-            return Some(format!("Debug:   {replay} --break {}", step?.number));
-        }
-        let found = report.violation.as_ref();
-        let place = match (found.map(|found| found.property), found.and_then(|found| found.node)) {
-            // No node runs the command of a client.
-            (Some(Property::NoPanic), node) => node.map(|_| None)?,
-            (Some(property), Some(node)) if property.custom_name().is_some() => Some((report.steps, node)),
-            _ => servers::place_of_wrong_answer(report, recording)
-                .or_else(|| Some((step?.number, step?.node?))),
-        };
-        let options = place.map(|(step, node)| format!(" --at {step} --on {node}")).unwrap_or_default();
-        Some(format!("Debug:   {replay} --gdb{options}"))
+    pub fn debug_line(&self, replay: &str) -> Option<String> {
+        Some(format!("Debug:   {replay} {}", self.debug_options.as_ref()?))
     }
+}
+
+/// The step at which a debugger learns the most: the last fact of a node, or else the last step of one.
+pub fn telling_step(steps: &[ShownStep]) -> Option<&ShownStep> {
+    steps.iter().filter(|step| step.node.is_some()).max_by_key(|step| step.is_fact)
+}
+
+/// The options of `replay` that pause before the [`telling_step`].
+pub fn break_options(steps: &[ShownStep]) -> Option<String> {
+    Some(format!("--break {}", telling_step(steps)?.number))
 }
 
 impl ShownStep {
@@ -287,13 +285,12 @@ pub fn explain(report: &RunReport, recording: &Recording) -> Vec<String> {
 }
 
 /// Like [`explain`], but as a single string. Returns `None` if the run violated no property and missed no expectation.
-#[cfg(feature = "system-cli")]
-pub(crate) fn explanation_text(report: &RunReport, recording: &Recording) -> Option<String> {
+pub fn explanation_text(report: &RunReport, recording: &Recording) -> Option<String> {
     (report.violation.is_some() || report.missed.is_some()).then(|| explain(report, recording).join("\n"))
 }
 
 /// A sentence about the part of a long run that is left out, if any.
-pub(crate) fn omission(recording: &Recording) -> Option<String> {
+pub fn omission(recording: &Recording) -> Option<String> {
     let until = summary::clock(recording.omitted.until?);
     Some(format!(
         "This is a long run, so before {until} only the most recent faults and operations were kept."

@@ -9,7 +9,7 @@ pub(crate) fn statement(property: Property) -> String {
 }
 
 /// Like [`statement`], but leaves out Raft's terminology and citations unless the system `is_raft`.
-pub(crate) fn statement_for(property: Property, is_raft: bool) -> String {
+pub fn statement_for(property: Property, is_raft: bool) -> String {
     match property.definition() {
         Some(row) if is_raft => row.statement().to_owned(),
         Some(row) => row.statement_without_raft(),
@@ -38,7 +38,7 @@ pub(super) fn harm_or_rule(report: &RunReport, declaration: Option<&str>) -> Opt
 }
 
 /// What a rule demands, what can go wrong without it, and what a system that differs can do.
-pub(crate) fn rule_text(rule: &PropertyRule, declaration: Option<&str>) -> String {
+pub fn rule_text(rule: &PropertyRule, declaration: Option<&str>) -> String {
     let PropertyRule { name, statement, .. } = rule;
     let risk = rule.risk.map_or("A violation can affect the users of the system.".into(), |risk| {
         format!("Otherwise {risk}.")

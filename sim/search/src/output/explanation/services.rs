@@ -2,14 +2,8 @@
 
 use crate::engine::trace::{Record, TraceEvent, TraceLine};
 
-/// A sentence with the node of each service; `None` if they have no names.
-pub(super) fn note(names: &[String]) -> Option<String> {
-    let named = Vec::from_iter(names.iter().zip(1..).map(|(name, node)| format!("{name} is n{node}")));
-    (!named.is_empty()).then(|| format!("In scenarios and in JSON, {}.", named.join(", ")))
-}
-
 /// `text` is that of the line, or a short form of it. What a program has printed, written or sent stays as it is.
-pub(crate) fn line_with_names(line: &TraceLine, text: &str, names: &[String]) -> String {
+pub fn line_with_names(line: &TraceLine, text: &str, names: &[String]) -> String {
     // A line begins with its own nodes.
     let nodes = match (line.record, line.event()) {
         (
@@ -28,7 +22,7 @@ pub(crate) fn line_with_names(line: &TraceLine, text: &str, names: &[String]) ->
 }
 
 /// For a sentence that quotes no program.
-pub(crate) fn with_names(text: &str, names: &[String]) -> String {
+pub fn with_names(text: &str, names: &[String]) -> String {
     with_first_names(text, names, usize::MAX)
 }
 

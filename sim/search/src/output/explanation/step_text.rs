@@ -171,7 +171,7 @@ fn own_role(step: &Step) -> Option<String> {
     Some(format!("{}{term}", after.role.name()))
 }
 
-/// The parts of [`Replica::state_text`](crate::Replica::state_text) that have changed, and for a fact all of them.
+/// The parts of `Replica::state_text` that have changed, and for a fact all of them.
 fn own_state(step: &Step, is_fact: bool) -> Option<String> {
     let (before, after) = step.state_texts;
     if after.is_empty() || before == after && !is_fact {

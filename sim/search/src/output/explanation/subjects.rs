@@ -2,12 +2,12 @@
 
 use crate::base::history::HistoryEvent;
 use crate::base::property::Property;
-pub(super) use crate::base::property::Subjects;
+pub use crate::base::property::Subjects;
 use crate::base::workloads::{Kind, KindExt};
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 
-pub(in crate::output) fn subjects_of(report: &RunReport, recording: &Recording) -> Subjects {
+pub fn subjects_of(report: &RunReport, recording: &Recording) -> Subjects {
     let (Some(property), evidence) = (report.violated(), report.evidence()) else {
         return report.evidence().subjects.clone();
     };

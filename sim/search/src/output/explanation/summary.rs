@@ -223,7 +223,7 @@ pub(super) fn clock(at: Time) -> String {
 }
 
 /// The first three digits of a duration.
-pub(super) fn rounded(span: Span) -> Span {
+pub fn rounded(span: Span) -> Span {
     let unit = 10_u64.pow(span.0.checked_ilog10().unwrap_or(0).saturating_sub(2));
     Span(span.0 / unit * unit)
 }

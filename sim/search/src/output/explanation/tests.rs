@@ -5,9 +5,9 @@ use crate::amount::plain_or_gate;
 use crate::base::history::{Completion, HistoryEvent};
 use crate::base::property::{Quoted, Subjects};
 use crate::base::work_counter::work_of;
+use crate::built_in::run_recorded;
 use crate::engine::report::{FoundViolation, MessageCounts};
-use crate::engine::trace::{Detail, Note, TraceEvent, TraceLine};
-use crate::internal::built_in::run_recorded;
+use crate::engine::trace::{Detail, TraceLine};
 use crate::scenarios::{bundled, parse};
 use seaworthy_core::types::{EntryId, LogIndex, Term};
 
@@ -73,7 +73,7 @@ fn a_late_answer_is_explained_by_the_requests_of_its_operation() {
 
 #[test]
 fn a_deposed_leader_is_explained_by_the_heartbeats_that_a_follower_missed() {
-    let mut scenario = crate::internal::built_in::generate("message-orders", 516);
+    let mut scenario = crate::built_in::generate("message-orders", 516);
     scenario.injected = vec!["heartbeats_end_at_snapshot".into()];
     let (report, recording) = run_recorded(&scenario, 516);
     insta::assert_snapshot!(explain(&report, &recording).join("\n"));
@@ -110,7 +110,7 @@ fn every_injected_bug_has_a_short_explanation_in_the_notation() {
 #[test]
 fn steps_agree_with_the_run() {
     for seed in 0..8 {
-        let (report, recording) = run_recorded(&crate::internal::built_in::generate("swarm", seed), seed);
+        let (report, recording) = run_recorded(&crate::built_in::generate("swarm", seed), seed);
         let run = Steps::new(&recording, Time::ZERO + report.virtual_time);
         for step in &run.steps {
             assert!(step.after.is_none_or(|view| step.is_at(view.node)), "seed {seed}: {}", step.text);
@@ -132,7 +132,7 @@ fn steps_agree_with_the_run() {
 #[test]
 fn a_step_has_the_same_number_in_the_trace() {
     for seed in 0..4 {
-        let (report, recording) = run_recorded(&crate::internal::built_in::generate("swarm", seed), seed);
+        let (report, recording) = run_recorded(&crate::built_in::generate("swarm", seed), seed);
         let run = Steps::new(&recording, Time::ZERO + report.virtual_time);
         assert!(recording.trace.is_sorted_by_key(|line| line.step), "seed {seed}");
         let mut previous = 0;
@@ -141,28 +141,6 @@ fn a_step_has_the_same_number_in_the_trace() {
             assert!(input.is_none_or(|input| input.step == step.number), "{}: {input:?}", step.number);
             assert!(std::mem::replace(&mut previous, step.number) < step.number, "{input:?}");
         }
-    }
-}
-
-#[test]
-fn the_story_of_a_server_has_yields_only_after_shrinking() {
-    let (report, mut recording) = recorded("injected/stale-vote-counted.json");
-    let last = recording.trace.last().unwrap().clone();
-    for text in ["stalls for 1s at a.go:1"].into_iter().chain(["lets others go first at a.go:2"; 20]) {
-        let event = TraceEvent::Note(Note::read(format!("a goroutine {text}")));
-        recording.trace.push(TraceLine {
-            text: event.line_text(NodeId::new(1)),
-            record: None,
-            event: Some(Box::new(event)),
-            ..last.clone()
-        });
-    }
-    recording.system_kind = crate::base::system_kind::SystemKind::Server;
-    for is_shrunk in [false, true] {
-        recording.is_shrunk = is_shrunk;
-        let text = explain(&report, &recording).join("\n");
-        let counts = ["stalls", "lets others"].map(|words| text.matches(words).count());
-        assert_eq!(counts, [1, usize::from(is_shrunk)], "{text}");
     }
 }
 

@@ -76,14 +76,14 @@ fn last_input(recording: &Recording) -> Option<String> {
     let line = trace.iter().rposition(|line| line.record.is_some_and(is_input))?;
     match trace[line].record? {
         // The steps of a server have no such records, so its last start may be long ago.
-        _ if recording.is_of_server() && trace[line].at < trace.last()?.at => None,
+        _ if recording.is_of_server && trace[line].at < trace.last()?.at => None,
         Record::Booted { node, .. } => {
             let mut own = starts.iter().rev().filter(|start| start.node == node).map(|start| start.version);
             let version = own.next()?;
             let other = own.find(|earlier| *earlier != version)?;
             Some(format!("{node} failed while starting as {version}, from a disk that {other} had used."))
         }
-        Record::Delivered { message } if !recording.is_of_server() => {
+        Record::Delivered { message } if !recording.is_of_server => {
             let sent = trace[sending_lines(trace)[line]?].at;
             let (sender, receiver) =
                 (version_at(message.from, sent)?, version_at(message.to, trace[line].at)?);

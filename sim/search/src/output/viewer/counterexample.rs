@@ -15,15 +15,15 @@ use std::collections::BTreeMap;
 const EVENT: u64 = 1_000_000;
 
 /// A history that breaks a rule.
-pub(crate) struct BrokenHistory<'a> {
+pub struct BrokenHistory<'a> {
     /// The name of its file.
-    pub(crate) name: &'a str,
-    pub(crate) rule: &'a str,
-    pub(crate) counterexample: &'a Counterexample,
+    pub name: &'a str,
+    pub rule: &'a str,
+    pub counterexample: &'a Counterexample,
     /// See [`FileReport::cycle`](seaworthy_history::report::FileReport::cycle).
-    pub(crate) cycle: &'a [CycleStep],
+    pub cycle: &'a [CycleStep],
     /// The quotations for each of the counterexample's operations, or an empty list if there are none.
-    pub(crate) quotations: &'a [Vec<Quotation>],
+    pub quotations: &'a [Vec<Quotation>],
 }
 
 fn place_name(Place { file, line, .. }: &Place) -> String {

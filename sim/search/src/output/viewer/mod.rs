@@ -15,7 +15,7 @@ mod logs;
 mod states;
 mod why;
 
-pub(crate) use counterexample::BrokenHistory;
+pub use counterexample::BrokenHistory;
 
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
@@ -70,7 +70,7 @@ pub fn data(scenario: &Scenario, report: &RunReport, recording: &Recording) -> i
     PageData::new(scenario, report, recording)
 }
 
-pub(crate) fn history_page(history: &BrokenHistory<'_>) -> String {
+pub fn history_page(history: &BrokenHistory<'_>) -> String {
     page_of(&PageData::of_history(history))
 }
 

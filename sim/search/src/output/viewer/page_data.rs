@@ -14,7 +14,7 @@ use crate::engine::trace::arrows::{DrawnArrow, arrows};
 use crate::engine::trace::cut_links::{CutPeriod, cut_periods};
 use crate::engine::trace::{HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
 use crate::output::artifact::{HistoryKind, HistoryRecord};
-use crate::output::explanation::{Explanation, line_with_names, omission, path_of_data, subjects_of};
+use crate::output::explanation::{Explanation, line_with_names, omission, subjects_of};
 use crate::scenarios::Scenario;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
@@ -195,11 +195,11 @@ impl PageData {
             lines, bands, absences, calls, client_lines, mut operations, positions, ..
         } = builder;
         let explanation = (failed || report.violation.is_some()).then(|| Explanation::new(report, recording));
-        let (is_of_server, mut path) = (recording.is_of_server(), Vec::new());
+        let is_of_server = recording.is_of_server;
         if is_of_server {
             operations.iter_mut().for_each(Operation::put_into_words);
-            path.extend(explanation.iter().flat_map(|_| path_of_data(report, recording)));
         }
+        let path = explanation.as_ref().map(|explanation| explanation.path.clone()).unwrap_or_default();
         let position = |operation| positions.get(&operation).copied();
         let involved = explanation.iter().flat_map(|explanation| &explanation.operations);
         let involved: Vec<usize> = involved.copied().filter_map(position).collect();

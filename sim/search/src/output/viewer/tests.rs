@@ -1,5 +1,5 @@
 use super::*;
-use crate::internal::built_in::{run, run_recorded};
+use crate::built_in::{run, run_recorded};
 use crate::output::explanation::Explanation;
 use crate::scenarios::parse;
 use serde_json::{Value, json};

@@ -35,6 +35,7 @@ pub fn bundled() -> &'static [Bundled] {
 ///
 /// # Panics
 /// If a bundled scenario is not valid, which is a bug of this program.
+#[inline]
 pub fn index() -> String {
     let mut text = String::from(
         "# Scenarios\n\n\

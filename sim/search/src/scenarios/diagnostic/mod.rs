@@ -125,8 +125,8 @@ impl Diagnostics {
     }
 
     /// The errors of a file that is no scenario, each with the bytes of the text that it is about.
-    #[cfg(feature = "process")]
-    pub(crate) fn of_other_file(
+    #[doc(hidden)]
+    pub fn of_other_file(
         name: &str,
         text: &str,
         problems: impl Iterator<Item = (Problem, Option<Range<usize>>)>,
@@ -142,8 +142,8 @@ impl Diagnostics {
     }
 
     /// Like `of_other_file`, for warnings. Returns `None` if there are none.
-    #[cfg(feature = "process")]
-    pub(crate) fn warnings_of_other_file(
+    #[doc(hidden)]
+    pub fn warnings_of_other_file(
         name: &str,
         text: &str,
         problems: impl Iterator<Item = (Problem, Option<Range<usize>>)>,

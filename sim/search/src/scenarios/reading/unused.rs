@@ -10,11 +10,7 @@ use crate::scenarios::model::{Predicate, Scenario};
 use crate::scenarios::{Diagnostics, Problem, Unused, UnusedPart};
 
 /// The warnings about `scenario`, which was read from the text of `file`; `None` if there are none.
-pub(crate) fn warnings_about(
-    unused: &Unused,
-    scenario: &Scenario,
-    file: &Diagnostics,
-) -> Option<Diagnostics> {
+pub fn warnings_about(unused: &Unused, scenario: &Scenario, file: &Diagnostics) -> Option<Diagnostics> {
     unused.parts.first()?;
     let (name, text) = file.file();
     let mut tree = json_syntax::tree(name, text).ok()?;

@@ -24,7 +24,7 @@ use super::scalar::MAX_SPAN;
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::base::host_fault::HostFault;
-pub(crate) use crate::base::quorums::MAX_NODES;
+pub use crate::base::quorums::MAX_NODES;
 use crate::base::time::Span;
 use std::collections::BTreeSet;
 
@@ -44,7 +44,7 @@ const MAX_TIMELINE_EVENTS: usize = 10_000;
 const MAX_NEMESES: usize = 48;
 
 /// The largest number of a client: each has a stream of randomness of its own.
-pub(crate) const MAX_CLIENT: u32 = 200;
+pub const MAX_CLIENT: u32 = 200;
 
 /// The most seeds that a scenario may list.
 const MAX_SEEDS: usize = 100;

@@ -2,12 +2,12 @@
 
 use super::{Search, record};
 use crate::scenarios::Scenario;
-use crate::search::shrink::candidate::RecordedRun;
-use crate::search::shrink::name_and_claim::labelled;
-use crate::search::shrink::raft_settings::without_raft_settings;
-use crate::search::shrink::size::repairs_of_run;
-use crate::search::shrink::{Failure, ShrunkScenario};
-use crate::search::sweep::catch_panic;
+use crate::shrink::candidate::RecordedRun;
+use crate::shrink::name_and_claim::labelled;
+use crate::shrink::raft_settings::without_raft_settings;
+use crate::shrink::size::repairs_of_run;
+use crate::shrink::{Failure, ShrunkScenario};
+use crate::sweep::catch_panic;
 use std::sync::Arc;
 
 impl Search<'_> {
@@ -22,7 +22,7 @@ impl Search<'_> {
     }
 
     /// The result of the search.
-    pub(in crate::search::shrink) fn finish(mut self) -> ShrunkScenario {
+    pub(crate) fn finish(mut self) -> ShrunkScenario {
         self.take_smallest();
         self.check_cut();
         let (simulator, failure) = (self.options.simulator, self.same.failure);

@@ -80,19 +80,14 @@ pub(crate) fn parse(
 ) -> Result<(Arguments, ArgMatches), clap::Error> {
     let matches = command.try_get_matches_from(words)?;
     reject_options_of_runs(&matches)?;
-    let arguments = Arguments::from_arg_matches(&matches)?;
-    #[cfg(feature = "process")]
-    let arguments = {
-        let mut arguments = arguments;
-        let mut systems = systems(&matches);
-        arguments.system.system = systems.next().cloned();
-        if systems.next().is_some() {
-            let message =
-                "--system is given twice; to test an upgrade, name the old version with --upgrade-from\n";
-            return Err(clap::Error::raw(clap::error::ErrorKind::ArgumentConflict, message));
-        }
-        arguments
-    };
+    let mut arguments = Arguments::from_arg_matches(&matches)?;
+    let given = Vec::from_iter(systems(&matches));
+    if 1 < given.len() {
+        let message =
+            "--system is given twice; to test an upgrade, name the old version with --upgrade-from\n";
+        return Err(clap::Error::raw(clap::error::ErrorKind::ArgumentConflict, message));
+    }
+    arguments.system.system = given.first().copied().cloned();
     Ok((arguments, matches))
 }
 

@@ -5,5 +5,4 @@ pub(super) const SELECTION: &str = "What to run";
 pub(super) const CHECKS: &str = "What to check";
 pub(super) const OUTPUT: &str = "Output";
 pub(super) const DEBUGGING: &str = "Debugging";
-#[cfg(feature = "process")]
 pub(super) const SYSTEM: &str = "System under test";

@@ -11,11 +11,11 @@ mod harm;
 pub(crate) mod new;
 #[cfg(feature = "cli")]
 pub(crate) mod check;
-#[cfg(feature = "process")]
+#[cfg_attr(not(feature = "process"), path = "../without_programs/system_arguments.rs")]
 pub(crate) mod process;
 #[cfg(feature = "process")]
 pub(crate) mod pack;
-#[cfg(all(unix, feature = "process"))]
+#[cfg_attr(not(all(unix, feature = "process")), path = "../without_programs/inspection_arguments.rs")]
 pub(crate) mod inspection;
 
 use crate::base::time::Span;
@@ -134,7 +134,6 @@ only the names.";
     disable_help_flag = true
 )]
 pub(crate) struct Arguments {
-    #[cfg(feature = "process")]
     #[command(flatten)]
     pub(crate) system: process::SystemArguments,
     #[command(flatten)]
@@ -331,7 +330,6 @@ pub(crate) struct ReplayArguments {
     #[arg(long = "break", value_name = "STEP", value_parser = positive::<NonZeroU64>)]
     #[arg(help_heading = DEBUGGING)]
     pub(crate) break_at: Option<NonZeroU64>,
-    #[cfg(all(unix, feature = "process"))]
     #[command(flatten)]
     pub(crate) inspection: inspection::InspectionArguments,
 }
@@ -339,11 +337,7 @@ pub(crate) struct ReplayArguments {
 impl ReplayArguments {
     /// Whether the user looks into this very run, so that no other one is made.
     pub(crate) fn stops(&self) -> bool {
-        #[cfg(all(unix, feature = "process"))]
-        if self.inspection.has_tool() {
-            return true;
-        }
-        self.break_at.is_some()
+        self.inspection.has_tool() || self.break_at.is_some()
     }
 }
 

@@ -2,7 +2,9 @@
 
 use super::FailureArguments;
 use super::headings::OUTPUT;
+use super::system_changes::WithoutArguments;
 use clap::Args;
+use seaworthy_systems::process::pack::Checks;
 use std::path::PathBuf;
 
 const DETAILS: &str = "\
@@ -21,4 +23,15 @@ pub(crate) struct PackArguments {
     /// Allow this private file, or the private files in this folder, to be packed; can be repeated
     #[arg(long, value_name = "PATH", help_heading = OUTPUT)]
     pub(crate) include: Vec<PathBuf>,
+}
+
+impl WithoutArguments {
+    pub(in crate::frontend::cli) fn to_pack(&self) -> Checks {
+        Checks { without: self.properties.clone(), harms_only: self.harms_only }
+    }
+
+    pub(in crate::frontend::cli) fn add_packed(&mut self, checks: &Checks) {
+        self.properties.extend_from_slice(&checks.without);
+        self.harms_only |= checks.harms_only;
+    }
 }

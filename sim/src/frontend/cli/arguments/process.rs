@@ -5,12 +5,13 @@ use super::values::seed;
 use super::{Command, DEFAULT_FILE};
 use crate::base::time::Span;
 use crate::frontend::cli::Error;
-use crate::frontend::cli::pack::{Unpacked, is_pack};
 use crate::frontend::cli::terminal::{interrupt, output};
 use crate::output::artifact::shell_quoted;
-use crate::systems::process::system_file::{FILE_TIMEOUT, PackedFile, SystemFile};
-use crate::systems::process::{ProcessSystem, TIMEOUT};
 use clap::{Args, Subcommand};
+use seaworthy_systems::process::pack::Unpacked;
+pub(crate) use seaworthy_systems::process::pack::is_pack;
+use seaworthy_systems::process::system_file::{FILE_TIMEOUT, FileError, PackedFile, SystemFile};
+use seaworthy_systems::process::{ProcessSystem, StartError, TIMEOUT};
 use std::path::Path;
 
 const DETAILS: &str = "\
@@ -108,7 +109,7 @@ impl SystemArguments {
             }
             // Ctrl-C must not leave the files behind.
             interrupt::watch_and_end_long_runs();
-            self.unpacked = Some(Unpacked::open(pack.as_ref())?);
+            self.unpacked = Some(Unpacked::open(pack.as_ref()).map_err(Error::Input)?);
             output::note(format_args!("using the system file and the programs in {pack}"));
         }
         Ok(self.unpacked.as_ref())
@@ -178,5 +179,20 @@ impl SystemArguments {
         let Some(command) = &self.system else { return String::new() };
         let timeout = self.system_timeout.map(|timeout| format!(" --system-timeout {timeout}"));
         format!(" --system {}{}", shell_quoted(command), timeout.unwrap_or_default())
+    }
+}
+
+impl From<StartError> for Error {
+    fn from(error: StartError) -> Self {
+        Self::Process { text: error.to_string(), detail: error.detail }
+    }
+}
+
+impl From<FileError> for Error {
+    fn from(error: FileError) -> Self {
+        match error {
+            FileError::Invalid(diagnostics) => Self::SystemFile(diagnostics),
+            FileError::NoHost { .. } => Self::Input(error.to_string()),
+        }
     }
 }

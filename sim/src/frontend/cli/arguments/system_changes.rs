@@ -3,15 +3,13 @@
 use super::headings::{CHECKS, SELECTION};
 use crate::base::nearest_name::nearest;
 use crate::base::property::{Property, PropertyRule};
-#[cfg(feature = "process")]
-use crate::frontend::cli::pack::Checks;
+use crate::base::server_terms::name_of_message;
 use crate::frontend::cli::{Error, find_bug};
 use crate::output::artifact::shell_quoted;
 use crate::scenarios::SystemDescription;
 use crate::search::sweep::Source;
 use crate::simulator::Simulator;
 use clap::Args;
-use seaworthy_protocol::host::sdk::name_of_message;
 use serde_json::Value;
 
 #[derive(Debug, Args)]
@@ -25,10 +23,10 @@ pub(crate) struct InjectArguments {
 pub(crate) struct WithoutArguments {
     /// Disable this property, rule or assertion; see `list properties rules` for the names
     #[arg(long = "without", value_name = "PROPERTY", global = true, help_heading = CHECKS, display_order = 90)]
-    properties: Vec<String>,
+    pub(super) properties: Vec<String>,
     /// Ignore broken rules, and report only harms such as wrong answers and lost data
     #[arg(long, global = true, help_heading = CHECKS, display_order = 91)]
-    harms_only: bool,
+    pub(super) harms_only: bool,
 }
 
 impl InjectArguments {
@@ -58,17 +56,6 @@ impl WithoutArguments {
             }
             Ok(simulator.without(property))
         })
-    }
-
-    #[cfg(feature = "process")]
-    pub(in crate::frontend::cli) fn to_pack(&self) -> Checks {
-        Checks { without: self.properties.clone(), harms_only: self.harms_only }
-    }
-
-    #[cfg(feature = "process")]
-    pub(in crate::frontend::cli) fn add_packed(&mut self, checks: &Checks) {
-        self.properties.extend_from_slice(&checks.without);
-        self.harms_only |= checks.harms_only;
     }
 
     /// Formats these options for the commands that reports suggest.

@@ -8,7 +8,7 @@ use crate::frontend::cli::formats::check_output::CheckedHistory;
 use crate::frontend::cli::formats::check_output::Tally;
 use crate::frontend::cli::formats::json_output;
 use crate::frontend::cli::inputs::input_files::{InputFile, find_histories};
-use crate::frontend::cli::output_file::OutputKind;
+use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::frontend::cli::terminal::output;
 use crate::frontend::cli::terminal::output::{note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};

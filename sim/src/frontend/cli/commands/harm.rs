@@ -15,7 +15,7 @@ use crate::frontend::cli::formats::json_output::{self, HarmObject};
 use crate::frontend::cli::formats::progress::Spinner;
 use crate::frontend::cli::formats::rows::paragraph;
 use crate::frontend::cli::inputs::{NamedRun, find_failure};
-use crate::frontend::cli::output_file::OutputKind;
+use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, UNSURE};
 use crate::frontend::cli::{Error, Exit, Output, threads};
@@ -173,11 +173,7 @@ fn write_harm(
     };
     // With all checks, the run would end at the rule.
     let program = format!("{} --harms-only", program());
-    let debug = run.explained.debug_line(
-        &format!("{program} replay {file} --seed {}", shrunk.seed),
-        &run.report,
-        &run.recording,
-    );
+    let debug = run.explained.debug_line(&format!("{program} replay {file} --seed {}", shrunk.seed));
     for line in next_commands(&program, &file, shrunk.seed).into_iter().chain(debug) {
         output.line(line)?;
     }

@@ -187,7 +187,7 @@ pub(super) fn generators(system: &SystemDescription) -> Vec<Entry> {
         applies: generator.suits(system),
         ..Entry::new("generator", generator.name, generator.description)
     };
-    GENERATORS.iter().chain(&*SINGLE_WINDOWS).map(entry).collect()
+    GENERATORS.iter().chain(&SINGLE_WINDOWS).map(entry).collect()
 }
 
 fn faults(system: &SystemDescription) -> Vec<Entry> {

@@ -1,7 +1,8 @@
 //! `seaworthy merge`: joins the results of the shards of a sweep.
 
+use super::programs;
 use super::sweep::PROGRESS_FOLDER;
-use super::{lcov, sweep_pages};
+use super::sweep_pages;
 use crate::base::program::program;
 use crate::base::short_text::printable;
 use crate::frontend::cli::arguments::MergeArguments;
@@ -86,7 +87,7 @@ pub(crate) fn merge(
         }
     }
     if let Some(path) = &arguments.lcov {
-        note(lcov::write(path, &summary)?);
+        note(programs::write_lcov(path, &summary)?);
     }
     Ok(Exit::from(&summary))
 }
@@ -166,7 +167,9 @@ fn read(file: &InputFile) -> Result<Vec<ShardResult>, String> {
     for json in serde_json::Deserializer::from_reader(reader).into_iter::<Value>() {
         let json = json.map_err(|error| format!("it is not complete JSON ({error}); {RIGHT}"))?;
         if json["type"] == "sweep" {
-            results.push(ShardResult::read(&json)?);
+            let mut result = ShardResult::read(&json)?;
+            result.summary.observed = programs::read_observed(&json["features"])?;
+            results.push(result);
         }
     }
     if results.is_empty() { Err(format!("it has no result; {RIGHT}")) } else { Ok(results) }

@@ -4,7 +4,8 @@ mod run;
 mod sweep;
 mod merge;
 mod sweep_pages;
-mod lcov;
+#[cfg_attr(not(feature = "process"), path = "../without_programs/program_commands.rs")]
+mod programs;
 mod bugs;
 mod replay;
 mod replay_fuzz_input;
@@ -17,7 +18,7 @@ mod keep;
 mod pack;
 #[cfg(feature = "cli")]
 mod check;
-#[cfg(feature = "process")]
+#[cfg_attr(not(feature = "process"), path = "../without_programs/process_command.rs")]
 mod process;
 pub(super) mod list;
 pub(super) mod explain;
@@ -26,7 +27,6 @@ mod fault_table;
 mod file_generators;
 mod sdk_files;
 mod starter;
-mod compose;
 #[cfg(all(unix, feature = "cli"))]
 mod go;
 mod completions;
@@ -34,32 +34,24 @@ mod completions;
 use super::arguments::{
     Arguments, Command, FailureArguments, HarmArguments, MergeArguments, ShrinkArguments, SweepArguments,
 };
-use super::output_file::OutputKind;
+use super::output_file::{OutputFile, OutputKind};
 use super::terminal::output;
 use super::{Error, Exit, Output, debugger};
 use crate::engine::host::limits::ServerLimits;
 use crate::simulator::Simulator;
 
 /// Runs the command of `arguments`.
-#[cfg_attr(not(feature = "process"), allow(unused_mut, reason = "only a pack changes them"))]
 pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Result<Exit, Error> {
     #[cfg(unix)]
     super::terminal::interrupt::keep_exit_statuses();
     check_output_file(&arguments.command)?;
     ServerLimits::of_environment().map_err(Error::Input)?;
-    let mut pack = None;
-    #[cfg(feature = "process")]
-    if let Some(unpacked) = arguments.system.unpack()? {
-        arguments.without.add_packed(&unpacked.checks);
-        let folder = unpacked.folder.path().to_owned();
-        pack = arguments.system.system.clone().map(|argument| replay::Pack { argument, folder });
-    }
+    let pack = process::unpack(&mut arguments)?;
     #[cfg(all(unix, feature = "process"))]
     super::inspection::prepare(&mut arguments)?;
     let break_at = debugger::set_breakpoint(&arguments);
     let tested = sweep::TestedSystem::of(simulator, &arguments);
     let system = (simulator.clone(), sweep::FurtherProcesses::default());
-    #[cfg(feature = "process")]
     let system = process::simulator_for(&arguments.system, &arguments.command)?.unwrap_or(system);
     let (simulator, further) = system;
     let simulator = &arguments.without.apply(simulator)?;
@@ -94,14 +86,15 @@ pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Resul
         Command::List(arguments) => list::list(simulator.system(), &arguments, &mut output),
         Command::Explain { name } => explain::explain(simulator.system(), name.as_deref(), &mut output),
         Command::Schema { system } => {
-            #[cfg(feature = "process")]
             if !system && arguments.system.files().is_some() {
                 output::note("this is the schema for scenarios; for system files, run `schema --system`");
             }
             file_generators::schema(system, &mut output)
         }
         Command::New(arguments) if arguments.is_project() => starter::create(&arguments, &mut output),
-        Command::New(arguments) if !arguments.compose.is_empty() => compose::convert(&arguments, &mut output),
+        Command::New(arguments) if !arguments.compose.is_empty() => {
+            programs::convert_compose(&arguments, &mut output)
+        }
         Command::New(arguments) => file_generators::new(simulator, &arguments, &mut output),
         Command::Completions(arguments) => {
             completions::completions(simulator.system(), arguments.shell, &mut output)

@@ -10,12 +10,12 @@ use crate::frontend::cli::arguments::pack::PackArguments;
 use crate::frontend::cli::arguments::process::SystemArguments;
 use crate::frontend::cli::inputs::{NamedRun, find_failure_and_artifact};
 use crate::frontend::cli::output_file::{cannot_write, check_new};
-use crate::frontend::cli::pack::{Collection, EXTENSION, Unpacked};
 use crate::frontend::cli::terminal::output::{GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::artifact::{self, Artifact, long_runs::WHOLE_HISTORY};
 use crate::simulator::RunRequest;
 use crate::simulator::Simulator;
+use seaworthy_systems::process::pack::{Collection, EXTENSION, Unpacked};
 use std::fs;
 use std::path::PathBuf;
 
@@ -71,7 +71,7 @@ pub(super) fn pack(
     // A pack contains whole programs, and the names of files that the run only looked at.
     Readers::Owner.restrict(&unfinished).map_err(failed)?;
 
-    let unpacked = Unpacked::open(&unfinished)?;
+    let unpacked = Unpacked::open(&unfinished).map_err(Error::Input)?;
     let packed = without.apply(system.start_packed(&unpacked)?.simulator())?;
     if packed.run(&scenario, seed).fingerprint != report.fingerprint {
         let causes = "an input changed in the meantime, or has a name that is not UTF-8";
@@ -109,7 +109,9 @@ fn warn_of_other_run(saved: &Artifact, report: &RunReport, recording: &Recording
     let (before, now) = (saved.result.run.fingerprint, Fingerprint(report.fingerprint));
     let other = (before != now)
         .then(|| format!("the saved run was {before}, but here its seed produces the run {now}"));
-    for sentence in saved.changed_inputs(report.fingerprint, Some(recording))?.into_iter().chain(other) {
+    for sentence in
+        super::programs::changed_inputs(saved, report.fingerprint, Some(recording))?.into_iter().chain(other)
+    {
         stderr_line!("{UNSURE}warning:{UNSURE:#} {sentence}");
     }
     Ok(())

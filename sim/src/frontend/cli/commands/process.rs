@@ -1,18 +1,19 @@
 //! `--system` and `seaworthy process`: a system in another process.
 
+use super::replay::Pack;
 use super::sweep::FurtherProcesses;
 use crate::base::program::program;
-use crate::frontend::cli::arguments::Command;
 use crate::frontend::cli::arguments::process::{ProcessArguments, ProcessCommand, SystemArguments};
+use crate::frontend::cli::arguments::{Arguments, Command};
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, UNSURE};
 use crate::frontend::cli::{Error, Exit, Output, find_source};
 use crate::output::artifact::shell_quoted;
 use crate::search::sweep::changed_files_text;
 use crate::simulator::Simulator;
-use crate::systems::process::conformance::{self, CheckResult};
-use crate::systems::process::system_file::SystemFile;
-use crate::systems::process::{DeterminismFailure, Exchange, HELLO, ProcessSystem};
+use seaworthy_systems::process::conformance::{self, CheckResult};
+use seaworthy_systems::process::system_file::SystemFile;
+use seaworthy_systems::process::{DeterminismFailure, Exchange, HELLO, ProcessSystem};
 use std::time::{Duration, Instant};
 
 /// The first process of a sweep works alone for so many times as long as it took to start.
@@ -67,7 +68,7 @@ fn check(arguments: &SystemArguments, command: &str, output: &mut Output) -> Res
     };
     match arguments.start_command(command) {
         Ok(system) => conformance::check_each(&system, &mut report),
-        Err(Error::Process(error)) => report("hello, reset", CheckResult::Failed(error.detail)),
+        Err(Error::Process { detail, .. }) => report("hello, reset", CheckResult::Failed(detail)),
         Err(error) => return Err(error),
     }
     written?;
@@ -110,6 +111,14 @@ fn result_line(name: &str, result: &CheckResult) -> String {
         CheckResult::Failed(text) => format!("{BAD}FAILED{BAD:#}   {name}: {}", indented(text)),
         CheckResult::Skipped(text) => format!("{FAINT}skipped  {name} ({text}){FAINT:#}"),
     }
+}
+
+/// Unpacks the system if it is a pack, and takes over the checks that it has switched off.
+pub(crate) fn unpack(arguments: &mut Arguments) -> Result<Option<Pack>, Error> {
+    let Some(unpacked) = arguments.system.unpack()? else { return Ok(None) };
+    arguments.without.add_packed(&unpacked.checks);
+    let folder = unpacked.folder.path().to_owned();
+    Ok(arguments.system.system.clone().map(|argument| Pack { argument, folder }))
 }
 
 /// The system of `--system`, if `command` runs that. Checks first that it is deterministic, if failures are searched for. A

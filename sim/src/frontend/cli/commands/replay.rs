@@ -51,7 +51,6 @@ pub(crate) fn replay(
         {
             replay_target(simulator, arguments, (&own.folder.join(SCENARIO).to_string_lossy(), pack), output)?
         }
-        #[cfg(all(unix, feature = "process"))]
         Some(_) if arguments.inspection.has_tool() => {
             return Err(Error::Input(
                 "replay the fuzzer's input first, then inspect the failure that the replay saves".into(),
@@ -160,7 +159,8 @@ fn by_artifact(
                 return panicked(arguments, &source, seed, panic, output);
             }
         };
-    let changed_inputs = artifact.changed_inputs(report.fingerprint, pack.is_none().then_some(&recording))?;
+    let changed_inputs =
+        super::programs::changed_inputs(&artifact, report.fingerprint, pack.is_none().then_some(&recording))?;
     let warn_of_changes =
         || changed_inputs.iter().for_each(|text| stderr_line!("{UNSURE}warning:{UNSURE:#} {text}"));
     let mut comparison = compare(&artifact, &report, &recording.trace)?;

@@ -13,7 +13,6 @@ use crate::frontend::cli::{Error, Output, threads};
 use crate::output::artifact::{Artifact, ReplayOutcome, SCENARIO, write};
 use crate::scenarios::Scenario;
 use crate::search::moved_times::with_varied_times;
-use crate::search::similar_runs::similar_run;
 use crate::search::sweep::{
     Batch, Failure, KnownFile, Outcome, Source, Summary, catch_panic, run_parallel_ordered,
 };
@@ -100,14 +99,14 @@ impl SimilarRuns {
         known: &KnownFile,
         arguments: &ReplayArguments,
     ) -> Result<Self, Error> {
-        let (saved, most) = (&artifact.result.run, arguments.similar);
+        let most = arguments.similar;
         note(format_args!(
             "the saved seed does not reproduce the failure; trying up to {}",
             counted(most, "similar run")
         ));
-        let stalls = artifact.stalls()?;
+        let similar_run = super::programs::similar_runs(artifact)?;
         let run = |number| {
-            let (mut scenario, seed) = similar_run(&artifact.scenario, saved.seed, &stalls, number);
+            let (mut scenario, seed) = similar_run(number);
             if simulator.system().declaration.has_machine() && 2 <= number % 4 {
                 scenario = with_varied_times(&scenario, seed);
             }

@@ -8,7 +8,7 @@ use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
 use crate::frontend::cli::formats::failure::{announce_controls, complete, print, save, save_first};
 use crate::frontend::cli::formats::kept_tests::note_single_run;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
-use crate::frontend::cli::output_file::OutputKind;
+use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};

@@ -25,7 +25,7 @@ pub(super) static TYPESCRIPT: SdkFiles = listed_in!("typescript-files");
 pub(super) static JAVA: SdkFiles = listed_in!("java-files");
 pub(super) static GO: SdkFiles = listed_in!("go-files");
 /// What `seaworthy go` needs besides [`GO`].
-#[cfg(all(unix, feature = "cli"))]
+#[cfg(unix)]
 pub(super) static GO_TOOL: SdkFiles = listed_in!("go-tool-files");
 
 pub(super) const SYSTEM_SCHEMA: &str = included!("linux/system.schema.json");

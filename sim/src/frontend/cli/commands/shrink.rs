@@ -17,7 +17,7 @@ use crate::frontend::cli::formats::shrink_output::{
     advice_on_budget, needed_settings, reason_for_size, summary,
 };
 use crate::frontend::cli::inputs::{NamedRun, find_failure, saved_shrink_result};
-use crate::frontend::cli::output_file::OutputKind;
+use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, threads};
@@ -187,11 +187,7 @@ fn write(
     if run.report.evidence().can_be_followed() {
         stderr.line(format_args!("Harm:    {} harm {file} --seed {seed}", program()))?;
     }
-    if let Some(line) = run.explained.debug_line(
-        &format!("{} replay {file} --seed {seed}", program()),
-        &run.report,
-        &run.recording,
-    ) {
+    if let Some(line) = run.explained.debug_line(&format!("{} replay {file} --seed {seed}", program())) {
         stderr.line(line)?;
     }
     Ok(stderr.flush()?)

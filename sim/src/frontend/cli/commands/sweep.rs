@@ -6,9 +6,11 @@ mod progress;
 mod live_output;
 mod length_notice;
 mod further_processes;
+#[cfg_attr(not(feature = "process"), path = "../without_programs/observation.rs")]
 mod observation;
 
-use super::{lcov, sweep_pages};
+use super::programs;
+use super::sweep_pages;
 use crate::base::program::program;
 use crate::engine::report::VERSION;
 use crate::frontend::cli::arguments::SweepArguments;
@@ -21,15 +23,15 @@ use crate::frontend::cli::formats::sweep_page::SweepPage;
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::viewer;
-use crate::search::generators::{EACH_EXCHANGE, each_exchange};
+use crate::search::generators::EACH_EXCHANGE;
 use crate::search::sweep::{
-    Batch, Branching, ExaminedRun, Mix, Outcome, Plan, PlannedRuns, ScenarioFigures, Source, Summary,
-    bundled_sources, find_sources, runs,
+    Batch, ExaminedRun, Mix, Outcome, Plan, PlannedRuns, ScenarioFigures, Source, Summary, bundled_sources,
+    find_sources, runs,
 };
 use crate::simulator::Simulator;
 use counted_runs::CountedRuns;
 pub(super) use further_processes::FurtherProcesses;
-use observation::Observation;
+use observation::{Branching, Observation};
 use progress::{Budget, ProgressFile, ProgressKeeper, Setup};
 pub(super) use progress::{PROGRESS_FOLDER, TestedSystem};
 use running_sweep::RunningSweep;
@@ -99,7 +101,7 @@ pub(crate) fn sweep(
         None => Observation::begin(simulator, arguments, &of_all_shards),
     };
     let mut counted = CountedRuns::new(simulator, arguments, &batches, &known, observation);
-    let mut branching = arguments.branch.then(Branching::new);
+    let mut branching = arguments.branch.then(Branching::default);
     if let Some(stored) = stored {
         keeper.confirm(&stored)?;
         counted.restore(stored, simulator, &batches, &mut branching).ok_or_else(|| keeper.misfit())?;
@@ -165,7 +167,7 @@ fn report(
         summary.note_tested_files(simulator.system());
     }
     summary.note_situation_table(simulator.system(), batches);
-    summary.set_features(observation.finish());
+    summary.set_observed(observation.finish());
     if arguments.test_defaults && exit == Exit::Ok {
         not_tested_output::note_for_test(simulator.system().name(), &summary);
     }
@@ -184,7 +186,7 @@ fn report(
         .html
         .as_ref()
         .map(|path| sweep_pages::write(path, &page, &|cause| timeline(explaining[cause]?)));
-    let lcov = arguments.lcov.as_ref().map(|path| lcov::write(path, &summary));
+    let lcov = arguments.lcov.as_ref().map(|path| programs::write_lcov(path, &summary));
     match arguments.shard {
         Some(shard) => reporter.shard(output, plan, shard, summary)?,
         None => reporter.sweep(output, &summary)?,
@@ -206,7 +208,7 @@ fn requested(
     arguments: &SweepArguments,
     budget: Budget,
 ) -> Result<Vec<(Source, Range<u64>)>, Error> {
-    if arguments.lcov.is_some() && simulator.code_observer.is_none() {
+    if arguments.lcov.is_some() && !programs::can_observe_code(simulator) {
         return Err(Error::Input(
             "--lcov needs a system file that does not have `code_coverage = false`".into(),
         ));
@@ -258,7 +260,7 @@ fn each_interruption(
         arguments.inject.apply(simulator, Source::of_generator(&EACH_EXCHANGE, simulator.system()))?;
     let system = simulator.system();
     let (runs, lines) =
-        if system.declaration.has_services() { each_exchange::listing(system) } else { (0, Vec::new()) };
+        if system.declaration.has_services() { programs::list_exchanges(system) } else { (0, Vec::new()) };
     if runs == 0 {
         return Err(Error::Input(
             "--exchanges found no exchange to interrupt. It needs a system file with roles, and a driver or a suite that \

@@ -3,7 +3,7 @@
 
 use crate::frontend::cli::Error;
 use crate::frontend::cli::formats::sweep_page::{CAUSES_MAX, Link, SweepPage};
-use crate::frontend::cli::output_file::{OutputKind, cannot_write, is_stream};
+use crate::frontend::cli::output_file::{OutputFile, OutputKind, cannot_write, is_stream};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf, absolute};

@@ -1,7 +1,5 @@
 //! `--format json` and `jsonl`: one object per line, each with its type and the version of its schema.
 
-#[cfg(feature = "cli")]
-use super::check_output::{CheckedHistory, HistoryRecord};
 use super::shrink_output::ShownSize;
 use crate::base::missing_checks::MissingChecks;
 use crate::base::safe_text::portable_path;
@@ -57,7 +55,7 @@ enum Line<'a> {
     },
     /// A recorded history.
     #[cfg(feature = "cli")]
-    History(&'a HistoryRecord<'a>),
+    History(&'a super::check_output::HistoryRecord<'a>),
     /// The results of `seaworthy bugs`.
     Bugs(&'a BugsReport),
     /// The results of `seaworthy bugs --study`.
@@ -267,8 +265,8 @@ pub(crate) fn shard(output: &mut Output, result: &ShardResult) -> io::Result<()>
 
 /// Prints the verdict about a recorded history.
 #[cfg(feature = "cli")]
-pub(crate) fn history(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
-    output.json(&Line::History(&HistoryRecord::new(history)))
+pub(crate) fn history(output: &mut Output, history: &super::check_output::CheckedHistory) -> io::Result<()> {
+    output.json(&Line::History(&super::check_output::HistoryRecord::new(history)))
 }
 
 /// Prints the results of `seaworthy bugs`.

@@ -1,12 +1,15 @@
 //! The lines of logs that a sweep has seen only under faults, for people.
 
+use super::code_output;
 use super::human_output::{counted, grouped};
 use crate::base::program::program;
 use crate::base::short_text::printable;
 use crate::base::time::Span;
 use crate::engine::features::Severity;
 use crate::frontend::cli::terminal::output::{FAINT, Output, is_quiet};
-use crate::search::sweep::{LineUnderFaults, Summary};
+use crate::search::sweep::Summary;
+use seaworthy_systems::process::features::LineUnderFaults;
+use seaworthy_systems::process::features::SweepFeatures;
 use std::io;
 
 /// Without `--all-rows`.
@@ -19,8 +22,13 @@ pub(super) const TITLE: &str = "logged only under faults";
 
 pub(super) const OF_SAMPLE: &str = "the logs contain too many kinds of lines, so this is only a sample";
 
-pub(crate) fn print(output: &mut Output, summary: &Summary, all_rows: bool) -> io::Result<()> {
-    let Some(features) = &summary.features else { return Ok(()) };
+/// Prints the code that the sweep has reached, if the user has asked for that, and then the lines.
+pub(crate) fn print_with_code(output: &mut Output, summary: &Summary, all_rows: bool) -> io::Result<()> {
+    let Some(features) = SweepFeatures::of(summary) else { return Ok(()) };
+    // With `--html` alone, the code is only on the page.
+    if let Some(code) = features.code.as_ref().filter(|_| summary.coverage.is_some()) {
+        code_output::print(output, &code.report(), all_rows)?;
+    }
     let lines = features.lines.under_faults();
     if lines.is_empty() || is_quiet() {
         return Ok(());

@@ -2,7 +2,9 @@
 
 pub(super) mod human_output;
 pub(super) mod marks_output;
+#[cfg(feature = "process")]
 pub(super) mod log_lines_output;
+#[cfg(feature = "process")]
 pub(super) mod code_output;
 pub(super) mod excused_ends_output;
 pub(super) mod test_commands_output;

@@ -37,8 +37,9 @@ pub(crate) fn find_failure_and_artifact(
     command: &str,
     arguments: &FailureArguments,
 ) -> Result<(NamedRun, Option<Artifact>), Error> {
-    #[cfg(feature = "process")]
-    if let Some(pack) = arguments.target.as_ref().filter(|path| super::pack::is_pack(path.as_ref())) {
+    if let Some(pack) =
+        arguments.target.as_ref().filter(|path| super::arguments::process::is_pack(path.as_ref()))
+    {
         return Err(Error::Input(format!("{pack} is a pack, which only `replay` and --system accept")));
     }
     if let Some(path) = fuzz_input::named_by(arguments) {

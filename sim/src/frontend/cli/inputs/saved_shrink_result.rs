@@ -5,7 +5,7 @@ use crate::engine::report::{Fingerprint, RunReport};
 use crate::frontend::cli::arguments::{FailureArguments, ShrinkLimits};
 use crate::frontend::cli::formats::shrink_output::ShownSize;
 use crate::frontend::cli::inputs::NamedRun;
-use crate::frontend::cli::output_file::OutputKind;
+use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::frontend::cli::terminal::output::note;
 use crate::output::artifact::{RESULT, find_artifact};
 use crate::search::shrink::{CANDIDATES, ShrunkScenario};

@@ -19,11 +19,11 @@ use super::{Error, Exit};
 use crate::base::node_role::NodeRoles;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
-use crate::systems::process::debugger::set_least_timeout;
-use crate::systems::process::system_file::FILE_TIMEOUT;
 use outline::Outline;
 use repetition::{Tool, repeat};
 use seaworthy_core::types::NodeId;
+use seaworthy_systems::process::debugger::set_least_timeout;
+use seaworthy_systems::process::system_file::FILE_TIMEOUT;
 use std::ops::ControlFlow;
 use std::rc::Rc;
 

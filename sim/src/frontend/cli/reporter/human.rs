@@ -8,8 +8,8 @@ use crate::frontend::cli::formats::failure::{advise, print_explanation};
 use crate::frontend::cli::formats::human_output::LINE_MAX;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::{
-    code_output, cpu_time_output, excused_ends_output, human_output, log_lines_output, marks_output,
-    not_tested_output, suspects_output, sweep_coverage, sweep_table, test_commands_output,
+    cpu_time_output, excused_ends_output, human_output, marks_output, not_tested_output, suspects_output,
+    sweep_coverage, sweep_table, test_commands_output,
 };
 use crate::frontend::cli::terminal::output::{BAD, is_quiet};
 use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
@@ -108,13 +108,8 @@ impl Reporter for Human {
         if let Some(covered) = &summary.coverage {
             sweep_coverage::print(covered, output)?;
         }
-        // With `--html` alone, the code is only on the page.
-        if summary.coverage.is_some()
-            && let Some(code) = summary.features.as_ref().and_then(|features| features.code.as_ref())
-        {
-            code_output::print(output, &code.report(), self.all_rows)?;
-        }
-        log_lines_output::print(output, summary, self.all_rows)?;
+        #[cfg(feature = "process")]
+        crate::frontend::cli::formats::log_lines_output::print_with_code(output, summary, self.all_rows)?;
         human_output::branches(output, summary)?;
         if self.all_rows {
             marks_output::print_sweep(output, &summary.reached)?;

@@ -26,9 +26,9 @@ const SINGLE_PROCESS: &str = "SEAWORTHY_SINGLE_PROCESS";
 /// runs once.
 pub(super) fn continue_in_worker(simulator: &Simulator, arguments: &Arguments) -> Result<(), Error> {
     // Our own Raft has no unsafe code, and the system of `--system` has its own process.
-    let is_needed = simulator.system().program.is_none() && env::var_os(SINGLE_PROCESS).is_none();
-    #[cfg(feature = "process")]
-    let is_needed = is_needed && arguments.system.system.is_none();
+    let is_needed = simulator.system().program.is_none()
+        && env::var_os(SINGLE_PROCESS).is_none()
+        && arguments.system.system.is_none();
     let Some((out, format)) = destination(&arguments.command).filter(|_| is_needed) else { return Ok(()) };
     if let Some(folder) = worker::begin() {
         let Some(run) = worker::only_run(&folder) else { return Ok(()) };

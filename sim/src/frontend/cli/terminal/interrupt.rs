@@ -53,7 +53,7 @@ pub(crate) fn watch_and_end_long_runs() -> &'static AtomicBool {
 }
 
 /// Ignores Ctrl-C while `wait` waits for a child process that acts on it.
-#[cfg(all(unix, feature = "process"))]
+#[cfg(unix)]
 pub(crate) fn leave_to_child<T>(wait: impl FnOnce() -> io::Result<T>) -> io::Result<T> {
     let has_ended = Arc::new(AtomicBool::new(false));
     if !INSTALLED.is_completed() {

@@ -70,7 +70,7 @@ mod tests {
     use crate::engine::world::{Options, World};
     use crate::frontend::fuzz::built_in_targets::schedule;
     use crate::scenarios::Scenario;
-    use crate::systems::builtin::raft_replica::RaftReplica;
+    use seaworthy_engine::systems::builtin::raft_replica::RaftReplica;
 
     #[test]
     fn the_hash_depends_on_differences_between_nodes_not_on_their_order_or_terms() {

@@ -14,6 +14,7 @@ pub use flags::restart_with_flags;
 use crate::base::program::{program, set_program};
 use crate::base::safe_text::safe_text;
 use crate::engine::report::{RunReport, Verdict, headline, run_identity};
+use crate::frontend::run::Simulator as UsersSimulator;
 use crate::output::artifact::{FuzzInput, out_of_environment};
 use crate::scenarios::SystemDescription;
 use crate::search::guided::{GuidedSearch, Options};
@@ -94,12 +95,13 @@ pub struct InputBytes(Vec<u8>);
 
 impl MessageOrders {
     /// The target for a system, with the options in the environment. Ends the process if they are wrong.
-    pub fn new(simulator: Simulator) -> Self {
+    pub fn new(simulator: UsersSimulator) -> Self {
         Self::with_counters(simulator, &[])
     }
 
     /// The same with libFuzzer's counters of branches, which then guide the search.
-    pub fn with_counters(simulator: Simulator, counters: &'static [AtomicU64]) -> Self {
+    pub fn with_counters(simulator: UsersSimulator, counters: &'static [AtomicU64]) -> Self {
+        let simulator = simulator.0;
         set_program(program_of(simulator.system()).to_owned());
         let variable = |name| std::env::var_os(name).map(|value| value.to_string_lossy().into_owned());
         let repeats = variable("SEAWORTHY_FUZZ_NO_REPETITION").is_none() && !shares_state(&simulator);

@@ -16,8 +16,8 @@ use crate::scenarios::Scenario;
 use crate::search::guided::harm::HarmSearch;
 use crate::search::sweep::{Mix, Source};
 use crate::simulator::Simulator;
-use crate::systems::builtin::bug_catalogue::{self, InjectedBug};
 use seaworthy_core::types::NodeId;
+use seaworthy_engine::systems::builtin::bug_catalogue::{self, InjectedBug};
 use std::collections::BTreeSet;
 use std::num::NonZeroUsize;
 

@@ -3,14 +3,15 @@
 use crate::base::short_text::printable;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::formats::code_output;
-use crate::frontend::cli::output_file::OutputKind;
+use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::search::sweep::Summary;
+use seaworthy_systems::process::features::SweepFeatures;
 use std::path::Path;
 
 /// Returns the message for the user. A line of the source has the count 1 if any run has reached it.
-pub(super) fn write(path: &Path, summary: &Summary) -> Result<String, Error> {
+pub(crate) fn write(path: &Path, summary: &Summary) -> Result<String, Error> {
     let cannot_write = |why: &str| Error::Input(format!("cannot write {}: {why}", path.display()));
-    let features = summary.features.as_ref();
+    let features = SweepFeatures::of(summary);
     let Some(code) = features.and_then(|features| features.code.as_ref()) else {
         let why = features.and_then(|features| features.why_no_code.as_deref());
         let why = why.unwrap_or("each shard of a system file needs --coverage");

@@ -1,13 +1,13 @@
 //! What a sweep has learned from the runs that it has counted so far, and the form in which it saves that.
 
-use super::observation::{Observation, StoredObservation};
+use super::observation::{Branching, Observation, StoredBranching, StoredObservation};
 use crate::engine::report::{Fingerprint, RunReport, Verdict};
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::skipped_scenarios::skipped_scenarios;
 use crate::search::sweep::{
-    Batch, Branching, FailuresByCause, KnownFile, PlannedBatch, Shard, Source, StoredBranching,
-    StoredFailure, StoredSummary, Summary, SuspectSources, runs,
+    Batch, FailuresByCause, KnownFile, PlannedBatch, Shard, Source, StoredFailure, StoredSummary, Summary,
+    SuspectSources, runs,
 };
 use crate::simulator::Simulator;
 use serde::{Deserialize, Serialize};
@@ -58,7 +58,7 @@ impl StoredRuns {
         StoredFailure::rearrange(&mut self.failures, &new_positions);
         // Both name runs that this version may not be able to repeat.
         self.first_passed = None;
-        self.branching = self.branching.as_ref().map(|_| Branching::new().to_stored());
+        self.branching = self.branching.as_ref().map(|_| Branching::default().to_stored());
     }
 }
 

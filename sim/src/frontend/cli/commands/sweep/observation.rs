@@ -1,19 +1,26 @@
 //! What a sweep of a system file observes besides its verdicts: the lines of the logs, and on request the blocks of the programs.
 
-use crate::base::time::Span;
-use crate::engine::features::RunFeatures;
+use crate::base::time::{Span, Time};
+use crate::engine::features::CollectedFeatures;
+pub(super) use crate::engine::features::RunFeatures;
+use crate::engine::trace::Recording;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
-use crate::search::sweep::{
-    Batch, Branching, CalmRuns, MarkedPrograms, PlannedRun, SweepFeatures, remove_abandoned_copies,
-    unmatched_text,
-};
-use crate::simulator::Simulator;
+use crate::search::generators::SITUATIONS;
+use crate::search::sweep::{Batch, Observed, PlannedRun};
+use crate::simulator::{RunRequest, Simulator};
 use seaworthy_protocol::blocks::{ProgramId, ProgramKind};
+pub(super) use seaworthy_systems::process::branching::{Branching, StoredBranching};
+use seaworthy_systems::process::can_observe_code;
+use seaworthy_systems::process::features::{
+    CalmRuns, MarkedPrograms, SweepFeatures, collecting, remove_abandoned_copies, unmatched_text,
+};
 use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 pub(super) struct Observation<'a> {
     calm_runs: CalmRuns<'a>,
@@ -23,7 +30,8 @@ pub(super) struct Observation<'a> {
 }
 
 /// An [`Observation`] in the saved progress of a sweep.
-#[derive(Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
 pub(super) struct StoredObservation {
     features: Option<SweepFeatures>,
     real_paths: BTreeMap<ProgramId, String>,
@@ -35,8 +43,8 @@ impl<'a> Observation<'a> {
     /// `batches` are those of all shards.
     pub(super) fn begin(simulator: &'a Simulator, arguments: &SweepArguments, batches: &'a [Batch]) -> Self {
         let is_requested = arguments.coverage || arguments.lcov.is_some();
-        let is_wanted = is_requested
-            || (arguments.html.is_some() || arguments.branch) && simulator.code_observer.is_some();
+        let is_wanted =
+            is_requested || (arguments.html.is_some() || arguments.branch) && can_observe_code(simulator);
         Self::new(simulator, batches, is_wanted)
     }
 
@@ -53,7 +61,7 @@ impl<'a> Observation<'a> {
                 "cannot resume with --lcov, because the earlier runs did not observe the code of the programs".into(),
             ));
         }
-        if !has_code && arguments.html.is_some() && simulator.code_observer.is_some() {
+        if !has_code && arguments.html.is_some() && can_observe_code(simulator) {
             note("the page will show no code coverage, because the earlier runs did not observe it");
         }
         let mut observation = Self::new(simulator, batches, has_code);
@@ -109,10 +117,18 @@ impl<'a> Observation<'a> {
     /// `branching` learns from the run too, and keeps the breakpoints that it needs.
     pub(super) fn add_run<'s>(
         &mut self,
-        (run, branches_until, shown): (&PlannedRun<'s>, Option<Span>, &RunFeatures),
+        (run, branches_until, shown): (&PlannedRun<'s>, Option<Span>, &mut RunFeatures),
         mut branching: Option<&mut Branching<'s>>,
     ) {
         let Some(features) = &mut self.features else { return };
+        // The sweep has counted the parent of a branch that it has planned itself, but not that of one which the user has named.
+        if let Some(point) = run.source.branch_point().filter(|_| matches!(run.source, Cow::Owned(_))) {
+            shown.keep_after(Time::ZERO + point.at);
+        }
+        // A run that waits has no branches, so it must not use up the rare moments that other runs could branch from.
+        if run.source.is_of_generator(&SITUATIONS) {
+            shown.after_fault.clear();
+        }
         features.add_run(run.source.argument(), run.seed, shown);
         if let Some(branching) = &mut branching {
             let had_no_program = branching.rare.own_blocks.is_empty();
@@ -138,7 +154,7 @@ impl<'a> Observation<'a> {
     }
 
     /// Later runs have no breakpoints, and cannot use the checkpoints of those that had.
-    pub(super) fn finish(mut self) -> Option<SweepFeatures> {
+    pub(super) fn finish(mut self) -> Option<Arc<dyn Observed>> {
         if let Some(Err(why)) = self.marked.as_ref().map(MarkedPrograms::check) {
             self.give_up_code(why);
         }
@@ -146,8 +162,20 @@ impl<'a> Observation<'a> {
         if let Some((marked, code)) = self.marked.as_mut().zip(features.code.as_mut()) {
             marked.describe(code);
         }
-        Some(features)
+        Some(Arc::new(features))
     }
+}
+
+/// Makes a run collect its features.
+pub(super) fn observing<'a>(request: RunRequest<'a>, arguments: &SweepArguments) -> RunRequest<'a> {
+    collecting(
+        request,
+        if arguments.branch { CollectedFeatures::AlsoAfterFault } else { CollectedFeatures::First },
+    )
+}
+
+pub(super) fn take_features(recording: &mut Recording) -> RunFeatures {
+    std::mem::take(&mut recording.features)
 }
 
 /// The report says so too, but by then a misspelled name may have wasted hours of branching.

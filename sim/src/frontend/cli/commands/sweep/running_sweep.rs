@@ -3,13 +3,12 @@
 use super::counted_runs::CountedRuns;
 use super::further_processes::FurtherProcesses;
 use super::live_output::LiveOutput;
+use super::observation::{Branching, RunFeatures, observing, take_features};
 use super::progress::{Ending, ProgressKeeper};
 use crate::base::interruption::{end_started_runs, has_ended_a_run};
-use crate::base::time::{Span, Time};
-use crate::engine::features::{CollectedFeatures, RunFeatures};
+use crate::base::time::Span;
 use crate::engine::report::{Reached, RunReport};
 use crate::engine::run::ProcessUse;
-use crate::engine::trace::Recording;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::{save, save_first, save_known, save_suspects, warn_of_known};
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
@@ -18,11 +17,10 @@ use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Output, threads};
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::scenarios::Scenario;
-use crate::search::generators::SITUATIONS;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::{
-    Batch, Branching, ExaminedRun, Failure, FailuresByCause, KnownExamples, KnownFile, Limits, NumberedRuns,
-    Outcome, PlannedRun, RUNS_AHEAD, Repetitions, Runner, RunsInTurns, Source, Summary, behind_assertion,
+    Batch, ExaminedRun, Failure, FailuresByCause, KnownExamples, KnownFile, Limits, NumberedRuns, Outcome,
+    PlannedRun, RUNS_AHEAD, Repetitions, Runner, RunsInTurns, Source, Summary, behind_assertion,
     branches_until, has_slow_runs, run_seed, source_in,
 };
 use crate::simulator::RunRequest;
@@ -186,7 +184,7 @@ impl<'a> RunningSweep<'a> {
 
     fn add(
         &self,
-        run: EndedRun<'a>,
+        mut run: EndedRun<'a>,
         counted: &mut CountedRuns<'a>,
         further: &mut FurtherProcesses,
         output: &mut Output,
@@ -194,7 +192,7 @@ impl<'a> RunningSweep<'a> {
         let PlannedRun { source, seed, .. } = &run.planned;
         counted
             .observation
-            .add_run((&run.planned, run.branches_until, &run.features), self.branching().as_deref_mut());
+            .add_run((&run.planned, run.branches_until, &mut run.features), self.branching().as_deref_mut());
         if let Outcome::Finished(report) = &run.outcome {
             counted.note_report(source, *seed, report);
         }
@@ -309,17 +307,9 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
             failure.filter(|_| !matches!(&outcome, Outcome::Finished(report) if self.known.covers(report)));
         let behind =
             behind_assertion(self.simulator, source, &outcome).filter(|_| !interrupt::is_terminated());
-        let (coverage, mut features, until) = covered.into_inner().unwrap_or_default();
+        let (coverage, features, until) = covered.into_inner().unwrap_or_default();
         // A second run may have differed from the first.
         let branches_until = until.filter(|_| matches!(outcome, Outcome::Finished(_)));
-        // The sweep has counted the parent of a branch that it has planned itself, but not that of one which the user has named.
-        if let Some(point) = source.branch_point().filter(|_| matches!(planned.source, Cow::Owned(_))) {
-            features.keep_after(Time::ZERO + point.at);
-        }
-        // A run that waits has no branches, so it must not use up the rare moments that other runs could branch from.
-        if source.is_of_generator(&SITUATIONS) {
-            features.after_fault.clear();
-        }
         let may_be_cut_short = has_ended_a_run() || interrupt::is_terminated();
         Some(EndedRun {
             number,
@@ -364,14 +354,11 @@ impl<'a> RunningSweep<'a> {
             let (report, coverage) = Coverage::measure(self.simulator, scenario, seed);
             return (report, Some(coverage), RunFeatures::default());
         }
-        let collected =
-            if self.arguments.branch { CollectedFeatures::AlsoAfterFault } else { CollectedFeatures::First };
-        let (report, mut recording) =
-            self.simulator.execute(RunRequest::new(scenario, seed).for_sweep(collected, is_covered));
-        let Recording { records, features, .. } = &mut recording;
-        let records = &mut records.iter().map(|(_, record)| record);
+        let request = observing(RunRequest::new(scenario, seed).for_sweep(is_covered), self.arguments);
+        let (report, mut recording) = self.simulator.execute(request);
+        let records = &mut recording.records.iter().map(|(_, record)| record);
         let coverage = is_covered.then(|| Coverage::of_records(&report, records));
-        (report, coverage, std::mem::take(features))
+        (report, coverage, take_features(&mut recording))
     }
 
     /// Counts a run. A failure that is not known is recorded and saved, and `recording` says how if its cause is new.

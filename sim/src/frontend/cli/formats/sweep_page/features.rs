@@ -5,7 +5,8 @@ use super::markup::{LINE_MAX, NAME_MAX, Text, list_within};
 use crate::base::short_text::grouped;
 use crate::frontend::cli::formats::code_output::{self, UNDER_FAULTS, UNREACHED};
 use crate::frontend::cli::formats::log_lines_output::{OF_SAMPLE, TITLE, name_of, place_of};
-use crate::search::sweep::{FunctionReport, LineUnderFaults, ProgramReport};
+use seaworthy_systems::process::features::SweepFeatures;
+use seaworthy_systems::process::features::{FunctionReport, LineUnderFaults, ProgramReport};
 
 /// Of each list.
 const BYTES_MAX: usize = 200_000;
@@ -14,7 +15,7 @@ const BYTES_MAX: usize = 200_000;
 const CODE_BYTES_MAX: usize = 1_000_000;
 
 pub(super) fn log_lines(page: &SweepPage<'_>) -> String {
-    let Some(features) = &page.summary.features else { return String::new() };
+    let Some(features) = SweepFeatures::of(page.summary) else { return String::new() };
     let row = |line: &LineUnderFaults<'_>| {
         format!(
             "<tr><td class=\"number\">{}</td><td class=\"number\">{}</td><td><span class=\"name\">{}</span><small>{}: {}</small>\
@@ -42,7 +43,7 @@ pub(super) fn log_lines(page: &SweepPage<'_>) -> String {
 }
 
 pub(super) fn code(page: &SweepPage<'_>) -> String {
-    let Some(code) = page.summary.features.as_ref().and_then(|it| it.code.as_ref()) else {
+    let Some(code) = SweepFeatures::of(page.summary).and_then(|it| it.code.as_ref()) else {
         return String::new();
     };
     let report = code.report();

@@ -11,6 +11,7 @@ mod application;
 mod situations;
 mod checks;
 mod lists;
+#[cfg_attr(not(feature = "process"), path = "../../without_programs/page_features.rs")]
 mod features;
 
 #[cfg(test)]

@@ -28,10 +28,7 @@ pub(super) struct SweepCommand {
 impl TestedSystem {
     /// `linked` is the system of this program.
     pub(crate) fn of(linked: &Simulator, arguments: &Arguments) -> Self {
-        #[cfg(feature = "process")]
         let [new, old] = [&arguments.system.system, &arguments.system.upgrade_from].map(Option::clone);
-        #[cfg(not(feature = "process"))]
-        let [new, old] = [None::<String>, None];
         // A wrapper that builds the system may pass another path each time.
         let wrapper = std::env::var("SEAWORTHY_SYSTEM_COMMAND").ok().filter(|command| !command.is_empty());
         let system = match (wrapper, &new) {

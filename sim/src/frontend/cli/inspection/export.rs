@@ -1,9 +1,5 @@
 //! Writes what a run has produced up to a moment into a new folder.
 
-mod files;
-mod logs;
-mod capture;
-
 use super::repetition::Tool;
 use super::targets::Target;
 use crate::base::node_role::NodeRoles;
@@ -17,9 +13,8 @@ use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit};
 use crate::interface::host::HostId;
 use crate::output::artifact::long_runs::write_history;
-use capture::Capture;
-use logs::Logs;
 use seaworthy_protocol::inspection::{Observed, Order, Purpose};
+use seaworthy_systems::process::export::{capture::Capture, files, logs::Logs};
 use std::cell::RefCell;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};

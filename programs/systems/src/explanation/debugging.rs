@@ -1,0 +1,37 @@
+//! Chooses where a debugger should stop in the failing run of a server.
+
+use super::operations::operations;
+use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_search::output::explanation::{ShownStep, break_options, subjects_of, telling_step};
+
+/// A Linux program is debugged with `--gdb`, and any other server with `--break`.
+pub(super) fn debug_options(
+    steps: &[ShownStep],
+    report: &RunReport,
+    recording: &Recording,
+) -> Option<String> {
+    // Only the hosts of Linux programs look up real files.
+    if recording.lookups.is_empty() {
+        return break_options(steps);
+    }
+    let step = telling_step(steps);
+    let found = report.violation.as_ref();
+    let place = match (found.map(|found| found.property), found.and_then(|found| found.node)) {
+        // No node runs the command of a client.
+        (Some(Property::NoPanic), node) => node.map(|_| None)?,
+        (Some(property), Some(node)) if property.custom_name().is_some() => Some((report.steps, node)),
+        _ => place_of_wrong_answer(report, recording).or_else(|| Some((step?.number, step?.node?))),
+    };
+    let options = place.map(|(step, node)| format!(" --at {step} --on {node}")).unwrap_or_default();
+    Some(format!("--gdb{options}"))
+}
+
+/// The node that has given the wrong answer, and a step shortly before that left it.
+fn place_of_wrong_answer(report: &RunReport, recording: &Recording) -> Option<(u64, NodeId)> {
+    let wrong = operations(recording, subjects_of(report, recording).operations.get(..1)?).pop()?;
+    let (_, node) = wrong.answered()?;
+    Some((recording.trace[wrong.answer_left?.checked_sub(1)?].step, node))
+}

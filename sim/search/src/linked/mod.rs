@@ -1,0 +1,182 @@
+//! Hides the types of a system that is written in Rust, so that the rest of the search is compiled only once.
+
+mod builtin;
+
+use crate::base::catch_panic::catch_panic;
+use crate::base::declaration::Declaration;
+use crate::base::property::Property;
+use crate::base::randomness::Randomness;
+use crate::engine::breakpoint::Handover;
+use crate::engine::report::RunReport;
+use crate::engine::run::{Settings, by_application, run_replica};
+use crate::engine::specification::{Specification, TestedApplication};
+use crate::engine::trace::Recording;
+use crate::interface::custom_property::When;
+use crate::interface::replica::{InjectedBug, Replica};
+use crate::scenarios::{CommandText, Scenario, SystemDescription};
+use crate::simulator::Simulator;
+use crate::subject::Subject;
+use crate::sweep::spawn_for_runs;
+use seaworthy_core::kv::Store;
+use seaworthy_engine::systems::replicas::Replicas;
+use std::any::type_name;
+use std::sync::Arc;
+
+/// A type that the simulator can run. This is implemented for every [`Replica`], and for [`Raft<A>`](seaworthy_core::Raft) with
+/// an application `A`.
+pub trait Simulated: 'static {
+    /// The state machine that the system replicates.
+    type Application: TestedApplication;
+    /// The type of the system's nodes.
+    type Replica: Replica<Application = Self::Application>;
+    /// The type of the nodes in a scenario that injects bugs.
+    type ReplicaWithBugs: Replica<Application = Self::Application>;
+    /// The names of the system's injected bugs, or `None` if it uses the catalogue.
+    #[doc(hidden)]
+    const OWN_BUGS: Option<&'static [&'static str]>;
+
+    /// Completes the system's description with anything that the replica doesn't declare.
+    #[doc(hidden)]
+    fn describe(description: SystemDescription, _: &Specification<Self::Application>) -> SystemDescription {
+        description
+    }
+
+    /// Runs one scenario.
+    #[doc(hidden)]
+    fn run_scenario(
+        specification: &Specification<Self::Application>,
+        scenario: &Scenario,
+        random: &mut Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        if scenario.injected.is_empty() {
+            run_replica::<Self::Replica>(&(), specification, scenario, random, settings)
+        } else {
+            run_replica::<Self::ReplicaWithBugs>(&(), specification, scenario, random, settings)
+        }
+    }
+}
+
+impl<S: Replicas> Simulated for S {
+    type Application = S::Application;
+    type Replica = S::Replica;
+    type ReplicaWithBugs = S::ReplicaWithBugs;
+    const OWN_BUGS: Option<&'static [&'static str]> = S::OWN_BUGS;
+
+    fn describe(
+        description: SystemDescription,
+        specification: &Specification<S::Application>,
+    ) -> SystemDescription {
+        if const { S::OWN_BUGS.is_none() } {
+            builtin::describe(description, specification)
+        } else {
+            description
+        }
+    }
+
+    fn run_scenario(
+        specification: &Specification<Self::Application>,
+        scenario: &Scenario,
+        random: &mut Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        S::run(specification, scenario, random, settings)
+    }
+}
+
+/// Returns the simulator of the system that has this [`description`].
+pub fn simulator<S: Simulated>(
+    description: SystemDescription,
+    specification: Specification<S::Application>,
+) -> Simulator {
+    let simulator = Simulator::new(description, move |scenario, random, settings| {
+        let mut run = || S::run_scenario(&specification, scenario, random, settings);
+        if S::Replica::NEEDS_NEW_THREAD { on_new_thread(&mut run) } else { run() }
+    });
+    if simulator.system().declaration.server.is_none() { simulator.with_survey() } else { simulator }
+}
+
+/// Describes a system. A user's crate compiles this after each edit, so the work is in functions without type parameters.
+pub fn description<S: Simulated>(
+    specification: &Specification<S::Application>,
+    subject: &'static dyn Subject,
+    declaration: Declaration,
+) -> SystemDescription {
+    let commands = by_application(
+        specification,
+        (),
+        |store, ()| commands_of_store(store),
+        |other, ()| Arc::new(other.clone()),
+    );
+    let properties = specification.properties().iter().map(|custom| (custom.property, custom.when));
+    let described = Described {
+        system: S::Replica::SYSTEM,
+        application: (!specification.has_store_commands()).then_some(type_name::<S::Application>()),
+        type_in_tests: type_name::<S>(),
+        marks: S::Replica::MARKS,
+        fault_points: S::Replica::FAULT_POINTS,
+    };
+    let bugs = S::ReplicaWithBugs::declared_bugs();
+    S::describe(
+        described.description(subject, declaration, bugs, commands, properties.collect()),
+        specification,
+    )
+}
+
+/// Makes a run on a new thread, which takes over the breakpoint of this one.
+fn on_new_thread<T: Send>(run: &mut (dyn FnMut() -> T + Send)) -> T {
+    let (mut breakpoint, mut result) = (Handover::take(), None);
+    std::thread::scope(|scope| {
+        spawn_for_runs(scope, || {
+            breakpoint.put();
+            result = Some(catch_panic(run));
+            breakpoint = Handover::take();
+        });
+    });
+    breakpoint.put();
+    result.expect("the thread has ended").unwrap_or_else(|panic| panic!("{panic}"))
+}
+
+/// The names that the types of a system give it.
+struct Described {
+    system: &'static str,
+    /// The name of the application's type, or `None` if it uses the store's commands.
+    application: Option<&'static str>,
+    type_in_tests: &'static str,
+    marks: &'static [&'static str],
+    fault_points: &'static [&'static str],
+}
+
+impl Described {
+    fn description(
+        self,
+        subject: &'static dyn Subject,
+        declaration: Declaration,
+        bugs: Vec<InjectedBug>,
+        commands: Arc<dyn CommandText>,
+        properties: Vec<(Property, When)>,
+    ) -> SystemDescription {
+        let name = match self.application.filter(|_| !declaration.converges && declaration.has_clients) {
+            Some(application) => format!("{} on {}", without_paths(application), self.system),
+            None => self.system.to_owned(),
+        };
+        SystemDescription {
+            subject,
+            properties,
+            marks: self.marks,
+            fault_points: self.fault_points,
+            type_in_tests: Some(without_paths(self.type_in_tests)),
+            ..SystemDescription::new(name, declaration, bugs, commands)
+        }
+    }
+}
+
+fn commands_of_store(specification: &Specification<Store>) -> Arc<dyn CommandText> {
+    Arc::new(specification.clone())
+}
+
+/// The name of a type without module paths, which differ between a program and its tests.
+fn without_paths(type_name: &str) -> String {
+    let parts = type_name.split_inclusive(['<', ',']);
+    parts.filter_map(|part| part.rsplit("::").next()).collect()
+}

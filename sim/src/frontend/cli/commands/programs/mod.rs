@@ -1,0 +1,33 @@
+//! The parts of `new`, `sweep`, `merge` and `replay` that concern only Linux programs.
+
+mod compose;
+mod lcov;
+
+pub(super) use compose::convert_compose;
+pub(super) use lcov::write as write_lcov;
+pub(super) use seaworthy_systems::generators::each_exchange::listing as list_exchanges;
+pub(super) use seaworthy_systems::inputs::changed_inputs;
+pub(super) use seaworthy_systems::process::can_observe_code;
+
+use crate::frontend::cli::Error;
+use crate::output::artifact::Artifact;
+use crate::scenarios::Scenario;
+use crate::search::sweep::Observed;
+use seaworthy_systems::inputs::stalls;
+use seaworthy_systems::process::features::SweepFeatures;
+use seaworthy_systems::similar_runs::similar_run;
+use serde::Deserialize;
+use serde_json::Value;
+use std::sync::Arc;
+
+/// Reads the key `features` of a shard's result. The error refers to the file as "it".
+pub(super) fn read_observed(json: &Value) -> Result<Option<Arc<dyn Observed>>, String> {
+    let features = Option::<SweepFeatures>::deserialize(json);
+    Ok(features.map_err(|error| format!("it is damaged: {error}"))?.map(|features| Arc::new(features) as _))
+}
+
+/// Returns the function that numbers the runs which resemble a saved failure.
+pub(super) fn similar_runs(artifact: &Artifact) -> Result<impl Fn(u64) -> (Scenario, u64) + Sync, Error> {
+    let stalls = stalls(artifact)?;
+    Ok(move |number| similar_run(&artifact.scenario, artifact.result.run.seed, &stalls, number))
+}

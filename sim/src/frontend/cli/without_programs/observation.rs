@@ -1,0 +1,82 @@
+//! Stands in for `sweep::observation` in a build without the feature `process`, which tests only the system that is linked into it.
+
+use crate::base::time::Span;
+use crate::engine::trace::Recording;
+use crate::frontend::cli::Error;
+use crate::frontend::cli::arguments::SweepArguments;
+use crate::frontend::cli::terminal::interrupt;
+use crate::search::sweep::{Batch, Observed, PlannedRun, RunsInTurns};
+use crate::simulator::{RunRequest, Simulator};
+use serde::{Deserialize, Serialize};
+use std::marker::PhantomData;
+use std::sync::Arc;
+
+#[derive(Default)]
+pub(super) struct RunFeatures(());
+
+pub(super) struct Observation<'a>(PhantomData<&'a Batch>);
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct StoredObservation {}
+
+/// Plans no branch. `sweep` refuses `--branch` for anything but a system file.
+#[derive(Default)]
+pub(super) struct Branching<'a>(PhantomData<&'a Batch>);
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct StoredBranching {}
+
+impl<'a> Observation<'a> {
+    pub(super) fn begin(_: &'a Simulator, _: &SweepArguments, _: &'a [Batch]) -> Self {
+        interrupt::watch_and_end_long_runs();
+        Self(PhantomData)
+    }
+
+    pub(super) fn resume(
+        simulator: &'a Simulator,
+        arguments: &SweepArguments,
+        batches: &'a [Batch],
+        _: &StoredObservation,
+    ) -> Result<Self, Error> {
+        Ok(Self::begin(simulator, arguments, batches))
+    }
+
+    pub(super) fn to_stored(&self) -> StoredObservation {
+        StoredObservation {}
+    }
+
+    pub(super) fn add_run<'s>(
+        &mut self,
+        _: (&PlannedRun<'s>, Option<Span>, &mut RunFeatures),
+        _: Option<&mut Branching<'s>>,
+    ) {
+    }
+
+    pub(super) fn make_calm_runs(&mut self, _: Option<u64>) {}
+
+    pub(super) fn finish(self) -> Option<Arc<dyn Observed>> {
+        None
+    }
+}
+
+impl<'a> Branching<'a> {
+    pub(super) fn planned_run(&self, number: u64, fresh: &RunsInTurns<'a>) -> Option<PlannedRun<'a>> {
+        Some(fresh.planned_run(number))
+    }
+
+    pub(super) fn to_stored(&self) -> StoredBranching {
+        StoredBranching {}
+    }
+
+    pub(super) fn restored(_: StoredBranching, _: &'a [Batch]) -> Option<Self> {
+        None
+    }
+}
+
+pub(super) fn observing<'a>(request: RunRequest<'a>, _: &SweepArguments) -> RunRequest<'a> {
+    request
+}
+
+pub(super) fn take_features(_: &mut Recording) -> RunFeatures {
+    RunFeatures::default()
+}

@@ -1,0 +1,51 @@
+//! Run one scenario with one seed. For many runs, use a [`Sweep`](crate::Sweep).
+
+use crate::engine::report::RunReport;
+use crate::scenarios::{Scenario, SystemDescription};
+use crate::simulator;
+use std::ops::Deref;
+
+/// Runs scenarios against one system. It hides the system's types, so that sweeps, shrinking and the command line only
+/// have to be compiled once.
+///
+/// Create one with [`System::simulator`](crate::System::simulator). The default runs `seaworthy-core` with the
+/// key-value store.
+// It wraps the search's simulator, because only the crate that defines a type can give it the method `main`.
+#[derive(Clone)]
+pub struct Simulator(pub(crate) simulator::Simulator);
+
+impl Simulator {
+    /// Returns the system's description, which you can use to parse and validate scenarios for it.
+    pub fn system(&self) -> &SystemDescription {
+        self.0.system()
+    }
+
+    /// Runs `scenario`, which must be [valid](SystemDescription::validate) for the system, with the random numbers of `seed`.
+    pub fn run(&self, scenario: &Scenario, seed: u64) -> RunReport {
+        self.0.run(scenario, seed)
+    }
+}
+
+impl Default for Simulator {
+    // A crate that tests another system then compiles no world for our Raft.
+    #[inline]
+    fn default() -> Self {
+        Self(simulator::Simulator::default())
+    }
+}
+
+#[doc(hidden)]
+impl From<simulator::Simulator> for Simulator {
+    fn from(simulator: simulator::Simulator) -> Self {
+        Self(simulator)
+    }
+}
+
+#[doc(hidden)]
+impl Deref for Simulator {
+    type Target = simulator::Simulator;
+
+    fn deref(&self) -> &Self::Target {
+        &self.0
+    }
+}
