@@ -50,6 +50,7 @@ pub mod custom_property {
     pub use crate::interface::custom_property::{ActiveFault, Cluster, Faults, PropertyResult, RunningNode};
 }
 
+#[cfg(feature = "servers")]
 pub mod host {
     //! The simulated machine that a *server* runs on. A server uses sockets and files instead of messages and records.
     //!
@@ -57,6 +58,8 @@ pub mod host {
     //! [`Replica::RUNTIME`](crate::Replica::RUNTIME) to [`runtime`], and implement [`Server`]. The replica then starts from
     //! [`host_of`], makes [`Call`]s with [`HostCalls::call`], and receives [`HostEvent`]s in [`Server::on_host_events`].
     //! Each client is another replica on its own host, and receives its operations in [`Server::perform`].
+    //!
+    //! Testing a server needs the feature `servers`, which is on by default.
     //!
     //! `docs/hosts.md` describes how the network and the disk behave, and `docs/server-protocol.md` shows how these
     //! types are sent to another process.
@@ -144,7 +147,7 @@ pub mod bug_catalogue {
 
     #[doc(no_inline)]
     pub use crate::replica::InjectedBug;
-    pub use crate::systems::builtin::bug_catalogue::{all, find};
+    pub use seaworthy_engine::systems::builtin::bug_catalogue::{all, find};
 }
 
 pub mod scenario {
@@ -181,6 +184,7 @@ pub mod scenario {
         //! Every field except `name` and `claim` has a default, and unknown fields are rejected.
 
         pub use crate::base::host_fault::HostFault;
+        pub use seaworthy_terms::CodePlace;
         pub use crate::base::workloads::Kind as WorkloadName;
         pub use crate::scenarios::model::{
             Action, Clock, Cluster, CommandName, CpuOfNode, Cpus, CrashPoint, Disk, Disks, Distribution,
@@ -188,7 +192,6 @@ pub mod scenario {
             Liveness, Nemesis, Network, NodeSituation, Operations, Predicate, ReadModeName, Rule, Scenario,
             Setup, SharedStart, StartFault, TimelineEvent, Verdict, Wait, Workload,
         };
-        pub use seaworthy_terms::CodePlace;
     }
 
     pub mod scalar {
@@ -196,12 +199,6 @@ pub mod scenario {
 
         pub use crate::scenarios::scalar::{NodeName, Ppm, Target};
     }
-}
-
-pub mod run {
-    //! Run one scenario with one seed. For many runs, use a [`Sweep`](crate::Sweep).
-
-    pub use crate::simulator::Simulator;
 }
 
 pub mod report {

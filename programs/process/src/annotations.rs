@@ -6,7 +6,7 @@ use seaworthy_engine::base::short_text::is_name;
 use seaworthy_engine::engine::trace::PlacedStall;
 use seaworthy_engine::interface::replica::{Effects, Replica};
 use seaworthy_terms::CodePlace;
-use seaworthy_wire::commands::{STALL, STALL_POINTS};
+use seaworthy_terms::{STALL, STALL_POINTS};
 use seaworthy_wire::stalls::StallReport;
 use serde::Deserialize;
 use serde_json::Value;

@@ -34,7 +34,6 @@ pub mod batch;
 pub mod known_errors;
 pub mod kept_outputs;
 pub mod checkpoints;
-pub mod interleaving;
 pub mod pool;
 pub mod child;
 pub mod pipes;

@@ -11,6 +11,7 @@ pub mod services;
 pub use command_line::CommandLine;
 pub use setting_value::SettingValue;
 
+use seaworthy_terms::STALL_POINTS;
 use crate::requests::{Connection, Task};
 use containers::Container;
 use schemars::JsonSchema;
@@ -28,25 +29,8 @@ pub const HELLO_VARIABLE: &str = "SEAWORTHY_HOST_HELLO";
 /// With this variable, each system call is a line of the log.
 pub const TRACE_VARIABLE: &str = "SEAWORTHY_TRACE_CALLS";
 
-/// The fault point at which a host stalls threads. `unsupported_faults` can name it.
-pub const STALL: &str = "stall";
-
-/// The fault point that holds up a thread only until the other threads have done some work.
-pub const SHORT_STALL: &str = "short_stall";
-
-/// The fault points of the host itself.
-pub const STALL_POINTS: [&str; 2] = [STALL, SHORT_STALL];
-
 /// The mark of a node on which the command `ready` has succeeded.
 pub const READY: &str = "the command `ready` has succeeded";
-
-/// What the simulator demands of the name of an assertion or a mark.
-pub const NAME_RULE: &str = "a name is one line of 1 to 100 bytes";
-
-/// Whether a name keeps the [`NAME_RULE`].
-pub fn is_name(name: &str) -> bool {
-    (1..=100).contains(&name.len()) && !name.contains(char::is_control)
-}
 
 /// The part of a system file that a host needs. Times are microseconds.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]

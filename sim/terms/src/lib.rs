@@ -6,15 +6,19 @@
 #![forbid(unsafe_code)]
 
 mod host_id;
+mod host_marks;
 mod member_step;
+mod names;
 mod roles;
 mod restart_policy;
 mod stalls;
 mod test_kind;
 
 pub use host_id::{HostId, host_with_number};
+pub use host_marks::{ADVICE_ON_MARKS, CERTIFICATE_OUT_OF_DATE, CERTIFICATE_REFUSED, OUT_OF_DESCRIPTORS};
 pub use member_step::MemberStep;
+pub use names::{NAME_RULE, is_name, name_of_message};
 pub use restart_policy::RestartPolicy;
 pub use roles::{Milestone, name_in_role};
-pub use stalls::{CodePlace, PlaceUse};
+pub use stalls::{CodePlace, PlaceUse, SHORT_STALL, STALL, STALL_POINTS};
 pub use test_kind::{SUITE, TestKind, template_of};

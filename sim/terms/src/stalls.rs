@@ -3,6 +3,15 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+/// The fault point at which a host stalls threads. `unsupported_faults` can name it.
+pub const STALL: &str = "stall";
+
+/// The fault point that holds up a thread only until the other threads have done some work.
+pub const SHORT_STALL: &str = "short_stall";
+
+/// The fault points of the host itself.
+pub const STALL_POINTS: [&str; 2] = [STALL, SHORT_STALL];
+
 /// Where in a Linux program's code a thread stalls, and for how long.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]

@@ -24,7 +24,7 @@ use crate::time::clock::SECOND;
 use firing::Firing;
 use pace::Pace;
 use seaworthy_terms::PlaceUse;
-use seaworthy_wire::commands::SHORT_STALL;
+use seaworthy_terms::SHORT_STALL;
 use seaworthy_wire::host::HostEvent;
 use seaworthy_wire::stalls::StallReport;
 use sites::Sites;

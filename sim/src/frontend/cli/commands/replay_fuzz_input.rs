@@ -11,8 +11,7 @@ use crate::frontend::cli::terminal::output::{BAD, GOOD};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::explanation::explanation_text;
 use crate::search::sweep::{ExaminedRun, Outcome, Source, catch_panic};
-use crate::simulator::RunRequest;
-use crate::simulator::Simulator;
+use crate::simulator::{RunRequest, Simulator};
 use std::path::Path;
 
 /// Repeats the run of an input. A failure is saved like that of a sweep.

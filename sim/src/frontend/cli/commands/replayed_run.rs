@@ -9,8 +9,7 @@ use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::explanation::Explanation;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Failure, Outcome, Panic, Source};
-use crate::simulator::RunRequest;
-use crate::simulator::Simulator;
+use crate::simulator::{RunRequest, Simulator};
 use std::ops::ControlFlow;
 
 /// Makes the run, unless a tool ends the command without a report. `saved` is the fingerprint of a saved failure.

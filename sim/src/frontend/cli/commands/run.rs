@@ -8,7 +8,7 @@ use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
 use crate::frontend::cli::formats::failure::{announce_controls, complete, print, save, save_first};
 use crate::frontend::cli::formats::kept_tests::note_single_run;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
-use crate::frontend::cli::output_file::OutputKind;
+use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
@@ -17,8 +17,7 @@ use crate::output::artifact::long_runs::{WHOLE_HISTORY, WHOLE_TRACE, for_each_li
 use crate::output::viewer;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, run_seed};
-use crate::simulator::RunRequest;
-use crate::simulator::Simulator;
+use crate::simulator::{RunRequest, Simulator};
 use std::borrow::Cow;
 use std::path::Path;
 use std::sync::atomic::Ordering;

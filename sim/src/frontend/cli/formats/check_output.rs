@@ -2,8 +2,7 @@
 
 use super::human_output::{counted, grouped};
 use crate::base::short_text::printable;
-use crate::engine::report::Conclusion;
-use crate::engine::report::SCHEMA_VERSION;
+use crate::engine::report::{Conclusion, SCHEMA_VERSION};
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
 use crate::output::wrapping::wrapped;
 use seaworthy_history::safe_text::shell_quoted;

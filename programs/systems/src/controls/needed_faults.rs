@@ -1,0 +1,93 @@
+//! Finds out whether the failure of a server needs a host fault or a wrong clock.
+
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
+use seaworthy_engine::base::host_fault::HostFault;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::engine::report::{RunReport, Verdict};
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_search::simulator::{RunRequest, Simulator};
+
+/// The faults of hosts and clocks that a program can have met in a run with a violation.
+pub(super) fn suspects(failed: &RunReport) -> Vec<FaultKind> {
+    let has_happened = |kind: FaultKind| failed.faults.contains_key(kind.name());
+    // A sync that has covered less shows only if a power loss has undone the rest.
+    let has_shown = |kind| match kind {
+        FaultKind::SyncWithoutNames => {
+            has_happened(FaultKind::LostName) || has_happened(FaultKind::LostWrites)
+        }
+        FaultKind::RangeSync => has_happened(FaultKind::LostWrites),
+        FaultKind::RealMachine => false,
+        _ => true,
+    };
+    let is_suspect = |kind: &FaultKind| {
+        failed.violation.is_some()
+            && kind.facts().first_revision.is_some()
+            && has_happened(*kind)
+            && has_shown(*kind)
+    };
+    FAULT_KINDS.iter().copied().filter(is_suspect).collect()
+}
+
+/// Looks for the fewest such faults without which a failing run passes, and returns a note for each.
+pub(super) fn needed_faults(simulator: &Simulator, scenario: &Scenario, failed: &RunReport) -> Vec<String> {
+    let mut needed = suspects(failed);
+    let run = |kinds: &[FaultKind], seed| catch_panic(|| run_without(simulator, scenario, kinds, seed)).ok();
+    let passes =
+        |kinds: &[FaultKind]| !kinds.is_empty() && run(kinds, failed.seed).as_ref().is_some_and(has_passed);
+    // One run suffices for most failures.
+    if !passes(&needed) {
+        return Vec::new();
+    }
+    let mut in_order = needed.clone();
+    in_order.sort_shared_by_key(|kind| !kind.facts().mostly_shifts_events);
+    for suspect in in_order {
+        let others = Vec::from_iter(needed.iter().copied().filter(|kind| *kind != suspect));
+        if passes(&others) {
+            needed = others;
+        }
+    }
+    let fails_with_next_seed = |kinds: &[FaultKind]| {
+        run(kinds, failed.seed.wrapping_add(1)).is_some_and(|report| report.cause() == failed.cause())
+    };
+    let is_confirmed = fails_with_next_seed(&[]) && !fails_with_next_seed(&needed);
+    needed.into_iter().map(|kind| note(kind, is_confirmed)).collect()
+}
+
+/// A missed expectation does not count, because the scenario may expect the violation.
+pub(super) fn has_passed(report: &RunReport) -> bool {
+    report.violation.is_none() && report.verdict != Verdict::Cutoff
+}
+
+/// A run in which no program meets these faults. If none has met them anyway, it must stay the same run.
+fn run_without(simulator: &Simulator, scenario: &Scenario, kinds: &[FaultKind], seed: u64) -> RunReport {
+    let mut kinder = scenario.clone();
+    kinder.host_faults.retain(|fault| *fault == HostFault::RefusedDatagram || !kinds.contains(&fault.kind()));
+    kinder.timeline.retain(|event| event.action.fault_kind().is_none_or(|kind| !kinds.contains(&kind)));
+    if kinds.contains(&FaultKind::ClockDrift) {
+        kinder.clocks.iter_mut().for_each(|clock| clock.drift_ppm = 0);
+    }
+    match kinds.contains(&FaultKind::RefusedDatagram) {
+        true => simulator.execute(RunRequest::new(&kinder, seed).adjusted(|it| it.hides_refusals = true)).0,
+        false => simulator.execute(RunRequest::new(&kinder, seed)).0,
+    }
+}
+
+/// A failure may go away without a fault that it does not need. So the note has a doubt, unless a second seed has confirmed it.
+fn note(kind: FaultKind, is_confirmed: bool) -> String {
+    let words = match HostFault::ALL.iter().find(|fault| fault.kind() == kind) {
+        Some(fault) => fault.words(),
+        None if kind == FaultKind::ClockDrift => "The clocks of two hosts run at different rates.",
+        None => "NTP or an operator can set the wall clock, while the monotonic clock keeps running.",
+    };
+    let name = kind.name();
+    let advice = if is_confirmed {
+        "If the server"
+    } else {
+        "This could be a coincidence, because any fault shifts all later events. If `shrink` keeps the fault and the server"
+    };
+    format!(
+        "Without the fault `{name}`, this seed does not fail. {words} {advice} does not claim to survive that, add `{name}` to its \
+         unsupported faults."
+    )
+}

@@ -1,0 +1,146 @@
+//! For a node that fails after a restart: what had happened to its files when it went down.
+
+use super::exit_loops::ExitLoop;
+use super::lead::Lead;
+use super::lines::{ending, file_call, is_loss_of_disk, is_lossy_crash, is_power_loss, losses, time};
+use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::history::{Completion, HistoryEvent};
+use seaworthy_engine::base::property::Property;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::FoundViolation;
+use seaworthy_engine::engine::trace::{HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
+use seaworthy_search::output::explanation::summary::rounded;
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+/// The most losses that are named.
+const NAMED_MAX: usize = 2;
+
+pub(super) fn lead(
+    found: &FoundViolation,
+    recording: &Recording,
+    trace: &[TraceLine],
+    loops: &[ExitLoop],
+) -> Option<Lead<'static>> {
+    let is_cause = |node: NodeId| match found.property {
+        Property::NoPanic => found.node == Some(node),
+        property => property == Property::Liveness,
+    };
+    let lasting = loops.iter().filter(|each| each.lasts && is_cause(each.node));
+    let (node, trace, failed_at) = match lasting.min_by_key(|each| each.first) {
+        Some(first) => (first.node, &trace[..first.first], trace[first.first].at),
+        None => (found.node.filter(|_| found.property == Property::NoPanic)?, trace, found.at),
+    };
+    let own = |line: &usize| trace[*line].node == Some(node);
+    let is_start = |line: &usize| matches!(trace[*line].record, Some(Record::Booted { .. }));
+    let mut starts = (0..trace.len()).rev().filter(own).filter(is_start);
+    let (start, earlier) = (starts.next()?, starts.next()?);
+    let before = Vec::from_iter((earlier..start).rev().filter(own));
+    let mut lead = Lead::default();
+    let mut faults = faults_of_files(trace, &before);
+    // An end that has harmed no file explains nothing about a node that has worked since.
+    if faults.is_empty() && !has_served(recording, trace, node, start) {
+        faults.extend(last_call(trace, &before, node, &mut lead.lines));
+    }
+    let old_failed_sync = failed_sync_of_earlier_process(trace, node, earlier..start);
+    faults.first().or(old_failed_sync.as_ref())?;
+    lead.sentences.push(match failed_at - trace[start].at {
+        Span::ZERO => format!("{node} failed while restarting."),
+        time => format!("{node} failed {} after restarting.", rounded(time)),
+    });
+    let has_lost_writes = faults.iter().any(|(line, _)| is_lossy_crash(trace, *line));
+    for (position, (line, what)) in faults.into_iter().enumerate() {
+        let when = if position == 0 { "Before that start, at" } else { "At" };
+        lead.sentences.push(format!("{when} {}, {what}.", time(&trace[line])));
+        lead.lines.push(line);
+    }
+    if let Some((line, what)) = old_failed_sync {
+        lead.sentences.push(format!("Earlier, at {}, {what}.", time(&trace[line])));
+        lead.sentences
+            .push("Data from a failed sync can stay readable until the power fails, and then vanish.".into());
+        lead.lines.push(line);
+    }
+    if has_lost_writes && !recording.services.is_empty() {
+        let advice =
+            "If its files are only a cache, add `lost_writes` to the `unsupported_faults` of its role.";
+        lead.sentences.push(advice.into());
+    }
+    Some(lead)
+}
+
+/// What has harmed the files of a node at these lines, which are in reverse order. Each clause comes with its line.
+fn faults_of_files(trace: &[TraceLine], lines: &[usize]) -> Vec<(usize, String)> {
+    let events = || lines.iter().filter_map(|line| Some((*line, trace[*line].event()?)));
+    let damage = events().find_map(|(line, event)| match event {
+        TraceEvent::Damage(damage) => Some((line, format!("its disk was damaged ({damage})"))),
+        _ => None,
+    });
+    let failed_sync = lines.iter().rev().find_map(|line| failed_sync(trace, *line));
+    // Damage comes with a power loss.
+    let power_loss =
+        lines.iter().find(|line| damage.is_none() && is_lossy_crash(trace, **line)).map(|crash| {
+            let lost = Vec::from_iter(losses(trace, *crash).map(|(_, loss)| loss.to_string()));
+            let more = if NAMED_MAX < lost.len() { ", and more" } else { "" };
+            let named = lost[..lost.len().min(NAMED_MAX)].join("; ");
+            (*crash, format!("a power loss undid what it had not synced: {named}{more}"))
+        });
+    [failed_sync, power_loss, damage].into_iter().flatten().collect()
+}
+
+fn failed_sync(trace: &[TraceLine], line: usize) -> Option<(usize, String)> {
+    let TraceEvent::Fault(HostFaultEvent::SyncFails(target)) = trace[line].event()? else { return None };
+    Some((line, format!("its sync of {target} failed")))
+}
+
+/// A failed sync whose data outlived restarts in the page cache, if the process at the lines `life` was the first to lose power since.
+fn failed_sync_of_earlier_process(
+    trace: &[TraceLine],
+    node: NodeId,
+    life: Range<usize>,
+) -> Option<(usize, String)> {
+    let is_own = |line: &usize| trace[*line].node == Some(node);
+    let older = (0..life.start).rev().filter(is_own);
+    life.filter(is_own).find(|line| is_power_loss(&trace[*line]))?;
+    let keeps_cache = |line: &usize| !is_power_loss(&trace[*line]) && !is_loss_of_disk(&trace[*line]);
+    older.take_while(keeps_cache).find_map(|line| failed_sync(trace, line))
+}
+
+/// The end of the process at these lines, which are in reverse order, with its last call on a file. That call is added to `shown`.
+fn last_call(
+    trace: &[TraceLine],
+    lines: &[usize],
+    node: NodeId,
+    shown: &mut Vec<usize>,
+) -> Option<(usize, String)> {
+    let (end, ending) = lines.iter().find_map(|line| Some((*line, ending(&trace[*line], node)?)))?;
+    let (call, last) =
+        lines.iter().filter(|line| **line < end).find_map(|line| match trace[*line].event()? {
+            TraceEvent::Synced(target) => Some((*line, format!("the sync of {target} ends"))),
+            _ => Some((*line, file_call(&trace[*line])?.to_string())),
+        })?;
+    // A crash point says where in a call the process has ended.
+    let point = lines.iter().find_map(|line| match trace[*line].record? {
+        Record::DiskFailed { failure, .. } => Some(failure.to_string()),
+        _ => None,
+    });
+    shown.push(call);
+    let how = point.unwrap_or_else(|| ending.to_string());
+    Some((end, format!("its process ended ({how}). Its last file operation: {last}")))
+}
+
+/// Whether an operation has succeeded that was last tried at `node`, after the line `start`.
+fn has_served(recording: &Recording, trace: &[TraceLine], node: NodeId, start: usize) -> bool {
+    let (mut asks_node, mut history) = (BTreeMap::new(), recording.history.iter());
+    trace.iter().enumerate().any(|(position, line)| match line.event() {
+        Some(TraceEvent::Asked(client)) => {
+            asks_node.insert(client.client(), start < position && line.node == Some(node));
+            false
+        }
+        Some(TraceEvent::Operation(client)) => {
+            let has_succeeded =
+                matches!(history.next(), Some(HistoryEvent::Completed { completion: Completion::Ok(_), .. }));
+            asks_node.remove(&Some(client.0)) == Some(true) && has_succeeded
+        }
+        _ => false,
+    })
+}

@@ -1,0 +1,491 @@
+//! The lines of the trace that explain the failure of a server.
+//!
+//! The report follows the data. `operations` has those that contradict each other, `trail` finds their values in packets and files,
+//! `lead` and `loss` say what became of them, and `data_path` lists their way. To that come the faults, the stalls, and from the server's
+//! `logs` the rare lines.
+
+mod lines;
+mod operations;
+mod trail;
+mod case;
+mod loss;
+mod disk_faults;
+mod duplicates;
+mod lead;
+mod hidden_errors;
+mod exit_loops;
+mod lasting_errors;
+mod repeated_lines;
+mod failed_start;
+mod data_path;
+mod stalls;
+mod exchanges;
+mod logs;
+mod client_errors;
+mod suite_retries;
+mod debugging;
+
+#[cfg(test)]
+mod tests;
+
+pub(crate) use exchanges::{TOLD_INTERRUPTIONS_MAX, interruptions};
+
+use exit_loops::{ExitLoop, exit_loops};
+use lead::Lead;
+use lines::{file_call, is_lossy_crash, is_of_files, lines_until_failure, losses, nodes_in};
+use operations::{Operation, operations};
+use seaworthy_core::role::Role;
+use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::history::{Completion, HistoryEvent};
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::sorted_map::SortedMap;
+use seaworthy_engine::base::time::Time;
+use seaworthy_printed::without_stacks;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::trace::{
+    Detail, FileCall, Note, Record, Recording, TestEvent, TraceEvent, TraceLine,
+};
+use seaworthy_terms::{ADVICE_ON_MARKS, TestKind};
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_search::output::explanation::{Subjects, Explanation, LEAD, ShownStep, omission, line_with_names, with_names};
+use stalls::{is_stall, is_yield, remove_ended_stalls};
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+/// The most lines of each kind. The last ones before the failure are shown.
+const OPERATIONS_MAX: usize = 6;
+const FAULTS_MAX: usize = 24;
+const STALLS_MAX: usize = 10;
+const YIELDS_MAX: usize = 3;
+const LEADERS_MAX: usize = 3;
+const LOOPS_MAX: usize = 3;
+const NAMES_MAX: usize = 6;
+const TEST_LINES_MAX: usize = 12;
+const RARE_LINES_MAX: usize = 18;
+const PRINTS_PER_NODE: usize = 4;
+const PRINTS_OF_CLIENTS: usize = 2;
+
+/// The last power losses that destroyed something: their number, the most lines about what each destroyed, and the calls on files
+/// before it.
+const LOSSES_MAX: usize = 3;
+const LINES_PER_LOSS: usize = 5;
+const CALLS_PER_LOSS: usize = 4;
+
+/// The lines that were chosen, each with whether it is one of the facts.
+struct Story<'a> {
+    trace: &'a [TraceLine],
+    chosen: SortedMap<usize, bool>,
+    /// The nodes that the failure is about.
+    nodes: BTreeSet<NodeId>,
+    loops: Vec<ExitLoop>,
+}
+
+/// The operations that contradict each other, and what became of their data.
+fn follow<'a>(
+    report: &RunReport,
+    recording: &'a Recording,
+    subjects: &Subjects,
+) -> (Vec<Operation>, Option<Lead<'a>>) {
+    let mut operations =
+        operations(recording, &subjects.operations[..subjects.operations.len().min(OPERATIONS_MAX)]);
+    let of_client =
+        report.violation.as_ref().and_then(|found| hidden_errors::lead(found, recording, &mut operations));
+    let lead = of_client.or_else(|| lead::lead(report, recording, &operations));
+    (operations, lead)
+}
+
+/// The line of the trace at which the failure first showed. A later fault did not cause it, unless shrinking has kept that fault.
+fn end_of_causes(report: &RunReport, recording: &Recording) -> usize {
+    let signs = operations(recording, &report.evidence().first_signs);
+    let last_answer = signs.iter().filter_map(|operation| operation.ended).max();
+    last_answer.filter(|_| !recording.is_shrunk).unwrap_or(recording.trace.len())
+}
+
+/// The explanation of a server's run. It has the `statement` and the `notes` that any system gets.
+pub(super) fn explain(
+    Explanation { statement, mut notes, .. }: Explanation,
+    report: &RunReport,
+    recording: &Recording,
+    subjects: &Subjects,
+) -> Explanation {
+    let advised = ADVICE_ON_MARKS.iter().filter(|(mark, ..)| report.reached.marks.contains_key(*mark));
+    notes.extend(advised.map(|(.., advice)| (*advice).to_owned()));
+    let settings = recording.settings.join(", ");
+    notes.extend((!settings.is_empty()).then(|| format!("Settings for this run: {settings}.")));
+    notes.extend(lasting_errors::notes(report.evidence()));
+    notes.extend(client_errors::note(report, recording));
+    notes.extend(recording.needed_faults.iter().cloned().chain(omission(recording)));
+    let trace = lines_until_failure(report, recording);
+    let nodes = subjects.nodes.iter().copied().collect();
+    let mut story = Story { trace, chosen: SortedMap::new(), nodes, loops: exit_loops(recording, trace) };
+    let names = &recording.services;
+    let loops = story.loops.iter().rev().take(LOOPS_MAX).rev();
+    notes.extend(loops.map(|each| with_names(&each.note(trace), names)));
+    notes.extend(repeated_lines::notes(report.evidence(), trace, names));
+    let (operations, lead) = follow(report, recording, subjects);
+    let trails = lead.as_ref().map_or(&[][..], |lead| &lead.trails);
+    let (path, _) = data_path::data_path(&recording.trace, trails, &operations);
+    let of_failed_start = || failed_start::lead(report.violation.as_ref()?, recording, trace, &story.loops);
+    let mut lead = lead.or_else(of_failed_start).unwrap_or_default();
+    story.add(lead.lines.iter().copied().chain(data_path::data_path(trace, &lead.trails, &operations).1));
+    story.add_operations(&operations);
+    story.add_disagreement(recording);
+    story.add_late_answer(report.evidence().late_answer_at);
+    let failed_command = story.add_test_commands();
+    notes.extend(failed_command.and_then(|(command, end)| advice_on_driver(command, &trace[..end])));
+    let first = operations.iter().map(|operation| operation.began).min().unwrap_or(0);
+    if !lead.tells_loss {
+        lead.sentences.extend(stalls::cut_short(&trace[first..], &story.nodes));
+    }
+    if !lead.sentences.is_empty() {
+        notes.insert(0, format!("{LEAD}{}", with_names(&lead.sentences.join(" "), names)));
+    }
+    // What came before an update is no cause of its loss, unless shrinking has kept it, or it has harmed the disk.
+    let since = if lead.tells_loss && !recording.is_shrunk { trace[first].at } else { Time::ZERO };
+    let end = end_of_causes(report, recording).min(trace.len());
+    story.last(end, FAULTS_MAX, &|line| since <= line.at && is_fault(line));
+    story.add_disk_faults(&lead, first);
+    if recording.is_shrunk || !lead.tells_loss {
+        story.add_stalls(if recording.is_shrunk || operations.is_empty() {
+            STALLS_MAX
+        } else {
+            STALLS_MAX / 2
+        });
+    }
+    if recording.is_shrunk {
+        story.add_yields();
+    }
+    story.last(trace.len(), LEADERS_MAX, &|line| {
+        matches!(line.record, Some(Record::Became { role: Role::Leader, .. }))
+    });
+    story.add_losses(&lead);
+    let wrong = operations.first().and_then(Operation::answered);
+    if let Some((line, node)) = wrong.filter(|_| !lead.trails.is_empty()) {
+        story.add_changes_of_names(node, first..line);
+    }
+    story.add_logs(recording, &lead, wrong.map(|(line, _)| first..line));
+    story.add_operations(&operations::operations(recording, report.evidence().unanswered.as_slice()));
+    story.leave_out_setup(recording);
+    let mut steps =
+        Vec::from_iter(story.chosen.iter().map(|(line, is_fact)| story.step(*line, *is_fact, names)));
+    steps.extend(actions(recording).into_iter().filter(|step| step.line <= trace.len()));
+    steps.sort_shared_by_key(|step| (step.line, !step.lines.is_empty()));
+    notes.extend(exchanges::notes(recording).into_iter().chain(note_of_names(names)));
+    Explanation {
+        statement,
+        notes,
+        left_out: trace.len() - story.chosen.len(),
+        debug_options: debugging::debug_options(&steps, report, recording),
+        steps,
+        path,
+        states: final_states(trace, names),
+        operations: subjects.operations.clone(),
+    }
+}
+
+/// What the trace says about each node at the end.
+fn final_states(trace: &[TraceLine], names: &[String]) -> Vec<String> {
+    let state = |line: &TraceLine| match line.event()? {
+        TraceEvent::End(text) => Some(format!("{}: {text}", with_names(&line.node?.to_string(), names))),
+        _ => None,
+    };
+    trace.iter().filter_map(state).collect()
+}
+
+/// A sentence with the node of each service; `None` if they have no names.
+fn note_of_names(names: &[String]) -> Option<String> {
+    let named = Vec::from_iter(names.iter().zip(1..).map(|(name, node)| format!("{name} is n{node}")));
+    (!named.is_empty()).then(|| format!("In scenarios and in JSON, {}.", named.join(", ")))
+}
+
+/// A newcomer may have given an ordinary test the name of a driver.
+fn advice_on_driver(command: &str, before_end: &[TraceLine]) -> Option<String> {
+    let advice =
+        "If this driver expects an answer even during a fault, make it a `suite` (see `explain suites`).";
+    let kind = TestKind::of(command).filter(|kind| *kind != TestKind::Suite)?;
+    (kind.is_driver() && before_end.iter().any(is_fault)).then(|| advice.to_owned())
+}
+
+impl<'a> Story<'a> {
+    /// Chooses the last `count` lines before `end` that are `wanted`, and returns them, the latest first.
+    fn last(&mut self, end: usize, count: usize, wanted: &dyn Fn(&TraceLine) -> bool) -> Vec<usize> {
+        let is_wanted = |line: &usize| wanted(&self.trace[*line]) && !self.is_repetition(*line);
+        let found = Vec::from_iter((0..end).rev().filter(is_wanted).take(count));
+        self.add(found.iter().copied());
+        found
+    }
+
+    fn is_repetition(&self, line: usize) -> bool {
+        self.loops.iter().any(|each| each.repeats(self.trace, line))
+    }
+
+    fn add(&mut self, lines: impl IntoIterator<Item = usize>) {
+        lines.into_iter().for_each(|line| _ = self.chosen.get_or_default(line));
+    }
+
+    fn add_facts(&mut self, lines: impl IntoIterator<Item = usize>) {
+        lines.into_iter().for_each(|line| _ = self.chosen.insert(line, true));
+    }
+
+    /// The beginning and the end of each operation, and the node that was asked last.
+    fn add_operations(&mut self, operations: &[Operation]) {
+        for operation in operations {
+            self.add_facts([operation.began].into_iter().chain(operation.ended));
+            self.add(operation.asked.map(|(line, _)| line));
+            self.nodes.extend(operation.node);
+        }
+    }
+
+    /// The last starts and ends. Those of a command that has just failed are the facts. Returns that command and the line of its end.
+    fn add_test_commands(&mut self) -> Option<(&'a str, usize)> {
+        let trace = self.trace;
+        let retries = suite_retries::crowding_lines(trace);
+        let is_wanted = |line: &usize| {
+            matches!(trace[*line].event(), Some(TraceEvent::Test(_)))
+                && !retries.contains(line)
+                && !self.is_repetition(*line)
+        };
+        let lines = Vec::from_iter((0..trace.len()).rev().filter(is_wanted).take(TEST_LINES_MAX));
+        self.add(lines.iter().copied());
+        let end = *lines.first()?;
+        let TraceEvent::Test(TestEvent::Ended { id, command, code: Some(1..) }) = trace[end].event()? else {
+            return None;
+        };
+        let began = TraceEvent::Test(TestEvent::Began { id: *id, command: command.clone() });
+        self.add_facts(trace.iter().rposition(|line| line.event() == Some(&began)).into_iter().chain([end]));
+        Some((command, end))
+    }
+
+    fn add_late_answer(&mut self, at: Option<Time>) {
+        let is_its_arrival = |line: &TraceLine| {
+            Some(line.at) == at && matches!(line.record, Some(Record::ReplyDelivered { .. }))
+        };
+        let line = self.trace.iter().position(is_its_arrival);
+        self.add_facts(line);
+        self.nodes.extend(line.and_then(|line| self.trace[line].node));
+    }
+
+    fn add_disagreement(&mut self, recording: &Recording) {
+        let Some(Detail::Disagreement(found)) = recording.details.last().map(|placed| &placed.detail) else {
+            return;
+        };
+        for statement in &found.statements {
+            let (place, event) =
+                ((statement.step, Some(statement.node)), TraceEvent::of_statement(&found.key, statement));
+            let line = self
+                .trace
+                .iter()
+                .position(|line| (line.step, line.node) == place && line.event() == Some(&event));
+            self.add_facts(line);
+            self.nodes.insert(statement.node);
+        }
+    }
+
+    /// The last stalls, and those before the last crash of a node that the failure is about: a stall does its harm
+    /// if the node never goes on from there.
+    fn add_stalls(&mut self, count: usize) {
+        self.last(self.trace.len(), count / 2, &is_stall);
+        for node in self.nodes.clone() {
+            let crash = self.trace.iter().rposition(
+                |line| matches!(line.record, Some(Record::Crashed { node: at, .. }) if at == node),
+            );
+            let end = crash.unwrap_or(self.trace.len());
+            let mut notes = Vec::from_iter(
+                (0..end).filter(|line| self.trace[*line].node == Some(node) && is_stall(&self.trace[*line])),
+            );
+            if crash.is_some() {
+                remove_ended_stalls(self.trace, &mut notes);
+            }
+            self.add(notes.into_iter().rev().take(count));
+        }
+    }
+
+    /// The yields that shrinking has left: the first of each step, for the last steps that have any.
+    fn add_yields(&mut self) {
+        let mut yields = Vec::from_iter((0..self.trace.len()).filter(|line| is_yield(&self.trace[*line])));
+        yields.dedup_by_key(|line| self.trace[*line].step);
+        self.add(yields.into_iter().rev().take(YIELDS_MAX));
+    }
+
+    /// What a node did with its files before a power loss shows which sync was missing or late. If the update's own loss is known, the
+    /// other files do not matter.
+    fn add_losses(&mut self, lead: &Lead) {
+        let trace = self.trace;
+        let is_crash = |line: &usize| is_lossy_crash(trace, *line);
+        if lead.tells_loss {
+            for copy in lead
+                .trails
+                .iter()
+                .flat_map(|trail| trail.nodes().into_iter().filter_map(|node| trail.loss_at(node)))
+            {
+                let crash = (copy.written..=copy.gone.unwrap_or(0))
+                    .rfind(|line| trace[*line].node == Some(copy.node) && is_crash(line));
+                let lost = crash.into_iter().flat_map(|crash| losses(trace, crash));
+                let own = lost.filter(|(_, loss)| loss.paths().any(|path| path == copy.last_path));
+                self.add(own.map(|(line, _)| line).take(LINES_PER_LOSS));
+            }
+            return;
+        }
+        for line in (0..trace.len()).rev().filter(is_crash).take(LOSSES_MAX) {
+            self.add(
+                [line].into_iter().chain(losses(trace, line).map(|(line, _)| line).take(LINES_PER_LOSS)),
+            );
+            self.last(line, CALLS_PER_LOSS, &|call| call.node == trace[line].node && is_of_files(call));
+        }
+    }
+
+    /// Adds the disk faults before line `first` that may have destroyed the update, and what became of each full disk that is shown.
+    fn add_disk_faults(&mut self, lead: &Lead, first: usize) {
+        let trace = self.trace;
+        for node in self.nodes.clone().into_iter().filter(|_| lead.tells_loss) {
+            self.add(disk_faults::last_before(trace, node, first));
+            self.add(
+                lead.trails
+                    .iter()
+                    .filter_map(|it| disk_faults::earlier_power_loss(trace, it, node))
+                    .flatten(),
+            );
+        }
+        self.add(Vec::from_iter(
+            self.chosen.keys().flat_map(|line| disk_faults::course_of_full_disk(trace, *line)),
+        ));
+    }
+
+    /// New and removed files show a compaction or a snapshot, of which a server may log nothing.
+    fn add_changes_of_names(&mut self, node: NodeId, lines: Range<usize>) {
+        let trace = self.trace;
+        let changes_name = |line: &usize| {
+            trace[*line].node == Some(node) && file_call(&trace[*line]).is_some_and(FileCall::changes_name)
+        };
+        self.add(lines.rev().filter(changes_name).take(NAMES_MAX));
+    }
+
+    /// The rare lines up to the end of the `conflict`, which is a wrong answer. Without one, also the last lines of the nodes that the failure is about, and of the clients.
+    fn add_logs(&mut self, recording: &Recording, lead: &Lead, conflict: Option<Range<usize>>) {
+        let (trace, lines) = (self.trace, conflict.clone().unwrap_or(0..self.trace.len()));
+        let texts = Vec::from_iter(trace[..lines.end].iter().enumerate().filter_map(|(position, line)| {
+            let (TraceEvent::Print(text) | TraceEvent::Note(Note::Other(text))) = line.event()? else {
+                return None;
+            };
+            (!self.is_repetition(position)).then_some((position, text.as_str()))
+        }));
+        // Single frames say nothing, and a violation quotes the whole stack that matters.
+        let texts = without_stacks(&texts);
+        let first_answer = recording.history.iter().find_map(|event| match event {
+            HistoryEvent::Completed { completion: Completion::Ok(_), at, .. } => Some(*at),
+            _ => None,
+        });
+        let serving = first_answer
+            .or(recording.end_of_setup)
+            .map_or(0, |at| trace.partition_point(|line| line.at < at));
+        let values = Vec::from_iter(
+            lead.trails.iter().filter(|trail| trail.value.is_some()).map(|trail| &trail.name[..]),
+        );
+        let rare = logs::rare_lines(&recording.trace, &texts, [serving, lines.start], &self.nodes, &values);
+        self.add(rare.into_iter().take(if lead.tells_loss { RARE_LINES_MAX / 4 } else { RARE_LINES_MAX }));
+        if conflict.is_some() {
+            return;
+        }
+        let (nodes, count) = if self.nodes.is_empty() {
+            (nodes_in(trace), PRINTS_PER_NODE / 2)
+        } else {
+            (self.nodes.clone(), PRINTS_PER_NODE)
+        };
+        for node in nodes {
+            self.add(logs::last_different(
+                &mut texts.iter().filter(|(line, _)| trace[*line].node == Some(node)),
+                count,
+            ));
+        }
+        self.last(trace.len(), PRINTS_OF_CLIENTS, &|line| {
+            matches!(line.event(), Some(TraceEvent::ClientPrint { .. }))
+        });
+    }
+
+    /// The first start of an application is the same in the runs that pass.
+    fn leave_out_setup(&mut self, recording: &Recording) {
+        let Some(end) = recording.end_of_setup else { return };
+        let is_early = |line: &usize| self.trace[*line].at <= end;
+        // Without a fault, the cause may well lie in the setup.
+        if self
+            .trace
+            .iter()
+            .any(|line| end < line.at && is_fault(line) && line.record != Some(Record::Healed))
+            || !actions(recording).is_empty()
+        {
+            let early = self.chosen.iter().filter(|(line, is_fact)| is_early(line) && !**is_fact);
+            Vec::from_iter(early.map(|(line, _)| *line)).iter().for_each(|line| _ = self.chosen.remove(line));
+        }
+    }
+
+    fn step(&self, line: usize, is_fact: bool, names: &[String]) -> ShownStep {
+        let TraceLine { at, step: number, node, .. } = self.trace[line];
+        let text = line_with_names(&self.trace[line], &logs::shown_text(&self.trace[line]), names);
+        ShownStep {
+            at,
+            number,
+            node,
+            is_fact,
+            text,
+            message: None,
+            logged: Vec::new(),
+            line,
+            lines: vec![line],
+        }
+    }
+}
+
+/// Whether a line tells of a fault of a host, or of its repair.
+fn is_fault(line: &TraceLine) -> bool {
+    match line.record {
+        Some(Record::Booted { .. }) => 0 < line.at.0,
+        Some(record) => matches!(
+            record,
+            Record::Crashed { .. }
+                | Record::DiskFailed { .. }
+                | Record::DiskSpaceChanged { .. }
+                | Record::Rotted { .. }
+                | Record::Paused { .. }
+                | Record::Resumed { .. }
+                | Record::ClockJumped { .. }
+                | Record::LinksHealed { links: 1.., .. }
+                | Record::Wiped { .. }
+                | Record::ShutDown { .. }
+                | Record::Healed
+        ),
+        None => matches!(line.event(), Some(TraceEvent::Fault(_) | TraceEvent::Ended(_))),
+    }
+}
+
+/// The last actions on links and on the speed of disks, whose lines say too little or too much.
+fn actions(recording: &Recording) -> Vec<ShownStep> {
+    let places = recording.details.iter().filter(|placed| matches!(placed.detail, Detail::Action));
+    let steps = places.zip(&recording.applied).filter_map(|(placed, applied)| {
+        use Action::*;
+        let is_wanted = matches!(
+            applied.action,
+            Partition { .. }
+                | Cut { .. }
+                | Sever { .. }
+                | Isolate(_)
+                | Clog(_)
+                | Loss(_)
+                | Duplicate(_)
+                | Latency(_)
+                | SlowDisk { .. }
+        );
+        Some(ShownStep {
+            at: placed.at,
+            number: placed.step,
+            node: None,
+            is_fact: false,
+            text: with_names(&applied.action.text().filter(|_| is_wanted)?, &recording.services),
+            message: None,
+            logged: Vec::new(),
+            line: placed.lines_before.min(recording.trace.len().saturating_sub(1)),
+            lines: Vec::new(),
+        })
+    });
+    let mut steps = Vec::from_iter(steps);
+    steps.split_off(steps.len().saturating_sub(FAULTS_MAX / 2))
+}

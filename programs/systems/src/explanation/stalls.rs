@@ -1,0 +1,88 @@
+//! The notes of a runtime about the threads that it holds up.
+
+use super::lines::{ending, ends_process, time};
+use seaworthy_core::types::NodeId;
+use seaworthy_engine::engine::trace::{Note, Stall, TraceEvent, TraceLine};
+use std::collections::BTreeSet;
+
+/// The last stall of one of these nodes that its process has not outlived, in words. What that thread had begun was never finished.
+pub(super) fn cut_short(trace: &[TraceLine], nodes: &BTreeSet<NodeId>) -> Option<String> {
+    (0..trace.len()).rev().find_map(|end| {
+        let node = trace[end].node.filter(|node| nodes.contains(node))?;
+        let how = ending(&trace[end], node)?.short_text();
+        let start = trace[..end].iter().rposition(|line| ends_process(line, node)).unwrap_or(0);
+        let mut stalls = Vec::from_iter(
+            (start..end).filter(|line| trace[*line].node == Some(node) && is_stall(&trace[*line])),
+        );
+        remove_ended_stalls(trace, &mut stalls);
+        let stall = &trace[*stalls.last()?];
+        let place = &begun(stall)?.place;
+        Some(format!(
+            "When the process of {node} ended at {} ({how}), one of its threads had been stalled since {} at \
+             {place}, while the others kept running.",
+            time(&trace[end]),
+            time(stall)
+        ))
+    })
+}
+
+fn begun(line: &TraceLine) -> Option<&Stall> {
+    if let Some(TraceEvent::Note(Note::StallBegins { stall, .. })) = line.event() {
+        Some(stall)
+    } else {
+        None
+    }
+}
+
+pub(super) fn is_yield(line: &TraceLine) -> bool {
+    matches!(line.event(), Some(TraceEvent::Note(Note::Reordering(_))))
+}
+
+/// Removes the notes of the beginning and the end of each stall that has both.
+pub(super) fn remove_ended_stalls(trace: &[TraceLine], notes: &mut Vec<usize>) {
+    for line in std::mem::take(notes) {
+        let Some(TraceEvent::Note(Note::StallEnds(stall))) = trace[line].event() else {
+            notes.push(line);
+            continue;
+        };
+        notes.iter().rposition(|start| begun(&trace[*start]) == Some(stall)).map(|start| notes.remove(start));
+    }
+}
+
+pub(super) fn is_stall(line: &TraceLine) -> bool {
+    matches!(line.event(), Some(TraceEvent::Note(note)) if note.is_of_stall())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use seaworthy_engine::engine::trace::{Ending, Record, TraceLine};
+
+    #[test]
+    fn a_stall_that_has_not_ended_stays() {
+        let notes = [
+            "a goroutine stalls for 1s at a.go:1",
+            "a goroutine stalls for 2ms at b.go:2",
+            "my own note",
+            "the stalled goroutine goes on at b.go:2",
+            "a goroutine stalls for 1s at b.go:2",
+            "a thread stalls for 1s at add (c.c:3)",
+            "the stalled thread goes on at add (c.c:3)",
+        ];
+        let line = seaworthy_engine::testing::line(0, Some(1), "");
+        let with_event = |event| TraceLine { event: Some(Box::new(event)), ..line.clone() };
+        let trace = notes.map(|note| with_event(TraceEvent::Note(Note::read(note.into()))));
+        let mut lines = Vec::from_iter(0..trace.len());
+        remove_ended_stalls(&trace, &mut lines);
+        assert_eq!(lines, [0, 2, 4]);
+        let nodes = BTreeSet::from_iter(line.node);
+        assert_eq!(cut_short(&trace, &nodes), None);
+        let record = Some(Record::Crashed { node: NodeId::new(1), pending: 0 });
+        let kill = TraceLine { record, ..with_event(TraceEvent::Ended(Ending::Killed)) };
+        let text = cut_short(&[&trace[..], &[kill]].concat(), &nodes).unwrap();
+        assert!(
+            text.contains("(killed), one of its threads had been stalled since 0.000s at b.go:2,"),
+            "{text}"
+        );
+    }
+}

@@ -1,0 +1,144 @@
+//! What a generator knows about a server from looking at it. The default stands for a server at which nobody has looked.
+
+use crate::scenarios::suite::{Suite, TestCommand};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::TimelineEvent;
+use seaworthy_engine::scenarios::scalar::Target;
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Survey {
+    pub(crate) start: ReadyCluster,
+    pub(crate) calibration: Calibration,
+    /// Empty unless the generator needs them.
+    pub(crate) triggers: Vec<Trigger>,
+}
+
+/// Something that makes one node transfer data to another, apart from an absence.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Trigger {
+    /// The operator's command at this position.
+    Command(usize),
+    LostDisk,
+}
+
+/// The cluster at the end of one start.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ReadyCluster {
+    /// How much longer than usual the start takes. All moves happen so much later.
+    pub(crate) delay: Span,
+    /// The leader, or else the busiest node. Then the others, from the one that has most to do with it.
+    pub(crate) ranking: Vec<u64>,
+    /// Whether a node has said that it leads.
+    pub(crate) has_leader: bool,
+    /// Whether every node that has clients answers them, rather than being a standby.
+    pub(crate) do_all_answer: bool,
+    pub(crate) lacks_packets: bool,
+    pub(crate) lacks_datagrams: bool,
+    pub(crate) lacks_syncs: bool,
+    /// Whether a node has test commands, or has said `ready`.
+    pub(crate) shows_suite: bool,
+    pub(crate) suite: Option<ReadySuite>,
+}
+
+/// The system's own tests at the end of one start.
+#[derive(Clone, Debug)]
+pub(crate) struct ReadySuite {
+    pub(crate) suite: Suite,
+    pub(crate) template: String,
+    /// The starts of its `first_`, and of the trial of an ordinary suite.
+    pub(crate) first: Vec<TimelineEvent>,
+    /// When those and the setup are over.
+    pub(crate) end: Span,
+    /// The commands of the template that drive the system.
+    pub(crate) drivers: Vec<(TestCommand, Pace)>,
+    /// What those cause. Each driver's writes come first.
+    pub(crate) exchanges: Vec<ExchangePoint>,
+    /// How many more exchanges did not fit into that list.
+    pub(crate) unlisted_exchanges: usize,
+}
+
+/// An exchange that a driver causes, in the terms of the action `interrupt_exchange`.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct ExchangePoint {
+    /// The position of the driver.
+    pub(crate) driver: usize,
+    pub(crate) callers: Vec<Target>,
+    pub(crate) callees: Vec<Target>,
+    pub(crate) request: String,
+    pub(crate) previous: String,
+    pub(crate) text: String,
+    pub(crate) min_reply_bytes: Option<u32>,
+    pub(crate) nth: u32,
+    pub(crate) has_reply: bool,
+    /// The time from the start of the driver.
+    pub(crate) delay: Span,
+    pub(crate) urgency: Urgency,
+    /// Whether the same request makes another write before this exchange, and another one after it.
+    pub(crate) follows_write: bool,
+    pub(crate) precedes_write: bool,
+    /// How many listed writes the same kind of request makes before it.
+    pub(crate) depth: usize,
+}
+
+/// How soon an exchange is interrupted, from first to last.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Urgency {
+    /// A commit, or a write outside a transaction.
+    Write,
+    /// A write that many kinds of requests make, such as the time of the last login.
+    CommonWrite,
+    /// The exchange's protocol is unknown, so it may be a write.
+    Unknown,
+    /// The exchange changes nothing by itself, or repeats one that comes earlier in the list.
+    Other,
+}
+
+/// What a burst of one command does in a run without faults.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Pace {
+    /// The time until the first copy has ended; `None` if the survey has not seen that.
+    pub(crate) length: Option<Span>,
+    /// The time of each packet since the burst began, with its two nodes.
+    pub(crate) packets: Vec<(Span, [u64; 2])>,
+}
+
+/// What the cluster has done on each [`Occasion`].
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Calibration {
+    /// The time of one update.
+    pub(crate) update: Option<Span>,
+    /// The time from the loss of the leader to the next update.
+    pub(crate) failover: Option<Span>,
+    /// The time from a restart until the node uses the network. Each system call adds to it.
+    pub(crate) restart: Span,
+    /// The time from a restart until the node answers. A server may listen long before that.
+    pub(crate) recovery: Span,
+    /// `None` if they were not counted.
+    pub(crate) files: Option<Vec<FileWork>>,
+}
+
+/// What makes a node work on its files.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Occasion {
+    Writes,
+    /// The operator's command at this position.
+    Command(usize),
+    Stop,
+    /// In a cluster, it includes catching up.
+    Start,
+}
+
+/// What a `file_fault` can count on one occasion.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct FileWork {
+    pub(crate) occasion: Occasion,
+    pub(crate) operations: u32,
+    pub(crate) syncs: u32,
+}
+
+impl Calibration {
+    /// Whether a restart costs about as much as a short run.
+    pub(crate) fn starts_slowly(&self) -> bool {
+        Span::millis(100) < self.restart
+    }
+}

@@ -1,0 +1,187 @@
+//! The short runs of a server: a walk, a window or some situations, which goes on from a shared start.
+//!
+//! The runs of one seed of the mix are a round. A round has one calibration and a few starts, which these generators share.
+
+use super::branches::branch;
+use super::clients::{
+    add_background_clients, await_start_and_recovery, choose_final_checks, choose_operations,
+    has_holding_clients, leave_only_a_quorum,
+};
+use super::cluster::{choose_cluster_of, cluster_sizes};
+use super::hosts::{choose_fault_points, choose_host_faults};
+use super::parts::ServerRun;
+use super::self_tests::many_stalls_without_clients;
+use super::settings::{START_ORDER, start_for_early_run};
+use super::{situations, walk};
+use super::starts::after_start;
+use super::survey::calibration::calibrate;
+use super::survey::suites::time_of_first_fault;
+use super::survey::survey_start;
+use super::survey::transfers::triggers_of_transfers;
+use super::windows::{WINDOWS, Window};
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::Distribution;
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_terms::STALL;
+use seaworthy_search::generators::language::script::Script;
+use seaworthy_search::scenarios::SystemDescription;
+
+/// A server that starts slowly has only every second one.
+const STARTS_PER_ROUND: u64 = START_ORDER.len() as u64;
+
+/// The starts in each round that use a different cluster size, if the server supports one.
+const UNUSUAL_STARTS: [u64; 2] = [1, 4];
+
+/// The sizes of the clusters that a generator uses.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Sizes {
+    Any,
+    /// For episodes, whose three named nodes should make up the whole cluster.
+    Usual,
+}
+
+pub(crate) fn write_walk(script: &mut Script<'_>) {
+    write(script, Sizes::Any, |run| {
+        choose_leader_and_follower(run);
+        walk::write(run);
+    });
+}
+
+pub(crate) fn write_situations(script: &mut Script<'_>) {
+    let round = script.seed / script.runs_per_round;
+    write(script, Sizes::Usual, |run| {
+        run.survey.triggers = triggers_of_transfers(&calibrated_start(run.system, round));
+        choose_leader_and_follower(run);
+        situations::write(run);
+    });
+    script.situations = Some(situations::table(&calibrated_start(script.system, round)));
+}
+
+/// The first start of a round, which has the usual cluster.
+fn calibrated_start(system: &SystemDescription, round: u64) -> ServerRun<'_> {
+    let mut start = start_of_short_runs(system, round * STARTS_PER_ROUND);
+    start.survey.calibration = calibrate(&start);
+    start
+}
+
+pub(crate) fn write_any_window(script: &mut Script<'_>) {
+    write_window(script, None);
+}
+
+/// A start that lacks the `wanted` window, as one of a single node may, gets the window whose turn it is.
+pub(crate) fn write_window(script: &mut Script<'_>, wanted: Option<&'static Window>) {
+    write(script, Sizes::Any, |run| {
+        let (window, turn) = match wanted {
+            Some(window) if (window.needs)(run) => (window, run.seed),
+            _ => window_in_turn(run),
+        };
+        run.draw.take_turn(turn);
+        run.window = Some(window.name);
+        choose_leader_and_follower(run);
+        (window.write)(run);
+    });
+}
+
+/// Whether the usual cluster of a system has a window. This needs its survey.
+pub(crate) fn has_window(system: &SystemDescription, window: &Window) -> bool {
+    (window.needs)(&calibrated_start(system, 0))
+}
+
+/// The window of this seed, and how many runs it has had before. The runs of each window are evenly spread.
+fn window_in_turn(run: &ServerRun<'_>) -> (&'static Window, u64) {
+    let is_cluster = run.system.is_file() && situations::is_cluster(run.system);
+    let weight = |window: &Window| if is_cluster { window.cluster_weight } else { window.weight };
+    let windows = WINDOWS.iter().filter(|window| (window.needs)(run));
+    let mut order =
+        Vec::from_iter(windows.flat_map(|window| (0..weight(window)).map(move |number| (window, number))));
+    order.sort_shared_by_key(|(window, number)| (4 * number + 1) * 1_000 / weight(window));
+    let (passes, place) = (run.seed / order.len() as u64, run.seed % order.len() as u64);
+    let (window, number) = order[place as usize];
+    (window, passes * weight(window) + number)
+}
+
+fn write(script: &mut Script<'_>, sizes: Sizes, faults: impl FnOnce(&mut ServerRun<'_>)) {
+    let Script { branch_points: points, runs_per_round, .. } = *script;
+    ServerRun::continuing(script, |run| {
+        let first_start = run.seed / runs_per_round * STARTS_PER_ROUND;
+        let place = run.seed % runs_per_round;
+        let calibrated = start_of_short_runs(run.system, first_start);
+        run.survey.calibration = calibrate(&calibrated);
+        let step = if run.survey.calibration.starts_slowly() { 2 } else { 1 };
+        let server = run.system.declaration.server.as_ref();
+        let early = server.and_then(|server| start_for_early_run(&server.settings, place));
+        let number = early.unwrap_or(place * STARTS_PER_ROUND / runs_per_round / step * step);
+        let is_avoided = sizes == Sizes::Usual && early.is_none() && UNUSUAL_STARTS.contains(&number);
+        let start = start_of_short_runs(run.system, first_start + number - if is_avoided { step } else { 0 });
+        if let Some(update) = &mut run.survey.calibration.update {
+            *update = (*update + time_in_transit(&start) - time_in_transit(&calibrated))
+                .max(time_in_transit(&start));
+        }
+        // One run just after the middle of a round has a fault during its first start.
+        after_start(run, &start, place != runs_per_round * 8 / 15, |run| short_run(run, faults));
+        points.iter().for_each(|point| branch(run, *point));
+    });
+}
+
+/// About the part of an update that is spent in links and disks, whose speeds differ from start to start.
+fn time_in_transit(start: &ServerRun<'_>) -> Span {
+    let most =
+        |time: &Distribution| if let Distribution::Uniform { max, .. } = time { *max } else { Span::ZERO };
+    let scenario = &start.scenario;
+    most(&scenario.network.latency) * if start.has_peers() { 2 } else { 0 } + most(&scenario.disk.sync) * 2
+}
+
+pub(super) fn start_of_short_runs(system: &SystemDescription, seed: u64) -> ServerRun<'_> {
+    let mut start = ServerRun::new(seed, system);
+    let mut sizes = cluster_sizes(&start);
+    let usual = sizes[0].0;
+    sizes.retain(|(size, _)| *size != usual && UNUSUAL_STARTS.contains(&(seed % STARTS_PER_ROUND)));
+    let nodes = if sizes.is_empty() { usual } else { start.draw.of(&sizes) };
+    choose_cluster_of(&mut start, nodes);
+    choose_host_faults(&mut start);
+    if system.declaration.has_clients {
+        add_background_clients(&mut start);
+    }
+    survey_start(&mut start, "short run");
+    start
+}
+
+pub(super) fn short_run(run: &mut ServerRun<'_>, faults: impl FnOnce(&mut ServerRun<'_>)) {
+    await_start_and_recovery(run);
+    choose_fault_points(run);
+    run.scenario.fault_points.retain(|rule| rule.name != STALL);
+    choose_host_faults(run);
+    choose_operations(run);
+    let start = time_of_first_fault(run);
+    run.wait(start);
+    faults(run);
+    // The writes of background clients take time, and can hide a loss.
+    let has_own_load = run.window.is_none() || run.is_leaderless() || run.draw.one_in(2);
+    if run.is_idle || has_own_load && !has_holding_clients(run) {
+        run.scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(start));
+    }
+    run.end_at(run.last_time() + run.updates(4));
+    many_stalls_without_clients(run);
+    choose_final_checks(run);
+    leave_only_a_quorum(run, 4);
+}
+
+/// Also chooses how far to trust the calibration.
+fn choose_leader_and_follower(run: &mut ServerRun<'_>) {
+    let mut ranking = Vec::from_iter(run.survey.start.ranking.iter().copied().map(Target::Node));
+    if ranking.is_empty() {
+        ranking = run.all_nodes();
+    }
+    // The busiest node need not be the leader, and the calibration may then have missed the election.
+    let is_doubted = !run.survey.start.has_leader && run.draw.one_in(if run.is_leaderless() { 8 } else { 4 });
+    if is_doubted {
+        ranking.swap(0, run.draw.below(run.scenario.cluster.nodes) as usize);
+    }
+    if is_doubted || run.survey.start.has_leader {
+        run.survey.calibration.failover = run.survey.calibration.failover.max(Some(run.election_timeouts(1)));
+    }
+    let followers = &ranking[1.min(ranking.len() - 1)..];
+    run.leader = ranking[0];
+    run.follower = if run.draw.one_in(2) { followers[0] } else { run.draw.any_of(followers) };
+}

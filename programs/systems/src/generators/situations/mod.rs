@@ -1,0 +1,99 @@
+//! Tries every move in every situation, and then leaves the cluster alone.
+//!
+//! A run has one or two **episodes**. Each brings a node into a situation, waits until that really holds, and makes a move at that
+//! node. The seeds go through all pairs of a situation and a move in turn, and everything else is random. The walk mostly targets
+//! nodes inside the quorum, and its later restarts free the nodes that it left stuck, so the two find different bugs.
+
+mod odds;
+mod episode;
+mod entries;
+mod moves;
+mod course;
+
+use super::parts::ServerRun;
+use episode::Episode;
+use moves::Move;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::NodeSituation;
+use seaworthy_engine::scenarios::scalar::Ppm;
+use seaworthy_search::generators::SituationTable;
+use seaworthy_search::scenarios::SystemDescription;
+
+/// The fastest links and disks, such as loopback and a disk with a battery.
+const FASTEST: Span = Span::micros(10);
+
+/// Whether the system is a cluster that clients can put into situations. Applications and single nodes keep all of their windows.
+pub(crate) fn is_cluster(system: &SystemDescription) -> bool {
+    let declaration = &system.declaration;
+    let nodes = declaration.voters_near(3);
+    let replicas = declaration.roles.with_numbers(nodes).map(|(_, numbers)| numbers.count() as u64).max();
+    declaration.has_clients && 1 < replicas.unwrap_or(nodes)
+}
+
+pub(super) fn table(run: &ServerRun<'_>) -> SituationTable {
+    let mut table = SituationTable { situations: Vec::new(), moves: Vec::new() };
+    for situation in entries::allowed(run) {
+        table.situations.extend((!table.situations.contains(&situation)).then_some(situation));
+    }
+    for name in moves::allowed(run).into_iter().map(|it| it.name(run)) {
+        table.moves.extend((!table.moves.contains(&name)).then_some(name));
+    }
+    table
+}
+
+pub(super) fn write(run: &mut ServerRun<'_>) {
+    let situations = entries::allowed(run);
+    let moves = moves::allowed(run);
+    if moves.is_empty() {
+        return;
+    }
+    let turn = run.seed.wrapping_mul(2);
+    let first = pair_in_turn(run, turn, &situations, &moves);
+    let second = pair_in_turn(run, turn + 1, &situations, &moves);
+    choose_values(run, [first.0, second.0].into_iter().any(entries::needs_large_state));
+    // Even at the slowest speeds, a healthy cluster keeps its leader.
+    let slowest = (run.scenario.cluster.heartbeat_interval / 4).max(FASTEST);
+    let latency = run.span_of_any_magnitude(FASTEST, slowest);
+    let sync = run.span_of_any_magnitude(FASTEST, slowest);
+    let has_second =
+        !run.survey.calibration.starts_slowly() || run.draw.happens(odds::SECOND_EPISODE_IF_SLOW);
+    let mut episode = Episode::new(run, latency, sync);
+    episode.write(first, !has_second);
+    if has_second {
+        episode.write(second, true);
+    }
+}
+
+/// Neighbouring turns differ in both parts, so even a short sweep has each situation and each move.
+fn pair_in_turn(
+    run: &mut ServerRun<'_>,
+    turn: u64,
+    situations: &[NodeSituation],
+    moves: &[Move],
+) -> (NodeSituation, Move) {
+    run.draw.take_turn(turn);
+    let chosen = run.draw.in_turn(moves);
+    (run.draw.in_turn(situations), chosen)
+}
+
+fn choose_values(run: &mut ServerRun<'_>, needs_large_state: bool) {
+    run.scenario.operations.fresh_keys = Ppm::ZERO;
+    if run.draw.happens(if needs_large_state {
+        odds::GROWING_STATE_FOR_TRANSFER
+    } else {
+        odds::GROWING_STATE
+    }) {
+        run.use_growing_state();
+    } else if needs_large_state {
+        run.scenario.operations.workloads.clear();
+    } else if run.draw.happens(odds::ONE_KEY) {
+        run.use_one_key();
+    }
+    if needs_large_state {
+        let bytes = run.draw.any_of(&[9_000, 30_000, 30_000]);
+        run.use_values_of(bytes);
+    } else if run.scenario.operations.value_size == 0 && run.draw.happens(odds::LONG_VALUES) {
+        let bytes = run.draw.any_of(&[1_500, 9_000]);
+        run.use_values_of(bytes);
+    }
+}

@@ -1,0 +1,476 @@
+//! Generates a random series of moves, timed to the server's measured speed. It does not target any particular bug.
+//!
+//! Each run draws a few kinds of moves, because faults mask each other (swarm testing). The gaps between them have every order of
+//! magnitude, from the time of a packet to far more than any timeout.
+//!
+//! A cluster hides most mistakes of one node. So the moves of a round mostly aim at the same node, which then often restarts. In most
+//! runs a minority is out all the time, and a round ends with a new quorum that depends on that node.
+
+mod odds;
+
+use super::audit::audit_quorums;
+use super::parts::load::Load;
+use super::parts::load::Request::{self, *};
+use super::parts::outages::*;
+use super::parts::{PeriodId, ServerRun};
+use Move::*;
+use odds::WalkOdds;
+use seaworthy_engine::base::fault::FaultKind;
+use seaworthy_engine::base::shared_sort::SharedSort;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_engine::scenarios::scalar::{Ppm, Target};
+
+#[derive(Clone, Copy, PartialEq)]
+enum Move {
+    /// An outage of some nodes for some time. Other moves may come before it ends.
+    Out(&'static Outage),
+    Command,
+    /// Many updates in a row, which fill logs and buffers.
+    Backlog,
+    WallClock,
+    LostDisk,
+}
+
+/// The kinds of moves, each with its weight.
+static MOVES: [(Move, u32); 26] = [
+    (Out(&POWER_LOSS), 2),
+    (Out(&KILL), 3),
+    (Out(&STOP), 5),
+    (Out(&PAUSE), 3),
+    (Out(&ISOLATION), 2),
+    (Out(&CLOG), 2),
+    (Out(&MUTE), 4),
+    (Out(&DEAF), 4),
+    (Out(&CUT_LINK), 2),
+    (Out(&CUT_CLIENTS), 1),
+    (Out(&RESET), 2),
+    (Out(&LATE_PACKETS), 4),
+    (Out(&REPEATED_PACKETS), 2),
+    (Out(&HUNG_SYNC), 3),
+    (Out(&FAILED_SYNC), 3),
+    (Out(&FULL_DISK), 3),
+    (Out(&POWER_LOSS_AT_FILE), 4),
+    (Out(&KILL_AT_FILE), 4),
+    (Out(&TORN_WRITE), 3),
+    (Out(&INTERRUPTED_START), 2),
+    (Out(&STALLS), 1),
+    (Out(&SHORT_STALLS), 1),
+    (Command, 12),
+    (Backlog, 3),
+    (WallClock, 3),
+    (LostDisk, 6),
+];
+
+/// Outages that last for many rounds, and hardly mask other faults. `(outage, n)` occurs in one run in `n`.
+static CONDITIONS: [(&Outage, u64); 5] =
+    [(&SLOW_LINKS, 3), (&DUPLICATES, 2), (&LOST_PACKETS, 5), (&SLOW_DISK, 5), (&NARROW_LINKS, 8)];
+
+/// The outages that leave updates in a host's cache, which only a power loss reveals.
+static UNSYNCED: [&Outage; 2] = [&HUNG_SYNC, &FAILED_SYNC];
+
+/// The ways in which a minority can be out.
+static MINORITIES: [&Outage; 10] =
+    [&PARTITION, &PARTITION, &PARTITION, &PARTITION, &PARTITION, &BRIDGE, &BRIDGE, &KILL, &KILL, &PAUSE];
+
+/// The branches of one moment begin with one of each of these in turn. If there is none, they begin with any move.
+static INTERRUPTIONS: [&[&Outage]; 4] =
+    [&[&KILL, &KILL, &STOP], &[&POWER_LOSS], &[&MUTE, &DEAF, &ISOLATION, &LATE_PACKETS, &PAUSE], &[]];
+
+/// The updates of a run go through one of these in turn.
+const UPDATES: [&[Request]; 5] =
+    [&[Write], &[Write], &[Write, WriteNewKey], &[WriteNewKey], &[WriteNewKey, WriteNewKey, Delete]];
+
+/// How many of the first updates in a run can add a key. The number is limited because the final reads ask each node for each key.
+const EARLY_UPDATES: usize = 18;
+
+struct Walk {
+    odds: WalkOdds,
+    kinds: Vec<(Move, u32)>,
+    /// How the node of a round restarts.
+    endings: Vec<&'static Outage>,
+    /// How a minority is out.
+    absence: Option<&'static Outage>,
+    updates: &'static [Request],
+    updates_made: usize,
+    /// The node at which the current round aims.
+    focus: Target,
+    /// The nodes that are not in the minority.
+    quorum: Vec<Target>,
+    minority: Option<PeriodId>,
+    /// The number of rounds remaining, including the current one.
+    rounds_left: u64,
+    /// A long outage costs as much as many other moves, so a run has at most one.
+    awaits_long_outage: bool,
+}
+
+/// The moves of a short run.
+pub(super) fn write(run: &mut ServerRun<'_>) {
+    let (has_clients, is_slow) = (run.system.declaration.has_clients, run.survey.calibration.starts_slowly());
+    let odds = WalkOdds::of(run);
+    run.scenario.operations.fresh_keys = Ppm::ZERO;
+    match run.draw.below(6) {
+        0 => run.use_growing_state(),
+        1..4 => run.use_one_key(),
+        _ => {}
+    }
+    // A power loss can tear such a value. The longer one has a page that no later update writes again.
+    if run.scenario.operations.value_size == 0 && run.draw.happens(odds.long_values) {
+        let bytes = run.draw.any_of(&[1_500, 9_000]);
+        run.use_values_of(bytes);
+    }
+    let runs_per_idle_one = if has_clients { 16 } else { 2 };
+    if run.seed % runs_per_idle_one == runs_per_idle_one - 1 {
+        run.draw.take_turn(run.seed / runs_per_idle_one);
+        return long_outage_of_idle_system(run);
+    }
+    // The cost of a round grows with the cluster, and a round without an election is cheap.
+    let of_cluster = if run.is_leaderless() { 60 } else { 36 } / run.scenario.cluster.nodes.clamp(3, 9);
+    let of_server = if is_slow { 5 } else { of_cluster };
+    let most = if has_clients { of_server } else { 3 };
+    let (start, rounds) = (run.schedule.now, run.draw.between(most / 2, most));
+    make_rounds(run, rounds);
+    if run.can_change_members() && run.draw.happens(odds.changes_members) {
+        run.starting_at(start, ServerRun::change_members);
+    } else if has_clients && run.draw.happens(odds.audit) {
+        audit_quorums(run, usize::MAX);
+    }
+}
+
+/// The system has had some work, and then gets none while a node or a service is out, often with one more node. Such runs go through
+/// all of these in turn.
+fn long_outage_of_idle_system(run: &mut ServerRun<'_>) {
+    let odds = WalkOdds::of(run);
+    run.is_idle = true;
+    run.load(Load::writes(4).over(run.updates(4)));
+    run.wait_between(Span::ZERO, run.election_timeouts(2));
+    let absences = run.allowed(&[&KILL, &STOP, &ISOLATION, &POWER_LOSS, &PAUSE]);
+    if absences.is_empty() {
+        return;
+    }
+    let mut nodes = run.all_nodes();
+    nodes.retain(|node| !run.has_test_commands_at(*node) || run.services().len() == 1);
+    let node = if nodes.is_empty() { run.leader } else { run.draw.in_turn(&nodes) };
+    let (absence, length) = (run.draw.in_turn(&absences), run.long_length());
+    let mut out = if run.draw.happens(odds.idle_service_out) { run.service_of(node) } else { vec![node] };
+    nodes.retain(|other| !out.contains(other));
+    if run.draw.in_turn(&[false, true]) && !nodes.is_empty() {
+        out.push(run.draw.any_of(&nodes));
+    }
+    run.during(absence, &out, |run| run.wait(length));
+    run.wait(run.time_to_return());
+    run.load(Load::mixed(6).over(run.updates(6)));
+}
+
+/// Draws the kinds of moves, makes the given number of rounds, and ends all their outages.
+pub(super) fn make_rounds(run: &mut ServerRun<'_>, rounds: u64) {
+    let mut walk = Walk::new(run, rounds);
+    run.load(Load::of(walk.updates, 3).over(run.updates(3)));
+    walk.change_quorum(run);
+    let mut conditions = Vec::new();
+    for (outage, runs) in CONDITIONS {
+        if run.allows(outage) && run.draw.one_in(runs) {
+            conditions.push((outage, run.draw.between(rounds.div_ceil(2), rounds)));
+        }
+    }
+    let mut periods = Vec::new();
+    while 0 < walk.rounds_left {
+        for (outage, _) in conditions.iter().filter(|(_, rounds)| *rounds == walk.rounds_left) {
+            periods.push(run.begin(outage, &run.nodes_for(outage)));
+        }
+        walk.round(run);
+        walk.rounds_left -= 1;
+    }
+    periods.into_iter().chain(walk.minority).for_each(|period| run.end(period));
+}
+
+/// The moves of a branch. The first one comes soon, and mostly aims at `node` alone. The `outages` of its parent end after that.
+pub(super) fn go_on(run: &mut ServerRun<'_>, node: Target, outages: Vec<PeriodId>) {
+    // Further faults bring out what a node has lost. But they also free one that is stuck.
+    let (interruptions, has_further_faults) =
+        (run.draw.in_turn(&INTERRUPTIONS), run.draw.in_turn(&[false, true]));
+    let rounds = if has_further_faults { run.draw.of(&[(0, 1), (1, 3), (2, 2), (3, 1)]) } else { 0 };
+    let mut walk = Walk { awaits_long_outage: false, ..Walk::new(run, rounds) };
+    let odds = walk.odds;
+    let present = run.nodes_but(&run.nodes_with(&MINORITIES));
+    walk.quorum = if present.is_empty() { run.all_nodes() } else { present };
+    walk.focus =
+        if run.draw.happens(odds.branch_at_other_node) { run.draw.any_of(&walk.quorum) } else { node };
+    // A coverage point usually marks the start of some work that takes several steps.
+    if run.draw.happens(odds.branch_waits) {
+        let gap = run.moment();
+        run.wait(gap);
+    }
+    match run.any_allowed(interruptions) {
+        Some(outage) => {
+            let node = walk.node_for(run, outage);
+            walk.take_out(run, outage, &[node]);
+        }
+        None if walk.kinds.is_empty() => {}
+        None => {
+            let kind = run.draw.of(&walk.kinds);
+            walk.make_at_once(run, kind);
+        }
+    }
+    outages.into_iter().for_each(|period| run.end(period));
+    if 0 < rounds {
+        walk.change_quorum(run);
+    }
+    let length = run.failover() + run.survey.calibration.restart;
+    walk.update(run, &walk.quorum.clone(), 1, length);
+    Walk::read(run, &walk.quorum, 2);
+    (0..rounds).for_each(|_| walk.round(run));
+    walk.minority.into_iter().for_each(|period| run.end(period));
+    let can_audit = run.system.declaration.has_clients && !run.has_changed_members();
+    if can_audit && has_further_faults && run.draw.one_in(rounds + 1) {
+        audit_quorums(run, usize::MAX);
+    }
+}
+
+fn choose_kinds(run: &mut ServerRun<'_>) -> Vec<(Move, u32)> {
+    let mut rest = Vec::from_iter(MOVES.into_iter().filter(|(kind, _)| allows(run, *kind)));
+    let count = rest.len().min(run.draw.between(3, 7) as usize);
+    let choose = |number| {
+        let weights = Vec::from_iter(rest.iter().map(|(_, weight)| *weight).enumerate());
+        // The first kind goes by turns, so that a short sweep has each.
+        rest.remove(if number == 0 { run.seed as usize % rest.len() } else { run.draw.of(&weights) })
+    };
+    (0..count).map(choose).collect()
+}
+
+fn allows(run: &ServerRun<'_>, kind: Move) -> bool {
+    let system = &run.system.declaration;
+    match kind {
+        Out(outage) => run.allows(outage),
+        Command => system.supports(FaultKind::Operate),
+        Backlog => system.has_clients,
+        WallClock => system.supports(FaultKind::WallClockBack),
+        LostDisk => run.can_lose_disk(),
+    }
+}
+
+impl Walk {
+    fn new(run: &mut ServerRun<'_>, rounds: u64) -> Self {
+        let odds = WalkOdds::of(run);
+        let restarts = run.draw.happens(odds.restarts);
+        let has_minority = 2 < run.replicas().len() && run.draw.happens(odds.minority_out);
+        Self {
+            odds,
+            kinds: choose_kinds(run),
+            endings: (0..if restarts { 2 } else { 0 }).filter_map(|_| run.any_allowed(&ENDINGS)).collect(),
+            absence: run.any_allowed(&MINORITIES).filter(|_| has_minority),
+            updates: run.draw.any_of(&UPDATES),
+            updates_made: 0,
+            focus: run.leader,
+            quorum: run.all_nodes(),
+            minority: None,
+            rounds_left: rounds,
+            awaits_long_outage: run.draw.happens(odds.long_outage),
+        }
+    }
+
+    /// Up to two moves, often a restart, often another quorum, and then reads.
+    fn round(&mut self, run: &mut ServerRun<'_>) {
+        if run.draw.happens(self.odds.new_focus) {
+            self.focus = run.draw.any_of(&self.quorum);
+        }
+        for _ in 0..run.draw.of(&[(1, 3), (2, 2)]).min(self.kinds.len()) {
+            let kind = run.draw.of(&self.kinds);
+            self.make(run, kind);
+            if run.draw.happens(self.odds.rejoins_between_moves) {
+                run.wait(run.time_to_rejoin());
+            }
+            if run.draw.happens(if kind == Command {
+                self.odds.new_focus_after_command
+            } else {
+                self.odds.new_focus_after_move
+            }) {
+                self.focus = run.any_node();
+            }
+        }
+        if !self.endings.is_empty() && run.draw.happens(self.odds.round_restarts) {
+            let ending = run.draw.any_of(&self.endings);
+            self.make(run, Out(ending));
+        }
+        if run.draw.happens(self.odds.reads_focus) {
+            run.wait(run.time_to_rejoin());
+            Self::read(run, &[self.focus], 1);
+        }
+        if run.draw.happens(self.odds.changes_quorum) {
+            self.change_quorum(run);
+        }
+        // Otherwise the next round meets the election or the recovery.
+        if run.draw.happens(self.odds.skips_recovery) {
+            return run.wait(run.survey.calibration.restart);
+        }
+        // A read during an election is retried, and so is among the first that a new leader gets.
+        let count = if run.is_leaderless() { 0 } else { run.draw.below(3) };
+        let length = run.failover() + run.survey.calibration.restart;
+        run.load(Load::reads(count).at(&self.quorum).over(length));
+        Self::read(run, &self.quorum, 2);
+        self.update(run, &self.quorum.clone(), 1, run.update_time());
+    }
+
+    fn make(&mut self, run: &mut ServerRun<'_>, kind: Move) {
+        // Updates are in progress when the move comes, or have just ended.
+        let (count, moment) = (run.draw.of(&[(0, 2), (1, 4), (2, 2)]), run.moment());
+        let nodes = run.draw.of(&[(&[self.focus][..], 2), (&self.quorum, 1), (&[], 2)]).to_vec();
+        self.update(run, &nodes, count, moment / 4);
+        run.wait(moment);
+        self.make_at_once(run, kind);
+    }
+
+    fn make_at_once(&mut self, run: &mut ServerRun<'_>, kind: Move) {
+        let has_restarts = !self.endings.is_empty() && run.allows(&POWER_LOSS);
+        match kind {
+            Out(outage)
+                if has_restarts
+                    && UNSYNCED.contains(&outage)
+                    && run.draw.happens(self.odds.power_loss_after_bad_sync) =>
+            {
+                self.lose_unsynced_updates(run, outage)
+            }
+            Out(outage) => {
+                let nodes = self.nodes_for(run, outage);
+                self.take_out(run, outage, &nodes);
+            }
+            Command => {
+                let running = run.nodes_but(&run.nodes_with(&ENDINGS));
+                let one = [if running.contains(&self.focus) { self.focus } else { Target::Any }];
+                let nodes = run.draw.of(&[(&one[..], 4), (&[Target::Leader], 1), (&running, 2)]);
+                run.give_any_command(nodes);
+            }
+            Backlog => {
+                let count = run.draw.any_magnitude(3) * 4;
+                let (count, clients) = (run.affordable(count), run.draw.any_of(&[3, 6]));
+                let length = run.updates(count) / run.draw.any_of(&[1, 16]);
+                for (updates, count) in [(self.updates, count / 4), (&[Write], count - count / 4)] {
+                    run.load(
+                        Load::of(updates, count).at(&[Target::Leader]).by_clients(clients).over(length / 2),
+                    );
+                }
+            }
+            WallClock => run.set_wall_clock(self.focus),
+            LostDisk => {
+                self.focus = run.node_with_bad_disk();
+                run.act(Action::Wipe(self.focus));
+            }
+        }
+    }
+
+    /// The power fails when updates have met the `outage`, and before that ends.
+    fn lose_unsynced_updates(&mut self, run: &mut ServerRun<'_>, outage: &'static Outage) {
+        let (node, update) = ([self.node_for(run, &POWER_LOSS)], run.update_time());
+        run.begin_for(outage, &node, update * 4);
+        self.update(run, &self.quorum.clone(), 1, Span::ZERO);
+        run.wait(update * 3);
+        run.during(&POWER_LOSS, &node, |run| run.wait(update));
+    }
+
+    fn take_out(&mut self, run: &mut ServerRun<'_>, outage: &'static Outage, nodes: &[Target]) {
+        let has_clients = run.system.declaration.has_clients;
+        let is_long = self.awaits_long_outage && outage != &RESET && run.draw.one_in(self.rounds_left);
+        let outlasts_failover = match outage.process {
+            Process::Ends => self.odds.ending_outlasts_failover,
+            Process::GoesOn | Process::MayEnd => self.odds.outage_outlasts_failover,
+        };
+        let length = if is_long {
+            run.long_length()
+        } else if outage.process == Process::MayEnd && has_clients {
+            // The fault needs updates to meet.
+            run.update_time() * 4
+        } else if run.draw.happens(outlasts_failover) {
+            run.failover()
+        } else {
+            run.moment()
+        };
+        self.awaits_long_outage &= !is_long;
+        run.begin_for(outage, nodes, length);
+        let overlaps = nodes.len() == 1
+            && outage.process != Process::MayEnd
+            && run.draw.happens(self.odds.outages_overlap);
+        if is_long || !overlaps {
+            let count = if length < run.update_time() * 3 { 0 } else { run.draw.between(1, 3) };
+            self.update(run, &self.quorum.clone(), count, length / 2);
+            run.wait(length / 2);
+            if run.time_to_elect() <= length {
+                run.read_on_return(nodes);
+            }
+        }
+    }
+
+    /// The minority that is out returns, and another one leaves at the same moment.
+    fn change_quorum(&mut self, run: &mut ServerRun<'_>) {
+        let Some(absence) = self.absence else { return };
+        let was_out = run.nodes_but(&self.quorum);
+        if let Some(period) = self.minority.take() {
+            run.end(period);
+        }
+        // TCP would wait for about as long as the link was cut.
+        if run.survey.start.lacks_datagrams
+            && absence == &PARTITION
+            && run.draw.happens(self.odds.resets_on_return)
+        {
+            was_out.iter().for_each(|node| run.act(Action::ResetConnections(*node)));
+        }
+        let mut nodes = run.shuffled(run.replicas());
+        if absence == &BRIDGE {
+            (self.focus, self.minority) = (nodes[0], Some(run.begin(absence, &nodes[..1])));
+            return;
+        }
+        let stays = Some(self.focus).filter(|_| run.draw.happens(self.odds.focus_stays_in_quorum));
+        nodes.sort_shared_by_key(|node| (was_out.contains(node), Some(*node) == stays));
+        nodes.truncate(if run.draw.happens(self.odds.all_together) { 0 } else { (nodes.len() - 1) / 2 });
+        (self.quorum, self.minority) = (run.nodes_but(&nodes), Some(run.begin(absence, &nodes)));
+        // A node that has left takes updates which reach no quorum.
+        if !nodes.is_empty() && run.draw.happens(self.odds.updates_outside_quorum) {
+            let is_one = run.is_leaderless() || run.survey.calibration.starts_slowly();
+            let count = if is_one { 1 } else { run.draw.any_of(&[3, 9]) };
+            run.load(Load::of(&[Write], count.into()).at(&nodes[..1]).by_clients(count));
+        }
+        // The next round often meets a node that is catching up.
+        self.focus = run.draw.any_of(if was_out.is_empty() { &self.quorum } else { &was_out });
+    }
+
+    /// Mostly one node. Otherwise two, a whole service, or all.
+    fn nodes_for(&mut self, run: &mut ServerRun<'_>, outage: &Outage) -> Vec<Target> {
+        let (node, possible) = (self.node_for(run, outage), run.nodes_for(outage));
+        let can_follow_leader = outage.process == Process::Ends || outage == &PAUSE || outage == &HUNG_SYNC;
+        let mut nodes = match run.draw.below(if self.absence.is_some() { 24 } else { 8 }) {
+            0 if can_follow_leader && run.survey.start.has_leader => return vec![Target::Leader],
+            1 | 2 => vec![node, run.draw.any_of(&possible)],
+            3 => run.service_of(node),
+            4 if outage.process != Process::GoesOn => possible,
+            _ => vec![node],
+        };
+        nodes.dedup();
+        nodes
+    }
+
+    /// The node of the round, unless that is exempt. The host of the tests is not what is tested, so it is seldom chosen.
+    fn node_for(&mut self, run: &mut ServerRun<'_>, outage: &Outage) -> Target {
+        let possible = run.nodes_for(outage);
+        if !possible.contains(&self.focus) || run.has_test_commands_at(self.focus) {
+            self.focus = run.draw.any_of(&possible);
+        }
+        self.focus
+    }
+
+    fn read(run: &mut ServerRun<'_>, nodes: &[Target], count: u64) {
+        run.load(Load::reads(count).at(nodes).over(run.update_time() / 2));
+        run.wait(run.update_time() * 2);
+    }
+
+    /// Lets `length` pass, in which so many updates begin.
+    fn update(&mut self, run: &mut ServerRun<'_>, nodes: &[Target], count: u64, length: Span) {
+        for _ in 0..count {
+            let updates = if self.updates_made < EARLY_UPDATES { self.updates } else { &[Write] };
+            let place = self.updates_made % updates.len();
+            run.starting_at(run.schedule.now, |run| {
+                run.load(Load::of(&updates[place..], 1).at(nodes).over(length))
+            });
+            self.updates_made += 1;
+        }
+        run.wait(length);
+    }
+}

@@ -1,0 +1,145 @@
+//! The table of windows. A window is a fixed series of parts, for a sequence that the walk makes too seldom.
+
+pub(super) mod contention;
+pub(crate) mod disks;
+pub(super) mod returns;
+mod long_outage;
+mod late_messages;
+mod late_replies;
+mod rival_updates;
+mod services;
+pub(super) mod exchanges;
+
+use super::parts::ServerRun;
+use super::parts::outages::*;
+
+#[derive(Debug)]
+pub(crate) struct Window {
+    /// The argument that selects it.
+    pub(crate) name: &'static str,
+    /// The window's share of the `windows` generator's runs, relative to the other windows that apply to the system.
+    pub(crate) weight: u64,
+    /// The same for a cluster, where `situations` already does the work of some windows.
+    pub(crate) cluster_weight: u64,
+    pub(super) needs: fn(&ServerRun<'_>) -> bool,
+    pub(super) write: fn(&mut ServerRun<'_>),
+}
+
+/// Each also has a generator of its own in [`SINGLE_WINDOWS`](seaworthy_search::generators::SINGLE_WINDOWS).
+pub(crate) static WINDOWS: [Window; 15] = [
+    Window {
+        name: "windows/service-outage",
+        weight: 48,
+        cluster_weight: 48,
+        needs: services::has_services,
+        write: services::service_outage,
+    },
+    Window {
+        name: "windows/exchanges",
+        weight: 64,
+        cluster_weight: 64,
+        needs: |run| !exchanges::interruptions(run).is_empty(),
+        write: exchanges::some_exchanges,
+    },
+    Window {
+        name: "windows/long-outage",
+        weight: 3,
+        cluster_weight: 2,
+        needs: |run| !run.allowed(&long_outage::LASTING).is_empty(),
+        write: long_outage::long_outage,
+    },
+    Window {
+        name: "windows/contention",
+        weight: 3,
+        cluster_weight: 2,
+        needs: |_| true,
+        write: contention::contention,
+    },
+    Window {
+        name: "windows/transactions",
+        weight: 5,
+        cluster_weight: 5,
+        needs: contention::has_transactions,
+        write: contention::transactions,
+    },
+    Window {
+        name: "windows/file-operation",
+        weight: 6,
+        cluster_weight: 5,
+        needs: |run| !disks::file_faults(run).is_empty(),
+        write: disks::file_operation,
+    },
+    Window {
+        name: "windows/catch-up",
+        weight: 6,
+        cluster_weight: 0,
+        needs: |run| run.has_peers() && !run.allowed(&ABSENCES).is_empty(),
+        write: returns::catch_up,
+    },
+    Window {
+        name: "windows/rival-updates",
+        weight: 12,
+        cluster_weight: 12,
+        needs: |run| run.is_leaderless() && run.tolerates_node_loss() && run.allows(&BRIDGE),
+        write: rival_updates::rival_updates,
+    },
+    Window {
+        name: "windows/late-messages",
+        weight: 1,
+        cluster_weight: 3,
+        needs: |run| run.allows(&LATE_PACKETS),
+        write: late_messages::late_messages,
+    },
+    Window {
+        name: "windows/late-replies",
+        weight: 3,
+        cluster_weight: 2,
+        needs: late_replies::can_delay_replies,
+        write: late_replies::late_replies,
+    },
+    Window {
+        name: "windows/torn-record",
+        weight: 2,
+        cluster_weight: 2,
+        needs: |run| run.allows(&TORN_WRITE),
+        write: disks::torn_record,
+    },
+    Window {
+        name: "windows/relay",
+        weight: 2,
+        cluster_weight: 2,
+        needs: |run| run.has_peers() && 2 < run.replicas().len() && !run.allowed(&ABSENCES).is_empty(),
+        write: returns::relay,
+    },
+    Window {
+        name: "windows/damaged-disk",
+        weight: 2,
+        cluster_weight: 2,
+        needs: disks::may_damage_a_disk,
+        write: disks::damaged_disk,
+    },
+    Window {
+        name: "windows/unsynced-data",
+        weight: 1,
+        cluster_weight: 1,
+        needs: |run| {
+            !run.survey.start.lacks_syncs && run.allows(&KILL_AT_FILE) && run.allows(&POWER_LOSS_AT_FILE)
+        },
+        write: disks::unsynced_data,
+    },
+    Window {
+        name: "windows/growing-file",
+        weight: 1,
+        cluster_weight: 1,
+        needs: |run| {
+            let system = &run.system.declaration;
+            system.has_machine() && system.has_clients && run.allows(&POWER_LOSS_AT_FILE)
+        },
+        write: disks::growing_file,
+    },
+];
+
+/// The only window that a generator such as `windows/catch-up` writes.
+pub(super) fn named(generator: &str) -> Option<&'static Window> {
+    WINDOWS.iter().find(|window| window.name == generator)
+}

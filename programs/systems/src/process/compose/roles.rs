@@ -1,0 +1,244 @@
+//! A service as a role.
+
+use super::model::{Condition, Hook, Project, Service};
+use super::remarks::Remarks;
+use super::suite::Suite;
+use super::toml_text::{key, list, quoted, texts};
+use super::{faults, mounts};
+use seaworthy_engine::base::time::Span;
+use seaworthy_terms::RestartPolicy;
+use std::collections::BTreeSet;
+use std::path::Path;
+
+/// With other values than those of the host, assertions would be lost.
+const HOST_VARIABLES: [&str; 3] =
+    ["ANTITHESIS_OUTPUT_DIR", "ANTITHESIS_SDK_LOCAL_OUTPUT", "ANTITHESIS_STOP_FAULTS"];
+
+/// While PostgreSQL's image prepares a database, a temporary server answers on the Unix socket. A kill then leaves it half made.
+const POSTGRESQL_CHECK: [&str; 3] = ["pg_isready", "-h", "127.0.0.1"];
+
+/// How long Compose waits for a service to stop, unless the service says otherwise.
+const STOP_GRACE_PERIOD: &str = "10s";
+
+/// Converts a service into its role's TOML table. `folder` is the system file's folder.
+pub(super) fn role(
+    project: &Project,
+    name: &str,
+    suite: Option<&Suite>,
+    folder: &Path,
+    remarks: &mut Remarks,
+) -> String {
+    let service = &project.services[name];
+    remarks.on_other_keys(name, service);
+    let mut dependents = project.running().filter_map(|(_, other)| other.depends_on.get(name));
+    let is_job = dependents.any(|dependency| dependency.condition == Condition::Completed);
+    let mut addresses = service.networks.values().flatten().filter_map(|it| it.ipv4_address.as_deref());
+    let (aliases, mounts) = (aliases(project, name), mounts::mounts(project, name, folder, remarks));
+    // No fault ends the node of a suite anyway.
+    let faults = if suite.is_some() { BTreeSet::new() } else { faults::of_role(name, service, remarks) };
+    let hooks = Vec::from_iter(service.post_start.iter().map(|it| hook(name, it, remarks)));
+    let role = project.role_name(name);
+    if role != name {
+        remarks.note(
+            name,
+            format!(
+                "this is not a valid role name, so the role is called {role} and keeps this name as an alias"
+            ),
+        );
+    }
+    let is_unset =
+        |name: &&String| service.environment[*name].is_none() && !HOST_VARIABLES.contains(&name.as_str());
+    let unset = Vec::from_iter(service.environment.keys().filter(is_unset));
+    let keys = [
+        ("name", Some(quoted(&role))),
+        ("count", Some(service.count().to_string())),
+        ("image", Some(quoted(&project.saved_image(name)))),
+        ("suite", suite.map(|_| "true".into())),
+        ("start", suite.and_then(|it| it.script.as_deref()).map(quoted)),
+        ("entrypoint", service.entrypoint.as_ref().map(texts)),
+        ("command", service.command.as_ref().map(texts)),
+        ("user", text(&service.user)),
+        ("working_dir", text(&service.working_dir)),
+        ("stop_signal", text(&service.stop_signal)),
+        ("stop_grace_period", stop_grace_period(name, service, remarks).filter(|_| suite.is_none())),
+        ("init", (service.init == Some(true)).then(|| "true".into())),
+        ("hostname", text(&service.hostname)),
+        ("aliases", (!aliases.is_empty()).then(|| texts(aliases))),
+        ("address", addresses.next().map(quoted)),
+        ("mounts", (!mounts.is_empty()).then(|| list(&mounts))),
+        ("after", after(project, name, remarks)),
+        ("post_start", (!hooks.is_empty()).then(|| list(&hooks))),
+        ("ready", suite.map_or_else(|| ready(name, service, remarks), |_| None).map(texts)),
+        ("ready_timeout", ready_timeout(name, service, remarks)),
+        ("job", is_job.then(|| "true".into())),
+        ("restart", restart(name, service, remarks).filter(|_| suite.is_none())),
+        ("unsupported_faults", (!faults.is_empty()).then(|| texts(faults))),
+        ("unset_variables", (!unset.is_empty()).then(|| texts(unset))),
+    ];
+    if addresses.next().is_some() {
+        remarks.refuse(name, "a second `ipv4_address`: a host can have only one address");
+    }
+    let mut lines =
+        String::from_iter(keys.into_iter().filter_map(|(key, value)| Some(format!("{key} = {}\n", value?))));
+    for (variable, value) in &service.environment {
+        match value {
+            _ if HOST_VARIABLES.contains(&variable.as_str()) => {
+                remarks.leave_out(name, format!("the variable {variable}, which Seaworthy sets"))
+            }
+            // With dotted keys, a line that the user appends still belongs to the role.
+            Some(value) => {
+                lines += &format!("variables.{} = {}\n", key(variable), quoted(&value.replace('$', "$$")))
+            }
+            None => {}
+        }
+    }
+    format!("\n[[roles]]\n{lines}")
+}
+
+/// An empty one counts as missing.
+fn text(value: &Option<String>) -> Option<String> {
+    value.as_deref().filter(|text| !text.is_empty()).map(quoted)
+}
+
+fn hook(name: &str, hook: &Hook, remarks: &mut Remarks) -> String {
+    if hook.privileged {
+        remarks.refuse(
+            name,
+            "`post_start.privileged`: programs cannot have administrative privileges on their host",
+        );
+    }
+    let mut keys = vec![format!("command = {}", texts(&hook.command))];
+    for (key, value) in [("user", &hook.user), ("working_dir", &hook.working_dir)] {
+        keys.extend(text(value).map(|value| format!("{key} = {value}")));
+    }
+    for (variable, value) in &hook.environment {
+        match value {
+            Some(value) => keys.push(format!("variables.{} = {}", key(variable), quoted(value))),
+            None => remarks
+                .leave_out(name, format!("the variable {variable} of `post_start`, which has no value")),
+        }
+    }
+    format!("{{ {} }}", keys.join(", "))
+}
+
+fn restart(name: &str, service: &Service, remarks: &mut Remarks) -> Option<String> {
+    let policy = (service.restart_policy())
+        .inspect_err(|text| {
+            remarks.refuse(name, format!("the restart policy {text:?}: write {}", RestartPolicy::FORMS))
+        })
+        .ok()?;
+    if let Some(deployed) = &service.deploy.restart_policy {
+        let has_idle_limit = 0 < deployed.max_attempts && policy.limit().is_none();
+        for key in deployed.other.keys().map(String::as_str).chain(has_idle_limit.then_some("max_attempts")) {
+            remarks.leave_out(name, format!("`deploy.restart_policy.{key}`"));
+        }
+    }
+    Some(quoted(&policy.to_string()))
+}
+
+fn aliases<'a>(project: &'a Project, name: &'a str) -> BTreeSet<&'a str> {
+    let service = &project.services[name];
+    let own = service.networks.values().flatten().flat_map(|it| &it.aliases).chain(&service.container_name);
+    let links = project.running().flat_map(|(_, other)| &other.links);
+    let linked = links.filter_map(|link| link.strip_prefix(name)?.strip_prefix(':'));
+    own.map(String::as_str)
+        .chain(linked)
+        .filter(|alias| Some(*alias) != service.hostname.as_deref())
+        .chain([name])
+        .filter(|alias| *alias != project.role_name(name))
+        .collect()
+}
+
+fn after(project: &Project, name: &str, remarks: &mut Remarks) -> Option<String> {
+    let mut entries = Vec::new();
+    for (other, dependency) in &project.services[name].depends_on {
+        let milestone = match dependency.condition {
+            Condition::Started => "started",
+            Condition::Healthy => "ready",
+            Condition::Completed => "finished",
+        };
+        if project.running().any(|(running, _)| running == other) {
+            entries.push(format!("{} = \"{milestone}\"", key(&project.role_name(other))));
+            let awaited = &project.services[other];
+            if milestone == "ready" && awaited.healthcheck.test.is_empty() && !is_plain_postgresql(awaited) {
+                remarks.note(
+                    other,
+                    "another service waits until it is healthy, so its image needs a health check",
+                );
+            }
+        } else {
+            remarks.leave_out(name, format!("the wait for {other}, which does not run"));
+        }
+    }
+    (!entries.is_empty()).then(|| format!("{{ {} }}", entries.join(", ")))
+}
+
+/// `None` leaves it to the image, and no words switch its check off.
+fn ready(name: &str, service: &Service, remarks: &mut Remarks) -> Option<Vec<String>> {
+    let test = Vec::from_iter(service.healthcheck.test.iter().map(String::as_str));
+    let mut ask_over_tcp = || {
+        remarks.note(
+            name,
+            "`pg_isready` connects over TCP, so that faults do not start before the database is initialized",
+        );
+        POSTGRESQL_CHECK
+    };
+    let owned = |words: &[&str]| Some(words.iter().map(|word| (*word).to_owned()).collect());
+    match &test[..] {
+        _ if service.healthcheck.disable => owned(&[]),
+        ["NONE", ..] => owned(&[]),
+        [] if is_plain_postgresql(service) => owned(&ask_over_tcp()),
+        [] => None,
+        // Of two hosts, the later one counts.
+        ["CMD", "pg_isready", rest @ ..] => owned(&[&ask_over_tcp()[..], rest].concat()),
+        ["CMD-SHELL", script] if script.split(' ').next() == Some("pg_isready") => {
+            owned(&["/bin/sh", "-c", &script.replacen("pg_isready", &ask_over_tcp().join(" "), 1)])
+        }
+        ["CMD", words @ ..] => owned(words),
+        // A script of a system file would end at its first failing command.
+        ["CMD-SHELL", words @ ..] => owned(&[&["/bin/sh", "-c"], words].concat()),
+        _ => {
+            remarks.refuse(name, "`healthcheck.test`: it must begin with CMD, CMD-SHELL or NONE");
+            None
+        }
+    }
+}
+
+/// A time of zero stands for the default.
+fn ready_timeout(name: &str, service: &Service, remarks: &mut Remarks) -> Option<String> {
+    let text = service.healthcheck.timeout.as_deref()?;
+    let time = duration(name, "healthcheck.timeout", text, remarks)?;
+    (Span::ZERO < time).then(|| duration_text(time))
+}
+
+/// A system file takes no time of zero, and none above an hour.
+fn stop_grace_period(name: &str, service: &Service, remarks: &mut Remarks) -> Option<String> {
+    let text = service.stop_grace_period.as_deref().unwrap_or(STOP_GRACE_PERIOD);
+    let time = duration(name, "stop_grace_period", text, remarks)?;
+    Some(duration_text(time.clamp(Span::millis(1), Span::seconds(3_600))))
+}
+
+fn duration(name: &str, key: &str, text: &str, remarks: &mut Remarks) -> Option<Span> {
+    text.parse().inspect_err(|_| remarks.refuse(name, format!("`{key}`: {text:?} is not a duration"))).ok()
+}
+
+fn duration_text(time: Span) -> String {
+    let milliseconds = time.0.div_ceil(Span::millis(1).0);
+    if milliseconds.is_multiple_of(1_000) {
+        quoted(&format!("{}s", milliseconds / 1_000))
+    } else {
+        quoted(&format!("{milliseconds}ms"))
+    }
+}
+
+/// Whether the service runs the official PostgreSQL image, which has no health check of its own, as a server on the
+/// default port.
+fn is_plain_postgresql(service: &Service) -> bool {
+    let words = service.command.as_deref().unwrap_or_default();
+    service.is_postgresql()
+        && service.entrypoint.is_none()
+        && words.first().is_none_or(|first| first == "postgres" || first.starts_with('-'))
+        && !words
+            .iter()
+            .any(|word| word.starts_with("-p") || word.contains("port=") || word.contains("config"))
+}

@@ -1,0 +1,320 @@
+//! Finds where a process is not deterministic: gives it the inputs of a run again, in other ways, and compares the outputs.
+
+use super::batch::exchange_batch;
+use super::child::Child;
+use super::connection::Placement;
+use super::input::{RESET, append_to_batch};
+use super::line::{internal_error_in, quote, quote_line};
+use super::{Exchange, ProcessSystem, SAMPLE_BYTES_MAX, TRANSCRIPT_BYTES_MAX};
+use seaworthy_engine::base::property::Violation;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::base::version::Version;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::run::Settings;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::{Action, TimelineEvent, Workload};
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_search::simulator::DeterminismCheck;
+use serde_json::Value;
+
+const RANDOMNESS: &str = "a second process produces different output. Does it use a clock, randomness that does not \
+                          come from `seed`, or the iteration order of a hash map?";
+const SURVIVES_RESET: &str = "a process that has already served another run produces different output. Does some state survive `reset`?";
+const SHARED_STATE: &str = "a process that serves only this node produces different output. Do the nodes share state, \
+                            such as a random number generator?";
+const BATCHES: &str = "the process produces different output in a batch. Does it keep the nodes of each `run` \
+                       separate, including on `reset`?";
+
+/// The number of bytes that a report quotes before the first difference.
+const CONTEXT_BYTES: usize = 80;
+
+/// Why the check has failed.
+pub enum DeterminismFailure {
+    /// The first line that differs, with the likely cause.
+    Differs(String),
+    /// A process has ended, hung or broken the protocol, so that there was no output to compare.
+    NoOutput(String),
+}
+
+impl DeterminismFailure {
+    fn no_output(part: &str, position: usize, violation: &Violation) -> Self {
+        Self::NoOutput(format!("at line {} while checking {part}, {}", position + 1, violation.detail))
+    }
+
+    fn into_text(self) -> String {
+        let (Self::Differs(text) | Self::NoOutput(text)) = self;
+        text
+    }
+}
+
+/// The position of the first input that gets another output, and that output.
+type Difference = Option<(usize, String)>;
+
+impl DeterminismCheck for ProcessSystem {
+    fn run_again(
+        &self,
+        scenario: &Scenario,
+        random: &mut Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        self.run(self.connect(scenario, Placement::ProcessPerNode), scenario, random, settings)
+    }
+
+    fn first_difference(&self, scenario: &Scenario, seed: u64, settings: Settings<'_>) -> Option<String> {
+        self.programs().zip([Version::New, Version::Old]).find_map(|(program, version)| {
+            let failure = program
+                .compare(&answered(
+                    self.run_with_transcript((version, TRANSCRIPT_BYTES_MAX), scenario, seed, settings).2,
+                ))
+                .err()?;
+            Some(self.naming(program, failure).into_text())
+        })
+    }
+
+    fn disturbance(&self) -> Option<&'static str> {
+        self.code_observer.as_ref()?.uses_copies().then_some(
+            "This sweep sets breakpoints to measure coverage. If the program reads its own code, write `code_coverage = false` \
+             in the system file.",
+        )
+    }
+}
+
+impl ProcessSystem {
+    fn compare(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
+        self.compare_in_place(transcript).and_then(|()| self.compare_with_new_process(transcript))
+    }
+
+    /// Gives the inputs of a transcript to the process that has made it. Only a difference makes it start another.
+    pub fn compare_in_place(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
+        if self.hello.server.is_some() {
+            return self.compare_starts(transcript);
+        }
+        let Some(used) = self.pool.take_idle() else {
+            let used = self.compare_second_process(transcript)?;
+            return used.map_or(Ok(()), |used| self.compare_placements(used, transcript));
+        };
+        self.unless_random(self.compare_placements(used, transcript), transcript)
+    }
+
+    /// Finds what a process decides only once, such as the order of its hash maps, or something that its first node sets up.
+    pub fn compare_with_new_process(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
+        if self.hello.server.is_some() {
+            return Ok(());
+        }
+        let mut child = self.start_further_child()?;
+        self.unless_random(compare_nodes_alone(&mut child, transcript), transcript)?;
+        self.give_back(child);
+        Ok(())
+    }
+
+    /// Randomness shows in every comparison, so it must be ruled out before another cause is blamed.
+    fn unless_random(
+        &self,
+        result: Result<(), DeterminismFailure>,
+        transcript: &[Exchange],
+    ) -> Result<(), DeterminismFailure> {
+        result.or_else(|failure| self.compare_second_process(transcript)?.map_or(Ok(()), |_| Err(failure)))
+    }
+
+    /// Gives the inputs of each start of a server's host to a further process.
+    fn compare_starts(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
+        let mut children = SortedMap::new();
+        for (position, exchange) in transcript.iter().enumerate() {
+            let failure = |violation| DeterminismFailure::no_output("a second process", position, &violation);
+            let input: Value = serde_json::from_str(&exchange.input).unwrap_or_default();
+            if let Some(seed) = input["seed"].as_u64() {
+                children.insert(
+                    exchange.node,
+                    self.pool.start_for_host(&self.hello, seed as u32).map_err(failure)?,
+                );
+            }
+            let child = children.get_mut(&exchange.node).expect("the first input of a host is `start`");
+            let output = match child.exchange(&exchange.input) {
+                Ok(output) => output,
+                // The first process has only just kept the limit.
+                Err(_) if child.overrun.is_some() => return Ok(()),
+                Err(violation) => return Err(failure(child.with_stderr(violation))),
+            };
+            if differs(&output, exchange) {
+                return Err(DeterminismFailure::Differs(describe(RANDOMNESS, transcript, position, &output)));
+            }
+        }
+        Ok(())
+    }
+
+    /// Gives all inputs to a new process, and returns it after `reset`. `None` if that fails, which each run reports as a
+    /// violation: after a surplus line, the outputs of the transcript do not belong to its inputs.
+    fn compare_second_process(&self, transcript: &[Exchange]) -> Result<Option<Child>, DeterminismFailure> {
+        let mut child = self.start_further_child()?;
+        let Some((position, output)) = replay(&mut child, transcript, "a second process", |_| true)? else {
+            return Ok(child.reset().is_ok().then_some(child));
+        };
+        // The transcript may be that of a used process. Then new ones agree with each other.
+        let mut of_new = transcript[..=position].to_vec();
+        of_new[position].output = Some(output.clone());
+        let agrees = |_| {
+            self.pool.start_child().is_ok_and(|mut child| {
+                matches!(replay(&mut child, &of_new, "a new process", |_| true), Ok(None))
+            })
+        };
+        let cause = if (0..8).all(agrees) { SURVIVES_RESET } else { RANDOMNESS };
+        Err(DeterminismFailure::Differs(describe(cause, transcript, position, &output)))
+    }
+
+    /// Compares a process that has served the run before: with all nodes, with each alone, and in batches.
+    fn compare_placements(&self, mut used: Child, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
+        let again = replay(&mut used, transcript, "a second run after `reset`", |_| true)?;
+        blame(SURVIVES_RESET, transcript, again)?;
+        compare_nodes_alone(&mut used, transcript)?;
+        if self.hello.batches {
+            blame(BATCHES, transcript, replay_in_batches(&mut used, transcript)?)?;
+        }
+        self.give_back(used);
+        Ok(())
+    }
+
+    fn give_back(&self, mut child: Child) {
+        if child.reset().is_ok() {
+            self.pool.give_back(child);
+        }
+    }
+
+    fn start_further_child(&self) -> Result<Child, DeterminismFailure> {
+        self.pool.start_child().map_err(|Violation { detail, .. }| {
+            DeterminismFailure::Differs(format!(
+                "a second process does not start, although the first did: {detail}"
+            ))
+        })
+    }
+
+    /// Checks that the program's outputs depend only on its inputs, using one short run with clients and a restart.
+    ///
+    /// # Errors
+    /// Returns the first line that differs and its likely cause, or the line at which a process ended.
+    pub fn check_determinism(&self) -> Result<(), String> {
+        self.programs().try_for_each(|program| {
+            program
+                .compare(&program.sample_transcript())
+                .map_err(|failure| self.naming(program, failure).into_text())
+        })
+    }
+
+    /// Says which of two programs has failed the check.
+    pub fn naming(&self, program: &Self, mut failure: DeterminismFailure) -> DeterminismFailure {
+        let (DeterminismFailure::Differs(text) | DeterminismFailure::NoOutput(text)) = &mut failure;
+        if self.old.is_some() {
+            *text = format!("in `{}`, {text}", program.pool.name);
+        }
+        failure
+    }
+
+    pub fn sample_transcript(&self) -> Vec<Exchange> {
+        let settings = Settings::of(&self.description.declaration);
+        answered(self.run_with_transcript((Version::New, SAMPLE_BYTES_MAX), &self.sample(), 0, settings).2)
+    }
+
+    /// A short scenario with clients, snapshots and a restart, as far as the system supports them.
+    pub(super) fn sample(&self) -> Scenario {
+        let at = |millis, action| TimelineEvent { at: Span::millis(millis), action };
+        let mut sample = Scenario {
+            duration: Span::seconds(2),
+            workload: Some(Workload { clients: 2, ..Workload::default() }),
+            timeline: vec![
+                at(700, Action::Crash(vec![Target::Node(1)])),
+                at(1_200, Action::Restart(vec![Target::Node(1)])),
+            ],
+            ..Scenario::named("sample", "Outputs depend on the inputs alone.")
+        };
+        (sample.cluster.snapshot_interval, sample.cluster.trailing_entries) = (10, 0);
+        sample.cluster.nodes = self.description.declaration.voters_near(sample.cluster.nodes);
+        sample.liveness.check = false;
+        self.description.declaration.design.scale(&mut sample);
+        self.description.adapt(sample.clone(), 0).unwrap_or(sample)
+    }
+}
+
+/// The transcript without a last input that got no output, for which each replay would wait again, or an internal error.
+fn answered(mut transcript: Vec<Exchange>) -> Vec<Exchange> {
+    transcript.pop_if(|last| last.output.as_ref().is_none_or(|line| internal_error_in(line).is_some()));
+    transcript
+}
+
+/// Gives a process the inputs of one node after the other, each after a `reset`. The node that has started first comes last,
+/// because it may have set something up for the others.
+fn compare_nodes_alone(child: &mut Child, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
+    const PART: &str = "each node alone";
+    let mut differences = Vec::new();
+    for node in SortedSet::from_iter(transcript.iter().map(|exchange| exchange.node)).iter().copied().rev() {
+        child
+            .reset()
+            .map_err(|violation| DeterminismFailure::no_output(PART, 0, &child.with_stderr(violation)))?;
+        differences.extend(replay(child, transcript, PART, |exchange| exchange.node == node)?);
+    }
+    blame(SHARED_STATE, transcript, differences.into_iter().min())
+}
+
+fn blame(cause: &str, transcript: &[Exchange], difference: Difference) -> Result<(), DeterminismFailure> {
+    difference.map_or(Ok(()), |(position, output)| {
+        Err(DeterminismFailure::Differs(describe(cause, transcript, position, &output)))
+    })
+}
+
+/// Sends the selected inputs, in this `part` of the check.
+fn replay(
+    child: &mut Child,
+    transcript: &[Exchange],
+    part: &str,
+    select: impl Fn(&Exchange) -> bool,
+) -> Result<Difference, DeterminismFailure> {
+    for (position, exchange) in transcript.iter().enumerate().filter(|(_, exchange)| select(exchange)) {
+        child.pipes.take_stderr();
+        let output = child.exchange(&exchange.input).map_err(|violation| {
+            DeterminismFailure::no_output(part, position, &child.with_stderr(violation))
+        })?;
+        if differs(&output, exchange) {
+            return Ok(Some((position, output)));
+        }
+    }
+    Ok(None)
+}
+
+/// As [`replay`], for two runs at once, while a third one is reset again and again.
+fn replay_in_batches(child: &mut Child, transcript: &[Exchange]) -> Result<Difference, DeterminismFailure> {
+    let mut inputs = Vec::new();
+    for (position, exchange) in transcript.iter().enumerate() {
+        for (run, input) in [(1, &*exchange.input), (2, &exchange.input), (3, RESET)] {
+            append_to_batch(&mut inputs, run, input);
+        }
+        let outputs = exchange_batch(child, &mut inputs, 3)
+            .map_err(|violation| DeterminismFailure::no_output("batches", position, &violation))?;
+        if let Some(output) = outputs.split('\n').take(2).find(|output| differs(output, exchange)) {
+            return Ok(Some((position, output.to_owned())));
+        }
+    }
+    for run in [1, 2] {
+        append_to_batch(&mut inputs, run, RESET);
+    }
+    exchange_batch(child, &mut inputs, 2)
+        .map_err(|violation| DeterminismFailure::no_output("batches", transcript.len(), &violation))?;
+    Ok(None)
+}
+
+/// The order of keys does not matter, and text that is no JSON is a violation of its own.
+fn differs(output: &str, first: &Exchange) -> bool {
+    let json = |line: &str| serde_json::from_str::<Value>(line).ok();
+    first.output.as_deref().is_some_and(|first| output != first && json(output) != json(first))
+}
+
+fn describe(cause: &str, transcript: &[Exchange], position: usize, second: &str) -> String {
+    let Exchange { input, output, .. } = &transcript[position];
+    let first = output.as_deref().unwrap_or_default();
+    let common = first.bytes().zip(second.bytes()).take_while(|(one, other)| one == other).count();
+    let start = first.floor_char_boundary(common.saturating_sub(CONTEXT_BYTES));
+    let excerpt = |line: &str| format!("{}{}", if start == 0 { "" } else { "…" }, &line[start..]);
+    let lines =
+        [quote_line("input", input), quote("first", &excerpt(first)), quote("second", &excerpt(second))];
+    format!("at line {} of the transcript, {cause}{}", position + 1, lines.concat())
+}

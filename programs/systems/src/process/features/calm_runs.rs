@@ -1,0 +1,54 @@
+//! Repeats the first scenarios of a sweep without their faults.
+//!
+//! The part of a run before its first fault is short. These runs show what else a program does by itself, such as a periodic job or
+//! its answers to the final reads. They are not judged.
+
+use seaworthy_servers::recording::ServerRecording;
+use super::{SweepFeatures, collecting};
+use seaworthy_engine::base::catch_panic::catch_panic;
+use seaworthy_engine::engine::run::CollectedFeatures;
+use seaworthy_engine::scenarios::Scenario;
+use seaworthy_engine::scenarios::model::Purpose;
+use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_search::sweep::{Batch, runs};
+
+/// A sweep gets one for so many of its runs,
+const RUNS_PER_CALM_RUN: u64 = 16;
+/// and at most so many.
+const CALM_RUNS_MAX: u64 = 3;
+
+pub struct CalmRuns<'a> {
+    pub simulator: &'a Simulator,
+    /// The whole sweep's batches, so that every shard makes the same calm runs.
+    pub batches: &'a [Batch],
+}
+
+impl CalmRuns<'_> {
+    /// Makes them unless they cannot change the result. `made` is the number of runs of a sweep that has ended early.
+    pub fn make_at_end(&self, features: &mut SweepFeatures, made: Option<u64>) {
+        for (scenario, seed) in self.scenarios(made.unwrap_or_else(|| runs(self.batches))) {
+            if !features.has_any_under_faults() {
+                return;
+            }
+            let run = || {
+                self.simulator.execute(collecting(
+                    RunRequest::new(&scenario, seed).for_sweep(false),
+                    CollectedFeatures::First,
+                ))
+            };
+            if let Ok((_, recording)) = catch_panic(run) {
+                features.add_calm_run(&ServerRecording::of(&recording).features);
+            }
+        }
+    }
+
+    /// For a sweep of so many runs.
+    fn scenarios(&self, runs: u64) -> impl Iterator<Item = (Scenario, u64)> {
+        let count = (runs / RUNS_PER_CALM_RUN).clamp(1, CALM_RUNS_MAX) as usize;
+        self.batches.iter().filter(|batch| !batch.seeds.is_empty()).take(count).filter_map(|batch| {
+            let seed = batch.seeds.at(0);
+            let scenario = catch_panic(|| batch.source.scenario(seed).into_owned()).ok()?;
+            Some((scenario.without_faults(&[Purpose::Load]), seed))
+        })
+    }
+}

@@ -1,0 +1,64 @@
+//! Finds out whether a service that has ended with 0 is meant to end, as [`standbys`](super::standbys) does for a silent node.
+
+use super::ServerRuns;
+use super::second_run::{Interrupted, first_or_second};
+use crate::scenarios::calm::CalmScenarios;
+use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::property::rule;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::base::service::{CalmCluster, ONE_SHOT_TIME};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::run::Settings;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::scenarios::Scenario;
+
+/// Most such services end within this time, which costs less to simulate.
+const USUAL_TIME: Span = Span::seconds(30);
+
+impl ServerRuns<'_> {
+    pub(super) fn run_knowing_one_shots(
+        &self,
+        scenario: &Scenario,
+        random: &Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        let run = || self.run_knowing_standbys(scenario, random, settings);
+        if !settings.declaration.has_services() {
+            return run();
+        }
+        let is_blame_wrong = |first: &RunReport| {
+            let (known, mut first_demanded) = (&settings.declaration.calm_ends, None);
+            for node in &first.reached.doubted_ends {
+                let question = (scenario.calm_cluster(), *node);
+                let ends = known.of(&question).map_or_else(|| self.is_meant_to_end(&question), Ok)?;
+                known.note(question, ends);
+                first_demanded = first_demanded.or((!ends).then_some(*node));
+            }
+            let blamed =
+                first.violation.as_ref().filter(|_| first.evidence().rule == Some(rule::SERVICES_RUN));
+            Ok(first_demanded != blamed.and_then(|found| found.node))
+        };
+        first_or_second(run, is_blame_wrong, run)
+    }
+
+    fn is_meant_to_end(
+        &self,
+        ((nodes, injected), node): &(CalmCluster, NodeId),
+    ) -> Result<bool, Interrupted> {
+        let mut scenario = self.system.calm_scenario(*nodes);
+        scenario.workload = None;
+        scenario.read_back = Some(false);
+        scenario.last_updates = Some(false);
+        (scenario.liveness.check, scenario.injected) = (false, injected.clone());
+        for duration in [USUAL_TIME, ONE_SHOT_TIME] {
+            scenario.duration = duration;
+            let report = self.run_unchecked(&scenario, &self.system.declaration)?;
+            // A run that has ended early shows nothing.
+            if report.virtual_time < duration || report.reached.ended_nodes.contains(node) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}

@@ -1,0 +1,23 @@
+//! Saves most starts of a Linux program that can never start, without a change of the verdict.
+
+use super::second_run::first_or_second;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::run::Settings;
+
+/// Makes a run in which supervisors skip starts that cannot succeed. If one of those might have succeeded, the result is that of
+/// a run with all.
+pub(crate) fn with_skipped_starts<T: Default>(
+    settings: Settings<'_>,
+    run: &dyn Fn(Settings<'_>) -> (RunReport, T),
+) -> (RunReport, T) {
+    if !settings.declaration.has_machine() {
+        return run(settings);
+    }
+    let declaration = &Declaration { may_skip_starts: true, ..settings.declaration.clone() };
+    first_or_second(
+        || run(Settings { declaration, ..settings }),
+        |first| Ok(first.reached.doubts_skipped_starts),
+        || run(settings),
+    )
+}

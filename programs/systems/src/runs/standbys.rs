@@ -1,0 +1,68 @@
+//! Finds out whether a node that is silent at the end of a run is meant to be: a run without faults shows that.
+//!
+//! That run is made once, and only when a node has been silent. If all nodes serve in it, the first run is repeated, and then insists
+//! on an answer. So the result of a run is the same whether or not another one has needed this knowledge before.
+
+use super::ServerRuns;
+use super::second_run::{Interrupted, first_or_second};
+use super::skipped_starts::with_skipped_starts;
+use crate::scenarios::calm::CalmScenarios;
+use seaworthy_engine::base::declaration::Declaration;
+use seaworthy_engine::base::randomness::Randomness;
+use seaworthy_engine::base::service::{CalmCluster, Service};
+use seaworthy_engine::engine::report::RunReport;
+use seaworthy_engine::engine::run::Settings;
+use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::engine::world::Options;
+use seaworthy_engine::scenarios::Scenario;
+
+impl ServerRuns<'_> {
+    pub(super) fn run_knowing_standbys(
+        &self,
+        scenario: &Scenario,
+        random: &Randomness,
+        settings: Settings<'_>,
+    ) -> (RunReport, Recording) {
+        let run =
+            || with_skipped_starts(settings, &|settings| self.simulator.run_once(scenario, random, settings));
+        let known = &settings.declaration.calm_services;
+        if !scenario.has_final_reads() || known.of(&scenario.calm_cluster()).is_some() {
+            return run();
+        }
+        let is_answer_demanded = |first: &RunReport| {
+            let doubted = &first.reached.final_answers.doubted;
+            let cluster = scenario.calm_cluster();
+            if doubted.is_empty() {
+                return Ok(false);
+            }
+            let services = known.of(&cluster).map_or_else(|| self.calm_services(&cluster), Ok)?;
+            let is_demanded = doubted.iter().any(|service| services.contains(service));
+            known.note(cluster, services);
+            Ok(is_demanded)
+        };
+        first_or_second(run, is_answer_demanded, run)
+    }
+
+    /// A run that only shows what a system does.
+    pub(super) fn run_unchecked(
+        &self,
+        scenario: &Scenario,
+        declaration: &Declaration,
+    ) -> Result<RunReport, Interrupted> {
+        let options = Options { check: false, ..Options::default() };
+        let settings = Settings { options, ..Settings::of(declaration) };
+        let (report, _) = self.simulator.run_once(scenario, &Randomness::seeded(0), settings);
+        if report.is_interrupted() { Err(Box::new(report)) } else { Ok(report) }
+    }
+
+    /// The services that every node gives without faults.
+    fn calm_services(&self, (nodes, injected): &CalmCluster) -> Result<Vec<Service>, Interrupted> {
+        let scenario = Scenario { injected: injected.clone(), ..self.system.calm_scenario(*nodes) };
+        let report = self.run_unchecked(&scenario, &self.system.demanding_every_service(&scenario))?;
+        let final_answers = &report.reached.final_answers;
+        let is_everywhere =
+            |service: &Service| final_answers.silent.iter().all(|(_, silent)| silent != service);
+        let is_shown = final_answers.is_complete && 1 < scenario.cluster.nodes;
+        Ok(Service::all().into_iter().filter(|service| is_shown && is_everywhere(service)).collect())
+    }
+}

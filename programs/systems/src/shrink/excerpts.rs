@@ -1,0 +1,95 @@
+//! Writes a part of a run on the timeline, and tries it alone. Most failures need only their last moments, and a candidate with just
+//! these costs a fraction of the run. The parts grow until one fails, and the last is the whole run.
+
+use super::gaps::{excess, without_times};
+use super::setup::plain;
+use super::timeline::Entry;
+use super::written_run::WrittenRun;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, Scenario};
+use seaworthy_search::shrink::explicit_timeline::written_unchanged;
+use seaworthy_search::shrink::recording_to_scenario::without_cuts_of_absent_clients;
+use seaworthy_search::shrink::search::Search;
+
+/// The most further seeds for a part.
+const OTHER_SEEDS_MAX: u64 = 11;
+
+/// If even the whole run passes, the failure needs a rare outcome, such as a torn write. The shortest part then gets as many seeds
+/// as cost about so many whole runs.
+const RUNS_FOR_RARE_FAILURE: u64 = 6;
+
+/// The events in the first part without a contradiction, and the factor by which the next ones grow.
+const EVENTS_MIN: usize = 6;
+const GROWTH: usize = 4;
+
+/// Takes the smallest part of the best run that fails, if any does.
+pub(super) fn take_smallest(search: &mut Search<'_>) -> bool {
+    let Some((report, recording)) = search.recorded() else { return false };
+    let Some(runs) = WrittenRun::of_best(search) else { return false };
+    let end = runs[0].end;
+    let mut take = |seeds: u64, build: &(dyn Fn(&WrittenRun) -> Option<Scenario> + Sync)| {
+        search.take_with(runs.len(), &|_, number| build(&runs[number]), seeds).is_some()
+    };
+    let whole = |run: &WrittenRun| run.with_events(Span::ZERO);
+    let is_taken = take(0, &|run| Some(run.part(run.start_of_contradiction()?)))
+        || runs[0].last_moments(end).any(|(from, seeds)| take(seeds, &|run| Some(run.part(from))))
+        || take(0, &|run| Some(whole(run)))
+        || take(0, &|run| Some(run.scenario.clone()))
+        || take(0, &|run| Some(plain(&whole(run))))
+        || take(0, &|run| Some(plain(&run.scenario)))
+        || runs[0]
+            .last_moments(end)
+            .take(1)
+            .any(|(from, seeds)| take(RUNS_FOR_RARE_FAILURE * (seeds + 1), &|run| Some(run.part(from))));
+    if is_taken {
+        // With constant speeds, a removal changes less of the run.
+        search.take(1, &|best, _| Some(plain(best)).filter(|plain| plain != best));
+    } else if !search.best.nemesis.is_empty() && search.best.workload.is_some() {
+        let faults_only = written_unchanged(&search.best, &recording, &report, [false, false]);
+        search.take(1, &|_, _| Some(faults_only.clone()));
+    }
+    is_taken
+}
+
+impl WrittenRun {
+    /// `None` if the violation names no operation of the timeline.
+    fn start_of_contradiction(&self) -> Option<Span> {
+        let first =
+            self.timeline.0.iter().find(|entry| entry.operation.as_ref().is_some_and(|it| it.rank.is_some()));
+        first.map(|entry| entry.event.at)
+    }
+
+    /// The times from which ever more of the events before `end` follow, up to half of the run. Each has as many further seeds as
+    /// together cost about one whole run.
+    fn last_moments(&self, end: Span) -> impl Iterator<Item = (Span, u64)> {
+        let has_effect = |entry: &&Entry| entry.operation.as_ref().is_none_or(|it| !it.has_failed);
+        let mut times = Vec::from_iter(self.timeline.0.iter().filter(has_effect).map(|entry| entry.event.at));
+        times.retain(|at| *at < end);
+        std::iter::successors(Some(EVENTS_MIN), |count| Some(GROWTH * count)).map_while(move |count| {
+            let from = times[times.len().checked_sub(2 * count)? + count];
+            let times_cheaper = ((times.len() / count) as u64).min(end.0 / (self.ready.0 + end.0 - from.0));
+            Some((from, times_cheaper.saturating_sub(1).min(OTHER_SEEDS_MAX)))
+        })
+    }
+
+    /// The events from a time on, moved to the start of the run.
+    fn part(&self, from: Span) -> Scenario {
+        // A shared start would leave out the faults that are moved into it.
+        let part = Scenario { shared_start: None, ..self.with_events(from) };
+        without_times(&part, &excess(&part, self.ready, self.gap_max))
+    }
+
+    /// The scenario with the events from a time on, and with the faults that are in force then.
+    fn with_events(&self, from: Span) -> Scenario {
+        let is_removed = self.timeline.0.iter().enumerate().map(|(position, entry)| {
+            match (&entry.event.action, &entry.operation) {
+                (_, Some(operation)) if operation.rank.is_some() => false,
+                (_, Some(operation)) => operation.has_failed || entry.event.at < from,
+                (Action::Invoke { .. }, None) => true,
+                _ => self.timeline.is_over(position, from, &self.scenario),
+            }
+        });
+        let timeline = self.timeline.without(&Vec::from_iter(is_removed));
+        without_cuts_of_absent_clients(Scenario { timeline, ..self.scenario.clone() })
+    }
+}

@@ -1,0 +1,428 @@
+//! A timeline and its rules, written from the start to the end. Faults that last are begun and released, and become actions
+//! and rules at the end, when their lengths are known.
+
+mod period;
+
+use crate::base::declaration::Declaration;
+use crate::base::fault::FaultKind;
+use crate::base::shared_sort::SharedSort;
+use crate::base::time::Span;
+use crate::interface::replica::MessageKind;
+use crate::scenarios::model::{Action, Lasting, Purpose, ReadModeName, Rule, TimelineEvent, Verdict};
+use crate::scenarios::random_operations::COLD_KEY;
+use crate::scenarios::scalar::Target;
+use period::Period;
+use std::collections::BTreeSet;
+
+/// How long a sync takes on a disk that is not slow.
+pub(crate) const SYNC: Span = Span::millis(1);
+
+/// A release takes this long, so that no impairment is empty.
+const SHORTEST_IMPAIRMENT: Span = Span::millis(1);
+
+/// The most clients of a schedule. Later operations wait for those of the same client.
+const CLIENTS: u32 = 100;
+
+/// The number of the first of them. Lower ones are left to a workload.
+pub const FIRST_CLIENT: u32 = 10;
+
+/// All appends of a run may be open at once, and the search for their order takes time that is exponential in their number.
+const APPENDS_MAX: u32 = 6;
+
+#[derive(Clone)]
+pub struct Schedule<'a> {
+    system: &'a Declaration,
+    pub now: Span,
+    /// The end of the faults, if it is set in advance. Actions from then on are left out.
+    pub end: Option<Span>,
+    pub(super) events: Vec<TimelineEvent>,
+    rules: Vec<Rule>,
+    /// The rules that decide after those of the impairments.
+    last_rules: Vec<Rule>,
+    impairments: Vec<Period>,
+    operations: u32,
+    appends: u32,
+}
+
+/// Some of the messages between nodes.
+#[derive(Clone, Copy)]
+pub struct Messages {
+    /// `None` for all senders.
+    pub from: Option<u64>,
+    /// `None` for all receivers.
+    pub to: Option<u64>,
+    pub kind: Option<MessageKind>,
+    /// Only those that are sent within this time after the impairment begins. Otherwise those until it ends.
+    pub within: Option<Span>,
+}
+
+/// A fault that lasts until it is released.
+#[derive(Clone, Copy)]
+pub enum Impairment {
+    Drop(Messages),
+    /// The messages arrive from the release on.
+    Hold(Messages),
+    /// The messages arrive as usual, and again from the release on.
+    Repeat(Messages),
+    /// All messages from and to a node wait in their order.
+    Clog(u64),
+    /// Each sync of a node takes this long.
+    SlowDisk(u64, Span),
+    /// The writes of a node do not become durable before the release.
+    StallDisk(u64),
+    /// The same, but at the release the node crashes and restarts, and may have lost them.
+    LoseWrites(u64),
+    Down(u64),
+    Pause(u64),
+    /// Two nodes, which may be the same, reach only each other. The release ends all separations.
+    Separate(u64, u64),
+}
+
+impl Messages {
+    pub fn of_link(from: u64, to: u64) -> Self {
+        Self { from: Some(from), ..Self::to(to) }
+    }
+
+    pub fn to(node: u64) -> Self {
+        Self { from: None, to: Some(node), kind: None, within: None }
+    }
+
+    pub fn from(node: u64) -> Self {
+        Self { from: Some(node), to: None, kind: None, within: None }
+    }
+
+    fn is_loop(self) -> bool {
+        self.from.is_some() && self.from == self.to
+    }
+
+    /// When the last of them is sent, if an impairment lasts from `start` to `end`.
+    fn sent_before(self, start: Span, end: Span) -> Span {
+        self.within.map_or(end, |within| Span(start.0 + within.0))
+    }
+}
+
+impl Impairment {
+    fn delays_messages(self) -> bool {
+        matches!(self, Self::Hold(_) | Self::Repeat(_) | Self::Clog(_))
+    }
+
+    fn is_supported(self, system: &Declaration) -> bool {
+        let all = |kinds: &[FaultKind]| kinds.iter().all(|kind| system.supports(*kind));
+        let reorders = !system.capabilities.assumes_ordered_links;
+        match self {
+            // In a small cluster, one node may have two roles.
+            Self::Drop(link) | Self::Hold(link) | Self::Repeat(link) if link.is_loop() => false,
+            Self::Drop(_) => all(&[FaultKind::Rule, FaultKind::Drop]),
+            Self::Hold(messages) => (reorders || messages.kind.is_none()) && all(&[FaultKind::Rule]),
+            Self::Repeat(_) => reorders && all(&[FaultKind::Rule, FaultKind::Duplicate]),
+            Self::Clog(_) => all(&[FaultKind::Clog]),
+            Self::SlowDisk(..) | Self::StallDisk(_) => all(&[FaultKind::SlowDisk]),
+            Self::LoseWrites(_) => all(&[FaultKind::SlowDisk, FaultKind::Crash]),
+            Self::Down(_) => all(&[FaultKind::Crash]),
+            Self::Pause(_) => all(&[FaultKind::Pause]),
+            Self::Separate(..) => all(&[FaultKind::Partition]),
+        }
+    }
+}
+
+impl<'a> Schedule<'a> {
+    pub fn new(system: &'a Declaration) -> Self {
+        Self {
+            system,
+            now: Span::ZERO,
+            end: None,
+            events: Vec::new(),
+            rules: Vec::new(),
+            last_rules: Vec::new(),
+            impairments: Vec::new(),
+            operations: 0,
+            appends: 0,
+        }
+    }
+
+    /// A schedule that begins `now`, in a run that has this `timeline`. Its clients are new ones, as far as there are any.
+    pub fn within(system: &'a Declaration, timeline: &[TimelineEvent], now: Span) -> Self {
+        let operations =
+            timeline.iter().filter(|event| matches!(event.action, Action::Invoke { .. })).count();
+        Self { now, operations: operations as u32, ..Self::new(system) }
+    }
+
+    /// A new client issues a command, and asks `node` first.
+    pub(crate) fn ask(&mut self, command: String, node: Target) {
+        self.ask_as(self.next_client(), command, node);
+    }
+
+    /// The same by any client, after its earlier operations.
+    pub fn ask_as(&mut self, client: u32, command: String, node: Target) {
+        self.invoke(client, command, node, None);
+    }
+
+    pub fn wait(&mut self, span: Span) {
+        self.now.0 += span.0;
+    }
+
+    /// Takes back up to `span` of the time that has been waited since the last action or impairment.
+    pub(crate) fn hurry(&mut self, span: Span) {
+        let periods = self.impairments.iter().map(|period| period.end.unwrap_or(period.start));
+        let last = self.events.iter().map(|event| event.at).chain(periods).max().unwrap_or_default();
+        self.now = Span(self.now.0.saturating_sub(span.0)).max(last.min(self.now));
+    }
+
+    /// The time of the last thing that it has so far.
+    pub fn last_time(&self) -> Span {
+        let ends = self.impairments.iter().filter_map(|period| period.end);
+        self.events.iter().map(|event| event.at).chain(ends).fold(self.now, Span::max)
+    }
+
+    pub fn faults_and_repairs(&self) -> impl Iterator<Item = &TimelineEvent> {
+        self.events
+            .iter()
+            .filter(|event| !matches!(event.action.facts().purpose, Purpose::Load | Purpose::Wait))
+    }
+
+    /// The clients that have an operation.
+    pub fn clients(&self) -> BTreeSet<u32> {
+        let client = |event: &TimelineEvent| match event.action {
+            Action::Invoke { client, .. } => Some(client),
+            _ => None,
+        };
+        self.events.iter().filter_map(client).collect()
+    }
+
+    /// Adds events as [`Self::act`] does, but before all others of the same time.
+    pub fn precede_with(&mut self, mut events: Vec<TimelineEvent>) {
+        events.retain(|event| self.admits(event.at, &event.action));
+        self.events.splice(..0, events);
+    }
+
+    /// Leaves out all that begins after `time`, and goes on from there.
+    pub fn cut_at(&mut self, time: Span) {
+        self.retain(|start| start <= time);
+        (self.now, self.end) = (time, None);
+    }
+
+    /// Replaces all that begins by the current time of `beginning`.
+    pub fn begin_with(&mut self, beginning: Self) {
+        self.retain(|start| beginning.now < start);
+        self.events.splice(..0, beginning.events);
+        self.rules.splice(..0, beginning.rules);
+        self.impairments.splice(..0, beginning.impairments);
+    }
+
+    fn retain(&mut self, keeps_start: impl Fn(Span) -> bool) {
+        self.events.retain(|event| keeps_start(event.at));
+        self.rules.retain(|rule| keeps_start(rule.after.unwrap_or_default()));
+        self.impairments.retain(|period| keeps_start(period.start));
+    }
+
+    /// Goes to this time of the run, forward or back.
+    pub(crate) fn at(&mut self, millis: u64) -> &mut Self {
+        self.now = Span::millis(millis);
+        self
+    }
+
+    /// Adds an action, unless the system does not support it.
+    pub fn act(&mut self, action: Action) {
+        if self.admits(self.now, &action) {
+            self.events.push(TimelineEvent { at: self.now, action });
+        }
+    }
+
+    fn admits(&self, at: Span, action: &Action) -> bool {
+        self.system.supports_action(action) && self.end.is_none_or(|end| at < end)
+    }
+
+    /// Adds a fault, goes to a later time, and adds its repair.
+    pub(crate) fn act_until(&mut self, fault: Action, millis: u64) {
+        let repair = fault
+            .facts()
+            .begins
+            .and_then(Lasting::repair)
+            .expect("only a fault with a repair is given an end");
+        self.act(fault);
+        self.at(millis).act(repair);
+    }
+
+    /// Adds a rule, unless the system does not support it. It decides before those of the impairments.
+    pub(crate) fn add_rule(&mut self, rule: Rule) {
+        if self.system.supports_rule(&rule) {
+            self.rules.push(rule);
+        }
+    }
+
+    /// Adds a rule for the messages that no other rule or impairment affects, unless the system does not support it.
+    pub(crate) fn add_last_rule(&mut self, rule: Rule) {
+        if self.system.supports_rule(&rule) {
+            self.last_rules.push(rule);
+        }
+    }
+
+    /// A new client writes a new value, and asks `node` first.
+    pub(crate) fn write(&mut self, node: Target) {
+        self.write_as(self.next_client(), node);
+    }
+
+    /// The number of a new client.
+    pub(crate) fn next_client(&self) -> u32 {
+        self.operations + 1
+    }
+
+    /// The same by a client that may have a session already, so that its first entry is the write itself.
+    pub fn write_as(&mut self, client: u32, node: Target) {
+        self.ask_as(client, format!("SET a0 v{}", self.operations + 1), node);
+    }
+
+    /// The same to a key that no other write uses.
+    pub fn write_cold_as(&mut self, client: u32, node: Target) {
+        self.ask_as(client, format!("SET {COLD_KEY}{0} v{0}", self.operations + 1), node);
+    }
+
+    /// A new client appends to the value, so that every later read shows whether the write is lost.
+    pub(crate) fn append(&mut self, node: Target) {
+        self.appends += 1;
+        if self.appends <= APPENDS_MAX {
+            self.ask(format!("APPEND a0 v{}", self.operations + 1), node);
+        } else {
+            self.write_other_key(node);
+        }
+    }
+
+    /// A new client writes a key of its own.
+    pub(crate) fn write_other_key(&mut self, node: Target) {
+        self.ask(format!("SET a{0} v{0}", self.operations + 1), node);
+    }
+
+    /// A new client writes a value of about this length.
+    pub(crate) fn write_bytes(&mut self, node: Target, length: u64) {
+        self.ask(format!("SET a0 {}{}", "v".repeat(length as usize), self.operations + 1), node);
+    }
+
+    /// The client of the last operation asks no other node than its first.
+    pub fn insist(&mut self) {
+        if let Some(TimelineEvent { action: Action::Invoke { stay, .. }, .. }) = self.events.last_mut() {
+            *stay = true;
+        }
+    }
+
+    /// A new client reads the value, and asks `node` first.
+    pub(crate) fn read(&mut self, node: Target, mode: ReadModeName) {
+        self.read_key("a0", node, mode);
+    }
+
+    /// A read by a client that may have made others.
+    pub fn read_as(&mut self, client: u32, node: Target) {
+        self.ask_as(client, "GET a0".into(), node);
+    }
+
+    pub(crate) fn read_key(&mut self, key: &str, node: Target, mode: ReadModeName) {
+        self.invoke(self.operations + 1, format!("GET {key}"), node, Some(mode));
+    }
+
+    /// Begins the first of these impairments that the system supports.
+    pub(crate) fn impair(&mut self, choices: &[Impairment]) {
+        let supported = choices.iter().find(|impairment| impairment.is_supported(self.system));
+        let period = |impairment: &Impairment| Period { impairment: *impairment, start: self.now, end: None };
+        self.impairments.extend(supported.map(period));
+    }
+
+    /// The same for an impairment that needs no release. Its `length` is also the delay of the messages that it holds.
+    pub fn impair_for(&mut self, choices: &[Impairment], length: Span) {
+        let count = self.impairments.len();
+        self.impair(choices);
+        self.impairments[count..]
+            .iter_mut()
+            .for_each(|period| period.end = Some(Span(period.start.0 + length.0)));
+    }
+
+    /// Isolates each of `nodes`, so that it neither sends nor receives messages.
+    pub(crate) fn cut_off(&mut self, nodes: &[u64]) {
+        for node in nodes {
+            self.impair(&[Impairment::Drop(Messages::to(*node)), Impairment::Down(*node)]);
+            self.impair(&[Impairment::Drop(Messages::from(*node))]);
+        }
+    }
+
+    /// Ends each open impairment for which `ends` says so.
+    pub(crate) fn release(&mut self, ends: &mut dyn FnMut(&Impairment) -> bool) {
+        self.wait(SHORTEST_IMPAIRMENT);
+        for period in self.impairments.iter_mut().filter(|period| period.end.is_none()) {
+            if ends(&period.impairment) {
+                period.end_at(self.now);
+            }
+        }
+    }
+
+    /// Releases the messages that are held or repeated.
+    pub(crate) fn release_messages(&mut self) {
+        self.release(&mut |impairment| impairment.delays_messages());
+    }
+
+    pub(crate) fn release_all_but_messages(&mut self) {
+        self.release(&mut |impairment| !impairment.delays_messages());
+    }
+
+    pub(crate) fn release_drops_from(&mut self, node: u64) {
+        self.release(
+            &mut |impairment| matches!(impairment, Impairment::Drop(messages) if messages.from == Some(node)),
+        );
+    }
+
+    /// Waits until the messages that were released have arrived.
+    pub(crate) fn wait_for_released(&mut self) {
+        for Period { impairment, start, end } in &self.impairments {
+            if let (Impairment::Hold(messages) | Impairment::Repeat(messages), Some(end)) = (impairment, end)
+            {
+                self.now = self.now.max(Span(messages.sent_before(*start, *end).0 + end.0 - start.0));
+            }
+        }
+    }
+
+    /// The timeline in its order, the rules, and the time of the end, which releases all impairments.
+    pub fn finish(mut self) -> (Vec<TimelineEvent>, Vec<Rule>, Span) {
+        if let Some(end) = self.end {
+            self.now = Span(end.0 - SHORTEST_IMPAIRMENT.0);
+        }
+        self.release(&mut |_| true);
+        let mut rules = self.rules;
+        let mut events = Vec::new();
+        // The first rule that matches decides, so the latest impairment comes first.
+        let of_impairments = self.impairments.iter().rev().filter_map(|period| period.rule(self.now));
+        for rule in of_impairments.chain(self.last_rules) {
+            if !rules.iter().any(|earlier| earlier.covers(&rule)) {
+                rules.push(rule);
+            }
+        }
+        self.impairments.iter().for_each(|period| period.add_actions(self.now, &mut events));
+        events.retain(|event| self.system.supports_action(&event.action));
+        events.append(&mut self.events);
+        events.sort_shared_by_key(|event| event.at);
+        (events, rules, self.now)
+    }
+
+    fn invoke(&mut self, client: u32, command: String, node: Target, read: Option<ReadModeName>) {
+        self.operations += 1;
+        let client = FIRST_CLIENT + client % CLIENTS;
+        self.act(Action::Invoke { client, command, node: Some(node), stay: false, read });
+    }
+}
+
+/// A rule for all messages that are sent before a time.
+pub(crate) fn rule_for_all(before: Span, verdict: Verdict) -> Rule {
+    let before = Some(before);
+    Rule {
+        from: None,
+        to: None,
+        kind: None,
+        term: None,
+        with_entries: None,
+        nth: None,
+        after: None,
+        before,
+        verdict,
+    }
+}
+
+/// The whole milliseconds of `span`.
+pub fn millis(span: Span) -> u64 {
+    span.0 / 1_000_000
+}

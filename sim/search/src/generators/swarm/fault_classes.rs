@@ -1,0 +1,143 @@
+//! The scenarios of the crash test: random clusters and clients under one class of faults each, so that a failure says
+//! which class a system does not survive. Every system gets the same scenario for a seed.
+
+use super::faults::{Intensity, nemesis_of};
+use crate::base::fault::FaultKind;
+use crate::base::time::Span;
+use crate::generators::language::draw::Odds::{Always, Never};
+use crate::generators::language::draw::whole_micros;
+use crate::generators::language::lasting_faults::LastingFault;
+use crate::generators::language::script::Script;
+use crate::generators::language::settings::Setting::*;
+use crate::scenarios::model::{Distribution, Fault};
+
+pub(crate) fn loss(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.scenario.network.loss = script.rate_of(FaultKind::Drop, 5);
+    script.add_one_of(&[Fault::LossBurst]);
+}
+
+pub(crate) fn reordering(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.choose(&[OrderedLinks(Never)]);
+    script.add_one_of(&[Fault::Stragglers, Fault::LatencyBurst]);
+}
+
+pub(crate) fn duplicates(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.scenario.network.duplicate = script.rate_of(FaultKind::Duplicate, 30);
+    script.add_one_of(&[Fault::DuplicateBurst]);
+}
+
+pub(crate) fn partial_partitions(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.only_fault(LastingFault::PartialPartition);
+}
+
+pub(crate) fn crashes(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.add_one_of(&[Fault::Crash, Fault::CrashLeader, Fault::CrashMajority, Fault::CrashAll]);
+    script.add_one_of(&[Fault::CrashMidStep]);
+}
+
+pub(crate) fn disks(script: &mut Script<'_>) {
+    script.crash_test_base();
+    if script.draw.one_in(3) {
+        return script.only_fault(LastingFault::HangingDisks);
+    }
+    script.add_one_of(&[Fault::SlowDisk, Fault::SlowLeaderDisk]);
+    // Only a system with files gets errors from its disk.
+    script.add_one_of(&[Fault::FailSync, Fault::FillDisk]);
+}
+
+pub(crate) fn clocks(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.scenario.clocks = script.draw.clocks(&script.scenario.cluster);
+    script.add_one_of(&[Fault::JumpClock]);
+    script.add_one_of(&[Fault::Pause, Fault::PauseLeader]);
+}
+
+pub(crate) fn membership(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.choose(&[Spares(&[(1, 1), (2, 1), (3, 1)])]);
+    script.add_one_of(&[Fault::Reconfigure, Fault::ReconfigureAndIsolate]);
+}
+
+pub(crate) fn snapshots(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.choose(&[
+        SnapshotInterval(&[(3, 1), (10, 2)]),
+        TrailingEntries(&[(0, 2), (2, 1)]),
+        ChunkBytes(&[(65_536, 1), (256, 1)]),
+    ]);
+    // A node must fall behind to be sent a snapshot, and must restart to read one.
+    script.add_one_of(&[Fault::IsolateAny, Fault::Crash]);
+}
+
+pub(crate) fn transfers(script: &mut Script<'_>) {
+    script.crash_test_base();
+    script.add_one_of(&[Fault::TransferLeadership]);
+}
+
+impl Script<'_> {
+    /// A cluster and clients of the swarm, on ordered links without loss. Half of the scenarios also isolate the leader now and
+    /// then, because most bugs need a change of leader.
+    fn crash_test_base(&mut self) {
+        self.any_cluster_of(&[(3, 6), (4, 1), (5, 3)]);
+        self.choose(&[SnapshotInterval(&[(0, 1)]), OrderedLinks(Always), Files(Always)]);
+        self.end_at(self.timeouts(30));
+        let timeout = self.timeouts(1);
+        let up_to = |max: u64| Distribution::Uniform {
+            min: whole_micros(Span(max / 10)),
+            max: whole_micros(Span(max)),
+        };
+        self.scenario.network.latency = up_to(timeout.0 / self.draw.any_of(&[10, 50]));
+        self.scenario.network.client_latency = self.scenario.network.latency.clone();
+        self.scenario.disk.sync = up_to(timeout.0 / self.draw.any_of(&[6, 30, 500]));
+        self.any_workload();
+        let workload = self.workload();
+        // About five operations per election timeout: short runs allow many seeds, also in a slow language.
+        (workload.think_time, workload.stop) = (up_to(u64::from(workload.clients) * timeout.0 / 3), None);
+        if self.draw.one_in(2) {
+            self.add_nemesis(nemesis_of(Fault::IsolateLeader, Intensity::Medium, timeout));
+        }
+        self.allow_long_recovery();
+    }
+
+    fn add_one_of(&mut self, faults: &[Fault]) {
+        let fault = self.draw.any_of(faults);
+        let intensity = self.draw.of(&[(Intensity::Medium, 2), (Intensity::Heavy, 1)]);
+        self.add_nemesis(nemesis_of(fault, intensity, self.timeouts(1)));
+    }
+
+    /// Makes `fault` the only one. It lasts long enough for `availability`, which needs CheckQuorum, to be judged.
+    fn only_fault(&mut self, fault: LastingFault) {
+        self.choose(&[PreVote(Always), CheckQuorum(Always)]);
+        self.scenario.nemesis.clear();
+        self.end_at(self.time_to_notice(2));
+        self.schedule.wait(Span(2 * self.scenario.cluster.election_timeout_max.0));
+        while self.lasting_fault(fault).is_none() && 3 <= self.voters.len() {}
+        self.allow_long_recovery();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use crate::generators::{FULL_RAFT, GENERATORS};
+    use crate::scenarios::SystemDescription;
+    use std::collections::BTreeSet;
+
+    #[test]
+    fn each_class_is_valid_and_has_its_own_faults_only() {
+        let classes = GENERATORS.iter().filter(|generator| generator.name.starts_with("crash-test/"));
+        let faults = classes.map(|class| {
+            let mut names = BTreeSet::new();
+            for scenario in (0..100).map(|seed| class.scenario(seed, &FULL_RAFT)) {
+                assert!(SystemDescription::default().validate(&scenario).is_ok(), "{}", scenario.name);
+                names.extend(scenario.enabled_faults().iter().map(|kind| kind.name()));
+            }
+            format!("{}: {}", class.name, Vec::from_iter(names).join(", "))
+        });
+        insta::assert_snapshot!(Vec::from_iter(faults).join("\n"));
+    }
+}

@@ -1,0 +1,167 @@
+//! A study of the checkers: what they find, and how soon, when they see everything, no disks, or only what clients see.
+//! As a control, the same seeds are run without an injected bug, and must find nothing.
+
+use super::results::{MedianAndWorst, SuccessfulSearches, bases, longest};
+use super::{BugSearch, SearchEnd, SearchResult};
+use crate::base::property::Property;
+use crate::base::shared_sort::SharedSort;
+use crate::checking::{VISIBILITIES, Visibility};
+use crate::engine::report::{SCHEMA_VERSION, Verdict};
+use crate::interface::replica::InjectedBug;
+use crate::simulator::Simulator;
+use crate::sweep::Mix;
+use serde::Serialize;
+use std::ops::Range;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+/// The results for a bug over the same seeds with each of [`VISIBILITIES`], and the CPU time to the end of each search.
+pub(crate) type ResultsByVisibility = [(SearchResult, Duration); VISIBILITIES.len()];
+
+/// Runs `search` with each visibility.
+///
+/// What a narrower visibility finds in a run, a wider one has found by then. So each search starts at the run in which
+/// the one before it found something, and the runs before that are not repeated. There is one exception: checkers that
+/// see only clients do not see whether the replicas have converged, and start the recovery check earlier. A violation
+/// that only this earlier check shows is missed.
+///
+/// `cpu` returns the CPU time since the start. For a narrower visibility it is an upper bound, since the runs that
+/// found nothing were made with more checkers.
+pub fn search_by_visibility(
+    search: &BugSearch,
+    seeds: &Range<u64>,
+    interrupt: &AtomicBool,
+    cpu: &dyn Fn() -> Duration,
+) -> ResultsByVisibility {
+    let mut clean = 0;
+    VISIBILITIES.map(|visibility| {
+        let result = search.run_with_visibility(visibility, clean, seeds.clone(), interrupt);
+        clean = result.clean();
+        (result, cpu())
+    })
+}
+
+/// A study as one JSON object. Only the CPU seconds depend on more than the bugs and the seeds.
+#[derive(Clone, Debug, Serialize)]
+pub struct Study {
+    /// [`SCHEMA_VERSION`].
+    pub schema_version: u32,
+    /// Number of seeds per search, at most.
+    pub seeds: u64,
+    /// The first seed of each search.
+    pub bases: Vec<u64>,
+    /// Whether the user interrupted the command.
+    pub interrupted: bool,
+    /// The results of running the same seeds without an injected bug.
+    pub control: ControlRuns,
+    /// Each bug, in the order of the catalogue.
+    pub bugs: Vec<BugStudy>,
+}
+
+/// Random scenarios without an injected bug.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct ControlRuns {
+    /// Number of runs.
+    pub runs: u64,
+    /// Number of checked steps.
+    pub steps: u64,
+    /// Number of runs whose verdict is not `ok`.
+    pub failed: u64,
+}
+
+/// The results for one bug with each visibility.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct BugStudy {
+    /// Name of the bug.
+    pub bug: &'static str,
+    /// One result per visibility, the widest first.
+    pub results: Vec<VisibilityResult>,
+}
+
+/// The results of the searches for a bug with one visibility.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct VisibilityResult {
+    /// What the checkers see.
+    pub visibility: Visibility,
+    /// Number of searches that found the bug.
+    pub found: usize,
+    /// The violated properties, each once.
+    pub found_by: Vec<Property>,
+    /// Number of runs until the bug was found.
+    pub runs: MedianAndWorst<u64>,
+    /// CPU seconds until the bug was found, as an upper bound.
+    pub cpu_seconds: MedianAndWorst<f64>,
+}
+
+impl Study {
+    /// An empty study of searches over these ranges of seeds.
+    pub fn new(ranges: &[Range<u64>]) -> Self {
+        Self {
+            schema_version: SCHEMA_VERSION,
+            seeds: longest(ranges),
+            bases: bases(ranges),
+            interrupted: false,
+            control: ControlRuns::default(),
+            bugs: Vec::new(),
+        }
+    }
+
+    /// Adds the searches for the next bug, unless one of them was interrupted.
+    pub fn add(&mut self, bug: &'static InjectedBug, searches: &[ResultsByVisibility]) {
+        if searches.iter().flatten().all(|(result, _)| result.end != SearchEnd::Interrupted) {
+            self.bugs.push(BugStudy::new(bug, searches));
+        }
+    }
+}
+
+impl BugStudy {
+    fn new(bug: &'static InjectedBug, searches: &[ResultsByVisibility]) -> Self {
+        let result = |(position, visibility): (usize, Visibility)| {
+            let results: Vec<(SearchResult, Duration)> =
+                searches.iter().map(|results| results[position].clone()).collect();
+            VisibilityResult::new(visibility, &SuccessfulSearches::of(bug, &results))
+        };
+        Self { bug: bug.name, results: VISIBILITIES.into_iter().enumerate().map(result).collect() }
+    }
+}
+
+impl VisibilityResult {
+    fn new(visibility: Visibility, successful: &SuccessfulSearches<'_>) -> Self {
+        let mut found_by = successful.properties();
+        found_by.sort_shared();
+        Self {
+            visibility,
+            found: successful.len(),
+            found_by,
+            runs: successful.runs(),
+            cpu_seconds: successful.cpu_seconds(),
+        }
+    }
+}
+
+impl ControlRuns {
+    /// Runs the random scenarios that a search over these seeds runs, until `interrupt` is true.
+    pub fn of_system(simulator: &Simulator, seeds: Range<u64>, interrupt: &AtomicBool) -> Self {
+        let mut control = Self::default();
+        for (scenario, seed) in Mix::random(simulator.system())
+            .into_scenarios(seeds)
+            .take_while(|_| !interrupt.load(Ordering::Relaxed))
+        {
+            let report = simulator.run(&scenario, seed);
+            control.runs += 1;
+            control.steps += report.steps;
+            control.failed += u64::from(report.verdict != Verdict::Ok);
+        }
+        control
+    }
+
+    /// The sum of both.
+    #[must_use]
+    pub fn and(self, other: Self) -> Self {
+        Self {
+            runs: self.runs + other.runs,
+            steps: self.steps + other.steps,
+            failed: self.failed + other.failed,
+        }
+    }
+}

@@ -1,0 +1,314 @@
+//! The search for one injected bug: seed after seed is run, until a checker finds the bug.
+
+pub mod results;
+pub mod shrunk_sizes;
+pub mod detection_study;
+
+use crate::base::interleaving::{Need, run_tasks};
+use crate::base::property::Property;
+use crate::checking::Visibility;
+use crate::engine::report::{FoundViolation, RunReport};
+use crate::engine::world::Options;
+use crate::interface::replica::InjectedBug;
+use crate::scenarios::Scenario;
+use crate::simulator::{RunRequest, Simulator};
+use crate::sweep::{Mix, Panic, SWARM, Source, SourceError, catch_panic};
+use std::collections::BTreeSet;
+use std::fmt;
+use std::ops::Range;
+use std::sync::Mutex;
+use std::sync::atomic::{AtomicBool, Ordering};
+
+/// The most steps of a run. No run of the swarm without a bug takes as many; with one, nodes may send messages forever.
+pub const MAX_STEPS: u64 = 300_000;
+
+/// The number of random scenarios that a search runs for each seed.
+pub const RANDOM_RUNS_PER_SEED: u64 = Mix::RANDOM_RUNS_PER_SEED;
+
+/// How many runs may begin while an earlier one has not ended. The distance grows with the length of the search. A run that
+/// makes no progress is very long, and would otherwise share its thread with thousands of later ones.
+const INTERLEAVED_AHEAD_MIN: u64 = 80;
+
+/// Gets the number of runs so far, and says whether a search has time for one more.
+type GoesOn<'a> = &'a mut (dyn FnMut(u64) -> bool + Send);
+
+/// Which bug to search for, in which system and in which scenarios.
+#[derive(Clone)]
+pub struct BugSearch {
+    simulator: Simulator,
+    bug: &'static InjectedBug,
+    mix: Mix,
+}
+
+impl fmt::Debug for BugSearch {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} of {:?} in {}", self.bug.name, self.simulator.system(), self.source_name())
+    }
+}
+
+/// The result of a search. It depends on the bug, the scenarios and the seeds alone.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SearchResult {
+    /// Number of runs. If the bug was found, the last one found it.
+    pub runs: u64,
+    /// How the search ended.
+    pub end: SearchEnd,
+    /// The source of the scenario in which the bug was found, as an argument of `seaworthy run`; empty if it was not
+    /// found.
+    pub found_in: String,
+}
+
+/// How a search ended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum SearchEnd {
+    /// A checker found a violation.
+    Violation {
+        /// Seed of the run.
+        seed: u64,
+        /// The violation.
+        found: FoundViolation,
+    },
+    /// Two runs of the same seed differed.
+    Differed {
+        /// The seed.
+        seed: u64,
+    },
+    /// No seed of the range found the bug.
+    Missed,
+    /// A run panicked.
+    Panicked {
+        /// Seed of the run.
+        seed: u64,
+        /// The panic.
+        panic: Panic,
+    },
+    /// The search was interrupted.
+    Interrupted,
+}
+
+impl BugSearch {
+    /// Searches a system in its random scenarios.
+    pub fn at_random(simulator: &Simulator, bug: &'static InjectedBug) -> Self {
+        Self { simulator: simulator.clone(), bug, mix: Mix::random(simulator.system()) }
+    }
+
+    /// Searches a system in the scenario that the bug names, or else in random ones.
+    ///
+    /// # Errors
+    /// If there is no such scenario, or it is not valid for the system.
+    pub fn as_declared(simulator: &Simulator, bug: &'static InjectedBug) -> Result<Self, SourceError> {
+        Ok(match bug.directed {
+            Some(directed) => {
+                Self::in_source(simulator, bug, Source::find(directed.scenario, simulator.system())?)
+            }
+            None => Self::at_random(simulator, bug),
+        })
+    }
+
+    /// Searches in the scenarios of one source.
+    pub fn in_source(simulator: &Simulator, bug: &'static InjectedBug, source: Source) -> Self {
+        Self { simulator: simulator.clone(), bug, mix: Mix::only(source) }
+    }
+
+    /// Searches a system with some of its generators; `None` if it has none of them.
+    pub fn in_kinds(simulator: &Simulator, bug: &'static InjectedBug, kinds: &[String]) -> Option<Self> {
+        let mix = Mix::random(simulator.system()).restricted_to(kinds)?;
+        Some(Self { simulator: simulator.clone(), bug, mix })
+    }
+
+    /// The bug to search for.
+    pub fn bug(&self) -> &'static InjectedBug {
+        self.bug
+    }
+
+    /// Where the bug is searched for: `"swarm"` for the mix of all generators, or the name of a bundled scenario.
+    pub fn source_name(&self) -> &str {
+        match self.first_source() {
+            Source::Fixed { argument, .. } => argument,
+            Source::Generated(_) => SWARM,
+        }
+    }
+
+    fn first_source(&self) -> &Source {
+        self.mix.sources().next().expect("a mix has a source")
+    }
+
+    /// The scenario that is run with `seed`, with this bug injected and no other. `source` is the
+    /// [`found_in`](SearchResult::found_in) of a result.
+    pub fn scenario_of(&self, source: &str, seed: u64) -> Scenario {
+        let named = self.mix.sources().find(|known| known.argument() == source);
+        self.inject(named.unwrap_or(self.first_source()), seed)
+    }
+
+    fn inject(&self, source: &Source, seed: u64) -> Scenario {
+        Scenario { injected: vec![self.bug.name.into()], ..source.scenario(seed).into_owned() }
+    }
+
+    /// Number of runs for these seeds.
+    fn runs(&self, seeds: &Range<u64>) -> u64 {
+        (seeds.end - seeds.start).saturating_mul(self.mix.runs_per_seed())
+    }
+
+    /// Runs seed after seed, until the bug is found or `interrupt` is true. For a bug that breaks no property of a
+    /// single run, each seed is run twice and the runs are compared.
+    pub fn run(&self, seeds: Range<u64>, interrupt: &AtomicBool) -> SearchResult {
+        self.run_with_visibility(Visibility::All, 0, seeds, interrupt)
+    }
+
+    /// As [`Self::run`], but the bug is missed when `goes_on` says no.
+    pub fn run_while(&self, seeds: Range<u64>, interrupt: &AtomicBool, goes_on: GoesOn<'_>) -> SearchResult {
+        self.search(&self.simulator, 0, seeds, interrupt, goes_on)
+    }
+
+    /// The number of seeds until a run violates `property`; `None` if none of `seeds` does. Runs that end in another
+    /// way count as runs that found nothing.
+    pub fn seeds_until(&self, property: Property, visibility: Visibility, seeds: Range<u64>) -> Option<u64> {
+        let simulator = self.simulator.with_visibility(visibility);
+        let violates = |number: &u64| {
+            let (source, seed) = self.mix.locate(seeds.start, *number);
+            let end = self.check_seed(&simulator, source, seed);
+            matches!(end, Some(SearchEnd::Violation { found, .. }) if found.property == property)
+        };
+        (0..self.runs(&seeds)).find(violates).map(|number| number / self.mix.runs_per_seed() + 1)
+    }
+
+    /// As [`Self::run`], with checkers of any visibility. The first `clean` runs are known to find nothing: they are
+    /// counted, but not run.
+    pub fn run_with_visibility(
+        &self,
+        visibility: Visibility,
+        clean: u64,
+        seeds: Range<u64>,
+        interrupt: &AtomicBool,
+    ) -> SearchResult {
+        self.search(&self.simulator.with_visibility(visibility), clean, seeds, interrupt, &mut |_| true)
+    }
+
+    fn search(
+        &self,
+        simulator: &Simulator,
+        clean: u64,
+        seeds: Range<u64>,
+        interrupt: &AtomicBool,
+        goes_on: GoesOn<'_>,
+    ) -> SearchResult {
+        // Runs may be interleaved and end in any order. The first that finds the bug counts, as if there were no others.
+        let missed = SearchResult { runs: clean, end: SearchEnd::Missed, found_in: String::new() };
+        let state = Mutex::new((missed, goes_on, BTreeSet::new()));
+        let lock = || state.lock().expect("nothing panics while it holds the lock");
+        let next = |need| {
+            let (result, goes_on, running) = &mut *lock();
+            let is_far_behind = |oldest: &u64| oldest + oldest / 8 + INTERLEAVED_AHEAD_MIN <= result.runs;
+            if need == Need::Additional && running.first().is_some_and(is_far_behind) {
+                return None;
+            }
+            if result.end != SearchEnd::Missed || self.runs(&seeds) <= result.runs || !goes_on(result.runs) {
+                return None;
+            }
+            if interrupt.load(Ordering::Relaxed) {
+                result.end = SearchEnd::Interrupted;
+                return None;
+            }
+            running.insert(result.runs);
+            result.runs += 1;
+            Some(result.runs - 1)
+        };
+        run_tasks(&next, &|number| {
+            let (source, seed) = self.mix.locate(seeds.start, number);
+            if let Some(end) = self.check_seed(simulator, source, seed) {
+                let (result, ..) = &mut *lock();
+                if number < result.runs {
+                    *result = SearchResult { runs: number + 1, end, found_in: source.argument().to_owned() };
+                }
+            }
+            lock().2.remove(&number);
+        });
+        lock().0.clone()
+    }
+
+    /// Runs one seed. `None` if it finds nothing.
+    fn check_seed(&self, simulator: &Simulator, source: &Source, seed: u64) -> Option<SearchEnd> {
+        let run = |scenario: &Scenario| run_within_limit(simulator, scenario, seed);
+        let end = catch_panic(|| {
+            let scenario = self.inject(source, seed);
+            let report = run(&scenario);
+            if self.bug.caught_by.is_empty() && run(&scenario) != report {
+                return Some(SearchEnd::Differed { seed });
+            }
+            // A run that also fails without the bug has found something else.
+            let found = report.violation.filter(|_| run(&scenario.without_bugs()).violation.is_none())?;
+            Some(SearchEnd::Violation { seed, found })
+        });
+        end.unwrap_or_else(|panic| Some(SearchEnd::Panicked { seed, panic }))
+    }
+}
+
+impl SearchResult {
+    /// Number of runs that found nothing.
+    fn clean(&self) -> u64 {
+        match self.end {
+            SearchEnd::Violation { .. } | SearchEnd::Differed { .. } | SearchEnd::Panicked { .. } => {
+                self.runs - 1
+            }
+            SearchEnd::Missed | SearchEnd::Interrupted => self.runs,
+        }
+    }
+
+    /// Whether the bug was found by one of the checkers that are declared for it; `None` if it was not found.
+    pub fn is_rightly_found(&self, bug: &InjectedBug) -> Option<bool> {
+        match &self.end {
+            SearchEnd::Violation { found, .. } => Some(bug.may_violate(found.property)),
+            SearchEnd::Differed { .. } => Some(bug.caught_by.is_empty()),
+            SearchEnd::Missed | SearchEnd::Panicked { .. } | SearchEnd::Interrupted => None,
+        }
+    }
+
+    /// The violated property, if the search ended with a violation.
+    pub fn property(&self) -> Option<Property> {
+        match &self.end {
+            SearchEnd::Violation { found, .. } => Some(found.property),
+            _ => None,
+        }
+    }
+}
+
+/// The random scenarios that a search over `seeds` runs, without an injected bug, each with the seed of its run.
+pub fn random_runs(
+    simulator: &Simulator,
+    seeds: Range<u64>,
+) -> impl Iterator<Item = (Scenario, u64)> + use<> {
+    Mix::random(simulator.system()).into_scenarios(seeds)
+}
+
+/// Runs `scenario` for at most [`MAX_STEPS`].
+pub fn run_within_limit(simulator: &Simulator, scenario: &Scenario, seed: u64) -> RunReport {
+    let options = Options { max_steps: MAX_STEPS, ..Options::default() };
+    simulator.execute(RunRequest::new(scenario, seed).with_options(options)).0
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::engine::report::Verdict;
+    use seaworthy_engine::testing::sample;
+
+    /// The result of a search in a system whose runs fail if `fails` says so for their scenario.
+    fn search(fails: fn(&Scenario) -> bool) -> SearchResult {
+        static BUG: InjectedBug = InjectedBug::named("mine");
+        let simulator = Simulator::new(Default::default(), move |scenario, _, _| {
+            (sample(0, if fails(scenario) { Verdict::Violation } else { Verdict::Ok }), Default::default())
+        });
+        let result = BugSearch::at_random(&simulator, &BUG).run(0..2, &AtomicBool::new(false));
+        assert_ne!(result.is_rightly_found(&BUG), Some(false), "any property may find it");
+        result
+    }
+
+    #[test]
+    fn a_failure_counts_only_if_the_run_passes_without_the_bug() {
+        assert_eq!(search(|_| true).end, SearchEnd::Missed);
+        let found = search(|scenario| scenario.injected == ["mine"] && scenario.name == "transitions-7");
+        let mix = Mix::random(&Default::default());
+        let (source, seed) = mix.locate(0, found.runs - 1);
+        assert_eq!((found.found_in.as_str(), source.argument(), seed), ("transitions", "transitions", 7));
+    }
+}

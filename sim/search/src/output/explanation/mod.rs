@@ -1,0 +1,316 @@
+//! Explains a failure by showing the facts that contradict each other, and the steps that led to them.
+//!
+//! 1. `steps` groups a recorded run's events into steps, each of which is one input with all its effects.
+//! 2. `subjects` determines which nodes, entries and operations the violation is about.
+//! 3. `evidence` picks, for each property, the steps that establish the facts about those subjects, and the steps that
+//!    are relevant to them. `own_evidence` does the same for systems other than Raft. `failed_writes` adds writes that
+//!    should have had no effect, and `disagreement` finds two stated facts that conflict.
+//!    `late_messages`, `stalled_transfer` and `unwritten_entries` look for common causes that are far from the
+//!    violation, or invisible in it.
+//! 4. `selection` adds their causes from the `causal_past`, and ranks the result. `small_runs` adds everything that
+//!    survived shrinking.
+//! 5. `step_text` and `summary` describe the best steps in words.
+//!
+//! A server's run produces different trace lines, so its [`Subject`](crate::subject::Subject) selects from those instead.
+//!
+//! All of this uses only what the checkers see, so it works for every system. The less a system exposes, the more its
+//! explanation relies on the recent causal past. The report and the [page](super::viewer) show the same
+//! [`Explanation`].
+
+mod steps;
+mod group_events;
+mod early_timeouts;
+mod subjects;
+mod evidence;
+mod own_evidence;
+mod failed_writes;
+mod unwritten_entries;
+mod late_messages;
+mod stalled_transfer;
+mod disagreement;
+mod services;
+mod path_item;
+mod versions;
+mod selection;
+mod small_runs;
+mod causal_past;
+mod step_text;
+pub mod summary;
+mod property_text;
+
+pub(crate) use causal_past::causal_depth;
+pub use path_item::{Part, PathItem};
+pub use property_text::rule_text;
+pub(crate) use property_text::statement;
+pub use property_text::statement_for;
+pub use services::{line_with_names, with_names};
+
+use crate::base::history::OperationId;
+use crate::base::property::Property;
+use crate::base::property::rule::{OF_APPLICATIONS, OF_LAGGING_NODES, OF_LIVELOCKS};
+use crate::base::sorted_map::SortedMap;
+use crate::base::time::Time;
+use crate::engine::report::RunReport;
+use crate::engine::trace::Recording;
+use crate::output::wrapping;
+use crate::subject::subject_of;
+use seaworthy_core::types::NodeId;
+use selection::Rank;
+use std::time::Duration;
+use steps::Steps;
+pub use subjects::{Subjects, subjects_of};
+
+/// The most lines that the steps of an explanation take, unless the facts alone need more.
+const STEP_LINES_MAX: usize = 32;
+
+/// Like `STEP_LINES_MAX`, for systems other than Raft. Their steps are longer, and we know less about which ones
+/// matter.
+const OWN_STEP_LINES_MAX: usize = 64;
+
+/// How the note begins that says what became of the data of a server.
+pub const LEAD: &str = "What happened: ";
+
+/// The column at which lines are wrapped.
+const WIDTH: usize = 120;
+
+/// Why a run failed.
+#[derive(Clone, Debug, Default)]
+pub struct Explanation {
+    /// The definition of the violated property, or the missed expectation.
+    pub statement: Option<String>,
+    /// Sentences about the circumstances, such as which node gave a wrong answer.
+    pub notes: Vec<String>,
+    /// The selected steps, in the order of the run.
+    pub steps: Vec<ShownStep>,
+    /// The number of steps that were not selected.
+    pub left_out: usize,
+    /// The state of each node at the end, one per line. Indented lines belong to the node before them.
+    pub states: Vec<String>,
+    /// The operations whose answers contradict each other. The first one is wrong.
+    pub operations: Vec<OperationId>,
+    /// The way of the values that the failure is about, which only the page draws. It is empty for a state machine.
+    pub path: Vec<PathItem>,
+    /// The options with which `replay` stops at the most telling step.
+    pub debug_options: Option<String>,
+}
+
+/// One input of a node with its effects, an event of a client, or a fault.
+#[derive(Clone, Debug)]
+pub struct ShownStep {
+    /// The virtual time.
+    pub at: Time,
+    /// The step's number in the trace, which you can pass to `--break`.
+    pub number: u64,
+    /// `None` for events of clients and of the whole network.
+    pub node: Option<NodeId>,
+    /// Whether this step is one of the contradictory facts.
+    pub is_fact: bool,
+    /// The step in the notation of the trace.
+    pub text: String,
+    /// The incoming message, as the system formats it. This is only set for the step that violates the property, and
+    /// for messages that repeat without progress.
+    pub message: Option<String>,
+    /// What the node logged in the violating step, if it spans several lines, as a stack trace does.
+    pub logged: Vec<String>,
+    /// The trace position of the step's last event, or of the preceding event if the step has none.
+    pub line: usize,
+    /// The trace positions of all the step's events. Messages that waited for the disk come after `line`.
+    pub lines: Vec<usize>,
+}
+
+/// Without the label, the definition would seem to contradict the verdict above it.
+fn labeled_statement(property: Property, report: &RunReport, recording: &Recording) -> String {
+    match report.evidence().rule.filter(|rule| {
+        [OF_APPLICATIONS, OF_LIVELOCKS, OF_LAGGING_NODES].iter().any(|rules| rules.contains(rule))
+            || rule.property == Property::SUSPECT
+    }) {
+        _ if property.custom_name().is_some() => statement(property),
+        Some(rule) => format!("Property: {}", rule.statement),
+        None => format!("Property: {}", statement_for(property, !recording.has_system_text)),
+    }
+}
+
+fn is_about_progress(property: Property) -> bool {
+    let of_requests = [Property::NODE_AVAILABILITY, Property::REQUESTS_ANSWERED, Property::ANSWER_RATE];
+    matches!(property, Property::Liveness | Property::Availability) || of_requests.contains(&property)
+}
+
+impl Explanation {
+    /// Explains the violation or the missed expectation of a run.
+    pub fn new(report: &RunReport, recording: &Recording) -> Self {
+        let labeled = |property| labeled_statement(property, report, recording);
+        let statement = report.violated().map(labeled).or_else(|| summary::missed(report, recording));
+        let mut notes = Vec::from_iter(property_text::harm_or_rule(report, recording.missing_declaration));
+        // The cluster has no part in these.
+        if matches!(report.violated(), Some(Property::DeterministicApplication | Property::CompleteEncoding))
+        {
+            return Self { statement, notes, ..Self::default() };
+        }
+        let subjects = subjects_of(report, recording);
+        let names = &recording.services;
+        notes.extend(versions::notes(report, recording).iter().map(|note| with_names(note, names)));
+        subject_of(recording).explain(
+            Self { statement, notes, ..Self::default() },
+            report,
+            recording,
+            &subjects,
+        )
+    }
+
+    /// Completes the explanation with the steps that establish the facts, and those that led to them.
+    pub(crate) fn with_steps_of_state_machine(
+        self,
+        report: &RunReport,
+        recording: &Recording,
+        subjects: &Subjects,
+    ) -> Self {
+        let Self { statement, mut notes, .. } = self;
+        let run = Steps::new(recording, Time::ZERO + report.virtual_time);
+        let mut selection = evidence::select(report, &run, subjects);
+        notes.extend(summary::notes(&run, subjects));
+        let is_wrong_answer = matches!(
+            report.violated(),
+            Some(Property::Linearizability | Property::StaleReads | Property::ExactlyOnce)
+        );
+        if is_wrong_answer {
+            notes.extend(subjects.operations.first().and_then(|read| selection.add_late_messages(*read)));
+            for write in failed_writes::failed_writes(&run, &recording.history, subjects) {
+                selection.add(Rank::Fact, write.steps);
+                notes.push(write.note);
+            }
+        }
+        if report.violated().is_none_or(is_about_progress) {
+            notes.extend(selection.add_stalled_transfer());
+        }
+        notes.extend(selection.violating.and_then(|step| unwritten_entries::note(&run, step)));
+        notes.extend(summary::damage(&run, subjects));
+        notes.extend(omission(recording));
+        let mut shown = SortedMap::new();
+        let mut lines = 0;
+        let lines_max = if run.has_system_text { OWN_STEP_LINES_MAX } else { STEP_LINES_MAX };
+        for (rank, position) in selection.best_first() {
+            let mut step = step_text::shown(&selection, position, rank == Rank::Fact);
+            if selection.violating == Some(position) {
+                // A step that panics leaves only its input. That of a sync or of background work is no line.
+                step.number = report.steps;
+            }
+            lines += step.text_lines().len();
+            if lines_max < lines && !step.is_fact {
+                break;
+            }
+            shown.insert(position, step);
+        }
+        for position in versions::changing_steps(&run, recording) {
+            shown.get_or_insert_with(position, || step_text::shown(&selection, position, false));
+        }
+        if recording.is_shrunk {
+            let ranked = Vec::from_iter(shown.keys().copied());
+            for position in small_runs::required_steps(&run, &ranked, is_wrong_answer) {
+                shown.get_or_insert_with(position, || step_text::shown(&selection, position, false));
+            }
+        }
+        if run.has_system_text {
+            notes.extend(summary::notation(&run, shown.keys().copied()));
+        }
+        let steps = Vec::from_iter(shown.into_values());
+        Self {
+            statement,
+            notes,
+            left_out: run.steps.len() - steps.len(),
+            debug_options: break_options(&steps),
+            steps,
+            path: Vec::new(),
+            states: summary::states(&run),
+            operations: subjects.operations.clone(),
+        }
+    }
+
+    /// The explanation as lines of text. The first line of a fact begins with `*`.
+    pub fn text_lines(&self) -> Vec<String> {
+        let (lead, notes) =
+            self.notes.split_at(self.notes.iter().take_while(|note| note.starts_with(LEAD)).count());
+        let sentences = lead.iter().chain(&self.statement).chain(notes);
+        let mut lines: Vec<String> = sentences.flat_map(|text| wrapped("  ", 2, text)).collect();
+        if self.steps.iter().any(|step| step.is_fact) {
+            lines.push(format!(
+                "  The conflicting steps (*) and the steps that led to them ({} more not shown):",
+                self.left_out
+            ));
+        } else if 0 < self.left_out && !self.steps.is_empty() {
+            lines.push(format!("  The last relevant steps ({} more not shown):", self.left_out));
+        }
+        lines.extend(self.steps.iter().flat_map(ShownStep::text_lines));
+        if !self.states.is_empty() {
+            lines.push("  At the end:".to_owned());
+            lines.extend(self.states.iter().flat_map(|state| wrapped("    ", 6, state)));
+        }
+        lines
+    }
+
+    /// The line that says how to stop at one of the steps. `replay` is the command that repeats the run.
+    pub fn debug_line(&self, replay: &str) -> Option<String> {
+        Some(format!("Debug:   {replay} {}", self.debug_options.as_ref()?))
+    }
+}
+
+/// The step at which a debugger learns the most: the last fact of a node, or else the last step of one.
+pub fn telling_step(steps: &[ShownStep]) -> Option<&ShownStep> {
+    steps.iter().filter(|step| step.node.is_some()).max_by_key(|step| step.is_fact)
+}
+
+/// The options of `replay` that pause before the [`telling_step`].
+pub fn break_options(steps: &[ShownStep]) -> Option<String> {
+    Some(format!("--break {}", telling_step(steps)?.number))
+}
+
+impl ShownStep {
+    /// Time, step and text in the columns of the trace.
+    fn text_lines(&self) -> Vec<String> {
+        let (mark, at) = (if self.is_fact { '*' } else { ' ' }, Duration::from(self.at.since_start()));
+        let columns = format!("{mark}{:>3}.{:06}s {:>7}  ", at.as_secs(), at.subsec_micros(), self.number);
+        let indent = columns.len() + 3;
+        let mut lines = wrapped(&columns, indent, &self.text);
+        if let Some(message) = &self.message {
+            lines.extend(wrapped(&format!("{:indent$}input: ", ""), indent, message));
+        }
+        lines.extend(self.logged.iter().map(|line| format!("{:indent$}{line}", "")));
+        lines
+    }
+}
+
+/// The [`Explanation`] of a run as lines of text.
+pub fn explain(report: &RunReport, recording: &Recording) -> Vec<String> {
+    Explanation::new(report, recording).text_lines()
+}
+
+/// Like [`explain`], but as a single string. Returns `None` if the run violated no property and missed no expectation.
+pub fn explanation_text(report: &RunReport, recording: &Recording) -> Option<String> {
+    (report.violation.is_some() || report.missed.is_some()).then(|| explain(report, recording).join("\n"))
+}
+
+/// A sentence about the part of a long run that is left out, if any.
+pub fn omission(recording: &Recording) -> Option<String> {
+    let until = summary::clock(recording.omitted.until?);
+    Some(format!(
+        "This is a long run, so before {until} only the most recent faults and operations were kept."
+    ))
+}
+
+/// `text` after `start`, broken after a semicolon where that suffices, and otherwise between words.
+fn wrapped(start: &str, indent: usize, text: &str) -> Vec<String> {
+    let width = |text: &str| text.chars().count();
+    let clauses = text.split_inclusive("; ").flat_map(before_and_after_content);
+    let pieces = clauses.flat_map(|clause| {
+        let is_long = WIDTH < indent.max(width(start)) + width(clause);
+        clause.split_inclusive(move |c| is_long && c == ' ')
+    });
+    wrapping::wrapped(start, pieces, indent, WIDTH)
+}
+
+/// Splits a clause between a message in the words of its system and the effects of that message.
+fn before_and_after_content(clause: &str) -> [&str; 2] {
+    clause.split_at(clause.find("} ⇨ ").map_or(0, |end| end + "} ".len())).into()
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,27 @@
+//! What the report of a failure is about.
+
+use crate::base::history::HistoryEvent;
+use crate::base::property::Property;
+pub use crate::base::property::Subjects;
+use crate::base::workloads::{Kind, KindExt};
+use crate::engine::report::RunReport;
+use crate::engine::trace::Recording;
+
+pub fn subjects_of(report: &RunReport, recording: &Recording) -> Subjects {
+    let (Some(property), evidence) = (report.violated(), report.evidence()) else {
+        return report.evidence().subjects.clone();
+    };
+    if !matches!(property, Property::Linearizability | Property::StaleReads) && Kind::of(property).is_none() {
+        return evidence.subjects.clone();
+    }
+    let mut operations = evidence.subjects.operations.clone();
+    if let Some((wrong, others)) = evidence.operations.split_first() {
+        operations = [wrong].into_iter().chain(others.iter().rev()).copied().collect();
+    } else if operations.is_empty()
+        && evidence.late_answer_at.is_none()
+        && let Some(HistoryEvent::Completed { operation, .. }) = recording.history.last()
+    {
+        operations.push(*operation);
+    }
+    Subjects { operations, ..Subjects::default() }
+}

@@ -1,0 +1,133 @@
+//! The data of a page that shows a recorded history.
+
+use super::cycle::cycle;
+use super::line_kinds::Kind;
+use super::page_data::{Line, Operation, PageData, Source};
+use crate::base::shared_sort::SharedSort;
+use crate::engine::report::{Fingerprint, SCHEMA_VERSION, VERSION, Verdict};
+use crate::output::artifact::HistoryKind;
+use seaworthy_history::CycleStep;
+use seaworthy_history::formats::{Place, Quotation};
+use seaworthy_history::report::{Counterexample, ShownOperation};
+use std::collections::BTreeMap;
+
+/// The time between two events on the page. Only the order of events is shown, since the unit of their times is not known.
+const EVENT: u64 = 1_000_000;
+
+/// A history that breaks a rule.
+pub struct BrokenHistory<'a> {
+    /// The name of its file.
+    pub name: &'a str,
+    pub rule: &'a str,
+    pub counterexample: &'a Counterexample,
+    /// The counterexample's cycle of transactions, or an empty list if it isn't a cycle.
+    pub cycle: &'a [CycleStep],
+    /// The quotations for each of the counterexample's operations, or an empty list if there are none.
+    pub quotations: &'a [Vec<Quotation>],
+}
+
+fn place_name(Place { file, line, .. }: &Place) -> String {
+    if file.is_empty() { format!("line {line}") } else { format!("{file}:{line}") }
+}
+
+impl BrokenHistory<'_> {
+    fn source(&self, operation: usize, is_end: bool) -> Option<Source> {
+        let Quotation { place, text, time, .. } = self.quotations.get(operation)?.get(usize::from(is_end))?;
+        Some(Source { place: place_name(place), time: time.clone(), text: text.clone() })
+    }
+}
+
+impl PageData {
+    pub(super) fn of_history(history: &BrokenHistory<'_>) -> Self {
+        let BrokenHistory { name, rule, counterexample, .. } = *history;
+        let shown = &counterexample.operations;
+        let events = events_in_order(shown);
+        let end = events.len() as u64 * EVENT;
+        let mut processes: Vec<String> = Vec::new();
+        let mut numbers: BTreeMap<&str, u32> = BTreeMap::new();
+        let mut lines = Vec::new();
+        let mut operations = Vec::new();
+        let mut positions = BTreeMap::new();
+        for (number, (_, is_end, index)) in events.iter().enumerate() {
+            let (at, line, operation) = (number as u64 * EVENT, lines.len(), &shown[*index]);
+            let word = if *is_end { "ends:  " } else { "starts:" };
+            let text = format!("{} {word} {}", operation.process, operation.text);
+            lines.push(Line(at, number as u64, None, Kind::Client, text));
+            if *is_end {
+                let ended: &mut Operation = &mut operations[positions[index]];
+                (ended.until, ended.end, ended.outcome) = (at, Some(line), Some(HistoryKind::Ok));
+                continue;
+            }
+            let client = *numbers.entry(&operation.process).or_insert_with(|| {
+                processes.push(operation.process.clone());
+                processes.len() as u32
+            });
+            positions.insert(*index, operations.len());
+            operations.push(Operation {
+                client,
+                from: at,
+                until: end,
+                line,
+                end: None,
+                outcome: None,
+                key: String::new(),
+                command: operation.text.clone(),
+                answer: None,
+                is_involved: operation.is_involved,
+            });
+        }
+        let position = |index| positions.get(&index).copied();
+        let orders = counterexample.orders.iter().filter_map(|order| order.renamed(position));
+        let involved_ends = operations.iter().filter(|operation| operation.is_involved);
+        Self {
+            schema_version: SCHEMA_VERSION,
+            version: VERSION,
+            scenario: name.to_owned(),
+            claim: String::new(),
+            start: None,
+            seed: String::new(),
+            fingerprint: Fingerprint(0),
+            verdict: Verdict::Violation,
+            headline: format!("VIOLATION {rule}: {}", counterexample.reason),
+            end,
+            nodes: 0,
+            clients: processes.len() as u32,
+            focus: involved_ends.filter_map(|operation| operation.end).max(),
+            lines,
+            bands: Vec::new(),
+            logs: Vec::new(),
+            named_indexes: Vec::new(),
+            progress: Vec::new(),
+            states: Vec::new(),
+            has_own_words: false,
+            is_of_server: false,
+            services: Vec::new(),
+            fault: None,
+            packets: Vec::new(),
+            absences: Vec::new(),
+            cuts: Vec::new(),
+            arrows: Vec::new(),
+            calls: Vec::new(),
+            client_lines: Vec::new(),
+            operations,
+            wrong: counterexample.wrong.and_then(position),
+            orders: orders.map(Into::into).collect(),
+            cycle: cycle(history.cycle, &position),
+            why: None,
+            processes: Some(processes),
+            sources: events.iter().map(|(_, is_end, index)| history.source(*index, *is_end)).collect(),
+        }
+    }
+}
+
+/// For each event: its time, whether it is an end, and the index of its operation.
+fn events_in_order(operations: &[ShownOperation]) -> Vec<(u64, bool, usize)> {
+    let mut events = Vec::new();
+    for (index, operation) in operations.iter().enumerate() {
+        events.push((operation.start, false, index));
+        events.extend(operation.end.map(|end| (end, true, index)));
+    }
+    // An operation that starts when another one ends is concurrent with it: starts come first.
+    events.sort_shared();
+    events
+}

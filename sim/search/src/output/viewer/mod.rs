@@ -1,0 +1,89 @@
+//! Shows a recorded run as one self-contained HTML page: a timeline with a lane per node and client, and the trace.
+//!
+//! The page is a function of the run, and loads nothing from elsewhere. The texts of a scenario are not trusted: they
+//! are embedded as escaped JSON, and the page shows them as text, never as markup.
+//!
+//! The playground uses the same scripts: it has the elements of `page.html`, and calls `showRun` as often as it likes. They
+//! need no inline script, inline style or `eval`. It leaves out `start.js` and the folder `panels`, since it shows no server and no
+//! recorded history, and its download is limited.
+
+mod page_data;
+mod line_kinds;
+mod counterexample;
+mod cycle;
+mod logs;
+mod states;
+mod why;
+
+pub use counterexample::BrokenHistory;
+
+use crate::engine::report::RunReport;
+use crate::engine::trace::Recording;
+use crate::scenarios::Scenario;
+use page_data::PageData;
+
+/// About the most bytes that the lines of a page take, and those of one line without its text.
+const LINE_BYTES_MAX: usize = 8 << 20;
+const BYTES_PER_LINE: usize = 60;
+
+const PAGE: &str = include_str!("page.html");
+const STYLE: &str = concat!(include_str!("style.css"), include_str!("panels/style.css"));
+const SCRIPT: &str = concat!(
+    include_str!("model.js"),
+    include_str!("draw.js"),
+    include_str!("nodes.js"),
+    include_str!("messages.js"),
+    include_str!("operations.js"),
+    include_str!("logs.js"),
+    include_str!("states.js"),
+    include_str!("legend.js"),
+    include_str!("list.js"),
+    include_str!("navigation.js"),
+    include_str!("interaction.js"),
+    include_str!("panels/sequence_rows.js"),
+    include_str!("panels/sequence.js"),
+    include_str!("panels/conflict.js"),
+    include_str!("panels/cycle.js"),
+    include_str!("panels/plots.js"),
+    include_str!("panels/output.js"),
+    include_str!("start.js")
+);
+
+/// The page of a run of `scenario`. The timeline needs a trace that was recorded in this process: one that was read
+/// from a file is only shown as text. Of a long run, the page shows the end.
+pub fn page(scenario: &Scenario, report: &RunReport, recording: &Recording) -> String {
+    let mut bytes = 0;
+    let too_many = recording.trace.iter().rposition(|line| {
+        bytes += BYTES_PER_LINE + line.text.len();
+        LINE_BYTES_MAX < bytes
+    });
+    let end = too_many.filter(|line| recording.omitted.carried_lines < *line).map(|line| {
+        let mut end = recording.clone();
+        end.omit_before(recording.start_of_step(line), None);
+        end
+    });
+    page_of(&PageData::new(scenario, report, end.as_ref().unwrap_or(recording)))
+}
+
+/// The data of that page, which `showRun` takes as JSON.
+pub fn data(scenario: &Scenario, report: &RunReport, recording: &Recording) -> impl serde::Serialize + use<> {
+    PageData::new(scenario, report, recording)
+}
+
+pub fn history_page(history: &BrokenHistory<'_>) -> String {
+    page_of(&PageData::of_history(history))
+}
+
+fn page_of(data: &PageData) -> String {
+    let data = serde_json::to_string(data).expect("the keys of the data are strings");
+    // The data is inserted last, so that a placeholder in it is not replaced.
+    PAGE.replacen("{style}", STYLE, 1).replacen("{script}", SCRIPT, 1).replacen("{data}", &escaped(&data), 1)
+}
+
+/// Escapes `<` in JSON, so that no text can end the element that contains it, or start a comment.
+fn escaped(json: &str) -> String {
+    json.replace('<', r"\u003c")
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,52 @@
+//! Lets a generator observe a system before it writes a scenario.
+
+use super::Scenario;
+use super::model::NodeSituation;
+use super::survey_event::SurveyEvent;
+use crate::base::time::Time;
+use crate::interface::replica::MessageFacts;
+use std::any::Any;
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+
+type Finding = Arc<OnceLock<Box<dyn Any + Send + Sync>>>;
+
+/// Makes the runs of a survey, and remembers what was concluded from them.
+pub struct Surveyor {
+    run: Box<dyn Fn(&Scenario) -> SurveyRun + Send + Sync>,
+    findings: Mutex<BTreeMap<(&'static str, u64), Finding>>,
+}
+
+pub struct SurveyRun {
+    /// In the order of their times.
+    pub events: Vec<SurveyEvent>,
+    /// The messages that the nodes of a protocol have sent. Empty for a server.
+    pub(crate) messages: Vec<(Time, MessageFacts)>,
+    /// The situation and the `next_move` of each wait that did not time out.
+    pub reached_pairs: Vec<(NodeSituation, String)>,
+    /// Whether the run reached its end, rather than being cut short by a server crash or a limit.
+    pub is_whole: bool,
+}
+
+impl Surveyor {
+    pub fn new(run: impl Fn(&Scenario) -> SurveyRun + Send + Sync + 'static) -> Self {
+        Self { run: Box::new(run), findings: Mutex::default() }
+    }
+
+    pub fn run(&self, scenario: &Scenario) -> SurveyRun {
+        (self.run)(scenario)
+    }
+
+    /// Calls `find` once for each question and seed. Other threads that ask the same wait for its result.
+    pub fn once<T: Any + Clone + Send + Sync>(
+        &self,
+        question: (&'static str, u64),
+        find: impl FnOnce() -> T,
+    ) -> T {
+        let finding = Arc::clone(
+            self.findings.lock().unwrap_or_else(PoisonError::into_inner).entry(question).or_default(),
+        );
+        let found = finding.get_or_init(|| Box::new(find()));
+        found.downcast_ref::<T>().expect("each question has one type of answer").clone()
+    }
+}

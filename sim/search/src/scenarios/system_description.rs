@@ -1,0 +1,336 @@
+//! What scenarios need to know about the system for which they are read or generated.
+
+use super::CommandText;
+use super::model::{Action, FaultPointRule, HoldsFor, Operations, Scenario, TimelineEvent, Workload};
+use super::random_operations::RandomOperations;
+use super::restrictions::restrict;
+use super::scalar::Ppm;
+use super::surveyor::Surveyor;
+use crate::base::capabilities::Feature;
+use crate::base::declaration::Declaration;
+use crate::base::fault::FaultKind;
+use crate::base::nearest_name::nearest;
+use crate::base::program::program;
+use crate::base::property::{Property, PropertyRule};
+use crate::files::tested::TestedFiles;
+use crate::interface::custom_property::When;
+use crate::interface::replica::InjectedBug;
+use crate::subject::{StateMachines, Subject};
+use serde::{Deserialize, Serialize};
+use std::collections::BTreeSet;
+use std::fmt;
+use std::sync::Arc;
+
+/// The most names of bugs that a message lists.
+const LISTED_BUGS_MAX: usize = 20;
+
+/// Describes a system under test as plain data, without its types or code. It holds everything that differs between
+/// systems. The default describes `seaworthy-core` with the key-value store.
+#[derive(Clone)]
+pub struct SystemDescription {
+    #[doc(hidden)]
+    pub name: String,
+    #[doc(hidden)]
+    pub declaration: Declaration,
+    /// How systems of its kind are searched.
+    #[doc(hidden)]
+    pub subject: &'static dyn Subject,
+    /// The narrowest class of bundled scenarios that it must pass.
+    #[doc(hidden)]
+    pub class: HoldsFor,
+    #[doc(hidden)]
+    pub bugs: Arc<[InjectedBug]>,
+    /// The declared marks.
+    #[doc(hidden)]
+    pub marks: &'static [&'static str],
+    #[doc(hidden)]
+    pub fault_points: &'static [&'static str],
+    /// Whether any random scenario may switch them on. Otherwise only a move of a generator does.
+    #[doc(hidden)]
+    pub draws_fault_points: bool,
+    #[doc(hidden)]
+    pub commands: Arc<dyn CommandText>,
+    #[doc(hidden)]
+    pub properties: Vec<(Property, When)>,
+    /// The `S` of `Sweep::<S>`; `None` if it has no Rust type.
+    #[doc(hidden)]
+    pub type_in_tests: Option<String>,
+    /// The installed program that contains it, and so can repeat the runs of its tests and fuzz targets.
+    #[doc(hidden)]
+    pub program: Option<&'static str>,
+    /// Whether `bugs` saves and prints the run that finds each bug, before its table.
+    #[doc(hidden)]
+    pub saves_found_bugs: bool,
+    /// Protocols and the servers of system files have one, if the description comes from their simulator.
+    #[doc(hidden)]
+    pub surveyor: Option<Arc<Surveyor>>,
+    #[doc(hidden)]
+    pub images: BTreeSet<UsedImage>,
+    /// The real files of its program, and of the old version if it has one. Empty if the system is linked into this program.
+    #[doc(hidden)]
+    pub files: Vec<Arc<dyn TestedFiles>>,
+}
+
+/// The image of a role, or of a system file without roles.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct UsedImage {
+    /// Empty for the whole file.
+    pub role: String,
+    /// The key `image`, or else `root`.
+    pub name: String,
+    /// The SHA-256 of its configuration.
+    pub id: String,
+}
+
+impl SystemDescription {
+    /// The real files that have changed since one of the system's runs first used them.
+    #[doc(hidden)]
+    pub fn changed_files(&self) -> Vec<String> {
+        self.files.iter().flat_map(|files| files.changed()).collect()
+    }
+
+    /// Like [`changed_files`](Self::changed_files), after two runs that should be equal have differed. Any new name in a listed folder
+    /// can explain that, and counts as changed from now on.
+    #[doc(hidden)]
+    pub fn blame_files(&self) -> Vec<String> {
+        self.files.iter().for_each(|files| files.blame_listings());
+        self.changed_files()
+    }
+
+    /// Whether a real file belongs to one of the system's unpacked images.
+    #[doc(hidden)]
+    pub fn has_in_image(&self, path: &std::path::Path) -> bool {
+        self.images.iter().any(|image| path.iter().any(|part| *part == *image.id))
+    }
+}
+
+impl fmt::Debug for SystemDescription {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.name)
+    }
+}
+
+impl SystemDescription {
+    /// Whether the system comes from a system file.
+    #[doc(hidden)]
+    pub fn is_file(&self) -> bool {
+        self.surveyor.is_some() && self.declaration.server.is_some()
+    }
+
+    /// A state machine without properties of its own.
+    #[doc(hidden)]
+    pub fn new(
+        name: String,
+        declaration: Declaration,
+        bugs: Vec<InjectedBug>,
+        commands: Arc<dyn CommandText>,
+    ) -> Self {
+        Self {
+            name,
+            class: if declaration.capabilities.shows_raft_state() {
+                HoldsFor::AnyRaft
+            } else {
+                HoldsFor::AnySystem
+            },
+            declaration,
+            subject: &StateMachines,
+            bugs: bugs.into(),
+            marks: &[],
+            fault_points: &[],
+            draws_fault_points: true,
+            commands,
+            properties: Vec::new(),
+            type_in_tests: None,
+            program: None,
+            saves_found_bugs: true,
+            surveyor: None,
+            images: BTreeSet::new(),
+            files: Vec::new(),
+        }
+    }
+
+    /// The name in reports and saved failures.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The name, the properties that the user has switched off, and the rules that are off.
+    #[doc(hidden)]
+    pub fn name_with_unchecked(&self) -> String {
+        let unchecked: crate::base::sorted_map::SortedSet<_> =
+            self.declaration.unchecked.by_user.iter().collect();
+        let text =
+            unchecked.iter().fold(self.name.clone(), |text, property| format!("{text} without {property}"));
+        let rules = PropertyRule::all().filter(|rule| self.declaration.unchecked.rules.contains(rule));
+        let text = rules.fold(text, |text, rule| format!("{text} without {}", rule.name));
+        if self.declaration.unchecked.harms_only { format!("{text}, harms only") } else { text }
+    }
+
+    /// When a custom property, an assertion or a property of convergence is checked; `None` for all others.
+    #[doc(hidden)]
+    pub fn when(&self, property: Property) -> Option<When> {
+        if property.definition().is_some_and(|row| row.is_eventual) {
+            return Some(When::Eventually);
+        }
+        let own = self.properties.iter().find(|(other, _)| *other == property).map(|(_, when)| *when);
+        own.or_else(|| {
+            (self.declaration.may_assert() && property.custom_name().is_some()).then_some(When::Always)
+        })
+    }
+
+    /// Returns whether a property applies to the system and is enabled.
+    pub fn checks(&self, property: Property) -> bool {
+        self.declaration.checks(property)
+    }
+
+    /// The properties that are checked: the built-in ones, and then the custom ones.
+    #[doc(hidden)]
+    pub fn checked_properties(&self) -> impl Iterator<Item = Property> {
+        let built_in = crate::base::property::TABLE.iter().map(|row| row.property);
+        built_in.chain(self.custom_properties()).filter(|property| self.checks(*property))
+    }
+
+    /// The custom properties and the assertions that the system declares.
+    #[doc(hidden)]
+    pub fn custom_properties(&self) -> impl Iterator<Item = Property> {
+        let assertions = self.declaration.assertions().iter().map(|name| Property::custom(name));
+        let own = self.properties.iter().map(|(property, _)| *property);
+        own.chain(assertions.filter(|assertion| self.properties.iter().all(|(other, _)| other != assertion)))
+    }
+
+    #[doc(hidden)]
+    pub fn has(&self, feature: Feature) -> bool {
+        self.declaration.capabilities.has(feature)
+    }
+
+    #[doc(hidden)]
+    pub fn supports(&self, fault: FaultKind) -> bool {
+        self.declaration.supports(fault)
+    }
+
+    #[doc(hidden)]
+    pub fn shows_raft_state(&self) -> bool {
+        self.declaration.capabilities.shows_raft_state()
+    }
+
+    pub(crate) fn min_voters(&self) -> u64 {
+        self.declaration.capabilities.min_voters
+    }
+
+    /// The injected bug with this name.
+    pub(crate) fn bug(&self, name: &str) -> Option<&InjectedBug> {
+        self.bugs.iter().find(|bug| bug.has_name(name))
+    }
+
+    /// The injected bug with this name, or a message that says what would be right.
+    #[doc(hidden)]
+    pub fn find_bug(&self, name: &str) -> Result<&InjectedBug, String> {
+        let right = || self.help_for_bug(name, |name| format!("{name:?}"));
+        self.bug(name).ok_or_else(|| format!("there is no injected bug {name:?}; {}", right()))
+    }
+
+    /// What would be right instead of the unknown name of a bug. `quoted` writes a name.
+    #[doc(hidden)]
+    pub fn help_for_bug(&self, name: &str, quoted: fn(&str) -> String) -> String {
+        let names: Vec<&str> = self.bugs.iter().map(|bug| bug.name).collect();
+        match (names.len(), nearest(name, names.iter().copied())) {
+            (0, _) => format!(
+                "{} declares none: add them to `Replica::BUGS`, or to `bugs` in a process's `hello`",
+                self.name
+            ),
+            (1..=LISTED_BUGS_MAX, _) => format!("{} has: {}", self.name, names.join(", ")),
+            (_, Some(near)) => format!("did you mean {}?", quoted(near)),
+            (_, None) => format!("run `{} list bugs` to see the names, such as {:?}", program(), names[0]),
+        }
+    }
+
+    /// Whether the claim of a scenario is about this kind of system.
+    pub(crate) fn is_addressed_by(&self, scenario: &Scenario) -> bool {
+        match scenario.holds_for.unwrap_or(HoldsFor::Seaworthy) {
+            // Their faults begin before a server has started, and it obeys none of their settings.
+            _ if self.declaration.server.is_some() => false,
+            HoldsFor::AnySystem => true,
+            HoldsFor::AnyRaft => self.class != HoldsFor::AnySystem,
+            class => self.class == class,
+        }
+    }
+
+    /// Removes the marks, messages and installed snapshots that a bundled scenario expects, unless this is the built-in
+    /// system. Another one may meet the claim on another path, or not show its path.
+    pub(crate) fn fit_bundled_expectations(&self, scenario: &mut Scenario) {
+        if self.class != HoldsFor::Seaworthy {
+            scenario.expect.retain(|expectation| !expectation.is_occurrence());
+        }
+    }
+
+    /// Whether the system must pass a bundled scenario that is valid for it.
+    pub(crate) fn must_pass(&self, scenario: &Scenario) -> bool {
+        self.is_addressed_by(scenario)
+            && self.declaration.conflict_with(scenario).is_none()
+            && scenario.needs_features.iter().all(|feature| self.declaration.capabilities.has(*feature))
+            && !self
+                .declaration
+                .unchecked
+                .by_user
+                .iter()
+                .chain(
+                    PropertyRule::all()
+                        .filter(|rule| self.declaration.unchecked.names(rule))
+                        .map(|rule| &rule.property),
+                )
+                .any(|property| scenario.expects_violation_of(*property))
+    }
+
+    /// Makes a scenario suit this system that was not drawn for it: that of a user's function, or of a fuzzer's bytes.
+    /// `None` if the result is not valid.
+    #[doc(hidden)]
+    pub fn adapt(&self, mut scenario: Scenario, seed: u64) -> Option<Scenario> {
+        restrict(&mut scenario, &self.declaration);
+        self.add_commands_and_fault_points(&mut scenario, seed);
+        self.validate(&scenario).is_ok().then(|| self.declaration.with_defaults(&scenario).into_owned())
+    }
+
+    /// Gives a random scenario the commands of this system, and switches on the fault points of `seed`.
+    pub(crate) fn add_commands_and_fault_points(&self, scenario: &mut Scenario, seed: u64) {
+        if !self.declaration.has_clients {
+            (scenario.workload, scenario.network.client_loss) = (None, Ppm::ZERO);
+        }
+        self.adapt_commands(&mut scenario.timeline, &scenario.operations, seed);
+        self.reset_fields_of_the_store(scenario);
+        // The generator of servers chooses lower rates, and may have left all points off.
+        if self.draws_fault_points && self.declaration.server.is_none() && scenario.fault_points.is_empty() {
+            let rules = self.fault_points.iter().filter_map(|name| FaultPointRule::random(name, seed));
+            scenario.fault_points.extend(rules);
+        }
+    }
+
+    /// Gives their defaults to the fields that only the key-value store reads, if this system has commands of its own.
+    pub(crate) fn reset_fields_of_the_store(&self, scenario: &mut Scenario) {
+        if let Some(workload) = scenario.workload.as_mut().filter(|_| !self.commands.are_of_the_store()) {
+            Workload { commands: workload.commands, keys: workload.keys, .. } = Workload::default();
+        }
+    }
+
+    /// Replaces the commands of the key-value store by those of this system's application. Leaves out an operation whose text
+    /// cannot be read back, such as JSON with a number that is not finite.
+    #[doc(hidden)]
+    pub fn adapt_commands(&self, timeline: &mut Vec<TimelineEvent>, operations: &Operations, seed: u64) {
+        if !self.declaration.workloads().is_empty() {
+            return RandomOperations::fill(timeline, self.declaration.workloads(), operations, seed);
+        }
+        if !self.declaration.has_clients {
+            timeline.retain(|event| !matches!(event.action, Action::Invoke { .. }));
+        }
+        for (number, mut event) in (0_u64..).zip(std::mem::take(timeline)) {
+            if let Action::Invoke { command, .. } = &mut event.action
+                && let Some(own) = self.commands.instead_of(command, seed ^ number << 32)
+            {
+                if self.commands.check(&own).is_err() {
+                    continue;
+                }
+                *command = own;
+            }
+            timeline.push(event);
+        }
+    }
+}

@@ -1,0 +1,164 @@
+//! Checks the workload, and the operations of a server's workloads.
+
+use super::{Validator, longest};
+use crate::base::property::Property;
+use seaworthy_history::workloads::OPERATIONS;
+use crate::base::time::Span;
+use crate::base::workloads::{Command, without_size};
+use crate::scenarios::diagnostic::json_path::Path;
+use crate::scenarios::message_wording::shown;
+use crate::scenarios::model::{Action, ReadModeName, Workload};
+
+/// A valid command of this type.
+fn example(name: &str) -> Option<String> {
+    let fields =
+        OPERATIONS.iter().find(|operation| operation.name == name)?.fields.iter().filter_map(|field| {
+            let value = match (*field, name) {
+                ("owner" | "token", _) | ("lease_ms", "renew") => return None,
+                ("key", _) => r#""a""#,
+                ("accesses", _) => r#"[{"type": "append", "key": "a", "value": 7}]"#,
+                ("wait_ms" | "lease_ms", _) => "1000",
+                ("to", _) => "8",
+                _ => "7",
+            };
+            Some(format!(r#", "{field}": {value}"#))
+        });
+    Some(format!(r#"{{"type": "{name}"{}}}"#, String::from_iter(fields)))
+}
+
+impl Validator<'_> {
+    /// Refuses all operations for a system without clients.
+    fn refuse_clients(&mut self) {
+        let message = format!("{} has no clients", self.system.name);
+        if self.scenario.workload.is_some() {
+            self.report("E0220", &Path::ROOT.key("workload"), &message, "remove the workload");
+        }
+        for (position, event) in self.scenario.timeline.iter().enumerate() {
+            if matches!(event.action, Action::Invoke { .. }) {
+                self.report(
+                    "E0220",
+                    &Path::ROOT.key("timeline").index(position),
+                    &message,
+                    "remove this operation",
+                );
+            }
+        }
+    }
+
+    pub(super) fn workload(&mut self) {
+        if !self.system.declaration.has_clients {
+            return self.refuse_clients();
+        }
+        let Some(workload) = &self.scenario.workload else { return };
+        let root = Path::ROOT.key("workload");
+        self.range(&root.key("clients"), u64::from(workload.clients), 1, 64);
+        self.range(&root.key("keys"), u64::from(workload.keys), 1, 1000);
+        if workload.commands.values().all(|weight| *weight == 0) {
+            let help = "give at least one command a weight above 0, such as `{\"SET\": 1, \"GET\": 2}`, or leave `commands` out";
+            self.report("E0210", &root.key("commands"), "all commands have weight 0", help);
+        }
+        if workload.reads.values().all(|weight| *weight == 0) {
+            let help =
+                "give at least one mode a weight above 0, such as `{\"leader\": 1}`, or leave `reads` out";
+            self.report("E0210", &root.key("reads"), "all read modes have weight 0", help);
+        }
+        if workload.reads.get(&ReadModeName::Lease).is_some_and(|weight| *weight > 0) {
+            self.leases(&root.key("reads").key("lease"));
+        }
+        let Workload { clients, sticky_readers: readers, sticky_writers: writers, .. } = *workload;
+        if readers > clients {
+            let message = format!("cannot have {readers} sticky readers with only {clients} clients");
+            let help = format!("use at most {clients}, the number of `clients`");
+            self.report("E0208", &root.key("sticky_readers"), message, help);
+        } else if writers > clients - readers {
+            let message = format!("cannot have {writers} sticky writers among {clients} clients");
+            let help = format!(
+                "use at most {}, the number of clients that are not sticky readers",
+                clients - readers
+            );
+            self.report("E0208", &root.key("sticky_writers"), message, help);
+        }
+        self.timeouts_of_clients(&root, workload);
+        self.start_and_stop(&root, workload);
+    }
+
+    pub(super) fn operations(&mut self) {
+        let (root, operations) = (Path::ROOT.key("operations"), &self.scenario.operations);
+        self.range(&root.key("keys"), operations.keys.into(), 1, 26);
+        self.value_size(&root.key("value_size"), operations.value_size);
+    }
+
+    fn value_size(&mut self, path: &Path<'_>, size: u64) {
+        if let Some(most) = self.system.declaration.server.as_ref().map(|server| server.max_value_size)
+            && most < size
+        {
+            let help = format!("use at most {most}, the server's `max_value_size`");
+            self.report("E0208", path, format!("a value of {size} bytes is too large"), help);
+        }
+    }
+
+    /// Checks a command of the timeline, for a server with workloads.
+    pub(super) fn command_of_workload(&mut self, path: &Path<'_>, text: &str) {
+        let workloads = self.system.declaration.workloads();
+        let mistake = match Command::parse(text) {
+            Ok(mut command) if workloads.iter().any(|workload| workload.has(&command)) => {
+                let sizes = command.values_mut().into_iter().filter_map(|value| Some(without_size(value)?.1));
+                return self.value_size(path, sizes.max().unwrap_or(0));
+            }
+            Ok(Command::Subscribe { .. }) if self.system.checks(Property::LOG) => {
+                "a subscription can begin beyond the end only if the log declares `starts_ahead`".into()
+            }
+            Ok(command) => {
+                format!("{} does not declare the operation `{}`", self.system.name, command.name())
+            }
+            Err(mistake) => mistake,
+        };
+        let types = Vec::from_iter(workloads.iter().flat_map(|workload| workload.operations()));
+        let json = serde_json::from_str::<serde_json::Value>(text).unwrap_or_default();
+        let help = match types.iter().find(|name| json["type"] == **name).and_then(|name| example(name)) {
+            Some(example) => format!("for example, {example}"),
+            None => format!("write an object whose `type` is one of: {}", types.join(", ")),
+        };
+        self.report("E0203", path, shown(&mistake, 300), help);
+    }
+
+    fn timeouts_of_clients(&mut self, root: &Path<'_>, workload: &Workload) {
+        self.distribution(&root.key("think_time"), &workload.think_time);
+        let Workload { attempt_timeout: attempt, operation_timeout: operation, .. } = workload;
+        self.positive(&root.key("attempt_timeout"), *attempt);
+        self.positive(&root.key("operation_timeout"), *operation);
+        if attempt > operation {
+            let default = Workload::default();
+            let set = *operation != default.operation_timeout;
+            let field = if set { "operation_timeout" } else { "attempt_timeout" };
+            let message =
+                format!("`attempt_timeout` ({attempt}) is longer than `operation_timeout` ({operation})");
+            let help = "an operation consists of one or more attempts";
+            self.report("E0209", &root.key(field), message, help);
+        }
+        // Clients without any delay would use all steps of the run without advancing the time.
+        if longest(&workload.think_time) == Span::ZERO
+            && longest(&self.scenario.network.client_latency) == Span::ZERO
+        {
+            let help = "make `think_time` or `network.client_latency` longer than zero";
+            self.report(
+                "E0218",
+                &root.key("think_time"),
+                "clients would issue operations forever without time advancing",
+                help,
+            );
+        }
+    }
+
+    fn start_and_stop(&mut self, root: &Path<'_>, workload: &Workload) {
+        let Workload { start, stop, .. } = workload;
+        self.within_run(&root.key("start"), *start, "use a time within `duration`");
+        if let Some(stop) = stop {
+            self.within_run(&root.key("stop"), *stop, "use a time within `duration`, or leave `stop` out");
+            if stop <= start {
+                let message = format!("clients stop ({stop}) before they start ({start})");
+                self.report("E0209", &root.key("stop"), message, "`stop` must be later than `start`");
+            }
+        }
+    }
+}

@@ -1,0 +1,150 @@
+//! Runs a candidate, and the variants of it that the search compares. No run is made twice.
+
+use super::effort::STEPS_PER_START;
+use crate::base::property::Property;
+use crate::base::property::rule::NO_LIVELOCK;
+use crate::base::time::{Span, Time};
+use crate::engine::report::{Cutoff, RunReport};
+use crate::engine::trace::Recording;
+use crate::engine::world::Options as WorldOptions;
+use crate::scenarios::model::Scenario;
+use crate::simulator::{RunRequest, Simulator};
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
+
+/// If this many seeds give the same run, the scenario is assumed not to depend on randomness.
+const ALIKE: usize = 3;
+
+/// The reports of all runs so far, by a hash of scenario and seed.
+#[derive(Default)]
+pub(super) struct KnownRuns(BTreeMap<u64, Box<RunReport>>);
+
+/// The runs that one candidate has needed, and that were not known before its round of trials.
+#[derive(Default)]
+pub(super) struct NewRuns(Vec<(u64, Box<RunReport>)>);
+
+/// Makes the runs of one candidate.
+pub(super) struct CandidateRuns<'a> {
+    pub(super) simulator: &'a Simulator,
+    pub(super) known: &'a KnownRuns,
+    /// The current round's runs. They count as new for every candidate, because thread scheduling decides which
+    /// candidate executes them.
+    pub(super) recent: &'a Mutex<KnownRuns>,
+    pub(super) new: NewRuns,
+    /// Whether to record the next run. For a server, that costs less than repeating each run that fails.
+    pub(super) records_next: bool,
+    pub(super) recorded: Option<(RunReport, Recording)>,
+}
+
+impl KnownRuns {
+    pub(super) fn add(&mut self, new: NewRuns) {
+        for (key, report) in new.0 {
+            self.0.insert(key, report);
+        }
+    }
+}
+
+impl NewRuns {
+    /// The cost of the runs, in steps.
+    pub(super) fn steps(&self) -> u64 {
+        self.0.iter().map(|(_, report)| report.steps + STEPS_PER_START).sum()
+    }
+}
+
+impl CandidateRuns<'_> {
+    /// Whether `judge` accepts the run at each of these seeds. If the first [`ALIKE`] runs are equal, the others are
+    /// skipped: the scenario does not depend on randomness.
+    pub(super) fn at_all(
+        &mut self,
+        scenario: &Scenario,
+        seeds: &[u64],
+        max_steps: u64,
+        judge: &mut dyn FnMut(&RunReport) -> bool,
+    ) -> bool {
+        let scenario = ending_at_first_violation(scenario);
+        let hash = xxh3_64(scenario.flat_json().as_bytes());
+        let mut fingerprints = Vec::new();
+        for seed in seeds {
+            if fingerprints.len() == ALIKE && fingerprints.iter().all(|other| *other == fingerprints[0]) {
+                break;
+            }
+            let key = xxh3_64_with_seed(&seed.to_le_bytes(), hash);
+            let report = self.report(key, &scenario, *seed, max_steps);
+            fingerprints.push(report.fingerprint);
+            if max_steps < report.steps || !judge(report) {
+                return false;
+            }
+        }
+        true
+    }
+
+    fn report(&mut self, key: u64, scenario: &Scenario, seed: u64, max_steps: u64) -> &RunReport {
+        let records = std::mem::take(&mut self.records_next);
+        let is_long_enough =
+            |report: &RunReport| !may_have_run_out_of_steps(report) || max_steps <= report.steps;
+        if let Some(report) = self.known.0.get(&key).filter(|report| is_long_enough(report)) {
+            return report;
+        }
+        let recent = || self.recent.lock().expect("nothing panics while it holds the lock");
+        let found = recent().0.get(&key).filter(|report| is_long_enough(report)).cloned();
+        let report = found.unwrap_or_else(|| {
+            // A run may fail in its last step.
+            let options = WorldOptions { max_steps: max_steps + 1, ..WorldOptions::default() };
+            let report = if records {
+                self.recorded
+                    .insert(self.simulator.execute(
+                        RunRequest::new(scenario, seed).with_options(options).recorded_in_any_process(),
+                    ))
+                    .0
+                    .clone()
+            } else {
+                self.simulator.execute(RunRequest::new(scenario, seed).with_options(options)).0
+            };
+            recent().0.insert(key, Box::new(report.clone()));
+            Box::new(report)
+        });
+        self.new.0.push((key, report));
+        &self.new.0.last().expect("it was just added").1
+    }
+}
+
+/// The scenario without one of its injected bugs.
+pub(super) fn without_bug(scenario: &Scenario, bug: &str) -> Scenario {
+    let injected = scenario.injected.iter().filter(|other| *other != bug).cloned().collect();
+    Scenario { injected, ..scenario.without_bugs() }
+}
+
+/// Whether a run goes on after its `duration`, with all faults healed.
+pub fn has_last_phase(scenario: &Scenario) -> bool {
+    scenario.liveness.check || scenario.has_final_reads()
+}
+
+/// The scenario without everything that is scheduled after the violation at `at`.
+pub(super) fn ending(simulator: &Simulator, scenario: Scenario, at: Time) -> Scenario {
+    let duration = Span((at.0 / 1_000_000 + 1) * 1_000_000);
+    if has_last_phase(&scenario) || scenario.duration <= duration {
+        return scenario;
+    }
+    let mut shorter = Scenario { duration, ..scenario.clone() };
+    shorter.timeline.retain(|event| event.at <= duration);
+    shorter.rules.retain(|rule| rule.after.is_none_or(|after| after <= duration));
+    shorter.fault_points.retain(|rule| rule.after.is_none_or(|after| after <= duration));
+    if simulator.system().validate(&shorter).is_ok() { shorter } else { scenario }
+}
+
+/// A run goes on to the violation that its scenario expects. But a regression test expects none, and must fail for the
+/// reason that was shrunk. Without CheckQuorum, availability is checked only if its violation is expected.
+pub(super) fn ending_at_first_violation(scenario: &Scenario) -> Scenario {
+    let mut scenario = scenario.clone();
+    if scenario.cluster.check_quorum || !scenario.expects_violation_of(Property::Availability) {
+        scenario.expect.retain(|expectation| !expectation.is_violation());
+    }
+    scenario
+}
+
+/// With more steps, a run that ended in a livelock might have gone on too.
+fn may_have_run_out_of_steps(report: &RunReport) -> bool {
+    matches!(report.cutoff, Some(Cutoff::Steps | Cutoff::Unsupported))
+        || report.evidence().rule == Some(NO_LIVELOCK)
+}

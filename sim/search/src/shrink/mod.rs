@@ -1,0 +1,310 @@
+//! Shrinks a failing run: finds a scenario that violates the same property with as few nodes, faults and operations as
+//! possible, all of them at fixed times on the timeline.
+//!
+//! A scenario of the swarm describes many runs, and one of them fails. The shrinker replaces random events by those
+//! that happened in this run, and removes what the failure does not need. Each candidate is run, and is accepted if it has
+//! the `same_failure`. So that the cause stays the same, its `environment` is no worse.
+//!
+//! The steps, in the order in which to read them:
+//!
+//! 1. `simplify_scenario` removes faults, settings, clients and nodes while faults still happen at random.
+//! 2. `explicit_timeline` writes the faults, operations and campaigns of the run on the timeline. Delays and losses of
+//!    single messages become rules.
+//! 3. `search` removes events by delta debugging (Zeller and Hildebrandt 2002). `simplify_rules` removes those that only
+//!    keep the count of a rule right. `firings` names the single firings of fault points that matter.
+//! 4. `simplify_values` replaces the remaining values by round times, short names and defaults. `timing` chooses between
+//!    default timeouts and rare heartbeats, whichever gives the shorter explanation.
+//!
+//! The first attempt stays with the given seed. Further attempts try other seeds, as long as `effort` allows.
+//!
+//! As soon as a candidate fails at every seed, all further candidates must do so too: then the failure does not depend
+//! on randomness, and [`ShrunkScenario::any_seed`] is true. Bugs that depend on a random outcome of a disk may never
+//! get there.
+//!
+//! A missed expectation takes the first three steps only, see `missed_expectation`. The violation of a server has other steps, which
+//! need far fewer runs: its [`Subject`](crate::subject::Subject) supplies them.
+//!
+//! The result is a function of the scenario, the seed and the number of candidates. It does not depend on the number of
+//! threads, but on when the shrinker is stopped.
+
+mod name_and_claim;
+mod raft_settings;
+mod regression;
+mod resolved_waits;
+pub mod explicit_timeline;
+pub mod versions;
+pub mod recording_to_scenario;
+pub mod firings;
+mod timing;
+mod ignored_campaigns;
+mod simplify_rules;
+pub mod simplify_values;
+mod wait;
+pub mod test_setup;
+pub mod search;
+pub mod candidate;
+mod trials;
+mod same_failure;
+pub mod candidate_runs;
+mod effort;
+mod environment;
+mod drop_events;
+mod missed_expectation;
+mod size;
+pub mod simplify_scenario;
+
+#[cfg(test)]
+mod tests;
+
+use crate::base::property::Property;
+use crate::scenarios::model::{Expectation, Liveness, Predicate};
+use crate::scenarios::{Scenario, json_text};
+use crate::simulator::Simulator;
+use crate::sweep::Panic;
+use candidate::Candidate;
+use search::{SEEDS_PER_ATTEMPT, Search};
+pub use size::Size;
+pub use size::steps_of_wait;
+use std::fmt;
+use std::num::{NonZeroU64, NonZeroUsize};
+use timing::Timing;
+
+/// The default number of candidates to try. Trying more has rarely produced a smaller run.
+pub const CANDIDATES: NonZeroU64 = NonZeroU64::new(20_000).expect("it is not zero");
+
+/// The most runs of the reduced scenario that are written out. The first with a short explanation ends the search.
+const ATTEMPTS: u64 = 6;
+
+/// The most candidates for each of these runs. The best run gets all remaining candidates.
+const CANDIDATES_PER_ATTEMPT: u64 = 1_500;
+
+/// Options of [`shrink`].
+pub struct Options<'a> {
+    /// The system under test.
+    pub simulator: &'a Simulator,
+    /// The number of threads. It does not change the result.
+    pub jobs: NonZeroUsize,
+    /// The maximum number of candidates to try. Passing a multiple of [`CANDIDATES`] makes the search proportionally
+    /// more patient.
+    pub candidates: u64,
+    /// Polled frequently. Return true to stop with the best scenario found so far.
+    pub stop: &'a (dyn Fn() -> bool + Sync),
+    /// Called whenever a smaller scenario is found, and for a server also when a step begins.
+    pub progress: &'a (dyn Fn(&Progress) + Sync),
+}
+
+/// The progress of shrinking.
+#[derive(Clone, Copy, Debug)]
+pub struct Progress {
+    /// The number of candidates tried so far.
+    pub candidates: u64,
+    /// The current step, as in "dropping features".
+    pub stage: &'static str,
+    /// The size of the smallest failing scenario so far.
+    pub size: Size,
+}
+
+/// How a run fails.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Failure {
+    /// The run violates this property.
+    Violates(Property),
+    /// The run misses this expectation.
+    Misses(Expectation),
+}
+
+impl Failure {
+    /// The property that is violated, if any.
+    pub fn property(&self) -> Option<Property> {
+        match self {
+            Self::Violates(property) => Some(*property),
+            Self::Misses(_) => None,
+        }
+    }
+
+    /// Whether the failure ends a run early, so that the run's length doesn't matter.
+    fn ends_run(&self) -> bool {
+        !matches!(self, Self::Misses(expectation) if expectation.at.is_none() && !expectation.is_time_limit())
+    }
+
+    /// The scenario with no other expectations.
+    fn alone_in(&self, scenario: &Scenario) -> Scenario {
+        let expectation = match self {
+            Self::Violates(property) => Expectation { at: None, that: Predicate::Violated(*property) },
+            Self::Misses(expectation) => expectation.clone(),
+        };
+        Scenario { expect: vec![expectation], ..scenario.clone() }
+    }
+
+    /// The scenario without the liveness phase, unless the failure is at its end.
+    fn without_liveness_phase(&self, scenario: &Scenario) -> Scenario {
+        let mut scenario = scenario.clone();
+        if self.ends_run() {
+            scenario.liveness = Liveness { check: false, ..Liveness::default() };
+        }
+        scenario
+    }
+}
+
+impl fmt::Display for Failure {
+    /// `violates vote_once`, `misses {"leads":1}`.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Violates(property) => write!(f, "violates {}", property),
+            Self::Misses(expectation) => write!(f, "misses {}", json_text::write(&expectation.that)),
+        }
+    }
+}
+
+/// The result of shrinking.
+#[derive(Clone, Debug)]
+pub struct ShrunkScenario {
+    /// The scenario, which is valid. If it violates a property, it expects that, and its name and claim say so.
+    pub scenario: Scenario,
+    /// A seed at which it fails.
+    pub seed: u64,
+    /// Whether the scenario failed with every seed that was tried.
+    pub any_seed: bool,
+    /// How it fails.
+    pub failure: Failure,
+    /// The size of the scenario.
+    pub size: Size,
+    /// The `faults` of that size, without the repairs.
+    pub injected_faults: u64,
+    /// The number of candidates tried.
+    pub candidates: u64,
+    /// Whether [`Options::stop`] ended the search early.
+    pub stopped: bool,
+    /// Whether candidates were left out, because so many before them had passed.
+    pub has_given_up: bool,
+    /// The fingerprint of the run that was shrunk, if it is known.
+    pub given_fingerprint: Option<u64>,
+}
+
+/// The reason why a run cannot be shrunk.
+#[derive(Debug, thiserror::Error)]
+pub enum ShrinkError {
+    /// The scenario is not valid.
+    #[error("the scenario is not valid: {0}")]
+    Invalid(String),
+    /// The search was stopped before it had reproduced the failure.
+    #[error("shrinking was stopped before it reproduced the failure")]
+    Stopped,
+    /// The run panics.
+    #[error("the run at seed {seed} panics, and only violations can be shrunk: {panic}")]
+    Panics {
+        /// The seed.
+        seed: u64,
+        /// The panic message and its place.
+        panic: Panic,
+    },
+    /// The run violates the property even without the injected bugs.
+    #[error("{} is also violated without the injected bugs: remove them from the scenario, and shrink it again", .property)]
+    FailsWithoutBug {
+        /// The property.
+        property: Property,
+    },
+    /// The run doesn't fail, except possibly by missing an expected violation.
+    #[error("there is nothing to shrink: the run at seed {seed} violates no property")]
+    Holds {
+        /// The seed.
+        seed: u64,
+    },
+}
+
+/// Shrinks the run of `scenario` at `seed`.
+///
+/// # Errors
+/// If the scenario is not valid, or the run does not fail.
+pub fn shrink(scenario: &Scenario, seed: u64, options: &Options<'_>) -> Result<ShrunkScenario, ShrinkError> {
+    shrink_with_premise(scenario, seed, options, &|_, _| true)
+}
+
+/// Says whether the failure of a scenario with a seed counts.
+pub type Premise<'a> = &'a (dyn Fn(&Scenario, u64) -> bool + Sync);
+
+/// As [`shrink`], but each candidate must also meet a `premise`, as the given run does.
+pub fn shrink_with_premise(
+    scenario: &Scenario,
+    seed: u64,
+    options: &Options<'_>,
+    premise: Premise<'_>,
+) -> Result<ShrunkScenario, ShrinkError> {
+    options
+        .simulator
+        .system()
+        .validate(scenario)
+        .map_err(|problems| ShrinkError::Invalid(problems[0].message.clone()))?;
+    let shrinker = options.simulator.system().subject.shrinker();
+    let resolved = resolved_waits::same_failure_without_waits(options.simulator, scenario, seed);
+    let scenario = resolved.as_ref().map_or(scenario, |resolved| &resolved.scenario);
+    let mut search = Search::begin(scenario, seed, options, premise, shrinker.has_slow_runs)?;
+    if let Some(resolved) = &resolved {
+        search.given_fingerprint = resolved.given_fingerprint;
+    }
+    if let Failure::Misses(_) = search.failure() {
+        search.effort.set_optional(true);
+        simplify_scenario::drop_features(&mut search);
+        // With other times or names, the expectation would say something else.
+        explicit_timeline::write_out(&mut search);
+        simplify_rules::drop_counted_events(&mut search);
+    } else {
+        wait::with_short_wait(&mut search, shrinker.reduce);
+    }
+    Ok(search.finish())
+}
+
+/// How the violations of one kind of system are shrunk.
+pub struct Shrinker {
+    pub reduce: fn(&mut Search<'_>),
+    pub has_slow_runs: bool,
+    /// Rewrites a scenario that fails at a seed, so that it keeps failing when the program changes. Returns `None` if nothing helps.
+    pub pin: fn(&Simulator, &Scenario, u64) -> Option<Scenario>,
+}
+
+/// Makes all attempts to shrink a violation of a state machine.
+pub(crate) fn reduce(search: &mut Search<'_>) {
+    let given = search.best_candidate();
+    search.is_last_attempt = false;
+    search.effort.limit_candidates(CANDIDATES_PER_ATTEMPT);
+    simplify_scenario::take_large_steps(search);
+    explicit_timeline::write_out(search);
+    simplify_values::simplify(search, Timing::Rare);
+    let first = search.best_candidate();
+    let is_enough = first.is_short() && !search.system().declaration.has_cheap_steps();
+    let best = if is_enough { first } else { try_other_seeds(search, given, first) };
+    search.restore(best);
+    search.take_smallest();
+    search.is_last_attempt = true;
+    search.effort.limit_candidates(u64::MAX);
+    explicit_timeline::write_out(search);
+    let written = search.best_candidate();
+    // Default timeouts are easier to read; rare heartbeats make a shorter explanation.
+    let simplified = [Timing::Rare, Timing::Usual].map(|timing| {
+        search.restore(written.clone());
+        simplify_values::simplify(search, timing);
+        search.best_candidate()
+    });
+    search.restore(simplified.into_iter().min_by_key(Candidate::cost).expect("there are two"));
+}
+
+/// Starts again from the `given` run, and lets candidates fail at any seed. Returns `best`, or a better result.
+fn try_other_seeds(search: &mut Search<'_>, given: Candidate, mut best: Candidate) -> Candidate {
+    search.restore(given);
+    search.effort.set_optional(true);
+    search.effort.limit_candidates(u64::MAX);
+    simplify_scenario::drop_features(search);
+    let reduced = search.best_candidate();
+    for attempt in 0..ATTEMPTS {
+        search.restore(reduced.clone());
+        search.effort.limit_candidates(CANDIDATES_PER_ATTEMPT);
+        if attempt > 0 && (best.is_short() || !search.take_another(attempt, SEEDS_PER_ATTEMPT)) {
+            break;
+        }
+        explicit_timeline::write_out(search);
+        simplify_values::simplify(search, Timing::Rare);
+        best = std::cmp::min_by_key(best, search.best_candidate(), Candidate::cost);
+    }
+    search.effort.set_optional(false);
+    best
+}

@@ -1,0 +1,339 @@
+//! Reads the events of a recorded run in the form in which scenarios have them: actions, operations, campaigns and rules.
+
+use crate::base::history::{ClientId, HistoryEvent, RecordedEvent};
+use crate::base::sorted_map::SortedMap;
+use crate::base::time::{Span, Time};
+use crate::engine::network::{LossCause, Owner};
+use crate::engine::trace::{AppliedAction, Detail, MessageLabel, Record, Recording};
+use crate::interface::replica::{MessageFacts, MessageKind};
+use crate::scenarios::model::{Action, Lasting, ReadModeName, Rule, Scenario, TimelineEvent, Verdict};
+use crate::scenarios::scalar::Target;
+use seaworthy_core::raft::ReadMode;
+use seaworthy_core::role::Role;
+use seaworthy_core::types::NodeId;
+
+/// The applied actions with their times, with or without those of the recovery check. A `heal` of a nemesis only
+/// restores the links that this nemesis has cut, but a `heal` on the timeline restores all links. Therefore the cuts of
+/// others are repeated after it.
+pub(super) fn timeline_of(actions: &[AppliedAction], recovery_check: bool) -> Vec<TimelineEvent> {
+    let mut events: Vec<TimelineEvent> = Vec::new();
+    let mut in_force: Vec<&AppliedAction> = Vec::new();
+    for applied in actions.iter().filter(|applied| recovery_check || applied.owner != Owner::RecoveryCheck) {
+        events.push(TimelineEvent { at: applied.at - Time::ZERO, action: applied.action.clone() });
+        let cuts = |action: &Action| action.facts().begins == Some(Lasting::Cut);
+        let clogs = |action: &Action| action.facts().begins == Some(Lasting::Clogged);
+        let undone: Option<&dyn Fn(&Action) -> bool> = match applied.action {
+            Action::Heal {} => Some(&cuts),
+            Action::Unclog {} => Some(&clogs),
+            _ => None,
+        };
+        match undone {
+            Some(undone) => {
+                in_force.retain(|other| {
+                    !undone(&other.action) || applied.owner != Owner::Timeline && other.owner != applied.owner
+                });
+                let again = in_force.iter().filter(|other| undone(&other.action));
+                events.extend(again.map(|other| TimelineEvent {
+                    at: applied.at - Time::ZERO,
+                    action: other.action.clone(),
+                }));
+            }
+            None if cuts(&applied.action) || clogs(&applied.action) => in_force.push(applied),
+            None => {}
+        }
+    }
+    events
+}
+
+/// The actions that repair all faults before the liveness phase, if the run got there.
+pub(super) fn healing(recording: &Recording) -> Vec<TimelineEvent> {
+    let healed = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)));
+    let Some(at) = healed.map(|line| line.at - Time::ZERO) else { return Vec::new() };
+    let begun = recording.applied.iter().filter_map(|applied| applied.action.facts().begins);
+    let undone = begun
+        .filter(|it| matches!(it, Lasting::Paused(_) | Lasting::FullDisk(_)))
+        .filter_map(Lasting::repair);
+    let mut actions: Vec<Action> = Vec::new();
+    for action in undone.chain([Action::Heal {}, Action::Unclog {}, Action::Restart(vec![Target::All])]) {
+        if !actions.contains(&action) {
+            actions.push(action);
+        }
+    }
+    actions.into_iter().map(|action| TimelineEvent { at, action }).collect()
+}
+
+/// Replaces membership changes, which operators retry, by the single requests that they sent.
+pub(super) fn write_instructions(events: &mut Vec<TimelineEvent>, recording: &Recording) {
+    use crate::engine::trace::InstructionName::ChangeMembership;
+    let changes: Vec<TimelineEvent> =
+        events.extract_if(.., |event| is_retried_change(&event.action)).collect();
+    let requests = recording.trace.iter().filter_map(|line| match line.record {
+        Some(Record::Instructed { node, instruction: ChangeMembership }) => {
+            Some((line.at - Time::ZERO, node))
+        }
+        _ => None,
+    });
+    let mut learnt: Vec<usize> = Vec::new();
+    for (at, node) in requests {
+        let change = changes.iter().rposition(|change| change.at <= at);
+        let Some((number, Action::ChangeMembership { add, learn, remove, .. })) =
+            change.map(|number| (number, &changes[number].action))
+        else {
+            continue;
+        };
+        let node = Some(node.into());
+        // The first request adds new voters as learners.
+        let first = !add.is_empty() && !learnt.contains(&number);
+        learnt.push(number);
+        let action = if first {
+            Action::ChangeMembership { add: Vec::new(), learn: add.clone(), remove: Vec::new(), node }
+        } else {
+            Action::ChangeMembership { add: add.clone(), learn: learn.clone(), remove: remove.clone(), node }
+        };
+        events.push(TimelineEvent { at, action });
+    }
+}
+
+fn is_retried_change(action: &Action) -> bool {
+    matches!(action, Action::ChangeMembership { node: None, .. })
+}
+
+/// The latency of a client's request.
+const REQUEST_LATENCY: Span = Span::millis(1);
+
+/// The operations of the first `clients` clients. Each is sent to the node that the client asked last, which is the one
+/// that answered, if any did.
+pub(super) fn operations(recording: &Recording, clients: u32) -> Vec<TimelineEvent> {
+    let mut asked: SortedMap<ClientId, Vec<(Time, NodeId)>> = SortedMap::new();
+    for line in &recording.trace {
+        match line.record {
+            Some(Record::RequestDelivered { client, node }) => {
+                asked.get_or_default(client).push((line.at, node))
+            }
+            // A server gets packets instead of requests.
+            Some(Record::ReplyDelivered { client, node }) if recording.is_of_server => {
+                asked.get_or_default(client).push((line.at, node));
+            }
+            _ => {}
+        }
+    }
+    let ends = SortedMap::from_iter(recording.history.iter().filter_map(|event| match event {
+        HistoryEvent::Completed { operation, at, .. } => Some((*operation, *at)),
+        HistoryEvent::Invoked { .. } => None,
+    }));
+    let to_timeline = |event: &RecordedEvent| {
+        let HistoryEvent::Invoked { operation, client, command, mode, at } = event else { return None };
+        let until = ends.get(operation).copied().unwrap_or(Time(u64::MAX));
+        let asked = asked.get(client).into_iter().flatten().rev();
+        let mut last = asked.filter(|(when, _)| at <= when && *when <= until).peekable();
+        let node = last.peek().map(|(_, node)| *node);
+        let at = if recording.is_of_server {
+            *at - Time::ZERO
+        } else {
+            // The time from which the client asked only that node.
+            let (first, _) = last.take_while(|(_, other)| Some(*other) == node).last()?;
+            Span((*first - Time::ZERO).0 - (*first - *at).min(REQUEST_LATENCY).0)
+        };
+        (client.0 <= clients)
+            .then(|| TimelineEvent { at, action: invoke(*client, &command.text, *mode, node) })
+    };
+    recording.history.iter().filter_map(to_timeline).collect()
+}
+
+fn invoke(client: ClientId, command: &str, mode: ReadMode, node: Option<NodeId>) -> Action {
+    Action::Invoke {
+        client: client.0,
+        command: command.to_owned(),
+        node: node.map(Target::from),
+        stay: false,
+        read: ReadModeName::non_default(mode),
+    }
+}
+
+/// Changes the number of the client, if the action has one.
+pub fn renumber(action: &mut Action, number: impl FnOnce(u32) -> u32) {
+    if let Action::Invoke { client, .. } | Action::CutClient { client, .. } = action {
+        *client = number(*client);
+    }
+}
+
+/// Removes the cuts of clients that are gone, with which the scenario would not be valid.
+pub fn without_cuts_of_absent_clients(scenario: Scenario) -> Scenario {
+    let stays = |event: &&TimelineEvent| !matches!(event.action, Action::CutClient { client, .. } if !scenario.has_client(client));
+    Scenario { timeline: scenario.timeline.iter().filter(stays).cloned().collect(), ..scenario }
+}
+
+/// All campaigns of the run. If `plain`, only those that went beyond PreVote, without those of leadership transfers.
+pub(super) fn campaigns(recording: &Recording, plain: bool) -> Vec<TimelineEvent> {
+    let mut events = Vec::new();
+    let mut cause = None;
+    for line in &recording.trace {
+        let Some(record) = line.record else { continue };
+        let campaigns = match (record, cause) {
+            (Record::Became { role: Role::Candidate, node, .. }, cause) if plain => {
+                let transfer = |message: MessageFacts| message.kind == MessageKind::TimeoutNow;
+                (!matches!(cause, Some(Record::Delivered { message }) if transfer(message))).then_some(node)
+            }
+            (
+                Record::Became { role: Role::PreCandidate | Role::Candidate, .. },
+                Some(Record::Timeout { node }),
+            ) => (!plain).then_some(node),
+            (Record::Sent { message, .. } | Record::Lost { message, .. }, Some(Record::Timeout { node }))
+                if message.kind == MessageKind::PreVote && message.from == node =>
+            {
+                (!plain).then_some(node)
+            }
+            _ => None,
+        };
+        if let Some(node) = campaigns {
+            events.push(TimelineEvent { at: line.at - Time::ZERO, action: Action::Campaign(node.into()) });
+            cause = None;
+        } else if begins_step(&record) {
+            cause = Some(record);
+        }
+    }
+    events
+}
+
+/// Whether the record is the first of a step, and the cause of the records that follow.
+fn begins_step(record: &Record) -> bool {
+    matches!(
+        record,
+        Record::Delivered { .. }
+            | Record::Timeout { .. }
+            | Record::Campaign { .. }
+            | Record::RequestDelivered { .. }
+            | Record::Instructed { .. }
+            | Record::Synced { .. }
+            | Record::Booted { .. }
+    )
+}
+
+/// A message between nodes.
+pub(super) struct SentMessage {
+    pub(super) at: Time,
+    /// With the kind that rules see, such as `Message(Append)`.
+    pub(super) facts: MessageFacts,
+    /// What became of it; `None` if its link was cut, which is on the timeline.
+    verdict: Option<Verdict>,
+}
+
+/// The messages of a run, in the order in which rules count them.
+pub(super) fn sent_messages(recording: &Recording) -> Vec<SentMessage> {
+    let mut in_flight: Vec<(Time, MessageFacts)> = Vec::new();
+    let mut sent: Vec<SentMessage> = Vec::new();
+    let details = recording.details.iter();
+    let mut inner_kinds = details
+        .filter_map(|placed| match placed.detail {
+            Detail::Label(MessageLabel::Wraps(inner)) => Some((placed.lines_before - 1, inner)),
+            _ => None,
+        })
+        .peekable();
+    for (position, line) in recording.trace.iter().enumerate() {
+        let at = line.at;
+        let inner = inner_kinds.next_if(|(line, _)| *line == position).map(|(_, inner)| inner);
+        let whole = |message: MessageFacts| MessageFacts {
+            kind: inner.map_or(message.kind, |inner| message.kind.wrapping(inner)),
+            ..message
+        };
+        match line.record {
+            Some(Record::Sent { message, arrival }) => {
+                in_flight.push((arrival, message));
+                sent.push(SentMessage {
+                    at,
+                    facts: whole(message),
+                    verdict: Some(Verdict::Delay(arrival - at)),
+                });
+            }
+            Some(Record::Duplicated { message, arrival }) => {
+                in_flight.push((arrival, message));
+                if let Some(original) = sent.last_mut() {
+                    original.verdict = Some(Verdict::Duplicate(arrival - at));
+                }
+            }
+            Some(Record::Lost { message, cause }) => {
+                if let Some(arrived) = in_flight.iter().position(|way| *way == (at, message)) {
+                    in_flight.swap_remove(arrived);
+                    continue;
+                }
+                let is_dropped = matches!(cause, LossCause::Random | LossCause::Full | LossCause::Rule);
+                sent.push(SentMessage {
+                    at,
+                    facts: whole(message),
+                    verdict: is_dropped.then_some(Verdict::Drop),
+                });
+            }
+            Some(Record::Delivered { message }) => in_flight.retain(|way| *way != (at, message)),
+            _ => {}
+        }
+    }
+    sent
+}
+
+/// A rule for each message that was lost, duplicated, or did not arrive after the `usual` latency.
+pub(super) fn message_rules(recording: &Recording, usual: Span) -> Vec<Rule> {
+    let sent = sent_messages(recording);
+    let mut kinds: Vec<MessageKind> = Vec::new();
+    for message in &sent {
+        if !kinds.contains(&message.facts.kind) {
+            kinds.push(message.facts.kind);
+        }
+    }
+    let mut counts: SortedMap<(NodeId, NodeId, MessageKind), u64> = SortedMap::new();
+    let rule = |SentMessage { facts, verdict, .. }| {
+        // A rule for `Message` also counts each `Message(Append)`.
+        for kind in kinds.iter().filter(|kind| kind.covers(facts.kind)) {
+            *counts.get_or_default((facts.from, facts.to, *kind)) += 1;
+        }
+        let count = *counts.get_or_default((facts.from, facts.to, facts.kind));
+        verdict
+            .filter(|verdict| *verdict != Verdict::Delay(usual))
+            .map(|verdict| rule_for(&facts, count, verdict))
+    };
+    sent.into_iter().filter_map(rule).collect()
+}
+
+fn rule_for(message: &MessageFacts, nth: u64, verdict: Verdict) -> Rule {
+    Rule {
+        from: Some(message.from.get()),
+        to: Some(message.to.get()),
+        kind: Some(message.kind),
+        term: None,
+        with_entries: None,
+        nth: Some(nth),
+        after: None,
+        before: None,
+        verdict,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::scenarios::model::Workload;
+
+    fn cut(client: u32) -> Action {
+        Action::CutClient { client, from: vec![Target::Node(1)] }
+    }
+
+    #[test]
+    fn a_cut_client_stays_cut_when_another_nemesis_heals() {
+        let applied = [(0, cut(1)), (1, Action::Heal {}), (0, Action::Heal {})].map(|(nemesis, action)| {
+            AppliedAction { at: Time::ZERO, owner: Owner::Nemesis(nemesis), action }
+        });
+        let written = Vec::from_iter(timeline_of(&applied, false).into_iter().map(|event| event.action));
+        assert_eq!(written, [cut(1), Action::Heal {}, cut(1), Action::Heal {}]);
+    }
+
+    #[test]
+    fn the_cut_of_a_client_goes_with_the_client() {
+        let mut scenario = Scenario::named("x", "It holds.");
+        scenario.workload = Some(Workload { clients: 1, ..Workload::default() });
+        let asks = invoke(ClientId(3), "GET k", ReadMode::Leader, None);
+        scenario.timeline.extend(
+            [cut(1), cut(2), cut(3), asks.clone()].map(|action| TimelineEvent { at: Span::ZERO, action }),
+        );
+        let left = without_cuts_of_absent_clients(scenario).timeline.into_iter().map(|event| event.action);
+        assert_eq!(Vec::from_iter(left), [cut(1), cut(3), asks]);
+    }
+}

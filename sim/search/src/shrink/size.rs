@@ -1,0 +1,83 @@
+//! The size of a failing run.
+
+use crate::base::history::HistoryEvent;
+use crate::engine::network::Owner;
+use crate::engine::report::RunReport;
+use crate::engine::trace::{AppliedAction, Record, Recording};
+use crate::output::explanation::causal_depth;
+use crate::scenarios::Scenario;
+use crate::scenarios::message_wording::count;
+use crate::scenarios::model::Action;
+use std::fmt;
+
+/// The size of a failing run up to its violation, which measures how much there is to read.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Default, serde::Serialize)]
+pub struct Size {
+    /// The number of nodes.
+    pub nodes: u64,
+    /// The number of faults and other actions, including the rules for single messages and the firings of fault points.
+    pub faults: u64,
+    /// The number of client operations and of starts of test commands.
+    pub operations: u64,
+    /// The number of events that led to the violation, see `causal_depth`.
+    pub events: u64,
+    /// The number of checked steps.
+    pub steps: u64,
+}
+
+impl Size {
+    /// The number of faults and operations.
+    pub fn actions(&self) -> u64 {
+        self.faults + self.operations
+    }
+
+    /// In words, if so many of its `faults` are `injected` ones.
+    pub fn text(&self, injected: u64) -> String {
+        self.words(&count(injected, "fault"))
+    }
+
+    fn words(&self, faults: &str) -> String {
+        let (operations, events) = (count(self.operations, "operation"), count(self.events, "event"));
+        format!("{}, {faults}, {operations}, {events}", count(self.nodes, "node"))
+    }
+
+    /// The size of a run of `scenario`.
+    pub fn of(scenario: &Scenario, report: &RunReport, recording: &Recording) -> Self {
+        // The actions of the recovery check are not on the timeline.
+        let is_fault = |applied: &&AppliedAction| {
+            !matches!(applied.action, Action::Invoke { .. } | Action::Test { .. })
+                && applied.owner != Owner::RecoveryCheck
+        };
+        let faults = recording.applied.iter().filter(is_fault).count() + recording.omitted.faults;
+        let tests = recording.applied.iter().filter(|it| matches!(it.action, Action::Test { .. }));
+        let invoked = |event: &&HistoryEvent<_, _>| matches!(event, HistoryEvent::Invoked { .. });
+        Self {
+            nodes: scenario.cluster.servers(),
+            faults: (faults + scenario.rules.len() + recording.firings.len()) as u64,
+            operations: (recording.history.iter().filter(invoked).count()
+                + tests.count()
+                + recording.omitted.operations) as u64,
+            events: causal_depth(report, recording),
+            steps: report.steps,
+        }
+    }
+}
+
+/// How many of the [`Size::faults`] of a run are repairs.
+pub(super) fn repairs_of_run(scenario: &Scenario, recording: &Recording) -> u64 {
+    let applied = recording.applied.iter();
+    applied.filter(|it| it.owner != Owner::RecoveryCheck && it.action.is_repair(scenario)).count() as u64
+}
+
+/// The steps of a run after its faults have ended.
+pub fn steps_of_wait(report: &RunReport, recording: &Recording) -> u64 {
+    let repair = recording.trace.iter().find(|line| matches!(line.record, Some(Record::Healed)));
+    repair.map_or(0, |line| report.steps.saturating_sub(line.step))
+}
+
+impl fmt::Display for Size {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let nouns = if self.faults == 1 { "fault or repair" } else { "faults or repairs" };
+        f.write_str(&self.words(&format!("{} {nouns}", self.faults)))
+    }
+}

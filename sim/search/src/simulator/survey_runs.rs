@@ -1,0 +1,72 @@
+//! Makes the runs in which the generators observe a system. They are not judged.
+
+use super::Simulator;
+use crate::base::randomness::Randomness;
+use crate::base::shared_sort::SharedSort;
+use crate::engine::breakpoint::Handover;
+use crate::engine::run::{ProcessUse, Settings};
+use crate::engine::trace::Record;
+use crate::engine::world::Options;
+use crate::scenarios::Scenario;
+use crate::scenarios::journal::{self, NotedRun};
+use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
+use crate::scenarios::surveyor::{SurveyRun, Surveyor};
+use seaworthy_core::role::Role;
+use crate::base::interleaving::alone;
+use std::borrow::Cow;
+use std::sync::Arc;
+
+/// A survey keeps a record of every step, so a protocol that floods the network has to be stopped early.
+const PROTOCOL_STEPS_MAX: u64 = 300_000;
+
+impl Simulator {
+    pub fn with_survey(mut self) -> Self {
+        let plain = self.clone();
+        self.system.surveyor = Some(Arc::new(Surveyor::new(move |scenario| plain.survey(scenario))));
+        self
+    }
+
+    fn survey(&self, scenario: &Scenario) -> SurveyRun {
+        let is_protocol = self.system.declaration.server.is_none();
+        let usual = Options::default();
+        let max_steps = if is_protocol { PROTOCOL_STEPS_MAX } else { usual.max_steps };
+        let settings = Settings {
+            keeps_records: true,
+            // So its time counts as that of the search.
+            process_use: ProcessUse::KeepOutputs { seed: 0 },
+            ..self.settings(Options { check: false, max_steps, ..usual })
+        };
+        // If the system ends our process, the user needs this scenario to repeat the crash.
+        let _noted = journal::begin(|| NotedRun::Whole(Box::new(Cow::Borrowed(scenario)), 0));
+        let breakpoint = Handover::take();
+        // Other tasks of this thread may be waiting for the survey, so it must not yield to them.
+        let (report, mut recording) = alone(|| (self.run)(scenario, &mut Randomness::seeded(0), settings));
+        breakpoint.put();
+        let mut events = std::mem::take(&mut recording.survey_events);
+        let mut messages = Vec::new();
+        for (at, record) in &recording.records {
+            let (node, kind) = match *record {
+                Record::Sent { message, .. } if is_protocol => {
+                    messages.push((*at, message));
+                    continue;
+                }
+                Record::Delivered { message } => (message.from, SurveyEventKind::PacketTo(message.to)),
+                Record::Became { node, role, .. } => (node, SurveyEventKind::Leads(role == Role::Leader)),
+                _ => continue,
+            };
+            events.push(SurveyEvent { at: *at, node, kind });
+        }
+        events.extend(std::mem::take(&mut recording.exchanges).into_iter().map(|it| SurveyEvent {
+            at: it.at,
+            node: it.caller,
+            kind: SurveyEventKind::Exchange(Box::new(it)),
+        }));
+        events.sort_shared_by_key(|event| event.at);
+        let mut reached_pairs = Vec::new();
+        for (situation, moves) in &report.reached.waits.moves {
+            let reached = moves.iter().filter(|(_, tries)| 0 < tries.succeeded);
+            reached_pairs.extend(reached.map(|(label, _)| (*situation, label.clone())));
+        }
+        SurveyRun { events, messages, reached_pairs, is_whole: scenario.duration <= report.virtual_time }
+    }
+}

@@ -1,0 +1,350 @@
+//! Groups the failures of a sweep by their cause, so that a bug which many runs hit is reported once.
+
+use super::{Failure, FailureCause, Summary};
+use crate::base::property::Property;
+use crate::base::shared_sort::SharedSort;
+use crate::base::short_text::printable;
+use crate::base::sorted_map::SortedMap;
+use crate::engine::report::kind_of_panic;
+use seaworthy_history::workloads::Rule;
+use serde::Serialize;
+
+/// How many characters of the lasting errors fit into the title of a cause.
+const LASTING_ERROR_MAX: usize = 300;
+
+/// The failures that have the same cause.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+pub struct CauseGroup {
+    /// [`Failure::cause_name`], but for a rule or a fact the name of its property, and for the error of a process its message.
+    pub(crate) name: String,
+    /// The [cause id](Failure::cause_id) of the smallest run.
+    pub(crate) id: Option<String>,
+    /// The ids of the group's other runs, because one location can panic with several messages.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    other_ids: Vec<String>,
+    /// The ids of other causes that the same lost update may have.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    related_ids: Vec<String>,
+    /// What the runs of each id have printed, if that is known.
+    #[serde(skip)]
+    printed: SortedMap<String, String>,
+    /// The innermost functions of a crash without a message, whose name does not tell it from others.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    functions: Vec<String>,
+    /// The broken rule, if its property has named ones.
+    pub rule: Option<&'static str>,
+    /// What tells it from other wrong answers by that rule, such as `after a failed sync`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) after: Option<String>,
+    /// The patterns of the lasting errors that tell it from other failures with the same name.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    lasting_error: Option<String>,
+    /// The violated property.
+    property: Option<Property>,
+    /// The file and the line of a panic.
+    place: Option<String>,
+    /// What happened in the smallest run, and its explanation if the run was recorded.
+    detail: String,
+    explanation: Option<String>,
+    /// The steps of the smallest run, if they are known.
+    pub(crate) steps: Option<u64>,
+    /// The version that made the smallest run, if only earlier versions have found this cause.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub earlier_version: Option<String>,
+    /// Positions in [`Summary::failures`], the smallest run first. The runs of earlier versions come last, because they may not repeat.
+    pub failures: Vec<usize>,
+}
+
+impl CauseGroup {
+    pub fn ids(&self) -> impl Iterator<Item = &String> {
+        self.id.iter().chain(&self.other_ids)
+    }
+
+    /// What tells one of its ids from the others; `None` if it has only one.
+    pub fn form_of(&self, id: &String) -> Option<&String> {
+        self.printed.get(id).filter(|_| !self.other_ids.is_empty())
+    }
+
+    /// A sentence that names the causes which may be the same bug.
+    pub fn relation(&self) -> Option<String> {
+        (!self.related_ids.is_empty()).then(|| {
+            format!(
+                "This may be the same bug as {}: one lost update can break each of these rules.",
+                self.related_ids.join(" and ")
+            )
+        })
+    }
+
+    /// A readable name for the cause.
+    pub fn title(&self) -> String {
+        if let (Some(property), Some(function)) = (self.property, self.functions.first()) {
+            let place = self.place.as_ref().map_or_else(String::new, |place| format!(" ({place})"));
+            return format!("{property} in {function}{place}");
+        }
+        let printed = self.id.as_ref().and_then(|id| self.printed.get(id)).filter(|_| self.place.is_none());
+        let name = self.property.zip(printed).map(|(property, printed)| {
+            format!("{}: {printed}", self.rule.map_or_else(|| property.to_string(), str::to_owned))
+        });
+        let name = name.as_deref().or(self.rule).unwrap_or(&self.name);
+        let title = Vec::from_iter([name].into_iter().chain(self.after.as_deref())).join(" ");
+        with_lasting_error(title, self.lasting_error.as_deref())
+    }
+}
+
+impl Failure {
+    /// What tells its run from the others of a sweep.
+    pub(super) fn run_key(&self) -> (String, u64) {
+        (self.argument.clone(), self.seed)
+    }
+
+    /// A line that names the run and what it has broken, before its report: `staged seed 7 fails: vote_once.granted`.
+    pub fn notice(&self) -> String {
+        let evidence = self.evidence();
+        let name = evidence.rule.map_or_else(|| self.short_name(), |rule| rule.name.to_owned());
+        let after = evidence.circumstances().map_or_else(String::new, |words| format!(" {words}"));
+        let notice = format!("{} seed {} fails: {name}{after}", self.argument, self.seed);
+        with_lasting_error(notice, evidence.lasting_cause().as_deref())
+    }
+
+    /// What failures with the same cause have in common: what shrinking keeps of a violation and the circumstances of a wrong
+    /// answer, the place of a panic, or the missed expectation with its scenario.
+    /// Crashes also have the same innermost functions, and failures without a place the same templates.
+    pub fn cause_key(&self) -> String {
+        let evidence = self.evidence();
+        let name = match &self.cause {
+            FailureCause::Violation(found) if evidence.printed().is_some() => found.printed_cause(),
+            _ => self.cause_name(),
+        };
+        let lasting = evidence.lasting_cause().unwrap_or_default();
+        format!("{name}\n{}\n{:?}\n{lasting}", evidence.functions().join("\n"), evidence.circumstances())
+    }
+
+    fn cause_name(&self) -> String {
+        let evidence = self.evidence();
+        let name = self.short_name();
+        match &self.cause {
+            FailureCause::Violation(found) => {
+                Vec::from_iter([found.cause()].into_iter().chain(evidence.circumstances())).join(" ")
+            }
+            FailureCause::NotDeterministic(_) => name,
+            FailureCause::Panic { .. } => format!("{name}: {}", evidence.cause_of_panic()),
+            FailureCause::Expectation(_) => {
+                format!("{}: {}", self.argument, evidence.expected.as_deref().unwrap_or_default())
+            }
+        }
+    }
+}
+
+/// Appends a failure's [lasting errors](crate::base::property::Evidence::lasting_cause) to a line that describes it.
+pub(super) fn with_lasting_error(line: String, error: Option<&str>) -> String {
+    match error {
+        Some(error) => format!("{line}; lasting error: {}", printable(error, LASTING_ERROR_MAX)),
+        None => line,
+    }
+}
+
+impl Summary {
+    /// The number of steps after which a run failed; `None` if it did not end, or an older version made its shard.
+    pub fn steps_of(&self, failure: &Failure) -> Option<u64> {
+        match &failure.cause {
+            FailureCause::Violation(found) => Some(found.step),
+            _ => self.steps_of_missed_expectations.get(&failure.fingerprint?.0).copied(),
+        }
+    }
+
+    /// A key that sorts the smallest failure first.
+    pub(crate) fn size_of(&self, failure: &Failure) -> u64 {
+        self.steps_of(failure).unwrap_or(u64::MAX)
+    }
+
+    /// The causes of the failures, in the order of their smallest runs. Runs of equal size keep their order.
+    pub fn causes(&self) -> Vec<CauseGroup> {
+        let keyed = |(position, failure): (usize, &Failure)| {
+            let is_earlier = self.earlier_version_of(&failure.argument, failure.seed).is_some();
+            (failure.cause_key(), (is_earlier, self.size_of(failure)), position)
+        };
+        let mut sorted: Vec<(String, (bool, u64), usize)> =
+            self.failures.iter().enumerate().map(keyed).collect();
+        sorted.sort_shared();
+        let group = |runs: &[(String, (bool, u64), usize)]| {
+            let smallest = &self.failures[runs[0].2];
+            let evidence = smallest.evidence();
+            let rule = evidence.rule.map(|rule| rule.name);
+            let (place, detail) = (evidence.place.clone(), smallest.cause.detail());
+            let property = smallest.cause.violation().map(|found| found.property);
+            let after = evidence.circumstances();
+            let id = smallest.cause_id();
+            let (mut other_ids, mut printed) = (Vec::new(), SortedMap::new());
+            for failure in runs.iter().map(|(.., position)| &self.failures[*position]) {
+                let evidence = failure.evidence();
+                let Some(own) = failure.cause_id() else { continue };
+                other_ids.extend(Some(own.clone()).filter(|own| Some(own) != id.as_ref()));
+                if let Some(text) = evidence.printed() {
+                    printed.insert(own, text);
+                }
+            }
+            other_ids.sort_shared();
+            other_ids.dedup();
+            let of_crash = evidence
+                .signature
+                .as_ref()
+                .filter(|signature| signature.words.is_empty() && evidence.exit_code.is_some());
+            CauseGroup {
+                id,
+                other_ids,
+                related_ids: Vec::new(),
+                printed,
+                functions: of_crash.map(|signature| signature.functions.clone()).unwrap_or_default(),
+                name: match &place {
+                    _ if rule.is_some() && property != Some(Property::NoPanic)
+                        || after.is_some()
+                        || property == Some(Property::FACTS_AGREE) =>
+                    {
+                        smallest.short_name()
+                    }
+                    Some(place) if !place.contains(".rs:") || of_crash.is_some() => {
+                        format!("{}: {}", smallest.short_name(), kind_of_panic(&detail))
+                    }
+                    _ => smallest.cause_name(),
+                },
+                property,
+                place,
+                detail,
+                explanation: self.explanations.get(&smallest.run_key()).cloned(),
+                rule,
+                after,
+                lasting_error: evidence.lasting_cause(),
+                steps: self.steps_of(smallest),
+                earlier_version: self
+                    .earlier_version_of(&smallest.argument, smallest.seed)
+                    .map(str::to_owned),
+                failures: runs.iter().map(|(.., position)| *position).collect(),
+            }
+        };
+        let mut groups: Vec<CauseGroup> = sorted.chunk_by(|one, next| one.0 == next.0).map(group).collect();
+        groups.sort_shared_by_key(|group| (group.steps.unwrap_or(u64::MAX), group.failures[0]));
+        relate(&mut groups);
+        groups
+    }
+}
+
+/// The rules that one lost update can break. Its kind and the operations after it decide which one it is.
+const OF_LOST_UPDATE: [&[Rule]; 3] = [
+    &[Rule::RegisterLost, Rule::RegisterResurrected, Rule::RegisterStale, Rule::RegisterOrder],
+    &[Rule::CounterLost, Rule::CounterStale],
+    &[Rule::TransactionsLost, Rule::TransactionsStale],
+];
+
+fn relate(groups: &mut [CauseGroup]) {
+    for rules in OF_LOST_UPDATE {
+        let is_related = |group: &CauseGroup| rules.iter().any(|rule| group.rule == Some(rule.name()));
+        let all = Vec::from_iter(
+            groups
+                .iter()
+                .filter(|group| is_related(group))
+                .filter_map(|group| Some((group.rule, group.id.clone()?))),
+        );
+        for group in groups.iter_mut().filter(|group| is_related(group)) {
+            let others = all.iter().filter(|(rule, _)| *rule != group.rule);
+            group.related_ids = others.map(|(_, id)| id.clone()).collect();
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::{Batch, Panic, Source};
+    use super::*;
+    use crate::engine::report::{Missed, RunReport, Verdict};
+    use crate::scenarios::Scenario;
+    use crate::sweep::Outcome;
+    use seaworthy_engine::testing::sample;
+
+    fn violation(property: Property, step: u64, detail: &str) -> Outcome {
+        let mut report = sample(step, Verdict::Violation);
+        let found = report.violation.as_mut().unwrap();
+        (found.property, found.step, found.detail) = (property, step, detail.to_owned());
+        found.restore_evidence(None);
+        Outcome::Finished(report)
+    }
+
+    fn disagreement(step: u64, kind: &str) -> Outcome {
+        let Outcome::Finished(mut report) = violation(Property::FACTS_AGREE, step, "they differ") else {
+            unreachable!()
+        };
+        report.violation.as_mut().unwrap().evidence.kind_of_fact = Some(kind.into());
+        Outcome::Finished(report)
+    }
+
+    fn missed(steps: u64, text: &str) -> Outcome {
+        let mut missed = Missed { text: text.into(), evidence: Box::default() };
+        missed.restore_evidence(None);
+        Outcome::Finished(RunReport { steps, missed: Some(missed), ..sample(steps, Verdict::Expectation) })
+    }
+
+    #[test]
+    fn the_rules_that_one_lost_update_breaks_name_each_other() {
+        let source = Source::fixed("x.json", Scenario::named("x", "It holds."));
+        let mut summary = Summary::of(&[Batch { source, seeds: (0..3).into() }]);
+        for (seed, rule) in (0..).zip(["register.lost", "register.resurrected", "register.phantom"]) {
+            let failure =
+                summary.count(0, seed, &violation(Property::REGISTER, seed, &format!("c1 [{rule}]")));
+            summary.failures.extend(failure);
+        }
+        let [lost, resurrected, phantom] = &summary.causes()[..] else { panic!("there are three causes") };
+        assert_eq!(lost.related_ids, resurrected.id.as_slice());
+        assert_eq!(resurrected.related_ids, lost.id.as_slice());
+        assert!(phantom.related_ids.is_empty());
+    }
+
+    #[test]
+    fn failures_are_grouped_by_cause_with_the_smallest_first() {
+        let outcomes = [
+            Outcome::Panicked(Panic { message: "no disk".into(), location: "a.rs:1:2".into() }),
+            violation(Property::VoteOnce, 90, "n1 voted twice"),
+            missed(70, "expected n1 to lead; n2 does"),
+            violation(Property::VoteOnce, 30, "n2 forgot its vote"),
+            missed(20, "expected n1 to lead; n3 does"),
+            missed(80, "expected n2 to lead; n3 does"),
+            violation(Property::VoteOnce, 30, "n3 voted twice"),
+            violation(Property::NoPanic, 41, "index 7\nis missing (log.rs:7:5)"),
+            violation(Property::NoPanic, 40, "the log is empty (log.rs:7:5)"),
+            violation(Property::NoPanic, 42, "the log is empty (log.rs:9:5)"),
+            violation(Property::NoPanic, 50, "error: no entry 17 (fatal)\ninput: a"),
+            violation(Property::NoPanic, 51, "error: no entry 4 (fatal)\ninput: b"),
+            violation(Property::NoPanic, 60, "error: AssertionError\n    at a.py:1\n    at b.py:1"),
+            violation(Property::NoPanic, 61, "error: AssertionError\n    at a.py:1\n    at c.py:1"),
+            violation(Property::NoPanic, 62, "error: AssertionError\n    at a.py:2"),
+            violation(Property::Monotonicity, 63, "n1 [monotonicity.vote]"),
+            violation(Property::Monotonicity, 64, "n1 [monotonicity.term]"),
+            violation(Property::Monotonicity, 65, "n2 [monotonicity.vote]"),
+            disagreement(66, "entry #"),
+            disagreement(67, "the leader of term #"),
+            disagreement(68, "entry #"),
+        ];
+        let source = Source::fixed("x.json", Scenario::named("x", "It holds."));
+        let mut summary = Summary::of(&[Batch { source, seeds: (0..30).into() }]);
+        for (seed, outcome) in (0..).zip(&outcomes) {
+            let failure = summary.count(0, seed, outcome);
+            summary.failures.extend(failure);
+        }
+        let line = |group: &CauseGroup| {
+            format!("{} {:?} {:?}", group.rule.unwrap_or(&group.name), group.steps, group.failures)
+        };
+        insta::assert_snapshot!(Vec::from_iter(summary.causes().iter().map(line)).join("\n"), @r"
+            x.json: expected n1 to lead Some(20) [4, 2]
+            vote_once Some(30) [3, 6, 1]
+            no_panic: log.rs:7:5 Some(40) [8, 7]
+            no_panic: log.rs:9:5 Some(42) [9]
+            no_panic: error: no entry # (fatal) Some(50) [10, 11]
+            no_panic: error: AssertionError at a.py:1 Some(60) [12, 13]
+            no_panic: error: AssertionError at a.py:2 Some(62) [14]
+            monotonicity.vote Some(63) [15, 17]
+            monotonicity.term Some(64) [16]
+            facts_agree Some(66) [18, 20]
+            facts_agree Some(67) [19]
+            x.json: expected n2 to lead Some(80) [5]
+            panic: a.rs:1:2 None [0]
+        ");
+    }
+}

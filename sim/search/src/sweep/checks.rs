@@ -1,0 +1,170 @@
+//! What a sweep checks. The result of a shard carries it, because the machine that merges may lack the system.
+
+use crate::base::capabilities::Shows;
+use crate::base::declaration::Declaration;
+use crate::base::missing_checks::MissingChecks;
+use crate::base::program::program;
+use crate::base::property::{Property, PropertyRule, rule};
+use crate::base::ruled_out_faults::RuledOutFaults;
+use crate::base::workloads::promises;
+use crate::engine::report::{FoundViolation, RunReport, Verdict};
+use crate::files::tested::TestedProgram;
+use crate::generators::SituationTable;
+use crate::scenarios::{SystemDescription, UsedImage};
+use seaworthy_history::workloads::Rule;
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Checks {
+    /// The properties, rules and declared assertions, without the properties that are switched off.
+    pub(super) names: Vec<String>,
+    /// By name, the runs that have violated it and have not failed for that, because their scenario expects a violation.
+    pub(super) expected_violations: BTreeMap<String, u64>,
+    /// The checks that the system doesn't get.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) missing: Vec<MissingChecks>,
+    #[serde(default, skip_serializing_if = "RuledOutFaults::is_empty")]
+    pub(super) ruled_out: RuledOutFaults,
+    /// The runs that `late-messages` needs to try all its pairs; `None` if the sweep does not use that generator.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) late_message_pairs: Option<u64>,
+    /// Whether a run in which `late-messages` learns the kinds of messages ended early.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) may_miss_message_kinds: bool,
+    /// The pairs that `situations` goes through; `None` if the sweep made no run of that generator.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) situations: Option<SituationTable>,
+    /// Whether the system shows the state of a Raft.
+    pub is_raft: bool,
+    /// What the commands begin with that repeat the runs.
+    pub program: String,
+    /// What a shard has tested. Empty in the shards of releases up to 0.1.7.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) programs: Vec<TestedProgram>,
+    /// The files that the page shows.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub files: BTreeSet<TestedFile>,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub images: BTreeSet<UsedImage>,
+}
+
+/// A program, a library or a setting of the system.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct TestedFile {
+    /// The path starts with `./` if the file is under the system file's folder, so that shards can use different checkouts.
+    pub path: String,
+    pub bytes: u64,
+    pub hash: String,
+}
+
+impl Checks {
+    pub(super) fn of(system: &SystemDescription) -> Self {
+        let mut names = Vec::new();
+        // Suspects have a section of their own, and would be listed as held here.
+        for property in system.checked_properties().filter(|property| *property != Property::SUSPECT) {
+            names.push(property.name().to_owned());
+            let is_listed =
+                |rule: &&PropertyRule| !rule.is_whole_property() && applies(rule, &system.declaration);
+            names.extend(PropertyRule::all_of(property).filter(is_listed).map(|rule| rule.name.to_owned()));
+        }
+        let (is_raft, program) = (system.shows_raft_state(), program().to_owned());
+        let missing = system.declaration.missing_checks();
+        Self {
+            names,
+            expected_violations: BTreeMap::new(),
+            missing,
+            ruled_out: RuledOutFaults::of(&system.declaration),
+            late_message_pairs: None,
+            may_miss_message_kinds: false,
+            situations: None,
+            is_raft,
+            program,
+            programs: Vec::new(),
+            files: BTreeSet::new(),
+            images: system.images.clone(),
+        }
+    }
+
+    pub(super) fn count(&mut self, report: &RunReport) {
+        let expected = report.violation.iter().filter(|_| report.verdict != Verdict::Violation);
+        for name in expected.flat_map(violated_names).chain(report.reached.not_judged.passed.iter().copied())
+        {
+            *self.expected_violations.entry(name.to_owned()).or_default() += 1;
+        }
+    }
+
+    /// Combines the checks of all shards. Returns `None` if any shard has none.
+    pub(super) fn merged<'a>(mut shards: impl Iterator<Item = Option<&'a Self>>) -> Option<Self> {
+        let mut whole = shards.next()??.clone();
+        for shard in shards {
+            whole.files.extend(shard?.files.iter().cloned());
+            whole.situations = whole.situations.or(shard?.situations.clone());
+            whole.images.extend(shard?.images.iter().cloned());
+            for (name, runs) in &shard?.expected_violations {
+                let sum = whole.expected_violations.entry(name.clone()).or_default();
+                *sum = sum.saturating_add(*runs);
+            }
+        }
+        Some(whole)
+    }
+}
+
+/// The name of the property, and that of the rule if it has another one.
+pub(super) fn violated_names(found: &FoundViolation) -> impl Iterator<Item = &'static str> + use<> {
+    let rule = found.evidence.rule.filter(|rule| !rule.is_whole_property());
+    [found.property.name()].into_iter().chain(rule.map(|rule| rule.name))
+}
+
+/// A system has only those rules of a property that are about parts which it shows. A weaker promise waives rules of a workload.
+fn applies(checked: &PropertyRule, declaration: &Declaration) -> bool {
+    let capabilities = &declaration.capabilities;
+    let needs = [
+        (rule::ELECTED_ONCE, capabilities.shows_raft_state()),
+        (rule::HAS_LEADER, capabilities.shows_raft_state()),
+        (rule::OPERATIONS_END, declaration.has_clients),
+        (rule::MEMBERS_CATCH_UP, capabilities.shows != Shows::Answers),
+        (rule::OPERATORS_ARE_OBEYED, declaration.has_operator()),
+        (rule::MEMBERS_SERVE, declaration.server.is_some() && declaration.has_clients),
+        (rule::OLD_KEYS_CHANGE, declaration.has_keys()),
+        (rule::SERVICES_RUN, declaration.has_services()),
+        (rule::HEALTH_CHECKS_PASS, declaration.roles.any_deployment(|it| it.checks_readiness)),
+        (rule::DRIVERS_END, declaration.has_machine()),
+        (rule::CHECKS_END, declaration.has_machine()),
+        // These are only switches. What they find is reported under the suite or the workload.
+        (rule::SUITE_KEEPS_PASSING, false),
+        (rule::SUITE_RUNS_TESTS, false),
+        (rule::LATE_READS_ARE_RIGHT, false),
+        // These only give a better verdict to a run that would be undecided, or would fail anyway.
+        (rule::NO_LIVELOCK, false),
+        (rule::REGISTER_BEHIND, false),
+        (rule::COUNTER_BEHIND, false),
+        (rule::TRANSACTIONS_BEHIND, false),
+    ];
+    let promises = promises(declaration.workloads());
+    let is_waived = Rule::ALL.iter().any(|rule| rule.name() == checked.name && rule.is_waived_by(&promises));
+    // Most violations of `no_panic` name no rule, so the runs cannot be counted by rule.
+    !is_waived
+        && (checked.name != Rule::RegisterDiverged.name() || promises.stale_register_reads)
+        && !rule::OF_PROCESSES.contains(&checked)
+        && needs.into_iter().all(|(rule, is_met)| is_met || rule != checked)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::server_design::ServerDesign;
+    use crate::base::workloads::Workload;
+
+    #[test]
+    fn a_rule_that_a_weaker_promise_waives_is_not_listed() {
+        let lists_repeated = |queue: Workload| {
+            let mut declaration = SystemDescription::default().declaration;
+            declaration.server = Some(ServerDesign::new().workload(queue).into());
+            applies(PropertyRule::named("queue.repeated").unwrap(), &declaration)
+        };
+        assert!(
+            lists_repeated(Workload::queue()) && !lists_repeated(Workload::queue().repeated_deliveries())
+        );
+    }
+}

@@ -1,0 +1,43 @@
+//! Repeats a failing run with one thing changed, so that its report can say what the failure needs.
+
+use super::one_version::compare_with_one_version;
+use crate::engine::report::RunReport;
+use crate::engine::trace::Recording;
+use crate::scenarios::Scenario;
+use crate::simulator::Simulator;
+
+/// The control runs that only one kind of system has.
+pub struct Controls {
+    /// Whether a run has any that may take seconds each.
+    pub are_slow: fn(&Simulator, &Scenario, &RunReport) -> bool,
+    /// Makes them, and returns a sentence about each thing that the failure needs.
+    pub compare: fn(&Simulator, &Scenario, &RunReport, &Recording) -> Vec<String>,
+}
+
+/// Whether the system is a server in other processes, whose runs may take seconds each.
+pub fn has_slow_runs(simulator: &Simulator) -> bool {
+    let declaration = &simulator.system().declaration;
+    declaration.server.is_some() && !declaration.is_linked
+}
+
+/// Whether a run has controls, and they may take seconds each.
+pub fn has_slow_controls(simulator: &Simulator, scenario: &Scenario, report: &RunReport) -> bool {
+    simulator
+        .system()
+        .subject
+        .controls()
+        .is_some_and(|controls| (controls.are_slow)(simulator, scenario, report))
+}
+
+/// Adds the results to the recording. Does nothing for most runs.
+pub fn compare_with_controls(
+    simulator: &Simulator,
+    scenario: &Scenario,
+    report: &RunReport,
+    recording: &mut Recording,
+) {
+    compare_with_one_version(simulator, scenario, report, recording);
+    if let Some(controls) = simulator.system().subject.controls() {
+        recording.needed_faults = (controls.compare)(simulator, scenario, report, recording);
+    }
+}

@@ -1,0 +1,322 @@
+//! What is done with a run that fails, on the command line and in a test: it is repeated with recording, saved and
+//! explained, and the commands to examine it are listed.
+
+use super::{
+    Failure, Outcome, Panic, Source, catch_panic, changed_files_text, compare_with_controls, difference,
+    replay_command, verify_command,
+};
+use crate::base::program::{program, test_command};
+use crate::base::safe_text::path_argument;
+use crate::engine::report::{RunReport, headline, run_identity};
+use crate::engine::run::ProcessUse;
+use crate::engine::trace::{Recording, RecordingLimit};
+use crate::generators::has_fault_in_first_start;
+use crate::output::artifact::long_runs::WHOLE_HISTORY;
+use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_or_renew};
+use crate::output::explanation::{Explanation, explanation_text};
+use crate::scenarios::journal;
+use crate::simulator::{RunRequest, Simulator};
+use std::borrow::Cow;
+use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
+
+/// The outcome of a run, with what its repetition has added.
+pub struct ExaminedRun<'a> {
+    pub simulator: &'a Simulator,
+    pub source: Cow<'a, Source>,
+    pub seed: u64,
+    /// If the repetition differed or panicked, that is the outcome, unless `has_differed` is set.
+    pub outcome: Outcome,
+    /// Trace and history of the run, if it was repeated.
+    pub recording: Option<Recording>,
+    /// The folder of a failing run, or why it could not be saved.
+    pub artifact: Option<Result<PathBuf, ArtifactError>>,
+    failure: Option<Failure>,
+    /// Whether the repetition differed, and the failure was kept because the system [shares state](shares_state).
+    has_differed: bool,
+    /// Whether the recording lacks what [`add_controls`](Self::add_controls) adds.
+    awaits_controls: bool,
+    explained: OnceLock<Explanation>,
+}
+
+impl<'a> ExaminedRun<'a> {
+    /// Repeats a failing run with recording. With `record`, any other run is repeated, too.
+    pub fn new(
+        simulator: &'a Simulator,
+        (source, seed): (&'a Source, u64),
+        outcome: Outcome,
+        record: Option<RecordingLimit>,
+    ) -> Self {
+        let mut run = Self::without_controls(simulator, (source, seed), outcome, record);
+        run.add_controls();
+        run
+    }
+
+    /// The first part of [`new`](Self::new), after which the trace is complete.
+    pub fn without_controls(
+        simulator: &'a Simulator,
+        (source, seed): (&'a Source, u64),
+        outcome: Outcome,
+        record: Option<RecordingLimit>,
+    ) -> Self {
+        let mut run = Self::unrecorded(simulator, (Cow::Borrowed(source), seed), outcome);
+        if run.failure.is_some() || record.is_some() && !run.outcome.is_interrupted() {
+            run.record(ProcessUse::NewToRecord, record.unwrap_or(WHOLE_HISTORY));
+        }
+        run
+    }
+
+    /// A run that has not been repeated.
+    pub fn unrecorded(
+        simulator: &'a Simulator,
+        (source, seed): (Cow<'a, Source>, u64),
+        outcome: Outcome,
+    ) -> Self {
+        let failure = Failure::of_run(&source, seed, &outcome);
+        Self {
+            simulator,
+            source,
+            seed,
+            outcome,
+            recording: None,
+            artifact: None,
+            failure,
+            has_differed: false,
+            awaits_controls: false,
+            explained: OnceLock::new(),
+        }
+    }
+
+    /// Repeats the run with recording, if it has a report.
+    pub fn record(&mut self, process_use: ProcessUse, limit: RecordingLimit) {
+        let Outcome::Finished(report) = &self.outcome else { return };
+        let _noted = journal::begin_named(self.source.argument(), self.seed);
+        match catch_panic(|| {
+            self.simulator.execute(
+                RunRequest::new(&self.source.scenario(self.seed), self.seed)
+                    .recorded_within(limit)
+                    .using(process_use),
+            )
+        }) {
+            Ok((second, recording))
+                if second == *report || report.fails() && is_repetition(report, &second) =>
+            {
+                // With kept outputs, the run only adds to a cause that another one explains.
+                self.awaits_controls = !matches!(process_use, ProcessUse::KeptOutputs { .. });
+                (self.recording, self.explained) = (Some(recording), OnceLock::new());
+            }
+            Ok((second, _)) if second.is_interrupted() => {}
+            Ok((second, recording)) if report.fails() && shares_state(self.simulator) => {
+                if (second.verdict, second.violated()) == (report.verdict, report.violated()) {
+                    self.replace_outcome(Outcome::Finished(second));
+                    self.recording = Some(recording);
+                }
+                self.has_differed = true;
+            }
+            Ok((second, recording)) => match report.settled_with(&second) {
+                Some(settled) => {
+                    let is_recorded =
+                        (settled.fingerprint, settled.steps) == (second.fingerprint, second.steps);
+                    self.replace_outcome(Outcome::Finished(settled));
+                    self.recording = is_recorded.then_some(recording);
+                }
+                None => self.replace_outcome(Outcome::Differed {
+                    first: Box::new(report.clone()),
+                    second: Box::new(second),
+                }),
+            },
+            Err(panic) => self.replace_outcome(Outcome::Panicked(panic)),
+        }
+    }
+
+    /// Makes the further runs that the explanation of a recorded run needs. For a server, they take several times as long as the run.
+    pub fn add_controls(&mut self) {
+        if let (true, Outcome::Finished(report), Some(recording)) =
+            (std::mem::take(&mut self.awaits_controls), &self.outcome, &mut self.recording)
+        {
+            let _noted = journal::begin_named(self.source.argument(), self.seed);
+            compare_with_controls(self.simulator, &self.source.scenario(self.seed), report, recording);
+            self.explained = OnceLock::new();
+        }
+    }
+
+    /// Whether the run still needs control runs that are slow enough that it should be saved and reported without them
+    /// first.
+    pub fn awaits_slow_controls(&self) -> bool {
+        let Outcome::Finished(report) = &self.outcome else { return false };
+        self.awaits_controls
+            && self.recording.is_some()
+            && super::has_slow_runs(self.simulator)
+            && super::has_slow_controls(self.simulator, &self.source.scenario(self.seed), report)
+    }
+
+    /// Adds the controls, and returns the sentences that the explanation has gained. A control that was cut short proves
+    /// nothing, so all are dropped after an interruption.
+    pub fn add_late_controls(&mut self, is_interrupted: fn() -> bool) -> Vec<String> {
+        self.add_controls();
+        let Some(added) = self.recording.as_mut() else { return Vec::new() };
+        if is_interrupted() {
+            added.with_one_version.clear();
+            added.needed_faults.clear();
+        }
+        [&added.with_one_version[..], &added.needed_faults].concat()
+    }
+
+    /// Saves a failing run below `out`, also if its repetition has not ended. This computes its explanation, so print its verdict
+    /// first.
+    pub fn save(&mut self, out: &Path) {
+        let (Outcome::Finished(report), Some(failure)) = (&self.outcome, &mut self.failure) else { return };
+        let recording = self.recording.as_ref();
+        match catch_panic(|| write_or_renew(out, &self.source.scenario(self.seed), report, recording)) {
+            Ok(artifact) => {
+                failure.artifact = artifact.as_ref().ok().cloned();
+                self.artifact = Some(artifact);
+            }
+            Err(panic) => self.replace_outcome(Outcome::Panicked(panic)),
+        }
+    }
+
+    fn replace_outcome(&mut self, outcome: Outcome) {
+        *self = Self::unrecorded(self.simulator, (self.source.clone(), self.seed), outcome);
+    }
+
+    /// How the run failed; `None` if it did not.
+    pub fn failure(&self) -> Option<&Failure> {
+        self.failure.as_ref()
+    }
+
+    /// See [`explanation_text`]; `None` also if the run was not recorded.
+    pub fn explanation(&self) -> Option<String> {
+        let Outcome::Finished(report) = &self.outcome else { return None };
+        explanation_text(report, self.recording.as_ref()?)
+    }
+
+    /// The explanation of a recorded run, which its report and its advice share.
+    pub fn explained(&self) -> Option<&Explanation> {
+        let (Outcome::Finished(report), Some(recording)) = (&self.outcome, &self.recording) else {
+            return None;
+        };
+        Some(self.explained.get_or_init(|| Explanation::new(report, recording)))
+    }
+
+    /// The window of a generated run that has failed, if it has one.
+    pub fn window(&self) -> Option<&'static str> {
+        match (&*self.source, &self.outcome) {
+            (Source::Generated(random), Outcome::Finished(report)) if report.fails() => {
+                random.window_of(self.seed)
+            }
+            _ => None,
+        }
+    }
+
+    /// The folder in which the run was saved.
+    pub fn folder(&self) -> Option<&Path> {
+        self.artifact.as_ref()?.as_deref().ok()
+    }
+
+    /// The commands with which to examine the failure. If the run panicked or was not deterministic, that comes first.
+    pub fn advice(&self) -> Vec<String> {
+        let (simulator, source) = (self.simulator, &*self.source);
+        let mut lines = match (&self.outcome, self.folder()) {
+            (Outcome::Finished(report), Some(folder)) => {
+                let commands = next_commands(folder, report).into_iter();
+                let replay = format!("{} replay {}", program(), path_argument(folder));
+                let explained = if test_command(self.seed).is_none() { self.explained() } else { None };
+                let debug = explained.and_then(|explained| explained.debug_line(&replay));
+                commands.map(|(what, command)| format!("{what:8} {command}")).chain(debug).collect()
+            }
+            (Outcome::Finished(_), None) => vec![replay_line(source, self.seed)],
+            (Outcome::Differed { first, second }, _) => not_deterministic(simulator, source, first, second),
+            (Outcome::Panicked(panic), _) => panic_report(source, self.seed, panic),
+        };
+        if matches!((source, &self.outcome), (Source::Generated(_), Outcome::Finished(_)))
+            && has_fault_in_first_start(simulator.system(), &source.scenario(self.seed))
+        {
+            lines.insert(
+                0,
+                "This run has a fault during the first start, when the cluster may not be ready yet.".into(),
+            );
+        }
+        if let Some(window) = self.window() {
+            lines.insert(
+                0,
+                format!("This is a run of `{window}`. To run only these, pass that name to `sweep`."),
+            );
+        }
+        if let Some(point) = source.branch_point() {
+            lines.insert(0, format!("This run is a branch: it repeats another run until {}.", point.at));
+        }
+        if self.has_differed {
+            lines.insert(0, format!("This run does not repeat, so a replay may differ. {SHARED_STATE}"));
+        }
+        lines
+    }
+}
+
+const SHARED_STATE: &str =
+    "All runs share state that cannot be reset, such as each `static` and the seeds of hashbrown and ahash.";
+
+/// Whether the system is a server in this process. Its libraries were not written for a simulator.
+pub fn shares_state(simulator: &Simulator) -> bool {
+    let declaration = &simulator.system().declaration;
+    declaration.is_linked && declaration.server.is_some()
+}
+
+/// The explanation of a failing run, after the place of the expectation that it has missed.
+pub fn explanation(source: Option<&Source>, explained: &Explanation, recording: &Recording) -> Vec<String> {
+    let place = recording.missed.as_ref().and_then(|missed| source?.place_of(missed));
+    place.map(|place| format!("  {place}:")).into_iter().chain(explained.text_lines()).collect()
+}
+
+/// The lines about a panic outside of the steps of a node.
+pub fn panic_report(source: &Source, seed: u64, panic: &Panic) -> Vec<String> {
+    vec![
+        format!("PANIC in the simulator or the core: {panic}"),
+        format!("seed {seed} · scenario {}", source.name()),
+        replay_line(source, seed),
+    ]
+}
+
+fn replay_line(source: &Source, seed: u64) -> String {
+    format!("Replay:  {}", test_command(seed).unwrap_or_else(|| replay_command(source.argument(), seed)))
+}
+
+/// The lines about two runs that differ, with the first output or event in which they do.
+fn not_deterministic(
+    simulator: &Simulator,
+    source: &Source,
+    first: &RunReport,
+    second: &RunReport,
+) -> Vec<String> {
+    let seed = first.seed;
+    let mut lines = vec![format!("NOT DETERMINISTIC: {}", difference(first, second)), run_identity(first)];
+    if shares_state(simulator) {
+        let failed = [first, second].into_iter().find(|report| report.fails());
+        lines.extend(failed.map(headline).map(|(word, rest)| format!("{word} {rest}")));
+        lines.push(SHARED_STATE.to_owned());
+    }
+    lines.extend(simulator.determinism_check().and_then(|check| check.disturbance()).map(str::to_owned));
+    let scenario = source.scenario(seed);
+    let compare = || {
+        let [one, other] = [(); 2].map(|()| {
+            simulator.execute(RunRequest::new(&scenario, seed).recorded_within(RecordingLimit::END_ONLY)).1
+        });
+        match compare_traces(&one.trace, &other.trace) {
+            _ if one.omitted.until.or(other.omitted.until).is_some() => {
+                "the run is too long to compare its traces: give it a shorter duration".into()
+            }
+            Some(difference) => difference.to_string(),
+            None => {
+                "the traces of two recorded runs are identical: the difference is not in the trace".into()
+            }
+        }
+    };
+    let changed = simulator.system().blame_files();
+    let change = (!changed.is_empty()).then(|| format!("{} between the runs", changed_files_text(&changed)));
+    lines.push(change.or_else(|| simulator.first_difference(&scenario, seed)).unwrap_or_else(|| {
+        catch_panic(compare).unwrap_or_else(|panic| format!("a recorded run panicked: {panic}"))
+    }));
+    let repeat = test_command(seed).unwrap_or_else(|| verify_command(source.argument(), seed));
+    lines.push(format!("Repeat:  {repeat}"));
+    lines
+}

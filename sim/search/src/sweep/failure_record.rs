@@ -1,0 +1,90 @@
+//! A [`Failure`] as JSON. Each file stores the evidence beside the failure, so its reader calls [`Failure::restore_evidence`].
+
+use super::{Failure, FailureCause};
+use crate::base::property::{Evidence, Property};
+use crate::base::time::Time;
+use crate::engine::report::{Fingerprint, FoundViolation, Missed, evidence_in_old_panic};
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
+use std::path::PathBuf;
+
+impl Failure {
+    /// The form in which a worker notes the failure for its supervisor.
+    pub fn journal_entry(&self) -> (Self, Evidence) {
+        (self.clone(), self.evidence().clone())
+    }
+
+    /// Completes a failure that was read from a file. `stored` is `None` if a release up to 0.1.4 wrote the file.
+    pub fn restore_evidence(&mut self, stored: Option<Evidence>) {
+        match &mut self.cause {
+            FailureCause::Violation(found) => found.restore_evidence(stored),
+            FailureCause::Expectation(missed) => missed.restore_evidence(stored),
+            FailureCause::Panic { text, evidence } => {
+                **evidence = stored.unwrap_or_else(|| evidence_in_old_panic(text));
+            }
+            FailureCause::NotDeterministic(_) => {}
+        }
+    }
+}
+
+/// One flat object, in which `property`, `rule`, `harm`, `at` and `step` are null unless a property was violated.
+#[derive(Serialize, Deserialize)]
+struct FailureRecord {
+    scenario: String,
+    argument: String,
+    seed: u64,
+    cause: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cause_id: Option<String>,
+    property: Option<Property>,
+    rule: Option<String>,
+    harm: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    place: Option<String>,
+    at: Option<Time>,
+    step: Option<u64>,
+    detail: String,
+    fingerprint: Option<Fingerprint>,
+    artifact: Option<PathBuf>,
+}
+
+impl Serialize for Failure {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        let Self { scenario, argument, seed, cause, fingerprint, artifact } = self.clone();
+        let found = cause.violation();
+        let record = FailureRecord {
+            scenario,
+            argument,
+            seed,
+            cause: cause.name().to_owned(),
+            cause_id: self.cause_id(),
+            property: found.map(|found| found.property),
+            rule: found.map(|found| found.rule().to_owned()),
+            harm: found.map(FoundViolation::is_harm),
+            place: self.evidence().place.clone(),
+            at: found.map(|found| found.at),
+            step: found.map(|found| found.step),
+            detail: cause.detail(),
+            fingerprint,
+            artifact,
+        };
+        record.serialize(serializer)
+    }
+}
+
+impl<'de> Deserialize<'de> for Failure {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let record = FailureRecord::deserialize(deserializer)?;
+        let FailureRecord { scenario, argument, seed, detail, fingerprint, artifact, .. } = record;
+        let evidence = Box::default();
+        let cause = match (record.cause.as_str(), record.property, record.at, record.step) {
+            ("violation", Some(property), Some(at), Some(step)) => {
+                FailureCause::Violation(FoundViolation { property, at, step, node: None, detail, evidence })
+            }
+            ("expectation", ..) => FailureCause::Expectation(Missed { text: detail, evidence }),
+            ("not_deterministic", ..) => FailureCause::NotDeterministic(detail),
+            ("panic", ..) => FailureCause::Panic { text: detail, evidence },
+            _ => return Err(serde::de::Error::custom("a failure has no valid cause")),
+        };
+        Ok(Self { scenario, argument, seed, cause, fingerprint, artifact })
+    }
+}

@@ -1,0 +1,217 @@
+//! Collects the failures of a sweep while it runs, and chooses the run that explains each cause.
+
+use super::{Batch, CauseGroup, ExaminedRun, Failure, FailureCause, Outcome, Source, Summary, source_in};
+use crate::base::property::Evidence;
+use crate::output::artifact::has_trace;
+use seaworthy_core::types::NodeId;
+use serde::{Deserialize, Serialize};
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
+#[derive(Default)]
+pub struct FailuresByCause<'a> {
+    /// In the order of [`Summary::failures`], each after the position of its batch.
+    runs: Vec<(usize, FailedRun<'a>)>,
+    causes: BTreeSet<String>,
+}
+
+enum FailedRun<'a> {
+    Examined(Box<ExaminedRun<'a>>),
+    /// A run from before the sweep was resumed. We only repeat it if the report needs more than its failure.
+    Earlier {
+        /// `None` if the run can't be repeated, because only an earlier version had its scenario.
+        source: Option<Cow<'a, Source>>,
+        failure: Box<Failure>,
+        was_repeated: bool,
+    },
+}
+
+/// A failure in the saved progress of a sweep.
+#[derive(Serialize, Deserialize)]
+pub struct StoredFailure {
+    position: usize,
+    failure: Failure,
+    /// The JSON of a failure leaves out its violation's node.
+    node: Option<NodeId>,
+    evidence: Evidence,
+}
+
+impl StoredFailure {
+    /// Moves each failure to the new position of its scenario.
+    pub fn rearrange(all: &mut [Self], new_positions: &[Option<usize>]) {
+        for stored in &mut *all {
+            stored.position = new_positions.get(stored.position).copied().flatten().unwrap_or(usize::MAX);
+        }
+        all.sort_by_key(|stored| stored.position);
+    }
+}
+
+/// The further runs that [`FailuresByCause::finish`] needs. Each returns `None` if it was interrupted.
+pub trait Repetitions<'a> {
+    /// Makes a run from before the sweep was resumed, in the same way as then.
+    fn repeat(&self, source: Cow<'a, Source>, seed: u64) -> Option<ExaminedRun<'a>>;
+
+    /// Records and saves a run. Also returns `None` if the run differs without being called nondeterministic.
+    fn record(&self, run: &ExaminedRun<'a>) -> Option<ExaminedRun<'a>>;
+}
+
+impl<'a> FailuresByCause<'a> {
+    pub fn is_empty(&self) -> bool {
+        self.runs.is_empty()
+    }
+
+    /// Whether a run has failed, and no earlier one with the same cause.
+    pub fn has_new_cause(&self, run: &ExaminedRun<'_>) -> bool {
+        run.failure().is_some_and(|failure| !self.causes.contains(&failure.cause_key()))
+    }
+
+    /// Keeps a run of the batch at `position` if it has failed. Only the first of a cause keeps its recording.
+    pub fn add(&mut self, position: usize, mut run: ExaminedRun<'a>) {
+        let Some(cause) = run.failure().map(|failure| failure.cause_key()) else {
+            return;
+        };
+        if !self.causes.insert(cause) {
+            run.recording = None;
+        }
+        let place = self.runs.partition_point(|(batch, _)| *batch <= position);
+        self.runs.insert(place, (position, FailedRun::Examined(Box::new(run))));
+    }
+
+    /// Each failure, with the position of its batch.
+    pub fn iter(&self) -> impl Iterator<Item = (usize, &Failure)> {
+        self.runs.iter().filter_map(|(position, run)| Some((*position, run.failure()?)))
+    }
+
+    pub fn to_stored(&self) -> Vec<StoredFailure> {
+        let stored = |(position, found): (usize, &Failure)| StoredFailure {
+            position,
+            failure: found.clone(),
+            node: found.cause.violation().and_then(|violation| violation.node),
+            evidence: found.evidence().clone(),
+        };
+        self.iter().map(stored).collect()
+    }
+
+    /// `None` if a failure belongs to none of the scenarios of `summary`.
+    pub fn restored(stored: Vec<StoredFailure>, batches: &'a [Batch], summary: &Summary) -> Option<Self> {
+        let mut all = Self::default();
+        for StoredFailure { position, mut failure, node, evidence } in stored {
+            let source =
+                batches.get(position..=position).and_then(|batch| source_in(batch, &failure.argument));
+            let is_of_this_version = summary.earlier_version_of(&failure.argument, failure.seed).is_none();
+            if summary.scenarios.len() <= position || is_of_this_version && source.is_none() {
+                return None;
+            }
+            if let FailureCause::Violation(violation) = &mut failure.cause {
+                violation.node = node;
+            }
+            failure.artifact.take_if(|folder| !folder.exists());
+            failure.restore_evidence(Some(evidence));
+            // Otherwise the first new run of this cause must keep its recording.
+            if is_of_this_version {
+                all.causes.insert(failure.cause_key());
+            }
+            let failure = Box::new(failure);
+            all.runs.push((position, FailedRun::Earlier { source, failure, was_repeated: false }));
+        }
+        Some(all)
+    }
+
+    /// Lists the failures in `summary`, and records the smallest run of each cause, until a signal prevents that. A run that differs
+    /// from its repetition leaves its cause, so that the next one is the smallest.
+    ///
+    /// Returns the failures from before the sweep was resumed that did not happen again when we repeated their runs. A failure of an
+    /// earlier version need not happen again, and stays as it was.
+    pub fn finish(&mut self, summary: &mut Summary, repetitions: &impl Repetitions<'a>) -> Vec<Failure> {
+        let mut unrepeatable = Vec::new();
+        loop {
+            summary.failures = self.iter().map(|(_, found)| found.clone()).collect();
+            let mut smallest = summary.causes().into_iter().map(|cause| cause.failures[0]);
+            let unsaved = || self.runs.iter().position(|(_, run)| run.lacks_saved_trace());
+            let Some(place) = smallest.find(|place| self.runs[*place].1.awaits_recording()).or_else(unsaved)
+            else {
+                return unrepeatable;
+            };
+            let (position, run) = &mut self.runs[place];
+            let repeated;
+            let unrecorded = match run {
+                FailedRun::Examined(run) => &**run,
+                FailedRun::Earlier { source, failure, was_repeated } => {
+                    *was_repeated = true;
+                    let Some(source) = source.clone() else { continue };
+                    let Some(again) = repetitions.repeat(source, failure.seed) else {
+                        return unrepeatable;
+                    };
+                    if summary.earlier_version_of(&failure.argument, failure.seed).is_some() {
+                        if !again.failure().is_some_and(|again| is_same_with_cause(again, failure)) {
+                            continue;
+                        }
+                    } else if !again.failure().is_some_and(|again| is_same(again, failure)) {
+                        unrepeatable.push(Failure::clone(failure));
+                        continue;
+                    }
+                    repeated = again;
+                    &repeated
+                }
+            };
+            let Some(recorded) = repetitions.record(unrecorded) else { return unrepeatable };
+            summary.change_verdict(*position, &unrecorded.outcome, &recorded.outcome);
+            *run = FailedRun::Examined(Box::new(recorded));
+            assert!(!run.awaits_recording(), "a repetition has a recording or another outcome");
+        }
+    }
+
+    /// Lets `complete` add to the smallest run of each cause, and gives `summary` their explanations.
+    pub fn explain(&mut self, summary: &mut Summary, mut complete: impl FnMut(&mut ExaminedRun<'a>)) {
+        for cause in summary.causes() {
+            let (_, FailedRun::Examined(run)) = &mut self.runs[cause.failures[0]] else { continue };
+            complete(run);
+            summary
+                .explanations
+                .extend(run.failure().map(|failure| failure.run_key()).zip(run.explanation()));
+        }
+    }
+
+    /// The smallest run that can explain a cause. It becomes the first of the group, if an interruption has left smaller ones.
+    /// `None` if that run is from before the sweep was resumed, and could not be repeated.
+    pub fn explaining_run(&self, cause: &mut CauseGroup) -> Option<&ExaminedRun<'a>> {
+        let first = cause.failures.iter().position(|place| self.runs[*place].1.can_explain()).unwrap_or(0);
+        cause.failures[..=first].rotate_right(1);
+        match &self.runs[cause.failures[0]].1 {
+            FailedRun::Examined(run) => Some(run),
+            FailedRun::Earlier { .. } => None,
+        }
+    }
+}
+
+impl FailedRun<'_> {
+    fn failure(&self) -> Option<&Failure> {
+        match self {
+            Self::Examined(run) => run.failure(),
+            Self::Earlier { failure, .. } => Some(failure),
+        }
+    }
+
+    fn can_explain(&self) -> bool {
+        matches!(self, Self::Examined(run) if run.recording.is_some() || !matches!(run.outcome, Outcome::Finished(_)))
+    }
+
+    fn awaits_recording(&self) -> bool {
+        !self.can_explain() && !matches!(self, Self::Earlier { was_repeated: true, .. })
+    }
+
+    /// Whether an earlier run must be saved again, because a signal interrupted its recording or its folder is gone.
+    fn lacks_saved_trace(&self) -> bool {
+        let Self::Earlier { failure, was_repeated: false, .. } = self else { return false };
+        failure.fingerprint.is_some() && !failure.artifact.as_deref().is_some_and(has_trace)
+    }
+}
+
+fn is_same(one: &Failure, other: &Failure) -> bool {
+    one.cause.name() == other.cause.name() && one.fingerprint == other.fingerprint
+}
+
+/// Another version may judge the same run differently.
+fn is_same_with_cause(one: &Failure, other: &Failure) -> bool {
+    is_same(one, other) && one.cause_key() == other.cause_key()
+}

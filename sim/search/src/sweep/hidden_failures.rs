@@ -1,0 +1,71 @@
+//! Looks past a false assertion from one of Antithesis's SDKs.
+//!
+//! In Antithesis's hosted service, a false assertion does not end the run, so a suite may contain one that always fails. Here it does
+//! end the run. A sweep therefore repeats such a run without that assertion, and lists what fails next.
+
+use super::{Failure, Outcome, Source, catch_panic};
+use crate::base::program::program;
+use crate::base::property::Property;
+use crate::base::safe_text::{path_argument, shell_quoted};
+use crate::engine::report::{HiddenFailure, Reached};
+use crate::simulator::Simulator;
+use std::collections::BTreeMap;
+
+/// How often one run is repeated at most.
+const REPETITIONS_MAX: usize = 16;
+
+/// What a run reaches and violates only after its false assertion; `None` if it has not ended with one of an SDK.
+pub fn behind_assertion(simulator: &Simulator, source: &Source, first: &Outcome) -> Option<Reached> {
+    let (Outcome::Finished(report), Some(mut violated)) = (first, false_assertion(first)) else {
+        return None;
+    };
+    let (mut simulator, seed) = (simulator.clone(), report.seed);
+    let mut command = format!("{} run {} --seed {seed}", program(), path_argument(source.argument()));
+    let (mut failures, mut further, mut last) = (BTreeMap::new(), Reached::default(), report.reached.clone());
+    let mut is_unfinished = false;
+    for repetition in 1..=REPETITIONS_MAX {
+        simulator = simulator.without(Property::custom(&violated));
+        command += &format!(" --without assertion={}", shell_quoted(&violated));
+        let again = catch_panic(|| simulator.run(&source.scenario(seed), seed));
+        let Some(again) = again.ok().filter(|again| !again.is_interrupted()) else { break };
+        further.add(&again.reached.clone().beyond(&last));
+        last.clone_from(&again.reached);
+        let outcome = Outcome::Finished(again);
+        if let Some(failure) = Failure::of(source.name(), source.argument(), seed, &outcome)
+            && let Some(cause) = failure.cause_id()
+            && let Some(found) = failure.cause.violation()
+        {
+            let property = found.property.name().to_owned();
+            let headline = failure.headline();
+            let mut older_ids = failure.older_ids();
+            let former_id = older_ids.pop();
+            failures.insert(
+                cause,
+                HiddenFailure {
+                    property,
+                    seed,
+                    headline,
+                    command: command.clone(),
+                    runs: 1,
+                    former_id,
+                    older_ids,
+                },
+            );
+        }
+        let Some(next) = false_assertion(&outcome) else { break };
+        violated = next;
+        is_unfinished = repetition == REPETITIONS_MAX;
+    }
+    let sdk = further.sdk.get_or_insert_default();
+    sdk.hidden_failures = failures;
+    sdk.unfinished_runs = u64::from(is_unfinished);
+    Some(further)
+}
+
+fn false_assertion(outcome: &Outcome) -> Option<String> {
+    let Outcome::Finished(report) = outcome else { return None };
+    let sdk = report.reached.sdk.as_ref()?;
+    let found = report.violation.as_ref()?;
+    let name = found.property.custom_name()?;
+    (report.fails() && sdk.assertions.contains_key(name)).then(|| name.to_owned())
+}

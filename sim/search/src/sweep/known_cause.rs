@@ -1,0 +1,101 @@
+//! A listed cause, with its runs in a sweep.
+
+use serde::{Deserialize, Serialize};
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
+
+/// How many forms of a cause are kept. The first ones by id stay, so that shards keep the same ones as the whole sweep.
+pub(super) const FORMS_MAX: usize = 30;
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct KnownCause {
+    pub reason: String,
+    pub runs: u64,
+    /// The number of runs that violated each property or rule, by name.
+    pub(super) violated: BTreeMap<String, u64>,
+    /// The locations of the runs' panics. An id doesn't include a line number, so it may cover several.
+    pub places: BTreeSet<String>,
+    pub shortest: Option<KnownRun>,
+    /// Sorted by their ids and texts. Releases up to 0.1.6 stored none for a cause without a message.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) forms: Vec<Form>,
+    /// Whether there were more than [`FORMS_MAX`] forms.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) has_more_forms: bool,
+}
+
+/// The runs of a listed cause that look alike.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Form {
+    /// The form's own id, which differs from the listed one if that comes from an earlier release.
+    pub(super) id: String,
+    /// The templates of what these runs have printed, or else the rule that they broke.
+    pub(super) text: String,
+    /// Whether the id is made from nothing but a rule and a disk fault, so that it fits unrelated bugs too.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub(super) from_rule_alone: bool,
+    pub(super) runs: u64,
+    pub(super) shortest: KnownRun,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct KnownRun {
+    pub(super) steps: u64,
+    pub argument: String,
+    pub seed: u64,
+    /// The folder in which the run was saved, if it was.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) artifact: Option<PathBuf>,
+}
+
+impl KnownCause {
+    /// Forgets the folders of saved runs that are on another machine, so that those runs are replayed by their seeds.
+    pub fn forget_missing_folders(&mut self) {
+        for run in self.shortest.iter_mut().chain(self.forms.iter_mut().map(|form| &mut form.shortest)) {
+            run.artifact.take_if(|folder| !folder.exists());
+        }
+    }
+
+    /// Adds the runs of another shard.
+    pub(super) fn add(&mut self, other: &Self) {
+        if self.reason.is_empty() {
+            self.reason.clone_from(&other.reason);
+        }
+        self.runs += other.runs;
+        for (name, runs) in &other.violated {
+            *self.violated.entry(name.clone()).or_default() += runs;
+        }
+        self.places.extend(other.places.iter().cloned());
+        self.shortest = self.shortest.take().into_iter().chain(other.shortest.clone()).min();
+        for form in &other.forms {
+            match self.forms.binary_search_by_key(&(&form.id, &form.text), |own| (&own.id, &own.text)) {
+                Ok(at) => {
+                    let own = &mut self.forms[at];
+                    own.runs = own.runs.saturating_add(form.runs);
+                    own.shortest = own.shortest.clone().min(form.shortest.clone());
+                }
+                Err(at) => self.forms.insert(at, form.clone()),
+            }
+        }
+        self.has_more_forms |= other.has_more_forms || FORMS_MAX < self.forms.len();
+        self.forms.truncate(FORMS_MAX);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn forms_beyond_the_limit_are_reported() {
+        let mut cause = KnownCause::default();
+        for seed in 0..FORMS_MAX as u64 + 2 {
+            assert_eq!(cause.has_more_forms, FORMS_MAX < seed as usize);
+            let shortest = KnownRun { steps: 1, argument: "walk".into(), seed, artifact: None };
+            let form =
+                Form { id: "a".into(), text: seed.to_string(), from_rule_alone: false, runs: 1, shortest };
+            cause.add(&KnownCause { runs: 1, forms: vec![form], ..KnownCause::default() });
+        }
+        assert!(cause.text("a").ends_with("and 2 runs in other forms, which are neither listed nor saved"));
+    }
+}

@@ -1,0 +1,275 @@
+//! Many runs on several threads, with one consumer that receives the outcomes in the order of their seeds.
+//!
+//! A run is a function of (scenario, seed), and the consumer is called in a fixed order of batches and seeds, whichever
+//! thread was faster. So the results of a sweep do not depend on the number of threads.
+
+mod parallel;
+mod limits;
+mod seeds_and_shards;
+mod selection;
+mod scenario_source;
+mod crash_points;
+mod scenario_folder;
+mod scenario_names;
+pub mod skipped_scenarios;
+mod source_lookup;
+mod failing_run;
+mod controls;
+mod one_version;
+mod start_check;
+mod turns;
+mod mix;
+mod summary;
+mod failure;
+mod run_difference;
+mod reached;
+mod checks;
+mod tested_files;
+mod check_results;
+mod observed;
+mod branches;
+mod findings;
+mod handwritten;
+mod undecided;
+mod suspects;
+mod not_tested;
+mod spared_nodes;
+mod situation_pairs;
+mod failure_record;
+mod summary_record;
+mod earlier_runs;
+mod earlier_versions;
+mod speed;
+mod causes;
+mod cause_id;
+mod known_file;
+mod known_cause;
+mod known_text;
+mod known_runs;
+mod known_examples;
+mod hidden_failures;
+mod failures_by_cause;
+mod stored_summary;
+mod plan;
+mod planned_runs;
+mod shard_result;
+mod merge_shards;
+
+pub use crate::base::catch_panic::{Panic, catch_panic};
+pub use crate::base::counted_faults::{CountedAs, injected_faults};
+pub use branches::{PlannedRun, RUNS_AHEAD, branches_until};
+pub use causes::CauseGroup;
+pub use check_results::CheckResult;
+pub use checks::TestedFile;
+pub use controls::{Controls, compare_with_controls};
+pub use controls::{has_slow_controls, has_slow_runs};
+pub use crash_points::CRASH_POINT;
+pub use failing_run::panic_report;
+pub use failing_run::{ExaminedRun, explanation, shares_state};
+pub use failure::{Failure, FailureCause, replay_command, verify_command};
+pub use failures_by_cause::{FailuresByCause, Repetitions, StoredFailure};
+pub use hidden_failures::behind_assertion;
+pub use known_cause::KnownCause;
+pub use known_examples::KnownExamples;
+pub use known_file::KnownFile;
+pub use limits::{Limits, NumberedRuns};
+pub use merge_shards::merge;
+pub use mix::Mix;
+pub use not_tested::{Lists, MARK_OF_HOST, fault_name_for};
+pub use observed::{Observed, ObservedRecord};
+pub use parallel::run_parallel_ordered;
+pub(crate) use parallel::spawn_for_runs;
+pub use plan::{Plan, PlannedBatch};
+pub use planned_runs::PlannedRuns;
+pub use run_difference::difference;
+pub use scenario_names::built_in_names;
+pub use scenario_source::SWARM;
+pub use scenario_source::Source;
+pub use seeds_and_shards::{Seeds, Shard, ShardError};
+pub use shard_result::ShardResult;
+pub use source_lookup::bundled_sources;
+pub use source_lookup::{SourceError, bundled_name, find_sources, refuse_topic, skipped_paths};
+use speed::Speed;
+pub use start_check::{difference_after_start, has_left_shared_start};
+pub use stored_summary::StoredSummary;
+pub use summary::{ScenarioFigures, Summary, Tally, UndecidedRun};
+pub use suspects::{SuspectSources, SuspectText};
+pub use tested_files::{image_differences, named_list, program_differences, tested_programs};
+pub use undecided::changed_files_text;
+
+use crate::engine::report::{RunReport, Verdict};
+use crate::scenarios::{Scenario, journal};
+use std::borrow::Cow;
+use std::num::NonZeroUsize;
+use std::ops::{ControlFlow, Range};
+use std::sync::atomic::AtomicBool;
+use turns::{FiniteTurns, Turns};
+
+/// The function that runs a scenario with a seed.
+pub type Runner<'a> = &'a (dyn Fn(&Scenario, u64) -> RunReport + Sync);
+
+/// One scenario, or the swarm, and the seeds to run it with.
+#[derive(Clone, Debug)]
+pub struct Batch {
+    /// The scenario.
+    pub source: Source,
+    /// The seeds.
+    pub seeds: Seeds,
+}
+
+impl Batch {
+    /// The seeds of `range`, after those at which the scenario is known to have failed. With `shard`, only the part of
+    /// them that belongs to it.
+    pub fn new(source: Source, range: &Range<u64>, shard: Option<Shard>) -> Self {
+        let seeds = shard.map_or_else(|| range.clone().into(), |shard| Seeds::of_shard(range, shard));
+        Self { seeds: seeds.after(source.listed_seeds(), shard), source }
+    }
+}
+
+/// How a sweep is made. No option changes an outcome.
+#[derive(Clone, Copy)]
+pub struct Options<'a> {
+    /// Number of threads that run scenarios.
+    pub jobs: NonZeroUsize,
+    /// To verify determinism: runs each seed a second time. The two runs must be equal.
+    pub second_run: Option<Runner<'a>>,
+    /// Once this is true, no further run is started. Those that have started are finished and consumed.
+    pub interrupt: &'a AtomicBool,
+}
+
+/// The outcome of one seed.
+#[allow(clippy::large_enum_variant, reason = "nearly every outcome is the large one")]
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Outcome {
+    /// The run ended with a verdict.
+    Finished(RunReport),
+    /// Two runs of this seed differed.
+    Differed {
+        /// Report of the first run.
+        first: Box<RunReport>,
+        /// Report of the second run.
+        second: Box<RunReport>,
+    },
+    /// The simulator or the core panicked.
+    Panicked(Panic),
+}
+
+impl Outcome {
+    /// Whether a signal has ended the run. It then counts as not started.
+    pub fn is_interrupted(&self) -> bool {
+        matches!(self, Self::Finished(report) if report.is_interrupted())
+    }
+}
+
+/// Number of runs of all batches together.
+pub fn runs(batches: &[Batch]) -> u64 {
+    batches.iter().fold(0, |sum: u64, batch| sum.saturating_add(batch.seeds.len()))
+}
+
+/// The source that a run's argument selects among `batches` and their branches.
+pub fn source_in<'a>(batches: &'a [Batch], argument: &str) -> Option<Cow<'a, Source>> {
+    if let Some(batch) = batches.iter().find(|batch| batch.source.argument() == argument) {
+        return Some(Cow::Borrowed(&batch.source));
+    }
+    let (parent, point) = argument.rsplit_once(scenario_source::BRANCH)?;
+    Some(Cow::Owned(source_in(batches, parent)?.into_owned().with_branch(point.parse().ok()?)))
+}
+
+/// Runs every seed of every batch. Calls `consume` with the position of the batch, the seed and its outcome, in order
+/// and on the calling thread, until it returns `Break`.
+pub fn sweep(
+    batches: &[Batch],
+    options: Options<'_>,
+    runner: Runner<'_>,
+    consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
+) {
+    let run = |index| {
+        let (batch, seed) = locate(batches, index);
+        (batch, seed, run_seed(&batches[batch].source, seed, options.second_run, runner))
+    };
+    sweep_by(&run, runs(batches), options, consume);
+}
+
+fn sweep_by(
+    run: &(dyn Fn(u64) -> (usize, u64, Outcome) + Sync),
+    runs: u64,
+    options: Options<'_>,
+    consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
+) {
+    run_parallel_ordered(runs, options.jobs, options.interrupt, run, &mut |_, (batch, seed, outcome)| {
+        consume(batch, seed, outcome)
+    });
+}
+
+/// The runs of some batches, numbered so that the batches take turns.
+pub struct RunsInTurns<'a> {
+    batches: &'a [Batch],
+    turns: FiniteTurns,
+}
+
+impl<'a> RunsInTurns<'a> {
+    pub fn new(batches: &'a [Batch]) -> Self {
+        let lengths = Vec::from_iter(batches.iter().map(|batch| batch.seeds.len()));
+        Self { batches, turns: Turns::of(batches.iter().map(|batch| &batch.source)).within(&lengths) }
+    }
+
+    /// As [`sweep`], but the batches take turns, so that each has had its share whenever the sweep ends.
+    pub fn sweep(
+        &self,
+        options: Options<'_>,
+        runner: Runner<'_>,
+        consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
+    ) {
+        let run = |index| {
+            let (batch, seed) = self.locate(index);
+            (batch, seed, run_seed(&self.batches[batch].source, seed, options.second_run, runner))
+        };
+        sweep_by(&run, runs(self.batches), options, consume);
+    }
+
+    /// The position of the batch and the seed of run number `index`.
+    fn locate(&self, index: u64) -> (usize, u64) {
+        let (batch, number) = self.turns.locate(index);
+        (batch, self.batches[batch].seeds.at(number))
+    }
+}
+
+/// Runs one seed with `runner`, and compares the report with that of `second_run`.
+pub fn run_seed(source: &Source, seed: u64, second_run: Option<Runner<'_>>, runner: Runner<'_>) -> Outcome {
+    let _noted = journal::begin_named(source.argument(), seed);
+    let result = catch_panic(|| {
+        let scenario = source.scenario(seed);
+        let first = runner(&scenario, seed);
+        let second = second_run.filter(|_| !first.is_interrupted()).map(|runner| runner(&scenario, seed));
+        (first, second)
+    });
+    let outcome = match result {
+        Ok((first, Some(second))) if second.is_interrupted() => {
+            Outcome::Finished(if first.verdict == Verdict::Ok { second } else { first })
+        }
+        Ok((first, Some(second))) if first != second => match first.settled_with(&second) {
+            Some(report) => Outcome::Finished(report),
+            None => Outcome::Differed { first: Box::new(first), second: Box::new(second) },
+        },
+        Ok((first, _)) => Outcome::Finished(first),
+        Err(panic) => Outcome::Panicked(panic),
+    };
+    // The consumer may be far behind when another run ends the process.
+    journal::add_failure(|| Failure::of_run(source, seed, &outcome).as_ref().map(Failure::journal_entry));
+    outcome
+}
+
+/// The position of the batch and the seed of run number `index`.
+fn locate(batches: &[Batch], mut index: u64) -> (usize, u64) {
+    for (position, batch) in batches.iter().enumerate() {
+        let length = batch.seeds.len();
+        if index < length {
+            return (position, batch.seeds.at(index));
+        }
+        index -= length;
+    }
+    unreachable!("only numbers below the total are handed out")
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,260 @@
+//! What a sweep did not test, each item with its remedy.
+//!
+//! Runs report their own gaps through `Reached::gaps`. This module adds those that only a whole sweep can know, such as a fault that
+//! never happened. Every output format prints this one list.
+
+use super::Summary;
+use crate::base::counted_faults::{CountedAs, injected_faults};
+use crate::base::fault::FaultKind;
+use crate::base::missing_checks::MissingChecks;
+use seaworthy_terms::{STALL_POINTS, ADVICE_ON_MARKS};
+use crate::base::short_text::{first_items, grouped, printable};
+use crate::engine::report::{ExchangeChoice, Gap};
+use crate::generators::{EACH_EXCHANGE, Generator, LATE_MESSAGES};
+use std::collections::BTreeMap;
+
+/// How the host of Linux programs begins the name of a mark for a feature that it lacks.
+pub const MARK_OF_HOST: &str = "a program did without ";
+
+/// How the names of the missing features begin that runtimes and allocators only probe. No code of the user's depends on them.
+const HARMLESS_PROBES: [&str; 3] = ["/sys/", "/proc/sys/", "its true resident size"];
+
+/// The most characters of a name.
+const NAME_MAX: usize = 60;
+
+/// Roughly how many characters a short list of names may have.
+const SHORT_WIDTH: usize = 120;
+
+/// Whether long lists of names are cut short.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Lists {
+    Short,
+    Whole,
+}
+
+impl Lists {
+    pub(super) fn of(self, names: impl Iterator<Item = String>) -> Option<String> {
+        let names = Vec::from_iter(names);
+        match self {
+            _ if names.is_empty() => None,
+            Self::Short => Some(first_items(&names, SHORT_WIDTH, "--all-rows")),
+            Self::Whole => Some(names.join(", ")),
+        }
+    }
+}
+
+impl Summary {
+    /// The most important item comes first.
+    pub fn not_tested(&self, lists: Lists) -> Vec<Gap> {
+        if self.tally.runs == 0 {
+            return Vec::new();
+        }
+        let mut gaps = self.reached.gaps_with(self.tally.runs, self.exchange_choice());
+        gaps.extend(self.ended_by_known_causes());
+        gaps.extend(self.known_causes.iter().filter_map(|(id, cause)| cause.gap(id)));
+        gaps.extend(self.missing_checks().iter().map(of_missing_checks));
+        gaps.extend(self.trouble_with_hosts());
+        gaps.extend(self.without_faults());
+        gaps.extend(self.spared_nodes());
+        gaps.extend(self.untested_faults(lists));
+        gaps.extend(self.unlearned_messages());
+        gaps.extend(self.untried_late_messages());
+        gaps.extend(self.unreached_situations(lists));
+        gaps.extend(self.unreached_code(lists));
+        gaps.extend(self.observed.iter().flat_map(|observed| observed.gaps()));
+        gaps.extend(self.scenarios_left_out(lists));
+        gaps.extend(self.never_judged(lists));
+        self.findings().before(gaps)
+    }
+
+    /// Whether the gaps say something about the system. If failures ended the sweep or all of its runs, they are the reason for most gaps.
+    pub fn has_telling_gaps(&self) -> bool {
+        self.tally.failed() == 0 || 0 < self.tally.ok && self.planned <= self.tally.runs
+    }
+
+    fn exchange_choice(&self) -> ExchangeChoice {
+        let is_listed = self.scenarios.iter().all(|figures| {
+            Generator::named(&figures.argument).is_some_and(|generator| generator.name == EACH_EXCHANGE.name)
+        });
+        if is_listed { ExchangeChoice::Listed } else { ExchangeChoice::Random }
+    }
+
+    /// How to get the faults that this sweep lacked.
+    pub(super) fn remedy_for_faults(&self) -> &'static str {
+        match self.exchange_choice() {
+            ExchangeChoice::Random => "Make more runs, or write a scenario with these faults.",
+            ExchangeChoice::Listed => {
+                "This sweep only interrupts exchanges. For the other faults, sweep without --exchanges too."
+            }
+        }
+    }
+
+    /// The faults that were enabled but never happened, or that no generator chose.
+    pub fn untested_faults(&self, lists: Lists) -> Option<Gap> {
+        let is_raft = self.checks.as_ref().is_none_or(|checks| checks.is_raft);
+        // A host's setting has no effect on a program that never makes the calls concerned, and the user cannot change that.
+        let is_listed = |name: &str| lists == Lists::Whole || CountedAs::of(name) != CountedAs::Setting;
+        let enabled =
+            self.tally.never_fired.iter().filter(|(name, _)| is_listed(name)).map(|(name, runs)| {
+                let noun = if *runs == 1 { "run" } else { "runs" };
+                // Its name alone doesn't say what this fault does.
+                let is_rule = *name == FaultKind::Rule.name();
+                let meaning = if is_rule { "drops, delays or duplicates chosen messages; " } else { "" };
+                format!("{} ({meaning}enabled in {} {noun})", fault_name_for(name, is_raft), grouped(*runs))
+            });
+        let never_generated = self.never_generated().filter(|name| is_listed(name));
+        let never_generated = never_generated.map(|name| match self.exchange_choice() {
+            ExchangeChoice::Random => format!("{name} (never generated)"),
+            ExchangeChoice::Listed => name.to_owned(),
+        });
+        let names = Lists::Whole.of(enabled.chain(never_generated))?;
+        Some(Gap::new(format!("untested faults: {names}"), self.remedy_for_faults()))
+    }
+
+    /// A run stops at its first failure, so a frequent known cause hides whatever would have gone wrong later.
+    fn ended_by_known_causes(&self) -> Option<Gap> {
+        let known = self.tally.known();
+        (self.tally.runs / 2 < known && self.ends_at_known_causes().is_none()).then(|| {
+            Gap::new(
+                format!(
+                    "{} of {} runs stopped at a known cause, which hides any later failure",
+                    grouped(known),
+                    grouped(self.tally.runs)
+                ),
+                "Fix the most frequent cause, or sweep again with the fault that triggers it in `unsupported_faults`.",
+            )
+        })
+    }
+
+    /// A program that cannot open a file or trust a certificate may spend the whole run on that error.
+    fn trouble_with_hosts(&self) -> impl Iterator<Item = Gap> {
+        let reached = ADVICE_ON_MARKS.into_iter().filter(|(mark, ..)| self.reached.marks.contains_key(*mark));
+        reached.map(|(mark, _, advice)| Gap::new(mark.to_owned(), advice))
+    }
+
+    fn without_faults(&self) -> Option<Gap> {
+        let is_server = self.reached.activity.is_some();
+        let has_fired = self.reached.fault_points_fired.values().any(|count| 0 < *count);
+        (is_server && injected_faults(&self.tally.faults) == 0 && !has_fired).then(|| {
+            Gap::new("no run had a fault".to_owned(), "Sweep without naming a scenario to get random faults.")
+        })
+    }
+
+    fn unlearned_messages(&self) -> Option<Gap> {
+        self.checks.as_ref()?.may_miss_message_kinds.then(|| {
+            Gap::new(
+                "late-messages may not know every kind of message, because the system panicked, hung or flooded the network while \
+                 being observed"
+                    .to_owned(),
+                "Run `sweep late-messages` to find that failure, fix it, and sweep again.",
+            )
+        })
+    }
+
+    /// Each run of the generator tries the next pair of a kind of message and a change. Other shards try what this one leaves out.
+    fn untried_late_messages(&self) -> Option<Gap> {
+        let pairs = self.checks.as_ref()?.late_message_pairs.filter(|_| self.shard.is_none())?;
+        let runs = self.scenarios.iter().find(|figures| figures.scenario == LATE_MESSAGES.name)?.tally.runs;
+        (0 < runs && runs < pairs).then(|| {
+            Gap::new(
+                format!(
+                    "{} of the {pairs} ways to combine a late message with a cluster change",
+                    pairs - runs
+                ),
+                &format!("Make {} times as many runs to try them all.", pairs.div_ceil(runs)),
+            )
+        })
+    }
+
+    fn unreached_code(&self, lists: Lists) -> impl Iterator<Item = Gap> {
+        let reached = &self.reached;
+        let marks = lists.of(zeros(&reached.marks).map(shown)).map(|names| {
+            Gap::new(
+                format!("marks never reached: {names}"),
+                "Make more runs, or write a scenario that reaches them.",
+            )
+        });
+        // Every system file has the stalls, even if its programs have only one thread to stall.
+        let is_listed = |name: &&str| lists == Lists::Whole || !STALL_POINTS.contains(name);
+        let points = zeros(&reached.fault_points_fired).filter(is_listed).map(|name| {
+            match reached.fault_points_asked.get(name) {
+                None | Some(0) => format!("{} (never asked)", shown(name)),
+                Some(_) => shown(name),
+            }
+        });
+        let points = lists.of(points).map(|names| {
+            Gap::new(
+                format!("fault points never fired: {names}"),
+                "Make more runs, or list them in a scenario's `fault_points`.",
+            )
+        });
+        let lacking = reached.marks.keys().filter_map(|name| name.strip_prefix(MARK_OF_HOST));
+        let is_harmless = |name: &str| HARMLESS_PROBES.iter().any(|start| name.starts_with(start));
+        let lacking = lacking.filter(|name| lists == Lists::Whole || !is_harmless(name));
+        let lacking = lists.of(lacking.map(shown)).map(|names| {
+            Gap::new(
+                format!("a program did without {names}"),
+                "These parts of Linux are not simulated, so the code that uses them did not run.",
+            )
+        });
+        [marks, points, lacking].into_iter().flatten()
+    }
+
+    fn scenarios_left_out(&self, lists: Lists) -> impl Iterator<Item = Gap> {
+        // Other shards run what this one leaves out.
+        let idle = self.scenarios.iter().filter(|figures| figures.tally.runs == 0 && self.shard.is_none());
+        let idle = lists.of(idle.map(|figures| shown(&figures.argument))).map(|names| {
+            Gap::new(format!("the sweep ended before any run of {names}"), "Raise --runs or --for.")
+        });
+        let beyond_runs = (0 < self.scenarios_beyond_runs).then(|| {
+            let count = grouped(self.scenarios_beyond_runs);
+            Gap::new(
+                format!("--runs left out {count} of the scenarios and generators"),
+                &format!("Add at least {count} to --runs, so that each of them gets a run."),
+            )
+        });
+        let reasons = self.skipped_scenarios.iter().map(|(reason, count)| format!("{count} for {reason}"));
+        let skipped = Lists::Whole.of(reasons).map(|reasons| {
+            let count = self.skipped_scenarios.values().copied().fold(0, u64::saturating_add);
+            let noun = if count == 1 { "scenario" } else { "scenarios" };
+            Gap::new(
+                format!("skipped {} bundled {noun}: {reasons}", grouped(count)),
+                "They assume a design that differs from the one that the system declares.",
+            )
+        });
+        [idle, beyond_runs, skipped].into_iter().flatten()
+    }
+
+    /// The checks that no run could judge, apart from those that have a gap of their own.
+    fn never_judged(&self, lists: Lists) -> Option<Gap> {
+        let not_judged = &self.reached.not_judged;
+        let names = match lists {
+            Lists::Short => not_judged.rest(SHORT_WIDTH, "--all-rows"),
+            Lists::Whole => not_judged.text(),
+        };
+        Some(Gap::new(
+            format!("never judged: {}", names?),
+            "No run gave these checks anything to judge. `explain NAME` describes each of them.",
+        ))
+    }
+}
+
+/// A system that is not a Raft may have no elections.
+pub fn fault_name_for(name: &str, is_raft: bool) -> &str {
+    if name == "campaign" && !is_raft { "early timeout" } else { name }
+}
+
+fn of_missing_checks(group: &MissingChecks) -> Gap {
+    Gap {
+        what: format!("{}: {}", MissingChecks::TITLE, group.properties.join(", ")),
+        remedy: format!("To get them: {}.", group.remedy),
+    }
+}
+
+fn zeros(counts: &BTreeMap<String, u64>) -> impl Iterator<Item = &str> {
+    counts.iter().filter(|(_, count)| **count == 0).map(|(name, _)| name.as_str())
+}
+
+fn shown(name: &str) -> String {
+    printable(name, NAME_MAX)
+}

@@ -1,0 +1,181 @@
+//! Parallel work with one consumer that receives the results in order.
+
+use crate::base::sorted_map::SortedMap;
+use crate::base::interleaving::{Need, run_tasks};
+use std::num::NonZeroUsize;
+use std::ops::ControlFlow;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Condvar, Mutex, mpsc};
+use std::thread::{Builder, Scope};
+use std::time::Duration;
+
+/// How many results may wait for an earlier one. This limits the memory of a sweep in which one run is slow.
+pub(super) const AHEAD_MAX: u64 = 1024;
+
+/// How far ahead of the consumer a thread may interleave work at the beginning. The distance grows with each consumed
+/// result. So a consumer that stops at a slow run has wasted at most about twice as much work as it has used.
+const INTERLEAVED_AHEAD_MIN: u64 = 16;
+
+/// Waking the consumer for each result costs a twentieth of a short run. So after the first results it lets them collect
+/// for this long, divided by the number of threads.
+const COLLECTING_TIME: Duration = Duration::from_millis(16);
+const COLLECTS_AFTER: u64 = 256;
+
+/// Calls `work` with every number below `total`, on `jobs` threads. Calls `consume` with each number and its result, in
+/// ascending order from 0 and on the calling thread, until it returns `Break`. Once `interrupt` is true, no further
+/// work is started; the work that has started is finished and consumed.
+///
+/// While a run waits for a process that takes batches, its thread may continue another call of `work`. So `work` must hold
+/// no lock during a run.
+pub fn run_parallel_ordered<T: Send>(
+    total: u64,
+    jobs: NonZeroUsize,
+    interrupt: &AtomicBool,
+    work: &(dyn Fn(u64) -> T + Sync),
+    consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>,
+) {
+    run_parallel_while(
+        total,
+        (jobs, Duration::ZERO, AHEAD_MAX),
+        &|_| !interrupt.load(Ordering::Relaxed),
+        work,
+        consume,
+    );
+}
+
+/// Like [`run_parallel_ordered`], but stops when `may_start` refuses a number. Every thread except the first starts
+/// after `delay`. A number only starts once the one `ahead_max` below it has been consumed.
+pub(super) fn run_parallel_while<T: Send>(
+    total: u64,
+    (jobs, delay, ahead_max): (NonZeroUsize, Duration, u64),
+    may_start: &(dyn Fn(u64) -> bool + Sync),
+    work: &(dyn Fn(u64) -> T + Sync),
+    consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>,
+) {
+    let queue = Queue::new(total, ahead_max);
+    let pause = COLLECTING_TIME / u32::try_from(jobs.get()).unwrap_or(u32::MAX);
+    let jobs = u64::try_from(jobs.get()).unwrap_or(u64::MAX).min(total);
+    // The channel only wakes the consumer, so that it is not compiled again for each type of result.
+    let (results, (sender, receiver)) = (Mutex::new(SortedMap::new()), mpsc::channel());
+    std::thread::scope(|scope| {
+        // Also after a panic of the consumer, so that the threads end.
+        let _closing = CloseOnDrop(&queue);
+        for job in 0..jobs {
+            let sender = sender.clone();
+            let (queue, results) = (&queue, &results);
+            spawn_for_runs(scope, move || {
+                // A thread ends only if no number is left for the others either.
+                let _closing = CloseOnDrop(queue);
+                queue.wait_while_open(if job == 0 { Duration::ZERO } else { delay });
+                run_tasks(&|need| queue.take(need, may_start), &|index| {
+                    let result = work(index);
+                    results.lock().expect(NEVER_POISONED).insert(index, result);
+                    sender.send(()).expect("the receiver lasts as long as the threads");
+                });
+            });
+        }
+        drop(sender);
+        in_order(&receiver, pause, &mut |index| {
+            let result = results.lock().expect(NEVER_POISONED).remove(&index)?;
+            let flow = consume(index, result);
+            queue.consumed(index + 1);
+            Some(flow)
+        });
+    });
+}
+
+/// Starts a thread with the usual stack of a main thread, so that a run overflows it only if its replay does.
+pub(crate) fn spawn_for_runs<'scope>(scope: &'scope Scope<'scope, '_>, work: impl FnOnce() + Send + 'scope) {
+    let is_chosen = std::env::var_os("RUST_MIN_STACK").is_some();
+    let builder = if is_chosen { Builder::new() } else { Builder::new().stack_size(8 << 20) };
+    builder.spawn_scoped(scope, work).expect("the operating system starts a thread");
+}
+
+/// Calls `consume` with each index in turn. While it returns `None`, that result has not come yet.
+fn in_order(
+    receiver: &mpsc::Receiver<()>,
+    pause: Duration,
+    consume: &mut dyn FnMut(u64) -> Option<ControlFlow<()>>,
+) {
+    let mut next = 0;
+    let wait = |consumed| {
+        if COLLECTS_AFTER <= consumed {
+            // The scope ends the pause when its last thread ends.
+            std::thread::park_timeout(pause);
+        }
+        receiver.recv()
+    };
+    while receiver.try_recv().or_else(|_| wait(next)).is_ok() {
+        while let Some(flow) = consume(next) {
+            if flow.is_break() {
+                return;
+            }
+            next += 1;
+        }
+    }
+}
+
+/// Distributes the numbers to the threads, at most `ahead_max` ahead of the consumer.
+struct Queue {
+    state: Mutex<QueueState>,
+    moved: Condvar,
+    total: u64,
+    ahead_max: u64,
+}
+
+struct QueueState {
+    next: u64,
+    consumed: u64,
+    closed: bool,
+}
+
+struct CloseOnDrop<'a>(&'a Queue);
+
+impl Drop for CloseOnDrop<'_> {
+    fn drop(&mut self) {
+        self.0.close();
+    }
+}
+
+impl Queue {
+    fn new(total: u64, ahead_max: u64) -> Self {
+        let state = QueueState { next: 0, consumed: 0, closed: false };
+        Self { state: Mutex::new(state), moved: Condvar::new(), total, ahead_max }
+    }
+
+    /// The next number; `None` if there are no more. Only an idle thread waits for it.
+    fn take(&self, need: Need, may_start: &dyn Fn(u64) -> bool) -> Option<u64> {
+        let too_far = |state: &mut QueueState| !state.closed && state.next >= state.consumed + self.ahead_max;
+        let state = self.state.lock().expect(NEVER_POISONED);
+        let ahead_max = self.ahead_max.min(INTERLEAVED_AHEAD_MIN + 2 * state.consumed);
+        if need == Need::Additional && state.next >= state.consumed + ahead_max {
+            return None;
+        }
+        let mut state = self.moved.wait_while(state, too_far).expect(NEVER_POISONED);
+        if state.closed || state.next == self.total || !may_start(state.next) {
+            return None;
+        }
+        let index = state.next;
+        state.next += 1;
+        Some(index)
+    }
+
+    fn wait_while_open(&self, limit: Duration) {
+        let state = self.state.lock().expect(NEVER_POISONED);
+        drop(self.moved.wait_timeout_while(state, limit, |state| !state.closed).expect(NEVER_POISONED));
+    }
+
+    fn consumed(&self, count: u64) {
+        let mut state = self.state.lock().expect(NEVER_POISONED);
+        if std::mem::replace(&mut state.consumed, count) + self.ahead_max <= state.next {
+            self.moved.notify_all();
+        }
+    }
+
+    fn close(&self) {
+        self.state.lock().expect(NEVER_POISONED).closed = true;
+        self.moved.notify_all();
+    }
+}
+
+const NEVER_POISONED: &str = "nothing panics while it holds the lock";

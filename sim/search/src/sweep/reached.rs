@@ -1,0 +1,62 @@
+//! What the runs of a sweep have reached in the code of the system, and what they have not used of their scenarios.
+
+use super::checks::Checks;
+use super::{Source, Summary};
+use crate::engine::report::{Reached, RunReport};
+use crate::generators::{Generator, LATE_MESSAGES, late_messages};
+use crate::scenarios::{Diagnostics, SystemDescription, warnings_about};
+
+impl Summary {
+    /// Registers the marks and fault points that `system` declares, so that unreached ones appear with a count of 0.
+    /// This also records which properties the system checks.
+    pub fn declare(&mut self, system: &SystemDescription) {
+        self.reached.add(&Reached::declared(system.marks, system.fault_points));
+        let has_late_messages = self.scenarios.iter().any(|figures| figures.scenario == LATE_MESSAGES.name);
+        let late_message_pairs = has_late_messages.then(|| late_messages::pairs(system));
+        let may_miss_message_kinds = has_late_messages && late_messages::may_miss_kinds(system);
+        self.checks = Some(Checks { late_message_pairs, may_miss_message_kinds, ..Checks::of(system) });
+    }
+
+    /// The checks that the system does not get.
+    pub fn missing_checks(&self) -> &[crate::base::missing_checks::MissingChecks] {
+        self.checks.as_ref().map_or(&[], |checks| &checks.missing)
+    }
+
+    /// `argument` is that of the batch at `position`, unless the run is a branch.
+    pub(super) fn count_reached(&mut self, position: usize, argument: &str, report: &RunReport) {
+        if report.reached.suspects.ranked.is_empty() {
+            self.reached.add(&report.reached);
+        } else {
+            let mut reached = report.reached.clone();
+            reached.suspects = report.reached.suspects.found_in(argument, report.seed);
+            self.reached.add(&reached);
+        }
+        self.checks.iter_mut().for_each(|checks| checks.count(report));
+        // Such a run has ended early, and might have used the rest.
+        let is_cut_short = report.violation.is_some() || report.cutoff.is_some();
+        let unused = &report.reached.unused;
+        let unused = if is_cut_short { &unused.gone_places() } else { unused };
+        self.scenarios[position].unused.get_or_insert_with(|| unused.clone()).intersect(unused);
+        self.scenarios[position].note_unexercised();
+    }
+
+    pub(super) fn has_random_scenarios(&self) -> bool {
+        self.scenarios.iter().any(|figures| Generator::named(&figures.argument).is_some())
+    }
+
+    /// The faults that a server supports, and that none of its random scenarios has had. The author of a written one knows its faults.
+    pub(crate) fn never_generated(&self) -> impl Iterator<Item = &str> {
+        let is_random = self.has_random_scenarios();
+        let activity = self.reached.activity.as_ref().filter(|_| is_random && self.tally.failed() == 0);
+        activity.into_iter().flat_map(|activity| &activity.unplanned_faults).map(String::as_str)
+    }
+
+    /// The warnings about the rules and actions that had no effect in any run of the batch at `position`; `None` if
+    /// there are none, or `source` is bundled or was not read from text.
+    pub fn unused_warnings(&self, position: usize, source: &Source) -> Option<Diagnostics> {
+        let Source::Fixed { scenario, diagnostics: Some(file), .. } = source else { return None };
+        let unused = self.scenarios[position].unused.as_ref()?;
+        // A user cannot change those, and they are written for many systems.
+        warnings_about(unused, scenario, file).filter(|_| !source.is_bundled())
+    }
+}

@@ -1,0 +1,110 @@
+//! The names by which scenarios are selected: of bundled and random ones, and of their topics.
+
+use super::scenario_folder::ScenarioFolder;
+use crate::base::program::program;
+use crate::base::safe_text::path_argument;
+use crate::generators::{GENERATORS, Generator};
+use crate::output::artifact::{RESULT, program_of, system_of};
+use crate::scenarios::{Bundled, Diagnostics, Scenario, SystemDescription, bundled};
+use std::path::Path;
+
+/// Whether a system supports a bundled scenario, and must pass it.
+pub(super) fn holds_for(entry: &Bundled, system: &SystemDescription) -> bool {
+    parse_if_it_holds(entry, system).is_some()
+}
+
+pub(super) fn parse_if_it_holds(
+    entry: &Bundled,
+    system: &SystemDescription,
+) -> Option<(Scenario, Diagnostics)> {
+    system.parse(entry.path, entry.text).ok().filter(|(scenario, _)| system.must_pass(scenario))
+}
+
+/// The names of the random and the bundled scenarios that are wanted.
+pub(super) fn names_where(
+    is_wanted_random: impl Fn(&Generator) -> bool,
+    is_wanted_bundled: impl Fn(&Bundled) -> bool,
+) -> impl Iterator<Item = &'static str> {
+    let fixed = bundled().iter().filter(move |entry| is_wanted_bundled(entry));
+    GENERATORS
+        .iter()
+        .filter(move |random| is_wanted_random(random))
+        .map(|random| random.name)
+        .chain(fixed.map(|entry| bare(entry.path)))
+}
+
+/// The names of the random and the bundled scenarios that a system must pass.
+pub fn built_in_names(system: &SystemDescription) -> impl Iterator<Item = &'static str> {
+    names_where(|random| random.suits(system), |entry| holds_for(entry, system))
+}
+
+/// The built-in names in the topic that `argument` names, or `None` if it isn't a topic.
+pub(super) fn names_in_topic(argument: &str, system: &SystemDescription) -> Option<Vec<&'static str>> {
+    let wanted = Some(argument).filter(|topic| !topic.is_empty())?;
+    names_where(|_| true, |_| true).find(|name| topic_of(name) == wanted)?;
+    let names = names_where(
+        |random| topic_of(random.name) == wanted && random.suits(system),
+        |entry| topic_of(entry.path) == wanted && holds_for(entry, system),
+    );
+    Some(names.collect())
+}
+
+/// The right argument, if `argument` is a folder of files or of bundled scenarios; `None` if it is no folder.
+pub(super) fn folder(argument: &str, system: &SystemDescription) -> Option<String> {
+    let path = Path::new(argument);
+    if path.join(RESULT).is_file() {
+        let argument = argument.trim_end_matches('/');
+        let is_own = system_of(path).is_none_or(|name| name == system.name);
+        let program = program_of(path).filter(|_| !is_own).unwrap_or_else(|| program().to_string());
+        return Some(format!("it holds a saved failure: {program} replay {}", path_argument(argument)));
+    }
+    if path.is_dir() {
+        let name = |entry: std::io::Result<std::fs::DirEntry>| entry.ok()?.file_name().into_string().ok();
+        let files = path.read_dir().into_iter().flatten().filter_map(name);
+        let first = files.filter(|name| name.ends_with(".json")).min();
+        return Some(first.map_or_else(
+            || {
+                let skipped =
+                    ScenarioFolder::read(path).skipped.into_iter().map(|skipped| format!("\n  {skipped}"));
+                format!(
+                    "name a scenario file; this folder contains no .json file{}",
+                    String::from_iter(skipped)
+                )
+            },
+            |first| format!("name a file in it, such as {}", path_argument(path.join(first))),
+        ));
+    }
+    Some(match names_in_topic(argument, system)?.first() {
+        Some(first) => format!("name a scenario in it, such as {first}"),
+        None => format!("no scenario in it is meant for {}", system.name),
+    })
+}
+
+/// The name that a path such as `./scenarios/clocks/` resembles. Only the name itself selects something bundled: otherwise a
+/// test of a user's missing file would pass.
+pub(super) fn name_in_path(path: &str) -> &str {
+    bare(path.trim_end_matches('/'))
+}
+
+/// `elections/first-election` for `scenarios/elections/first-election.json`.
+pub(super) fn bare(path: &str) -> &str {
+    let path = path.strip_prefix("./").unwrap_or(path);
+    let path = path.strip_prefix("scenarios/").unwrap_or(path);
+    path.strip_suffix(".json").unwrap_or(path)
+}
+
+/// `elections` for `elections/first-election`; empty for `swarm`.
+pub(super) fn topic_of(name: &str) -> &str {
+    name.rsplit_once('/').map_or("", |(topic, _)| topic)
+}
+
+pub(super) fn stem(name: &str) -> &str {
+    name.rsplit('/').next().unwrap_or(name)
+}
+
+/// The name whose last part is most similar to that of `wanted`, if one is similar.
+pub(super) fn nearest<'a>(wanted: &str, names: impl Iterator<Item = &'a str>) -> Option<String> {
+    let names: Vec<&str> = names.collect();
+    let near = crate::base::nearest_name::nearest(stem(wanted), names.iter().map(|name| stem(name)))?;
+    names.into_iter().find(|name| stem(name) == near).map(str::to_owned)
+}

@@ -1,0 +1,210 @@
+//! Where a scenario comes from: a file, the bundled scenarios, or a generator.
+
+use super::selection::{RandomSelection, inject};
+use crate::generators::{self, BranchPoint, Generator};
+use crate::moved_times::with_varied_times;
+use crate::scenarios::model::Expectation;
+use crate::scenarios::{Diagnostics, Scenario, SystemDescription, bundled, line_of_expectation};
+use std::borrow::Cow;
+
+/// The argument that selects the swarm.
+pub const SWARM: &str = generators::SWARM.name;
+
+/// After the name of a scenario with injected bugs, this selects the same scenario without them.
+pub(super) const WITHOUT_BUGS: &str = "#without-bugs";
+
+/// After the name of any scenario, and before that of a bug, this selects the scenario with the bug injected.
+pub(crate) const INJECT: &str = "#inject=";
+
+/// After the name of a generator of short runs, and before a [`BranchPoint`], this selects the branch of each run.
+pub(super) const BRANCH: &str = "#branch=";
+
+/// The scenario for each seed.
+#[derive(Clone, Debug)]
+pub enum Source {
+    /// A single scenario that every seed runs, unchanged except for `varied_times`.
+    Fixed {
+        /// The argument that selects it: a path, or the name of a bundled scenario.
+        argument: String,
+        /// The file that it was read from. For a bundled scenario, its path in the repository.
+        file: Option<String>,
+        /// The scenario itself.
+        scenario: Box<Scenario>,
+        /// The text that it was read from, with its warnings; `None` for a scenario made in code.
+        diagnostics: Option<Diagnostics>,
+    },
+    /// Generated from the seed.
+    Generated(RandomSelection),
+}
+
+impl Source {
+    pub fn of_generator(generator: &'static Generator, system: &SystemDescription) -> Self {
+        Self::Generated(RandomSelection {
+            argument: generator.name.into(),
+            generator,
+            system: Box::new(system.clone()),
+            injected: Vec::new(),
+            branch_points: Vec::new(),
+        })
+    }
+
+    /// A scenario that `argument` selects.
+    pub fn fixed(argument: &str, scenario: Scenario) -> Self {
+        let (argument, scenario) = (argument.to_owned(), Box::new(scenario));
+        Self::Fixed { argument, file: None, scenario, diagnostics: None }
+    }
+
+    /// A scenario that was read from text.
+    pub fn parsed(
+        argument: &str,
+        file: Option<String>,
+        (scenario, diagnostics): (Scenario, Diagnostics),
+    ) -> Self {
+        Self::Fixed {
+            argument: argument.to_owned(),
+            file,
+            scenario: Box::new(scenario),
+            diagnostics: Some(diagnostics),
+        }
+    }
+
+    pub fn is_bundled(&self) -> bool {
+        let Self::Fixed { diagnostics: Some(file), .. } = self else { return false };
+        bundled().iter().any(|entry| (entry.path, entry.text) == file.file())
+    }
+
+    /// Returns the source without its injected bugs, or `None` if it doesn't inject any.
+    pub(crate) fn without_bugs(&self) -> Option<Self> {
+        match self {
+            Self::Fixed { argument, file, scenario, diagnostics } if !scenario.injected.is_empty() => {
+                let mut scenario = Box::new(scenario.control());
+                scenario.name.push_str("-without-bugs");
+                let argument = format!("{argument}{WITHOUT_BUGS}");
+                // The scenario with its bugs has shown the warnings.
+                let mut diagnostics = diagnostics.clone();
+                diagnostics.iter_mut().for_each(|found| found.warnings.clear());
+                Some(Self::Fixed { argument, file: file.clone(), scenario, diagnostics })
+            }
+            Self::Fixed { .. } | Self::Generated(_) => None,
+        }
+    }
+
+    /// Injects one more bug, and adds it to the argument so that the argument still reproduces the runs.
+    #[must_use]
+    pub fn with_bug(mut self, bug: &str) -> Self {
+        match &mut self {
+            Self::Fixed { argument, scenario, .. } => {
+                *argument = format!("{argument}{INJECT}{bug}");
+                inject(scenario, bug);
+            }
+            Self::Generated(random) => {
+                random.argument = format!("{}{INJECT}{bug}", random.argument).into();
+                random.injected.push(bug.to_owned());
+            }
+        }
+        self
+    }
+
+    /// Whether the source generates a server's short runs, which are the only ones that can branch.
+    pub fn can_branch(&self) -> bool {
+        matches!(self, Self::Generated(random) if random.generator.can_branch())
+    }
+
+    pub fn is_of_generator(&self, generator: &Generator) -> bool {
+        matches!(self, Self::Generated(random) if random.generator.name == generator.name)
+    }
+
+    /// Makes the scenarios branch off at `point`, if the source [can branch](Self::can_branch).
+    #[must_use]
+    pub fn with_branch(mut self, point: BranchPoint) -> Self {
+        if let Self::Generated(random) = &mut self {
+            random.argument = format!("{}{BRANCH}{point}", random.argument).into();
+            random.branch_points.push(point);
+        }
+        self
+    }
+
+    /// Where its runs leave their parents; `None` unless they are branches.
+    pub fn branch_point(&self) -> Option<BranchPoint> {
+        let Self::Generated(random) = self else { return None };
+        random.branch_points.last().copied()
+    }
+
+    /// Whether the scenario has injected bugs, or is the control of one that has.
+    pub fn tests_checkers(&self) -> bool {
+        matches!(self, Self::Fixed { scenario, .. } if !scenario.injected.is_empty()) || self.is_control()
+    }
+
+    /// Whether this is a scenario whose injected bugs were removed.
+    pub fn is_control(&self) -> bool {
+        self.argument().ends_with(WITHOUT_BUGS)
+    }
+
+    /// Name of the scenario, or of the generator, such as `"swarm"`.
+    pub fn name(&self) -> &str {
+        match self {
+            Self::Fixed { scenario, .. } => &scenario.name,
+            Self::Generated(random) => &random.argument,
+        }
+    }
+
+    /// The argument that selects it again.
+    pub fn argument(&self) -> &str {
+        match self {
+            Self::Fixed { argument, .. } => argument,
+            Self::Generated(random) => &random.argument,
+        }
+    }
+
+    /// The scenario's file, or `None` if it was generated or built in code.
+    pub fn file(&self) -> Option<&str> {
+        match self {
+            Self::Fixed { file, .. } => file.as_deref(),
+            Self::Generated(_) => None,
+        }
+    }
+
+    /// What should be changed in the file although it still works, if anything.
+    pub fn warnings(&self) -> Option<&Diagnostics> {
+        match self {
+            Self::Fixed { diagnostics, .. } => {
+                diagnostics.as_ref().filter(|found| !found.warnings.is_empty())
+            }
+            Self::Generated(_) => None,
+        }
+    }
+
+    /// `file:line` of one of its expectations; `None` if it was not read from text.
+    pub(crate) fn place_of(&self, expectation: &Expectation) -> Option<String> {
+        let Self::Fixed { file, diagnostics: Some(diagnostics), .. } = self else { return None };
+        let (name, text) = diagnostics.file();
+        Some(format!("{}:{}", file.as_deref().unwrap_or(name), line_of_expectation(text, expectation)?))
+    }
+
+    /// The seeds at which the scenario is known to have failed.
+    pub fn listed_seeds(&self) -> &[u64] {
+        match self {
+            Self::Fixed { scenario, .. } => &scenario.seeds,
+            Self::Generated(_) => &[],
+        }
+    }
+
+    /// The first of them, or 0.
+    pub fn first_seed(&self) -> u64 {
+        self.listed_seeds().first().copied().unwrap_or(0)
+    }
+
+    /// The scenario for `seed`.
+    pub fn scenario(&self, seed: u64) -> Cow<'_, Scenario> {
+        match self {
+            Self::Fixed { scenario, .. } if scenario.varied_times => {
+                Cow::Owned(match scenario.seeds.contains(&seed) {
+                    true => Scenario { varied_times: false, ..(**scenario).clone() },
+                    false => with_varied_times(scenario, seed),
+                })
+            }
+            Self::Fixed { scenario, .. } => Cow::Borrowed(scenario),
+            Self::Generated(random) => Cow::Owned(random.scenario(seed)),
+        }
+    }
+}

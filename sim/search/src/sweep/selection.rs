@@ -1,0 +1,50 @@
+//! The random scenarios that an argument selects.
+
+use crate::generators::{BranchPoint, Generator};
+use crate::scenarios::{Scenario, SystemDescription};
+use std::borrow::Cow;
+
+/// A scenario for each seed.
+#[derive(Clone, Debug)]
+pub struct RandomSelection {
+    /// The argument that selects it again, with the injected bugs. It is only printed.
+    pub(crate) argument: Cow<'static, str>,
+    pub(crate) generator: &'static Generator,
+    pub(crate) system: Box<SystemDescription>,
+    pub(crate) injected: Vec<String>,
+    /// Empty unless its scenarios are branches.
+    pub(crate) branch_points: Vec<BranchPoint>,
+}
+
+impl RandomSelection {
+    pub(super) fn scenario(&self, seed: u64) -> Scenario {
+        let mut scenario = self.generator.branch(seed, &self.system, &self.branch_points);
+        self.injected.iter().for_each(|bug| inject(&mut scenario, bug));
+        scenario
+    }
+
+    /// How many runs the selection gets for each seed of the mix, or 1 if it isn't part of the mix.
+    pub(super) fn share(&self) -> u64 {
+        self.generator.share(&self.system).max(1)
+    }
+
+    pub(super) fn comes_first(&self) -> bool {
+        self.generator.comes_first()
+    }
+
+    /// Whether the system is a server that a survey can observe.
+    pub(super) fn is_surveyed(&self) -> bool {
+        self.system.is_file()
+    }
+
+    /// The name of the window in the scenario of `seed`, if it has one.
+    pub(super) fn window_of(&self, seed: u64) -> Option<&'static str> {
+        self.generator.window_of(seed, &self.system).filter(|_| self.branch_points.is_empty())
+    }
+}
+
+pub(super) fn inject(scenario: &mut Scenario, bug: &str) {
+    if !scenario.injected.iter().any(|name| name == bug) {
+        scenario.injected.push(bug.to_owned());
+    }
+}

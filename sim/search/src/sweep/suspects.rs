@@ -1,0 +1,176 @@
+//! The suspects of a sweep: which of them are new, and the saved run of each.
+//!
+//! A suspect's run has passed, so there is no failure to save. Instead we repeat the run with the suspect's id in the scenario's
+//! `fail_on_suspects`. That run fails at the suspect, so `replay`, `shrink` and `keep` treat it like any other saved failure.
+
+use super::known_runs::listed_id;
+use super::{Source, Summary, catch_panic};
+use crate::base::property::Property;
+use crate::base::safe_text::{path_argument, portable_path};
+use crate::base::short_text::grouped;
+use crate::engine::report::{RunReport, Suspect};
+use crate::output::artifact::long_runs::WHOLE_HISTORY;
+use crate::output::artifact::{self, SUSPECTS};
+use crate::scenarios::journal;
+use crate::simulator::{RunRequest, Simulator};
+use std::collections::BTreeMap;
+use std::path::{Path, PathBuf};
+
+impl Summary {
+    /// The suspects that are not listed as known, the most likely bug first.
+    pub fn new_suspects(&self) -> impl Iterator<Item = &Suspect> + Clone {
+        self.suspects().iter().filter(|suspect| suspect.known.is_none())
+    }
+
+    pub fn suspects(&self) -> &[Suspect] {
+        &self.reached.suspects.ranked
+    }
+
+    /// Whether the user asked to fail for suspects, and there is a new one.
+    pub(super) fn fails_for_suspects(&self) -> bool {
+        self.fail_on_suspects && self.new_suspects().next().is_some()
+    }
+
+    /// Marks the suspects that are listed as known causes. Their ids leave that list, which would say that they did not appear.
+    pub fn mark_known_suspects(&mut self) {
+        for suspect in &mut self.reached.suspects.ranked {
+            let Some(id) = listed_id(&self.known_causes, &suspect.id, &[]) else { continue };
+            let cause = &self.known_causes[&id];
+            suspect.known = Some(cause.reason.clone());
+            if cause.runs == 0 {
+                self.known_causes.remove(&id);
+            }
+        }
+    }
+}
+
+/// The lines that describe a suspect, for every format that is text.
+pub struct SuspectText<'a> {
+    pub suspect: &'a Suspect,
+    /// What the commands begin with.
+    pub program: &'a str,
+    /// The number of runs in the sweep.
+    pub runs: u64,
+}
+
+impl SuspectText<'_> {
+    /// For example, `in 3 of 100 runs`.
+    pub fn frequency(&self) -> String {
+        let noun = if self.runs == 1 { "run" } else { "runs" };
+        format!("in {} of {} {noun}", grouped(self.suspect.runs), grouped(self.runs))
+    }
+
+    /// Each command with its label. Without a saved run, the only command repeats the seed.
+    pub fn commands(&self) -> Vec<(&'static str, String)> {
+        let Self { suspect, program, .. } = self;
+        match (&suspect.artifact, &suspect.argument, suspect.seed) {
+            (Some(folder), ..) => vec![
+                ("Replay:", format!("{program} replay {}", path_argument(folder))),
+                ("Shrink:", format!("{program} shrink {}", path_argument(folder))),
+            ],
+            (None, Some(argument), Some(seed)) => {
+                vec![("Run:", format!("{program} run {} --seed {seed}", path_argument(argument)))]
+            }
+            (None, ..) => Vec::new(),
+        }
+    }
+
+    /// The headline, then the commands and the id on lines of their own.
+    pub fn whole(&self) -> String {
+        let commands = self.commands().into_iter().map(|(label, command)| format!("\n{label:8} {command}"));
+        let Suspect { headline, id, .. } = self.suspect;
+        format!("{headline} ({}){}\nSuspect: {id}", self.frequency(), String::from_iter(commands))
+    }
+}
+
+/// The scenarios of the runs that showed suspects, by their arguments.
+#[derive(Default)]
+pub struct SuspectSources(BTreeMap<String, Source>);
+
+impl SuspectSources {
+    pub fn note(&mut self, source: &Source, report: &RunReport) {
+        if !report.reached.suspects.ranked.is_empty() && !self.0.contains_key(source.argument()) {
+            self.0.insert(source.argument().to_owned(), source.clone());
+        }
+    }
+
+    /// The sources of the suspects in a resumed `summary`; `None` if one of this version belongs to none of the batches.
+    pub fn restored(summary: &Summary, batches: &[super::Batch]) -> Option<Self> {
+        let mut sources = Self::default();
+        let examples =
+            summary.suspects().iter().filter_map(|suspect| suspect.argument.as_ref().zip(suspect.seed));
+        for (argument, seed) in examples {
+            if let Some(source) = super::source_in(batches, argument) {
+                sources.0.insert(argument.clone(), source.into_owned());
+            } else if summary.earlier_version_of(argument, seed).is_none() {
+                return None;
+            }
+        }
+        Some(sources)
+    }
+
+    /// Saves a run of each new suspect below `out`, until `must_stop`. Returns a warning for each that could not be saved.
+    pub fn save(
+        &self,
+        simulator: &Simulator,
+        summary: &mut Summary,
+        out: &Path,
+        must_stop: &dyn Fn() -> bool,
+    ) -> Vec<String> {
+        let mut warnings = Vec::new();
+        let out = out.join(SUSPECTS);
+        for position in 0..summary.suspects().len() {
+            let suspect = &summary.suspects()[position];
+            if suspect.known.is_some() || must_stop() {
+                continue;
+            }
+            let (argument, seed) =
+                suspect.argument.as_ref().zip(suspect.seed).expect("a sweep names each example");
+            let mut saved = self.save_one(simulator, suspect, (argument, seed), &out);
+            if let (Err(_), Some(version)) = (&saved, summary.earlier_version_of(argument, seed)) {
+                saved = find_saved(simulator, suspect, &out).ok_or_else(|| {
+                    format!("Seaworthy {version} made it, and this version does not repeat it")
+                });
+            }
+            match saved {
+                Ok(folder) => summary.reached.suspects.ranked[position].artifact = Some(folder),
+                Err(why) => warnings.push(format!("the run of {} could not be saved: {why}", suspect.id)),
+            }
+        }
+        warnings
+    }
+
+    fn save_one(
+        &self,
+        simulator: &Simulator,
+        suspect: &Suspect,
+        (argument, seed): (&str, u64),
+        out: &Path,
+    ) -> Result<String, String> {
+        let source = self.0.get(argument).ok_or("its scenario no longer exists")?;
+        let _noted = journal::begin_named(source.argument(), seed);
+        let mut scenario = source.scenario(seed).into_owned();
+        scenario.fail_on_suspects.push(suspect.id.clone());
+        let save = || {
+            let (report, recording) =
+                simulator.execute(RunRequest::new(&scenario, seed).recorded_within(WHOLE_HISTORY));
+            if report.violated() != Some(Property::SUSPECT) {
+                return Err("repeating the run did not show it again".to_owned());
+            }
+            let folder = artifact::write(out, &scenario, &report, &recording);
+            folder.map(portable_path).map_err(|error| error.to_string())
+        };
+        catch_panic(save).map_err(|panic| panic.to_string())?
+    }
+}
+
+/// The folder in `out` that has the suspect's run. The progress does not name it, because a sweep saves its suspects last.
+fn find_saved(simulator: &Simulator, suspect: &Suspect, out: &Path) -> Option<String> {
+    let has_run = |folder: &PathBuf| {
+        artifact::read(folder, simulator.system()).is_ok_and(|saved| {
+            Some(saved.result.run.seed) == suspect.seed
+                && saved.scenario.fail_on_suspects.contains(&suspect.id)
+        })
+    };
+    out.read_dir().ok()?.flatten().map(|entry| entry.path()).filter(has_run).min().map(portable_path)
+}

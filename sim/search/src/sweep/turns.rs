@@ -1,0 +1,196 @@
+//! The order in which several sources take turns, so that a search which ends early has had some runs of each. Short runs come
+//! first, because they find most bugs, and all of them together cost as much as a few long ones. A round of a system file takes
+//! minutes, so each of its generators is spread over the whole round.
+
+use super::Source;
+use crate::base::shared_sort::SharedSort;
+use crate::generators::RUNS_PER_SEED;
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+/// A generator with at most so many runs per seed has the longest. They begin in this turn of the runs that are not short.
+const LONG_RUNS_MAX: u64 = 2;
+const FIRST_LONG_TURN: u64 = 5;
+
+/// For a system file, the generators of long runs begin after so many runs, and so far apart.
+const FIRST_LONG_RUN: u64 = 4;
+const LONG_RUNS_APART: u64 = 2;
+
+/// Random scenarios find more than fixed ones, so a round has a seed of their mix for so many of those.
+const FIXED_PER_SEED: usize = 4;
+
+/// Rounds of runs. A round has one run of each fixed scenario, and the share of each generator.
+#[derive(Clone, Debug)]
+pub(super) struct Turns {
+    /// For each source, its runs per round.
+    pub(super) shares: Vec<u64>,
+    /// For each run of a round, the position of its source, and its number among the runs of that.
+    round: Vec<(usize, u64)>,
+}
+
+/// Rounds that become shorter as their sources end.
+pub(super) struct FiniteTurns {
+    turns: Turns,
+    stages: Vec<Stage>,
+}
+
+/// Consecutive rounds that have the same runs left.
+struct Stage {
+    first_index: u64,
+    first_round: u64,
+    round: Vec<(usize, u64)>,
+}
+
+impl Turns {
+    pub(super) fn of<'a>(sources: impl ExactSizeIterator<Item = &'a Source>) -> Self {
+        let (mut fixed, mut short, mut long, mut spread) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        let mut first_long_runs = (FIRST_LONG_RUN..).step_by(LONG_RUNS_APART as usize);
+        let shares = vec![0; sources.len()];
+        for (position, source) in sources.enumerate() {
+            match source {
+                Source::Fixed { .. } => fixed.push(position),
+                Source::Generated(random) if random.is_surveyed() => {
+                    let first = if random.comes_first() { None } else { first_long_runs.next() };
+                    let place = |number| first.unwrap_or(0) + number * RUNS_PER_SEED / random.share();
+                    spread.extend((0..random.share()).map(|number| (place(number), position)));
+                }
+                Source::Generated(random) if random.comes_first() => {
+                    short.push((position, 0..random.share()))
+                }
+                Source::Generated(random) => {
+                    let first = if random.share() <= LONG_RUNS_MAX { FIRST_LONG_TURN } else { 0 };
+                    long.push((position, first..first + random.share()));
+                }
+            }
+        }
+        spread.sort_shared();
+        let short =
+            Vec::from_iter(in_turns(&short).into_iter().chain(spread.iter().map(|(_, position)| *position)));
+        let long = in_turns(&long);
+        let random = [&short[..], &long].concat().repeat(fixed.len().div_ceil(FIXED_PER_SEED).max(1));
+        let later = &random[short.len()..];
+        // The two kinds alternate, so that many fixed scenarios do not delay the generators.
+        let alternating = (0..fixed.len().max(later.len()))
+            .flat_map(|place| fixed.get(place).into_iter().chain(later.get(place)));
+        let mut turns = Self { shares, round: Vec::new() };
+        for &source in short.iter().chain(alternating) {
+            turns.round.push((source, turns.shares[source]));
+            turns.shares[source] += 1;
+        }
+        turns
+    }
+
+    /// Rounds of one run, for a single source.
+    pub(super) fn single() -> Self {
+        Self { shares: vec![1], round: vec![(0, 0)] }
+    }
+
+    pub(super) fn runs_per_round(&self) -> u64 {
+        self.round.len() as u64
+    }
+
+    /// For the run `index`, counted from the round `first`: the position of its source, and its number among the runs of that.
+    pub(super) fn locate(&self, first: u64, index: u64) -> (usize, u64) {
+        self.in_round(
+            first + index / self.runs_per_round(),
+            self.round[(index % self.runs_per_round()) as usize],
+        )
+    }
+
+    fn in_round(&self, round: u64, (source, place): (usize, u64)) -> (usize, u64) {
+        (source, round.saturating_mul(self.shares[source]).saturating_add(place))
+    }
+
+    /// The order from the first round on, if each source ends after its number of runs in `lengths`.
+    pub(super) fn within(self, lengths: &[u64]) -> FiniteTurns {
+        // A source has some of its runs in its last round, and none after that.
+        let last_rounds =
+            lengths.iter().zip(&self.shares).filter_map(|(length, share)| length.checked_div(*share));
+        let mut first_rounds = BTreeSet::from([0]);
+        first_rounds.extend(last_rounds.flat_map(|round| [round, round.saturating_add(1)]));
+        let stage = |first_round: u64| {
+            let done = |(share, length): (&u64, &u64)| first_round.saturating_mul(*share).min(*length);
+            let first_index = self.shares.iter().zip(lengths).map(done).fold(0, u64::saturating_add);
+            let mut round = self.round.clone();
+            round.retain(|run| self.in_round(first_round, *run).1 < lengths[run.0]);
+            Stage { first_index, first_round, round }
+        };
+        FiniteTurns { stages: first_rounds.into_iter().map(stage).collect(), turns: self }
+    }
+}
+
+/// The positions of sources in the order of their runs. Each has one run in each turn of its range.
+fn in_turns(sources: &[(usize, Range<u64>)]) -> Vec<usize> {
+    let of_turn =
+        |turn| sources.iter().filter(move |(_, own)| own.contains(&turn)).map(|(position, _)| *position);
+    (0..sources.iter().map(|(_, own)| own.end).max().unwrap_or(0)).flat_map(of_turn).collect()
+}
+
+impl FiniteTurns {
+    /// How many of the first `runs` runs each source has. `lengths` are those that [`Turns::within`] has got.
+    pub(super) fn counts(&self, runs: u64, lengths: &[u64]) -> Vec<u64> {
+        let stage = self.stage_of(runs);
+        let (offset, length) = (runs - stage.first_index, stage.round.len() as u64);
+        let Some(rounds) = offset.checked_div(length) else { return lengths.to_vec() };
+        let done =
+            |(share, most): (&u64, &u64)| (stage.first_round + rounds).saturating_mul(*share).min(*most);
+        let mut counts = Vec::from_iter(self.turns.shares.iter().zip(lengths).map(done));
+        for (source, _) in &stage.round[..(offset % length) as usize] {
+            counts[*source] += 1;
+        }
+        counts
+    }
+
+    fn stage_of(&self, index: u64) -> &Stage {
+        &self.stages[self.stages.partition_point(|stage| stage.first_index <= index) - 1]
+    }
+
+    /// As [`Turns::locate`]. `index` must be below the number of all runs.
+    pub(super) fn locate(&self, index: u64) -> (usize, u64) {
+        let stage = self.stage_of(index);
+        let (offset, length) = (index - stage.first_index, stage.round.len() as u64);
+        self.turns.in_round(stage.first_round + offset / length, stage.round[(offset % length) as usize])
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::generators::{FULL_RAFT, HANDOVERS, MESSAGE_ORDERS, SWARM, TRANSITIONS};
+    use crate::scenarios::Scenario;
+
+    fn turns() -> Turns {
+        Turns::of(
+            [&SWARM, &TRANSITIONS, &MESSAGE_ORDERS]
+                .map(|generator| Source::of_generator(generator, &FULL_RAFT))
+                .iter(),
+        )
+    }
+
+    #[test]
+    fn the_parts_take_turns_and_long_runs_come_late() {
+        let sources = Vec::from_iter((0..13).map(|index| turns().locate(0, index).0));
+        assert_eq!(sources, [1, 2, 1, 2, 1, 2, 1, 2, 1, 2, 0, 1, 1]);
+    }
+
+    #[test]
+    fn short_runs_come_before_all_others() {
+        let fixed = Source::fixed("a.json", Scenario::named("a", "It holds."));
+        let [long, short] =
+            [&MESSAGE_ORDERS, &HANDOVERS].map(|generator| Source::of_generator(generator, &FULL_RAFT));
+        let turns = Turns::of([fixed, long, short].iter());
+        let sources = Vec::from_iter((0..12).map(|index| turns.locate(0, index).0));
+        assert_eq!(sources, [2, 2, 2, 2, 2, 0, 1, 1, 1, 1, 1, 2]);
+    }
+
+    #[test]
+    fn a_source_that_ends_leaves_the_order_of_the_others() {
+        for lengths in [[9, 20, 3], [0, 12, 10], [2, 12, 10], [1, 0, 0], [u64::MAX, 7, u64::MAX]] {
+            let (turns, finite) = (turns(), turns().within(&lengths));
+            let all = (0..200).map(|index| turns.locate(0, index));
+            for (index, expected) in (0..).zip(all.filter(|(source, number)| *number < lengths[*source])) {
+                assert_eq!(finite.locate(index), expected, "{lengths:?}");
+            }
+        }
+    }
+}

@@ -1,0 +1,62 @@
+//! Why the runs of a sweep are undecided, and when further ones would be a waste.
+
+use super::known_runs::id_of_withdrawn_failure;
+use super::summary::UNDECIDED_KEPT;
+use super::{Summary, UndecidedRun};
+use crate::base::short_text::{first_items, printable};
+use crate::engine::report::{Gap, RunReport};
+use seaworthy_printed::log_template::template;
+
+/// Roughly the most characters of a list of files.
+const FILES_WIDTH: usize = 300;
+
+/// Such as `server.py changed`.
+pub fn changed_files_text<'a>(files: impl IntoIterator<Item = &'a String>) -> String {
+    let names = Vec::from_iter(files.into_iter().map(|name| printable(name, FILES_WIDTH)));
+    format!("{} changed", first_items(&names, FILES_WIDTH, ""))
+}
+
+impl Summary {
+    /// Why a run is undecided, unless it has only reached a limit.
+    pub(super) fn unsupported_text(report: &RunReport) -> Option<String> {
+        let reason = report.reached.unsupported.as_ref()?;
+        Some(match id_of_withdrawn_failure(report) {
+            Some(id) => format!("{reason}\nCause:   {id} (to accept this failure, list the id in --known)"),
+            None => reason.clone(),
+        })
+    }
+
+    /// Whether the sweep ends with the run that was counted last: its first ten runs are all undecided for one cause.
+    pub fn stop_if_undecided(&mut self) -> bool {
+        let Self { tally, undecided, planned, .. } = &*self;
+        // The host and the place may differ.
+        let cause = |run: &UndecidedRun| run.reason().split(", at ").next().map(template);
+        self.stopped_undecided = tally.runs == UNDECIDED_KEPT as u64
+            && tally.cutoffs == tally.runs
+            && tally.runs < *planned
+            && undecided.iter().all(|run| cause(run) == cause(&undecided[0]));
+        self.stopped_undecided
+    }
+
+    pub(super) fn doubt_of_changed_files(&self) -> Option<Gap> {
+        (!self.changed_files.is_empty()).then(|| {
+            let files = changed_files_text(&self.changed_files);
+            Gap::new(format!("{files} during the sweep"), "Undo that and pass --resume, or start again.")
+        })
+    }
+
+    /// The sentence that says why the sweep stopped early, unless that was for failures or time.
+    pub fn early_stop(&self) -> Option<String> {
+        if let Some(doubt) = self.doubt_of_changed_files() {
+            return Some(doubt.to_string());
+        }
+        let sweep = if self.shard.is_none() && UNDECIDED_KEPT < self.tally.runs as usize {
+            "a shard"
+        } else {
+            "the sweep"
+        };
+        self.stopped_undecided.then(|| {
+            format!("{sweep} stopped early: its first {UNDECIDED_KEPT} runs were all undecided for the same reason")
+        })
+    }
+}

@@ -1,0 +1,41 @@
+//! Writes the lines that a sweep has reached in the format of lcov.
+
+use crate::base::short_text::printable;
+use crate::frontend::cli::Error;
+use crate::frontend::cli::formats::code_output;
+use crate::frontend::cli::output_file::{OutputFile, OutputKind};
+use crate::search::sweep::Summary;
+use seaworthy_systems::process::features::SweepFeatures;
+use std::path::Path;
+
+/// Returns the message for the user. A line of the source has the count 1 if any run has reached it.
+pub(crate) fn write(path: &Path, summary: &Summary) -> Result<String, Error> {
+    let cannot_write = |why: &str| Error::Input(format!("cannot write {}: {why}", path.display()));
+    let features = SweepFeatures::of(summary);
+    let Some(code) = features.and_then(|features| features.code.as_ref()) else {
+        let why = features.and_then(|features| features.why_no_code.as_deref());
+        let why = why.unwrap_or("each shard of a system file needs --coverage");
+        return Err(cannot_write(&format!("no code coverage was collected; {why}")));
+    };
+    if let Some((program, error)) = code.errors.first() {
+        return Err(cannot_write(&printable(&format!("{program} was not observed: {error}"), 1_000)));
+    }
+    let files = code.lines_by_file();
+    let mut text = "TN:seaworthy\n".to_owned();
+    for (file, lines) in &files {
+        text += &format!("SF:{}\n", file.replace(['\n', '\r'], "?"));
+        text.extend(lines.iter().map(|(line, is_reached)| format!("DA:{line},{}\n", u8::from(*is_reached))));
+        let reached = lines.values().filter(|is_reached| **is_reached).count();
+        text += &format!("LF:{}\nLH:{reached}\nend_of_record\n", lines.len());
+    }
+    OutputKind::Lcov.write(path, &text)?;
+    let report = code.report();
+    let remark = match (files.is_empty(), report.programs.is_empty()) {
+        (true, true) => "it is empty, because no native program was observed",
+        (true, false) => "it is empty, because no native program has debug information",
+        (false, _) => "use `genhtml` to turn it into HTML pages",
+    };
+    let mut lines = vec![format!("wrote {}; {remark}", path.display())];
+    lines.extend(code_output::missing_from_lcov(&report));
+    Ok(lines.join("\n"))
+}
