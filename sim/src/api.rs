@@ -184,7 +184,6 @@ pub mod scenario {
         //! Every field except `name` and `claim` has a default, and unknown fields are rejected.
 
         pub use crate::base::host_fault::HostFault;
-        pub use seaworthy_terms::CodePlace;
         pub use crate::base::workloads::Kind as WorkloadName;
         pub use crate::scenarios::model::{
             Action, Clock, Cluster, CommandName, CpuOfNode, Cpus, CrashPoint, Disk, Disks, Distribution,
@@ -192,6 +191,7 @@ pub mod scenario {
             Liveness, Nemesis, Network, NodeSituation, Operations, Predicate, ReadModeName, Rule, Scenario,
             Setup, SharedStart, StartFault, TimelineEvent, Verdict, Wait, Workload,
         };
+        pub use seaworthy_terms::CodePlace;
     }
 
     pub mod scalar {

@@ -1,13 +1,13 @@
 //! What a run of Linux programs has taken from the real machine: programs, other files, and the model of the processor.
 
-use seaworthy_servers::recording::ServerRecording;
 use crate::tested::hash;
 use seaworthy_engine::base::shared_sort::tree_of;
 use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::base::version::Version;
 use seaworthy_engine::engine::trace::{PlacedStall, Recording};
-use seaworthy_wire::inputs::{Entry, Lookup, real_path};
 use seaworthy_search::output::artifact::{Artifact, ArtifactError, INPUTS, at};
+use seaworthy_servers::recording::ServerRecording;
+use seaworthy_wire::inputs::{Entry, Lookup, real_path};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};

@@ -3,8 +3,8 @@
 use seaworthy_engine::engine::trace::{PlacedStall, RecordingLimit};
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::FaultPointRule;
-use seaworthy_terms::{SHORT_STALL, STALL, STALL_POINTS};
 use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_terms::{SHORT_STALL, STALL, STALL_POINTS};
 
 /// A scenario must stay valid, so it gets no more rules than this. The last stalls come first.
 const RULES_MAX: usize = 900;

@@ -11,10 +11,10 @@ pub mod services;
 pub use command_line::CommandLine;
 pub use setting_value::SettingValue;
 
-use seaworthy_terms::STALL_POINTS;
 use crate::requests::{Connection, Task};
 use containers::Container;
 use schemars::JsonSchema;
+use seaworthy_terms::STALL_POINTS;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -11,20 +11,31 @@ use imports::Modules;
 use seaworthy_tests::{files, root};
 use std::path::{MAIN_SEPARATOR, Path, PathBuf};
 
-/// The code whose files and functions must be short.
-const SHIPPED: [&str; 10] = [
-    "core/src",
-    "history/src",
-    "history/files/src",
-    "sim/protocol/src",
-    "sim/engine/src",
-    "sim/search/src",
-    "programs/systems/src",
-    "sim/src",
-    "server/src",
-    "tokio/src",
-    "programs/linux/src",
+/// The crates that make and judge runs, in which nothing may depend on the real machine.
+const SIMULATOR: [&str; 12] = [
+    "core",
+    "history",
+    "history/files",
+    "sim/terms",
+    "sim/printed",
+    "sim/engine",
+    "sim/search",
+    "programs/wire",
+    "programs/servers",
+    "programs/process",
+    "programs/systems",
+    "sim",
 ];
+
+/// The source files of `crates`, without their integration tests.
+fn sources_of(crates: &[&str]) -> Vec<(PathBuf, String)> {
+    crates.iter().flat_map(|name| sources(&[&format!("{name}/src")])).collect()
+}
+
+/// The code whose files and functions must be short.
+fn shipped() -> Vec<(PathBuf, String)> {
+    sources_of(&[&SIMULATOR[..], &["server", "tokio", "programs/linux"]].concat())
+}
 
 /// All source files below `folders`, with their text.
 fn sources(folders: &[&str]) -> Vec<(PathBuf, String)> {
@@ -55,7 +66,7 @@ fn relative(path: &Path) -> String {
 #[test]
 fn files_are_short() {
     const MOST_LINES: usize = 500;
-    let long: Vec<String> = sources(&SHIPPED)
+    let long: Vec<String> = shipped()
         .iter()
         // Code that only tests use counts as tests.
         .filter(|(path, _)| !relative(path).contains("/tests/"))
@@ -79,7 +90,7 @@ fn the_command_line_prints_only_where_text_is_made_safe() {
 fn functions_fit_on_a_screen() {
     const MOST_LINES: usize = 80;
     let mut long = Vec::new();
-    for (path, text) in sources(&SHIPPED) {
+    for (path, text) in shipped() {
         let mut start = None;
         for (number, line) in code(&text).lines().enumerate() {
             let indent = line.len() - line.trim_start().len();
@@ -110,14 +121,14 @@ fn core_history_and_simulator_use_no_outside_randomness() {
         // A breakpoint pauses a run, and does not change it.
         "sim/engine/src/engine/breakpoint.rs: thread_local!",
         // An inspector changes nothing before a command of the user, after which the run has no report.
-        "sim/engine/src/engine/inspection.rs: thread_local!",
+        "programs/servers/src/inspection.rs: thread_local!",
         // An injected bug, which the determinism tests must find.
         "core/src/node/injected_bugs/replication.rs: as_ptr() as usize",
         // Keeps the panic of a run for the thread on which the run happened.
         "sim/engine/src/base/catch_panic.rs: thread_local!",
         // Let the runs of a thread share a process. A test shows that no result depends on it.
         "sim/engine/src/base/interleaving.rs: thread_local!",
-        "sim/engine/src/systems/process/batch.rs: thread_local!",
+        "programs/process/src/batch.rs: thread_local!",
         // The length of a section of the fuzzer. No run sees it.
         "sim/src/frontend/fuzz/fuzz_target/counters.rs: addr()",
         // Prints how many inputs of the fuzzer had a known cause. No run sees it.
@@ -132,10 +143,7 @@ fn core_history_and_simulator_use_no_outside_randomness() {
         "sim/search/src/linked/mod.rs: type_name",
     ];
     let mut found = Vec::new();
-    let engine = ["core/src", "history/src", "sim/protocol/src", "sim/engine/src"];
-    for (path, text) in
-        sources(&[&engine[..], &["sim/search/src", "programs/systems/src", "sim/src"]].concat())
-    {
+    for (path, text) in sources_of(&SIMULATOR) {
         for leak in LEAKS {
             let place = format!("{}: {leak}", relative(&path));
             if code(&text).contains(leak) && !allowed.contains(&place.as_str()) {
@@ -161,18 +169,7 @@ fn checkers_see_only_observations() {
 /// Modules without circles can be read one after the other, each after those that it imports.
 #[test]
 fn modules_do_not_import_each_other_in_a_circle() {
-    for name in [
-        "core",
-        "history",
-        "sim/protocol",
-        "sim/engine",
-        "sim/search",
-        "programs/systems",
-        "sim",
-        "server",
-        "executor",
-        "tokio",
-    ] {
+    for name in SIMULATOR.into_iter().chain(["server", "sdk/executor", "tokio"]) {
         let mut imports = Modules::read(&format!("{name}/src/lib.rs"), &read).between_siblings();
         // Each part of the search calls the trait `Subject`, whose methods take the types of these parts.
         if name == "sim/search" {
@@ -207,7 +204,7 @@ fn the_linux_host_allows_unsafe_code_in_one_module() {
 /// which the linker may discard.
 #[test]
 fn global_assembly_names_its_section() {
-    for (path, text) in sources(&SHIPPED) {
+    for (path, text) in shipped() {
         for block in text.split("global_asm!(").skip(1) {
             let is_placed =
                 block.trim_start().starts_with("\".pushsection ") && block.contains(".popsection");
@@ -222,17 +219,9 @@ fn no_unfinished_code_and_no_ignored_tests() {
     let marks =
         [concat!("TO", "DO"), concat!("FIX", "ME"), concat!("unimpl", "emented!"), concat!("#[ig", "nore")];
     let mut found = Vec::new();
-    for (path, text) in sources(&[
-        "core",
-        "history",
-        "sim",
-        "programs",
-        "server",
-        "tokio",
-        "linux",
-        "tests",
-        "fuzz/fuzz_targets",
-    ]) {
+    for (path, text) in
+        sources(&["core", "history", "sim", "programs", "server", "tokio", "tests", "fuzz/fuzz_targets"])
+    {
         for mark in marks {
             if text.contains(mark) {
                 found.push(format!("{}: {mark}", relative(&path)));

@@ -6,12 +6,11 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// The folders of the workspace's packages.
-const PACKAGES: [&str; 12] = [
+const PACKAGES: [&str; 11] = [
     "core",
     "history",
     "sim",
-    "programs",
-    "executor",
+    "sdk/executor",
     "tokio",
     "programs",
     "tests",
@@ -22,8 +21,7 @@ const PACKAGES: [&str; 12] = [
 ];
 
 /// The folders with what a plain `cargo test` compiles or reads.
-const DEFAULT_MEMBERS: [&str; 7] =
-    ["core", "history", "sim", "programs/systems", "tests", "scenarios", "docs"];
+const DEFAULT_MEMBERS: [&str; 7] = ["core", "history", "sim", "programs", "tests", "scenarios", "docs"];
 
 /// A published package must contain the modules that its tests use, so it has copies of them.
 const COPIES: [(&str, &[&str]); 2] = [
@@ -31,7 +29,7 @@ const COPIES: [(&str, &[&str]); 2] = [
         "tests/amount.rs",
         &[
             "core/tests/raft/amount.rs",
-            "history/tests/layouts/amount.rs",
+            "history/tests/random_histories/amount.rs",
             "sim/search/src/amount.rs",
             "programs/systems/src/amount.rs",
             "sim/src/amount.rs",

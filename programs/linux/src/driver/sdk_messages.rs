@@ -3,9 +3,9 @@
 use super::assertions::Assertion;
 use crate::kernel::Kernel;
 use crate::simulator::output::Ending;
+use seaworthy_terms::name_of_message;
 use seaworthy_wire::host::Call;
 use seaworthy_wire::host::sdk::SdkNotice;
-use seaworthy_terms::name_of_message;
 use serde::Deserialize;
 use serde_json::Value;
 use serde_json::value::RawValue;

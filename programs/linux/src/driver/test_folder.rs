@@ -5,8 +5,8 @@ use super::shell::Shell;
 use crate::io::{self, EntryKind};
 use crate::kernel::Kernel;
 use seaworthy_terms::TestKind;
-use seaworthy_wire::commands::Commands;
 use seaworthy_terms::{NAME_RULE, is_name};
+use seaworthy_wire::commands::Commands;
 
 /// Where an image has its templates.
 const USUAL_FOLDER: &str = "/opt/antithesis/test/v1";

@@ -4,8 +4,8 @@ use super::operations::Operation;
 use super::trail::{CopyLife, Trail};
 use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::engine::trace::{TraceEvent, TraceLine};
-use seaworthy_terms::HostId;
 use seaworthy_search::output::explanation::{Part, PathItem};
+use seaworthy_terms::HostId;
 
 /// The items in the order of the run, and the lines of the trace that show the packets, writes, syncs and losses.
 pub(super) fn data_path(

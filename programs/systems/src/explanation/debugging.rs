@@ -1,12 +1,12 @@
 //! Chooses where a debugger should stop in the failing run of a server.
 
-use seaworthy_servers::recording::ServerRecording;
 use super::operations::operations;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_search::output::explanation::{ShownStep, break_options, subjects_of, telling_step};
+use seaworthy_servers::recording::ServerRecording;
 
 /// A Linux program is debugged with `--gdb`, and any other server with `--break`.
 pub(super) fn debug_options(

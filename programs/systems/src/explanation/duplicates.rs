@@ -12,8 +12,8 @@ use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::base::workloads::Command;
 use seaworthy_engine::engine::trace::long_values::{CommandValues, long_value};
 use seaworthy_engine::engine::trace::{DataFlow, Recording};
-use seaworthy_terms::HostId;
 use seaworthy_history::workloads::Rule;
+use seaworthy_terms::HostId;
 use std::cmp::Reverse;
 
 /// A leader replicates a request at once. A follower only sends it on if it is elected later.

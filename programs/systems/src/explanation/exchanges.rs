@@ -6,9 +6,9 @@ use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::position;
 use seaworthy_engine::engine::trace::{Ending, HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
-use seaworthy_servers::readable;
 use seaworthy_engine::scenarios::exchange::{Effect, Exchange, words};
 use seaworthy_engine::scenarios::model::ExchangeFault;
+use seaworthy_servers::readable;
 
 /// Of more interruptions, the report tells only the one that control runs point to.
 pub(crate) const TOLD_INTERRUPTIONS_MAX: usize = 2;

@@ -3,8 +3,8 @@
 
 use super::lines::{ending, ends_process, nodes_in, time};
 use seaworthy_core::types::NodeId;
-use seaworthy_printed::log_template::template;
 use seaworthy_engine::engine::trace::{Detail, Ending, Record, Recording, TraceEvent, TraceLine};
+use seaworthy_printed::log_template::template;
 
 /// Fewer exits are shown one by one.
 const EXITS_MIN: usize = 3;

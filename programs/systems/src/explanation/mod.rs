@@ -40,14 +40,16 @@ use seaworthy_engine::base::history::{Completion, HistoryEvent};
 use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_engine::base::time::Time;
-use seaworthy_printed::without_stacks;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::{
     Detail, FileCall, Note, Record, Recording, TestEvent, TraceEvent, TraceLine,
 };
-use seaworthy_terms::{ADVICE_ON_MARKS, TestKind};
 use seaworthy_engine::scenarios::model::Action;
-use seaworthy_search::output::explanation::{Subjects, Explanation, LEAD, ShownStep, omission, line_with_names, with_names};
+use seaworthy_printed::without_stacks;
+use seaworthy_search::output::explanation::{
+    Explanation, LEAD, ShownStep, Subjects, line_with_names, omission, with_names,
+};
+use seaworthy_terms::{ADVICE_ON_MARKS, TestKind};
 use stalls::{is_stall, is_yield, remove_ended_stalls};
 use std::collections::BTreeSet;
 use std::ops::Range;

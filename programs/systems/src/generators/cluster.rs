@@ -9,8 +9,8 @@ use seaworthy_engine::base::time::Span;
 use seaworthy_engine::base::workloads::Kind;
 use seaworthy_engine::scenarios::model::Distribution;
 use seaworthy_engine::scenarios::scalar::Ppm;
-use seaworthy_terms::TestKind;
 use seaworthy_search::generators::language::draw::whole_micros;
+use seaworthy_terms::TestKind;
 
 /// The timeouts of a server that declares none. Real servers are much slower than the default cluster.
 const USUAL_TIMEOUTS: Timeouts =

@@ -8,8 +8,8 @@ use crate::scenarios::suite::TestCommand;
 use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::scalar::Target;
-use seaworthy_terms::TestKind;
 use seaworthy_search::generators::language::draw::whole_micros;
+use seaworthy_terms::TestKind;
 
 /// The most faults and repairs of a run that get a burst.
 const MOMENTS_MAX: usize = 12;

@@ -6,8 +6,8 @@ use seaworthy_engine::base::host_fault::HostFault;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Clock, FaultPointRule};
 use seaworthy_engine::scenarios::scalar::Ppm;
-use seaworthy_terms::{SHORT_STALL, STALL};
 use seaworthy_search::generators::language::draw::Draw;
+use seaworthy_terms::{SHORT_STALL, STALL};
 
 /// The most by which NTP corrects the rate of a clock in Linux.
 const DRIFT_PPM: u64 = 500;

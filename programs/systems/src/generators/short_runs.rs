@@ -12,20 +12,20 @@ use super::hosts::{choose_fault_points, choose_host_faults};
 use super::parts::ServerRun;
 use super::self_tests::many_stalls_without_clients;
 use super::settings::{START_ORDER, start_for_early_run};
-use super::{situations, walk};
 use super::starts::after_start;
 use super::survey::calibration::calibrate;
 use super::survey::suites::time_of_first_fault;
 use super::survey::survey_start;
 use super::survey::transfers::triggers_of_transfers;
 use super::windows::{WINDOWS, Window};
+use super::{situations, walk};
 use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::Distribution;
 use seaworthy_engine::scenarios::scalar::Target;
-use seaworthy_terms::STALL;
 use seaworthy_search::generators::language::script::Script;
 use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_terms::STALL;
 
 /// A server that starts slowly has only every second one.
 const STARTS_PER_ROUND: u64 = START_ORDER.len() as u64;

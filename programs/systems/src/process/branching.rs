@@ -4,9 +4,9 @@
 
 use super::features::{Moment, RareFeatures, StoredRareFeatures};
 use seaworthy_engine::base::time::Span;
-use seaworthy_servers::features::RunFeatures;
 use seaworthy_search::generators::BranchPoint;
-use seaworthy_search::sweep::{Batch, RunsInTurns, Source, source_in, PlannedRun, RUNS_AHEAD};
+use seaworthy_search::sweep::{Batch, PlannedRun, RUNS_AHEAD, RunsInTurns, Source, source_in};
+use seaworthy_servers::features::RunFeatures;
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::{BTreeMap, VecDeque};

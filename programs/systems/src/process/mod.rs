@@ -19,7 +19,6 @@ pub mod export;
 pub mod features;
 pub mod branching;
 
-use seaworthy_servers::recording::ServerRecording;
 use crate::subject::subject_of;
 use crate::tested::{self, ProgramFiles, RealTime};
 use child::Child;
@@ -30,11 +29,11 @@ pub use determinism::DeterminismFailure;
 use hello::Hello;
 use kind::Kind;
 use pool::Pool;
-use seaworthy_engine::base::{interleaving, internal_error};
 use seaworthy_engine::base::property::{Property, Violation};
 use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::base::time::Time;
 use seaworthy_engine::base::version::Version;
+use seaworthy_engine::base::{interleaving, internal_error};
 use seaworthy_engine::engine::report::{FoundViolation, RunReport, Verdict};
 use seaworthy_engine::engine::run::{ProcessUse, Settings};
 use seaworthy_engine::engine::trace::Recording;
@@ -42,11 +41,15 @@ use seaworthy_engine::interface::replica::InjectedBug;
 use seaworthy_engine::scenarios::Scenario;
 pub use seaworthy_process::input::HELLO;
 use seaworthy_process::time_meter::TimeMeter;
-use seaworthy_process::{any_system, batch, child, design, hello, input, kind, line, output, pool, promises, shared_fields, workloads};
+use seaworthy_process::{
+    any_system, batch, child, design, hello, input, kind, line, output, pool, promises, shared_fields,
+    workloads,
+};
 pub use seaworthy_process::{connection, debugger};
-use seaworthy_wire::inputs::Lookup;
 use seaworthy_search::scenarios::{Diagnostics, SystemDescription};
 use seaworthy_search::simulator::Simulator;
+use seaworthy_servers::recording::ServerRecording;
+use seaworthy_wire::inputs::Lookup;
 use std::any::Any;
 use std::cell::RefCell;
 use std::collections::BTreeSet;

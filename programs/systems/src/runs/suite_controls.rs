@@ -6,13 +6,13 @@ use seaworthy_engine::base::declaration::Declaration;
 use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::base::suite_control::{SuiteControl, SuiteControls, SuiteCourse};
 use seaworthy_engine::base::time::Span;
-use seaworthy_servers::checking::judge_with_controls;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::run::Settings;
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::engine::world::Options;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::Purpose;
+use seaworthy_servers::checking::judge_with_controls;
 
 /// The longer wait lasts an hour, or so many times the time to recover.
 const LONGER_WAIT: Span = Span::seconds(3_600);

@@ -8,8 +8,8 @@ use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::{Action, Distribution, Setup, TimelineEvent};
 use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
-use seaworthy_terms::{TestKind, template_of};
 use seaworthy_search::scenarios::SystemDescription;
+use seaworthy_terms::{TestKind, template_of};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A setup may take so long, or [`TIMEOUTS_MAX`] of the longest election timeouts.

@@ -8,10 +8,10 @@ use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::sorted_map::{SortedMap, SortedSet};
 use seaworthy_engine::scenarios::model::{Action, Scenario};
 use seaworthy_engine::scenarios::scalar::Ppm;
-use seaworthy_terms::TestKind;
 use seaworthy_search::shrink::recording_to_scenario::without_cuts_of_absent_clients;
 use seaworthy_search::shrink::search::Search;
 use seaworthy_search::shrink::test_setup::end_of_setup;
+use seaworthy_terms::TestKind;
 use std::cmp::Reverse;
 
 /// A kind with fewer events is not worth a run.

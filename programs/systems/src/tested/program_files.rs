@@ -2,8 +2,8 @@
 
 use super::command::{Word, words_and_modules};
 use super::real_state::{RealTime, Stamp, hash, state_at};
-use seaworthy_wire::inputs::{Lookup, names_in, real_path};
 use seaworthy_search::files::tested::{FileState, Part, TestedFiles, TestedProgram};
+use seaworthy_wire::inputs::{Lookup, names_in, real_path};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::fs;

@@ -4,8 +4,8 @@
     reason = "the times of real files only show that they have changed; no run sees them"
 )]
 
-use seaworthy_wire::inputs::{Entry, names_in};
 use seaworthy_search::files::tested::{self, FileState};
+use seaworthy_wire::inputs::{Entry, names_in};
 use std::ffi::OsString;
 use std::io;
 use std::path::Path;

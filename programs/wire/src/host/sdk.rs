@@ -18,4 +18,3 @@ pub enum SdkNotice {
     /// The program has reached this mark.
     MarkReached(String),
 }
-

@@ -4,7 +4,6 @@
 //! A thread begins with one task at a time, on its own stack. Only after a task has asked for it are the later ones
 //! interleaved. Tasks share no state, so that their results do not depend on it.
 
-
 use std::cell::Cell;
 
 /// Gives the number of the next task; `None` if there is none.

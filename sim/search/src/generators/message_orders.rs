@@ -13,7 +13,7 @@ use super::language::settings::Setting::*;
 use super::language::timed_runs::Operations;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use crate::scenarios::model::{Lasting, Action, Distribution, Rule, Verdict};
+use crate::scenarios::model::{Action, Distribution, Lasting, Rule, Verdict};
 use crate::scenarios::scalar::Target;
 
 /// When leaders change.

@@ -1,4 +1,4 @@
-//! The search of a coverage-guided fuzzer. It runs new scenarios, and notes the [goals](goals) that each reaches: branches of the
+//! The search of a coverage-guided fuzzer. It runs new scenarios, and notes the [goals] that each reaches: branches of the
 //! system's code, and facets of its steps. In between, it [returns](turn) to the moment of a rare goal, and tries mutants from there.
 //!
 //! The fuzzer only stores the inputs that reach something new. Running them teaches this search their goals again.

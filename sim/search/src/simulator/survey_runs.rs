@@ -1,6 +1,7 @@
 //! Makes the runs in which the generators observe a system. They are not judged.
 
 use super::Simulator;
+use crate::base::interleaving::alone;
 use crate::base::randomness::Randomness;
 use crate::base::shared_sort::SharedSort;
 use crate::engine::breakpoint::Handover;
@@ -12,7 +13,6 @@ use crate::scenarios::journal::{self, NotedRun};
 use crate::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use crate::scenarios::surveyor::{SurveyRun, Surveyor};
 use seaworthy_core::role::Role;
-use crate::base::interleaving::alone;
 use std::borrow::Cow;
 use std::sync::Arc;
 

@@ -7,8 +7,8 @@
 use super::{Failure, FailureCause};
 use crate::base::property::{Evidence, Property};
 use crate::base::serialized_name::serialized_name;
-use seaworthy_printed::signature::Signature;
 use crate::engine::report::suspect_id;
+use seaworthy_printed::signature::Signature;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 use xxhash_rust::xxh3::xxh3_64;

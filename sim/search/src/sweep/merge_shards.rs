@@ -1,9 +1,9 @@
 //! Joins the results of all shards to the summary of the whole sweep.
 
 use super::checks::Checks;
-use super::{observed, Failure, Plan, PlannedBatch, ScenarioFigures, ShardResult, Summary};
 use super::summary::UNDECIDED_KEPT;
 use super::tested_files::{image_differences, program_differences};
+use super::{Failure, Plan, PlannedBatch, ScenarioFigures, ShardResult, Summary, observed};
 use crate::base::shared_sort::SharedSort;
 use crate::base::sorted_map::SortedMap;
 use std::time::Duration;

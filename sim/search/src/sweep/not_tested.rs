@@ -7,10 +7,10 @@ use super::Summary;
 use crate::base::counted_faults::{CountedAs, injected_faults};
 use crate::base::fault::FaultKind;
 use crate::base::missing_checks::MissingChecks;
-use seaworthy_terms::{STALL_POINTS, ADVICE_ON_MARKS};
 use crate::base::short_text::{first_items, grouped, printable};
 use crate::engine::report::{ExchangeChoice, Gap};
 use crate::generators::{EACH_EXCHANGE, Generator, LATE_MESSAGES};
+use seaworthy_terms::{ADVICE_ON_MARKS, STALL_POINTS};
 use std::collections::BTreeMap;
 
 /// How the host of Linux programs begins the name of a mark for a feature that it lacks.

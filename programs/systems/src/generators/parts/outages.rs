@@ -7,9 +7,9 @@ use seaworthy_engine::base::fault::FaultKind as Kind;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, Distribution, FaultPointRule, FileFault, StartFault};
 use seaworthy_engine::scenarios::scalar::{Ppm, Target};
-use seaworthy_terms::{SHORT_STALL, STALL};
 use seaworthy_search::generators::language::draw::whole_micros;
 use seaworthy_search::generators::language::schedule::{Impairment, Messages, millis};
+use seaworthy_terms::{SHORT_STALL, STALL};
 use {Needs::*, Process::*};
 
 pub(crate) struct Outage {

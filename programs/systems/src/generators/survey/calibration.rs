@@ -8,12 +8,12 @@ use crate::generators::parts::ServerRun;
 use crate::generators::parts::load::STARTED_CLIENTS;
 use crate::generators::parts::survey_results::{Calibration, FileWork, Occasion};
 use seaworthy_engine::base::time::Span;
-use seaworthy_servers::count_file_operations;
 use seaworthy_engine::scenarios::model::{Action, FileFault, Operations};
 use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
 use seaworthy_search::generators::language::schedule::Schedule;
 use seaworthy_search::scenarios::surveyor::Surveyor;
+use seaworthy_servers::count_file_operations;
 use std::ops::Range;
 
 /// The updates in a row whose time is measured.

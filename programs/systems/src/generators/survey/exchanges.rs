@@ -13,8 +13,8 @@ use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::exchange::{Effect, Exchange, REPETITIONS_MAX, words};
 use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
-use seaworthy_terms::TestKind;
 use seaworthy_search::scenarios::surveyor::Surveyor;
+use seaworthy_terms::TestKind;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeBounds};
 

@@ -12,8 +12,8 @@ use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::scenarios::model::CrashPoint;
 use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
-use seaworthy_wire::commands::READY;
 use seaworthy_search::scenarios::surveyor::Surveyor;
+use seaworthy_wire::commands::READY;
 use std::cmp::Reverse;
 
 /// The survey waits for so long, or for [`TIMEOUTS_MAX`], if no node answers or the command `ready` fails.

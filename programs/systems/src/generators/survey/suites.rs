@@ -5,13 +5,13 @@ use super::start::{ready_time, start_until};
 use crate::generators::parts::survey_results::{Pace, ReadySuite};
 use crate::generators::parts::{START, ServerRun};
 use crate::scenarios::main_process::periods_of_work;
-use crate::scenarios::suite::{SuiteScenarios, Suite, TIME_MAX, TestCommand};
+use crate::scenarios::suite::{Suite, SuiteScenarios, TIME_MAX, TestCommand};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::{Setup, SharedStart};
 use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
-use seaworthy_terms::TestKind;
 use seaworthy_search::scenarios::surveyor::Surveyor;
+use seaworthy_terms::TestKind;
 
 /// The survey waits so long for a `first_`, and for the trial of an ordinary suite.
 const FIRST_TIME_MAX: Span = Span::seconds(600);

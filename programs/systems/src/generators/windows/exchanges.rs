@@ -9,8 +9,8 @@ use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, ExchangeFault};
 use seaworthy_engine::scenarios::scalar::Target;
-use seaworthy_terms::TestKind;
 use seaworthy_search::generators::language::draw::whole_micros;
+use seaworthy_terms::TestKind;
 
 /// Several interruptions share the cost of one run and its final check.
 const INTERRUPTIONS_PER_RUN: usize = 16;

@@ -7,8 +7,8 @@ use super::model::Project;
 use super::toml_text::{key, quoted};
 use seaworthy_search::files::{self, Readers};
 use std::collections::BTreeMap;
-use std::{fs, io};
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 const VALUES: &str = "values.toml";
 

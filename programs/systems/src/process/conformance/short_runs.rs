@@ -1,11 +1,11 @@
 //! Checks by short simulated runs: all those of a process that is no Raft, and the sample run and the fault points of any process.
 
 use super::{CheckResult, Results};
-use crate::process::{ProcessSystem, SAMPLE_BYTES_MAX};
 use crate::process::any_system::NodeOutput;
 use crate::process::connection::{Connection, Exchange, Placement};
 use crate::process::line::{quote, quote_exchange};
 use crate::process::promises::Promises;
+use crate::process::{ProcessSystem, SAMPLE_BYTES_MAX};
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::property::Property;

@@ -3,7 +3,6 @@
 //! The part of a run before its first fault is short. These runs show what else a program does by itself, such as a periodic job or
 //! its answers to the final reads. They are not judged.
 
-use seaworthy_servers::recording::ServerRecording;
 use super::{SweepFeatures, collecting};
 use seaworthy_engine::base::catch_panic::catch_panic;
 use seaworthy_engine::engine::run::CollectedFeatures;
@@ -11,6 +10,7 @@ use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::Purpose;
 use seaworthy_search::simulator::{RunRequest, Simulator};
 use seaworthy_search::sweep::{Batch, runs};
+use seaworthy_servers::recording::ServerRecording;
 
 /// A sweep gets one for so many of its runs,
 const RUNS_PER_CALM_RUN: u64 = 16;

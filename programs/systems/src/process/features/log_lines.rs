@@ -4,8 +4,8 @@ use seaworthy_engine::base::safe_text::path_argument;
 use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::base::time::{Span, Time};
-use seaworthy_servers::features::{RunFeatures, Severity, Template};
 use seaworthy_printed::phrases::contains_phrase;
+use seaworthy_servers::features::{RunFeatures, Severity, Template};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use xxhash_rust::xxh3::xxh3_64;
@@ -164,8 +164,8 @@ impl From<LogLines> for Vec<CountedTemplate> {
 mod tests {
     use super::*;
     use seaworthy_core::types::NodeId;
-    use seaworthy_servers::features::Appearance;
     use seaworthy_printed::log_lines::NewLine;
+    use seaworthy_servers::features::Appearance;
 
     /// Each run has one error in common with all others, and 500 lines of its own.
     fn sum_of(seeds: impl Iterator<Item = u64>) -> LogLines {

@@ -1,6 +1,5 @@
 //! The folder with the [marked copies](seaworthy_wire::blocks) of the programs, for as long as a sweep lasts.
 
-use seaworthy_servers::recording::ServerRecording;
 use super::collecting;
 use super::copy_folder::CopyFolder;
 use super::reached_code::{ReachedCode, unmatched_in_all};
@@ -10,12 +9,15 @@ use crate::scenarios::calm::CalmScenarios;
 use seaworthy_engine::base::catch_panic::catch_panic;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::run::CollectedFeatures;
-use seaworthy_servers::features::{RunFeature, RunFeatures};
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::{Action, TimelineEvent};
 use seaworthy_engine::scenarios::scalar::Target;
-use seaworthy_wire::blocks::{Block, DescribeCode, ProgramCode, ProgramId, ProgramKind, dependencies_file, marked_copy};
 use seaworthy_search::simulator::{RunRequest, Simulator};
+use seaworthy_servers::features::{RunFeature, RunFeatures};
+use seaworthy_servers::recording::ServerRecording;
+use seaworthy_wire::blocks::{
+    Block, DescribeCode, ProgramCode, ProgramId, ProgramKind, dependencies_file, marked_copy,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::{self, File};
 use std::io::{self, Seek, SeekFrom, Write};

@@ -3,9 +3,9 @@
 use super::reached_code::RUNS_MAX;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_search::generators::language::draw::Draw;
 use seaworthy_servers::features::{RunFeature, RunFeatures};
 use seaworthy_wire::blocks::ProgramId;
-use seaworthy_search::generators::language::draw::Draw;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 

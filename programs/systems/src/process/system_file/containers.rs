@@ -6,11 +6,11 @@ use super::schema::example;
 use crate::process::images::{ImageError, Images};
 use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::scenarios::scalar::MAX_SPAN;
+use seaworthy_search::scenarios::UsedImage;
 use seaworthy_wire::commands::containers::{Container, Mount};
 use seaworthy_wire::commands::{CommandLine, Commands, Role};
 use seaworthy_wire::images::Image;
 use seaworthy_wire::inputs::PackedInputs;
-use seaworthy_search::scenarios::UsedImage;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Component, Path};
 

@@ -3,9 +3,9 @@
 use super::keys::Keys;
 use super::{overridden_settings, services, workloads};
 use seaworthy_engine::base::excuse::Excuse;
+use seaworthy_terms::STALL_POINTS;
 use seaworthy_wire::commands::services::JOB_FINISHED;
 use seaworthy_wire::commands::{Commands, Guarantee, Property, READY};
-use seaworthy_terms::STALL_POINTS;
 use seaworthy_wire::process_end::FINISHED;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};

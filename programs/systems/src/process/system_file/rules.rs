@@ -1,6 +1,5 @@
 //! What a system file must keep besides its schema: the keys that need or exclude each other.
 
-use super::{Mistake, services};
 use super::conversion::move_up;
 use super::declaration::{BUILT_IN, command_types, starts_processes};
 use super::document::Document;
@@ -8,13 +7,14 @@ use super::keys::Keys;
 use super::schema::{example, is_of_top};
 use super::warnings::OF_ALL;
 use super::workloads::{declared, operation_named, with_commands};
+use super::{Mistake, services};
 use crate::process::hello::check_unchecked;
 use seaworthy_engine::base::fault::FAULT_KINDS;
 use seaworthy_engine::base::nearest_name::right_spelling;
+use seaworthy_history::workloads::Operation;
+use seaworthy_terms::{NAME_RULE, STALL_POINTS, is_name};
 use seaworthy_wire::commands::services::SuiteCommand;
 use seaworthy_wire::commands::{Commands, Guarantee, Role};
-use seaworthy_terms::{NAME_RULE, STALL_POINTS, is_name};
-use seaworthy_history::workloads::Operation;
 use std::ops::Range;
 
 /// The longest value that a command gets. Linux limits a variable to 128 KiB.

@@ -1,7 +1,7 @@
 //! Replaces each `{{secret:NAME}}` in a system file with its value from the file that the `secrets` key names.
 
-use super::{Mistake, text};
 use super::document::Document;
+use super::{Mistake, text};
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::path::PathBuf;

@@ -1,15 +1,15 @@
 //! What is probably a mistake in a valid system file. Each has a legal reading too, so the file runs as it is written.
 
-use super::{Mistake, overridden_settings};
 use super::declaration::fields_of;
 use super::document::Document;
 use super::shell_text::{NamedFile, named_files, needed_variables, words};
 use super::workloads::operation_named;
+use super::{Mistake, overridden_settings};
 use seaworthy_engine::base::excuse::Excuse;
 use seaworthy_engine::base::nearest_name::right_spelling;
+use seaworthy_history::workloads::Operation;
 use seaworthy_wire::commands::{CommandLine, Commands, Guarantee, Role};
 use seaworthy_wire::requests::Task;
-use seaworthy_history::workloads::Operation;
 use std::collections::BTreeMap;
 use std::ops::Range;
 

@@ -1,7 +1,7 @@
 //! Follows a broken rule to its harm: keeps a run until the rule is broken, and searches its continuations.
 //!
 //! Only a harm ends a continuation, but the checkers note each rule that it breaks on the way. Such a moment is a
-//! [`Lead`](leads::Lead), from which further continuations begin: a forgotten vote leads to a second vote, that to a second
+//! [`Lead`], from which further continuations begin: a forgotten vote leads to a second vote, that to a second
 //! leader, and that to lost data. Elections are leads, too.
 //!
 //! The result is a function of the scenario, the seed and the number of runs. It does not depend on the number of threads.

@@ -3,8 +3,8 @@
 use crate::files::tested::hash;
 use crate::files::write_draft;
 use std::collections::BTreeMap;
-use std::{fs, io};
 use std::path::Path;
+use std::{fs, io};
 
 pub(super) const CHECKSUMS: &str = ".checksums.json";
 

@@ -8,8 +8,8 @@ use super::normalize::{normalize, to_text};
 use super::schema_tree::{self, Field, Kind, SchemaNode, Variant};
 use super::structure;
 use crate::base::nearest_name::nearest;
-use crate::scenarios::diagnostic::{json_path, Diagnostics, Problem};
 use crate::scenarios::diagnostic::json_path::Path;
+use crate::scenarios::diagnostic::{Diagnostics, Problem, json_path};
 use crate::scenarios::{Scenario, SystemDescription, validation};
 use jsonc_parser::ast::{Object, ObjectProp, ObjectPropName, Value};
 

@@ -2,12 +2,12 @@
 
 use super::{MAX_CLIENT, MAX_NEMESES, MAX_TIMELINE_EVENTS, Validator, longest};
 use crate::base::fault::FaultProperties;
-use seaworthy_terms::{TestKind, template_of};
 use crate::base::time::Span;
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::{count, quoted, shown};
 use crate::scenarios::model::{Action, Fault, Field, Nemesis};
 use crate::scenarios::scalar::Target;
+use seaworthy_terms::{TestKind, template_of};
 
 impl Validator<'_> {
     pub(super) fn timeline(&mut self) {

@@ -2,10 +2,10 @@
 
 use super::{MAX_RULES, Validator};
 use crate::base::nearest_name::nearest;
-use seaworthy_terms::STALL_POINTS;
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::{alternatives, quoted};
 use crate::scenarios::scalar::Ppm;
+use seaworthy_terms::STALL_POINTS;
 
 impl Validator<'_> {
     pub(super) fn fault_points(&mut self) {

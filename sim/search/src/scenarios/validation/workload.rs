@@ -2,12 +2,12 @@
 
 use super::{Validator, longest};
 use crate::base::property::Property;
-use seaworthy_history::workloads::OPERATIONS;
 use crate::base::time::Span;
 use crate::base::workloads::{Command, without_size};
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::shown;
 use crate::scenarios::model::{Action, ReadModeName, Workload};
+use seaworthy_history::workloads::OPERATIONS;
 
 /// A valid command of this type.
 fn example(name: &str) -> Option<String> {

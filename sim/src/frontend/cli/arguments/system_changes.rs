@@ -3,13 +3,13 @@
 use super::headings::{CHECKS, SELECTION};
 use crate::base::nearest_name::nearest;
 use crate::base::property::{Property, PropertyRule};
-use seaworthy_terms::name_of_message;
 use crate::frontend::cli::{Error, find_bug};
 use crate::output::artifact::shell_quoted;
 use crate::scenarios::SystemDescription;
 use crate::search::sweep::Source;
 use crate::simulator::Simulator;
 use clap::Args;
+use seaworthy_terms::name_of_message;
 use serde_json::Value;
 
 #[derive(Debug, Args)]

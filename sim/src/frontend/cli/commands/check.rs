@@ -1,12 +1,12 @@
 //! `seaworthy check`: judges histories that were recorded from any system.
 
-use crate::frontend::cli::inputs::store_commands::StoreCommands;
 use crate::base::short_text::printable;
 use crate::checking::linearizability::Store;
 use crate::frontend::cli::arguments::check::{CheckArguments, CheckFormat};
-use crate::frontend::cli::formats::{check_output, json_output};
 use crate::frontend::cli::formats::check_output::{CheckedHistory, Tally};
+use crate::frontend::cli::formats::{check_output, json_output};
 use crate::frontend::cli::inputs::input_files::{InputFile, find_histories};
+use crate::frontend::cli::inputs::store_commands::StoreCommands;
 use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::frontend::cli::terminal::output;
 use crate::frontend::cli::terminal::output::{note, stderr_line};

@@ -10,9 +10,9 @@ use crate::base::nearest_name::nearest;
 use crate::base::program::program;
 use crate::base::property::{PropertyRule, TABLE};
 use crate::base::serialized_name::serialized_name;
-use seaworthy_terms::SUITE;
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::scenarios::SystemDescription;
+use seaworthy_terms::SUITE;
 
 /// One section per code, which begins with `# E0106: title`. A test runs the examples.
 const ERROR_CODES: &str = concat!("\n", include_str!("error_codes.txt"));

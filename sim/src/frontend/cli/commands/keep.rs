@@ -8,7 +8,7 @@ use crate::engine::report::Verdict;
 use crate::files;
 use crate::frontend::cli::arguments::{KeepArguments, ShrinkLimits};
 use crate::frontend::cli::formats::progress::Spinner;
-use crate::frontend::cli::inputs::{saved_shrink_result, NamedRun, find_failure};
+use crate::frontend::cli::inputs::{NamedRun, find_failure, saved_shrink_result};
 use crate::frontend::cli::output_file::{cannot_create, check_new};
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{GOOD, UNSURE, stderr_line};

@@ -1,7 +1,7 @@
 //! `seaworthy merge`: joins the results of the shards of a sweep.
 
-use super::{programs, sweep_pages};
 use super::sweep::PROGRESS_FOLDER;
+use super::{programs, sweep_pages};
 use crate::base::program::program;
 use crate::base::short_text::printable;
 use crate::frontend::cli::arguments::MergeArguments;

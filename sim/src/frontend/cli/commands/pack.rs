@@ -1,6 +1,5 @@
 //! `seaworthy pack`: writes a failure with all its inputs into one file.
 
-use seaworthy_servers::recording::ServerRecording;
 use crate::base::safe_text::path_argument;
 use crate::base::short_text::grouped;
 use crate::engine::report::{Fingerprint, RunReport};
@@ -15,6 +14,7 @@ use crate::frontend::cli::terminal::output::{GOOD, UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::artifact::{self, Artifact, long_runs::WHOLE_HISTORY};
 use crate::simulator::{RunRequest, Simulator};
+use seaworthy_servers::recording::ServerRecording;
 use seaworthy_systems::process::pack::{Collection, EXTENSION, Unpacked};
 use std::fs;
 use std::path::PathBuf;

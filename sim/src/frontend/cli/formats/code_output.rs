@@ -4,8 +4,8 @@ use super::human_output::{counted, grouped};
 use super::rows::wrapped_row;
 use crate::base::short_text::{first_items, listed, printable};
 use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE};
-use seaworthy_wire::blocks::{LeftOut, Omission};
 use seaworthy_systems::process::features::{CodeReport, FunctionReport, ProgramReport, unmatched_text};
+use seaworthy_wire::blocks::{LeftOut, Omission};
 use std::collections::BTreeSet;
 use std::io;
 

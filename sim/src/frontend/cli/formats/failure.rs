@@ -6,7 +6,10 @@ use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE, is_quiet, note, stderr_line};
 use crate::output::explanation::Explanation;
 use crate::scenarios::{Scenario, journal};
-use crate::search::sweep::{Failure, ExaminedRun, KnownFile, Panic, Source, Summary, SuspectSources, explanation, has_slow_controls, has_slow_runs, panic_report};
+use crate::search::sweep::{
+    ExaminedRun, Failure, KnownFile, Panic, Source, Summary, SuspectSources, explanation, has_slow_controls,
+    has_slow_runs, panic_report,
+};
 use crate::simulator::Simulator;
 use std::io;
 use std::path::Path;

@@ -12,7 +12,9 @@ use crate::output::artifact::TraceRecord;
 use crate::search::injected_bug_search::detection_study::Study;
 use crate::search::injected_bug_search::results::BugsReport;
 use crate::search::shrink::ShrunkScenario;
-use crate::search::sweep::{ExaminedRun, CauseGroup, Failure, Lists, Outcome, ShardResult, Summary, injected_faults};
+use crate::search::sweep::{
+    CauseGroup, ExaminedRun, Failure, Lists, Outcome, ShardResult, Summary, injected_faults,
+};
 use serde::Serialize;
 use serde_json::Value;
 use std::io;

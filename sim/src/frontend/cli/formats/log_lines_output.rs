@@ -1,6 +1,5 @@
 //! The lines of logs that a sweep has seen only under faults, for people.
 
-use seaworthy_servers::features::Severity;
 use super::code_output;
 use super::human_output::{counted, grouped};
 use crate::base::program::program;
@@ -8,6 +7,7 @@ use crate::base::short_text::printable;
 use crate::base::time::Span;
 use crate::frontend::cli::terminal::output::{FAINT, Output, is_quiet};
 use crate::search::sweep::Summary;
+use seaworthy_servers::features::Severity;
 use seaworthy_systems::process::features::{LineUnderFaults, SweepFeatures};
 use std::io;
 

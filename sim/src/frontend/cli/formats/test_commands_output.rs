@@ -2,10 +2,10 @@
 
 use super::human_output::{counted, grouped};
 use super::rows::paragraph;
-use seaworthy_terms::SUITE;
 use crate::base::short_text::printable;
 use crate::engine::report::{Reached, TestCounts};
 use crate::frontend::cli::terminal::output::{FAINT, Output, is_quiet};
+use seaworthy_terms::SUITE;
 use std::io;
 
 pub(crate) fn print(output: &mut Output, reached: &Reached, indent: &str) -> io::Result<()> {

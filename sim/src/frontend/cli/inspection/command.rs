@@ -1,6 +1,5 @@
 //! Runs a command of the user on a node, with the streams of this process.
 
-use seaworthy_servers::inspection::Cluster;
 use super::repetition::{Tool, give_order};
 use crate::base::safe_text::safe_text;
 use crate::base::time::Time;
@@ -9,11 +8,12 @@ use crate::frontend::cli::arguments::inspection::{InspectionArguments, Moment};
 use crate::frontend::cli::terminal::interrupt::{TICK, is_interrupted};
 use crate::frontend::cli::terminal::output::note;
 use crate::frontend::cli::{Error, Exit};
-use seaworthy_terms::HostId;
 use rustix::event::{PollFd, PollFlags, Timespec, poll};
 use seaworthy_core::types::NodeId;
-use seaworthy_wire::inspection::{InputNeed, Observed, Order};
+use seaworthy_servers::inspection::Cluster;
 use seaworthy_systems::process::debugger::set_least_timeout;
+use seaworthy_terms::HostId;
+use seaworthy_wire::inspection::{InputNeed, Observed, Order};
 use std::cell::{Cell, RefCell};
 use std::io::{self, IsTerminal, Write};
 use std::time::Duration;

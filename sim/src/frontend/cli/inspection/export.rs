@@ -1,7 +1,5 @@
 //! Writes what a run has produced up to a moment into a new folder.
 
-use seaworthy_servers::inspection::{Arrival, Cluster};
-use seaworthy_terms::HostId;
 use super::repetition::Tool;
 use super::targets::Target;
 use crate::base::node_role::NodeRoles;
@@ -13,8 +11,10 @@ use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit};
 use crate::output::artifact::long_runs::write_history;
-use seaworthy_wire::inspection::{Observed, Order, Purpose};
+use seaworthy_servers::inspection::{Arrival, Cluster};
 use seaworthy_systems::process::export::{capture::Capture, files, logs::Logs};
+use seaworthy_terms::HostId;
+use seaworthy_wire::inspection::{Observed, Order, Purpose};
 use std::cell::RefCell;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, Write};

@@ -11,7 +11,7 @@ mod command;
 mod export;
 
 use super::arguments::inspection::{InspectionArguments, Moment};
-use super::arguments::{values, Arguments, Command};
+use super::arguments::{Arguments, Command, values};
 use super::terminal::interrupt::is_interrupted;
 use super::terminal::output::{UNSURE, stderr_line};
 use super::{Error, Exit};

@@ -1,17 +1,17 @@
 //! The second of the two runs, in which a tool acts.
 
-use seaworthy_servers::inspection::{Inspector, inspect, Arrival, Cluster};
 use super::Run;
 use super::outline::Outline;
 use super::targets::Target;
 use crate::base::time::Time;
 use crate::engine::trace::Recording;
 use crate::frontend::cli::{Error, Exit};
-use seaworthy_terms::HostId;
 use seaworthy_core::types::NodeId;
-use seaworthy_wire::inspection::{Observed, Order, Purpose};
+use seaworthy_servers::inspection::{Arrival, Cluster, Inspector, inspect};
 use seaworthy_systems::process::connection::Connection;
 use seaworthy_systems::process::debugger::set_least_timeout;
+use seaworthy_terms::HostId;
+use seaworthy_wire::inspection::{Observed, Order, Purpose};
 use std::cell::{Cell, RefCell};
 use std::rc::Rc;
 use std::time::Duration;

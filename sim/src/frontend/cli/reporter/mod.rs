@@ -7,7 +7,7 @@ use super::Output;
 use super::arguments::Format;
 use crate::engine::report::RunReport;
 use crate::engine::trace::TraceLine;
-use crate::search::sweep::{ExaminedRun, CauseGroup, Failure, Plan, Shard, Summary};
+use crate::search::sweep::{CauseGroup, ExaminedRun, Failure, Plan, Shard, Summary};
 use std::io;
 use std::time::Duration;
 

@@ -1,9 +1,6 @@
 //! What a sweep of a system file observes besides its verdicts: the lines of the logs, and on request the blocks of the programs.
 
 use crate::base::time::{Span, Time};
-use seaworthy_engine::engine::run::CollectedFeatures;
-pub(super) use seaworthy_servers::features::RunFeatures;
-use seaworthy_servers::recording::ServerRecording;
 use crate::engine::trace::Recording;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::SweepArguments;
@@ -12,12 +9,15 @@ use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::search::generators::SITUATIONS;
 use crate::search::sweep::{Batch, Observed, PlannedRun};
 use crate::simulator::{RunRequest, Simulator};
-use seaworthy_wire::blocks::{ProgramId, ProgramKind};
+use seaworthy_engine::engine::run::CollectedFeatures;
+pub(super) use seaworthy_servers::features::RunFeatures;
+use seaworthy_servers::recording::ServerRecording;
 pub(super) use seaworthy_systems::process::branching::{Branching, StoredBranching};
 use seaworthy_systems::process::can_observe_code;
 use seaworthy_systems::process::features::{
     CalmRuns, MarkedPrograms, SweepFeatures, collecting, remove_abandoned_copies, unmatched_text,
 };
+use seaworthy_wire::blocks::{ProgramId, ProgramKind};
 use serde::{Deserialize, Serialize};
 use std::borrow::Cow;
 use std::collections::BTreeMap;

@@ -2,10 +2,10 @@
 
 use super::SweepPage;
 use super::markup::{NAME_MAX, Text, list_within};
-use seaworthy_terms::SUITE;
 use crate::base::service::Tries;
 use crate::base::short_text::grouped;
 use crate::engine::report::TestCounts;
+use seaworthy_terms::SUITE;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Of each table.

@@ -5,7 +5,7 @@ use super::markup::{LINE_MAX, NAME_MAX, Text, list_within};
 use crate::base::short_text::grouped;
 use crate::frontend::cli::formats::code_output::{self, UNDER_FAULTS, UNREACHED};
 use crate::frontend::cli::formats::log_lines_output::{OF_SAMPLE, TITLE, name_of, place_of};
-use seaworthy_systems::process::features::{SweepFeatures, FunctionReport, LineUnderFaults, ProgramReport};
+use seaworthy_systems::process::features::{FunctionReport, LineUnderFaults, ProgramReport, SweepFeatures};
 
 /// Of each list.
 const BYTES_MAX: usize = 200_000;
