@@ -34,7 +34,7 @@ mod requests;
 mod logs;
 pub mod panic_kind;
 pub mod features;
-mod data_flow;
+pub mod data_flow;
 pub mod recording;
 pub mod inspection;
 mod inspected;

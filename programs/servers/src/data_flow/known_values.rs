@@ -1,7 +1,7 @@
 //! Finds the values of clients among the bytes of a server.
 
+use crate::data_flow::long_values::CommandValues;
 use seaworthy_engine::base::history::CommandText;
-use seaworthy_engine::engine::trace::long_values::CommandValues;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 

@@ -1,7 +1,7 @@
 //! The values of operations that can be followed through packets and files: numbers that are too long to be there by chance.
 
-use crate::base::history::CommandText;
-use crate::base::workloads::{Access, Answer, Command, without_size};
+use seaworthy_engine::base::history::CommandText;
+use seaworthy_engine::base::workloads::{Access, Answer, Command, without_size};
 
 /// What a command has of such numbers.
 #[derive(Debug, Default, PartialEq, Eq)]

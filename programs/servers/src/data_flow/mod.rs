@@ -1,5 +1,6 @@
 //! Follows the values of clients through the packets and files of a server, while a run is recorded. Nothing here influences the run.
 
+pub mod long_values;
 mod known_additions;
 pub(crate) mod known_values;
 

@@ -10,9 +10,9 @@ use seaworthy_engine::base::history::HistoryEvent;
 use seaworthy_engine::base::property::Evidence;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::base::workloads::Command;
-use seaworthy_engine::engine::trace::long_values::{CommandValues, long_value};
 use seaworthy_engine::engine::trace::{DataFlow, Recording};
 use seaworthy_history::workloads::Rule;
+use seaworthy_servers::data_flow::long_values::{CommandValues, long_value};
 use seaworthy_terms::HostId;
 use std::cmp::Reverse;
 

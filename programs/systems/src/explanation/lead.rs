@@ -12,8 +12,8 @@ use seaworthy_engine::base::property::Property;
 use seaworthy_engine::checking::list_nodes;
 use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::Recording;
-use seaworthy_engine::engine::trace::long_values::long_value;
 use seaworthy_history::workloads::Rule;
+use seaworthy_servers::data_flow::long_values::long_value;
 
 /// The sentences, and what they rest on.
 #[derive(Default)]

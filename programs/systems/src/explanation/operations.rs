@@ -4,8 +4,8 @@ use seaworthy_core::kv;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{ClientId, Completion, HistoryEvent, OperationId};
 use seaworthy_engine::base::workloads::{Command, answer_words, command_words};
-use seaworthy_engine::engine::trace::long_values::{CommandValues, values_of_answer};
 use seaworthy_engine::engine::trace::{DataFlow, Recording, TraceEvent};
+use seaworthy_servers::data_flow::long_values::{CommandValues, values_of_answer};
 use seaworthy_terms::HostId;
 use std::collections::BTreeSet;
 

@@ -65,7 +65,7 @@ impl<K, V> SortedMap<K, V> {
         self.0.first().is_some_and(|(key, value)| is_due(key, value)).then(|| self.0.remove(0))
     }
 
-    pub(crate) fn retain(&mut self, mut keeps: impl FnMut(&K, &mut V) -> bool) {
+    pub fn retain(&mut self, mut keeps: impl FnMut(&K, &mut V) -> bool) {
         self.0.retain_mut(|(key, value)| keeps(key, value));
     }
 }

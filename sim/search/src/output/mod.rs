@@ -1,5 +1,6 @@
 //! Turns a finished run into an explanation, an HTML page, saved files or a playground link.
 
+pub mod cut_links;
 pub mod explanation;
 pub mod outline;
 pub mod wrapping;

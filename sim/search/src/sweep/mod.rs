@@ -3,6 +3,7 @@
 //! A run is a function of (scenario, seed), and the consumer is called in a fixed order of batches and seeds, whichever
 //! thread was faster. So the results of a sweep do not depend on the number of threads.
 
+pub mod ruled_out_faults;
 mod parallel;
 mod limits;
 mod seeds_and_shards;

@@ -2,9 +2,9 @@
 
 use super::Summary;
 use crate::base::fault::{FAULT_KINDS, FaultKind};
-use crate::base::ruled_out_faults::RuledOutFaults;
 use crate::base::short_text::listed;
 use crate::engine::report::{Activity, Gap};
+use crate::sweep::ruled_out_faults::RuledOutFaults;
 use std::collections::BTreeMap;
 
 /// The plain ways to end a process.

@@ -7,13 +7,13 @@ use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::engine::trace::arrows::sending_lines;
 use crate::engine::trace::bracketed_text::RequestId;
-use crate::engine::trace::cut_links::cut_periods;
 use crate::engine::trace::waiting_messages::WaitingMessages;
 use crate::engine::trace::{
     AppliedAction, Detail, MessageLabel, NodeSoFar, Record, Recording, ReplyNotation, TraceEvent, Write,
     WrittenLog,
 };
 use crate::interface::replica::MessageFacts;
+use crate::output::cut_links::cut_periods;
 use seaworthy_core::types::{NodeId, Term, Token};
 use std::collections::{BTreeMap, VecDeque};
 use std::slice::Iter;

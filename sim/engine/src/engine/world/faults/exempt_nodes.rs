@@ -23,8 +23,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             let kinds = match action {
                 // It also cuts the nodes that it does not name, so each link is decided by itself.
                 Action::Partition { .. } => [None; 2],
-                Action::InterruptStart { fault, .. } => [action.fault_kind(), Some(fault.kind())],
-                _ => [action.fault_kind(), None],
+                _ => [action.fault_kind(), action.facts().acts_as],
             };
             action.map_targets(&mut |target| {
                 let Target::Node(number) = target else { unreachable!("the action is aimed") };
