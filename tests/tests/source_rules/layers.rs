@@ -1,4 +1,4 @@
-//! The order of the folders of `sim/engine/src`, `sim/search/src` and `sim/src`, which `ARCHITECTURE.md` shows.
+//! The order of the folders of `sim/engine/src`, `sim/search/src` and `sim/src`.
 
 use super::imports::{Imports, Modules};
 use super::{code, read, relative, sources};
