@@ -23,7 +23,7 @@ use crate::search::guided::harm::{Followed, HarmSearch, NoBrokenRule};
 use crate::search::shrink::{ShrinkError, ShrunkScenario};
 use crate::simulator::Simulator;
 use std::path::Path;
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 /// Searches the continuations of a failure for a harm, and shrinks the first that has one.
@@ -59,6 +59,7 @@ pub(crate) fn harm(
         runs,
         stopped,
         harm: None,
+        other_failure: None,
     };
     let exit = if let Some((scenario, _)) = harm {
         let by_harms = simulator.clone().harms_only();
@@ -71,17 +72,40 @@ pub(crate) fn harm(
                 Err(ShrinkError::Stopped) if is_interrupted() => return Ok(without_result()),
                 Err(error) => return Err(error.into()),
             };
-        let broken = sparing_runs(|| search.same_rule_in(&shrunk.scenario, shrunk.seed));
-        let rules = sparing_runs(|| search.rules_in(&shrunk.scenario, shrunk.seed));
-        let object = HarmObject { broken: broken.as_ref().unwrap_or(object.broken), rules, ..object };
-        write_harm(&by_harms, arguments, &shrunk, object, output)?;
-        Exit::Failed
+        if let Some(unrelated) = without_the_rule(&by_harms, &search, &shrunk, &limits, interrupted) {
+            write_harm(&by_harms, arguments, &unrelated, object, output)?;
+            Exit::Undecided
+        } else {
+            let broken = sparing_runs(|| search.same_rule_in(&shrunk.scenario, shrunk.seed));
+            let rules = sparing_runs(|| search.rules_in(&shrunk.scenario, shrunk.seed));
+            let object = HarmObject { broken: broken.as_ref().unwrap_or(object.broken), rules, ..object };
+            write_harm(&by_harms, arguments, &shrunk, object, output)?;
+            Exit::Failed
+        }
     } else {
         write_none(arguments.format, search.rule, &object, output)?;
         Exit::Undecided
     };
     output.flush()?;
     Ok(if is_interrupted() { Exit::Interrupted } else { exit })
+}
+
+/// Shrinks a harm again, without keeping the rule broken. Returns the result if it has the harm but keeps the rule, because the harm
+/// then has another cause. A run with an injected bug needs no such control: the search has already repeated it without the bug.
+fn without_the_rule(
+    by_harms: &Simulator,
+    search: &HarmSearch<'_>,
+    harm: &ShrunkScenario,
+    limits: &ShrinkLimits,
+    interrupted: &AtomicBool,
+) -> Option<ShrunkScenario> {
+    if !harm.scenario.injected.is_empty() {
+        return None;
+    }
+    let run = NamedRun { scenario: harm.scenario.clone(), seed: harm.seed };
+    let control = shrink_within(by_harms, &run, &|_, _| true, limits, interrupted).ok()?;
+    let rules = sparing_runs(|| search.rules_in(&control.scenario, control.seed));
+    (!rules.contains(&search.rule.name)).then_some(control)
 }
 
 fn avoided_rule(name: &str, followed: &PropertyRule) -> Result<&'static str, Error> {
@@ -136,7 +160,7 @@ fn write_none(
     ))
 }
 
-/// Saves the scenario, and prints the report of its run.
+/// Saves the scenario, and prints the report of its run. Unless the `object` lists the followed rule, that run is another failure.
 fn write_harm(
     by_harms: &Simulator,
     arguments: &HarmArguments,
@@ -151,16 +175,31 @@ fn write_harm(
     let file = file.as_deref().map(Path::to_string_lossy);
     let run = ShrunkRun::of(by_harms, shrunk);
     write_page(arguments.html.as_deref(), &shrunk.scenario, &run.report, &run.recording)?;
+    let is_unrelated = !object.rules.contains(&object.rule);
     if arguments.format == HumanOrJson::Json {
         let failed = run.as_failure();
-        let harm = Some(run.object(&failed, file.as_deref()));
-        return Ok(json_output::harm(output, &HarmObject { harm, ..object })?);
+        let found = Some(run.object(&failed, file.as_deref()));
+        let object = if is_unrelated {
+            HarmObject { other_failure: found, ..object }
+        } else {
+            HarmObject { harm: found, ..object }
+        };
+        return Ok(json_output::harm(output, &object)?);
     }
     let harm = run.report.violation.clone().as_ref().map_or_else(|| "a harm".to_owned(), name);
     let (rule, runs) = (object.rule, counted(object.runs, "run"));
-    output.line(format_args!("{BAD}HARM{BAD:#} found in {runs}: {rule} → {harm}"))?;
-    run.print_size(output)?;
-    output.line(format_args!("\nFirst the rule: {}\n", object.broken.to_string().replace('\n', "\n  ")))?;
+    if is_unrelated {
+        output.line(format_args!(
+            "{UNSURE}another failure{UNSURE:#} found in {runs}: {harm} also happens in a run that keeps {rule}"
+        ))?;
+        run.print_size(output)?;
+        output.line("\nFix this failure first, or look past it with --without. Then run `harm` again.\n")?;
+    } else {
+        output.line(format_args!("{BAD}HARM{BAD:#} found in {runs}: {rule} → {harm}"))?;
+        run.print_size(output)?;
+        output
+            .line(format_args!("\nFirst the rule: {}\n", object.broken.to_string().replace('\n', "\n  ")))?;
+    }
     run.print_report(output)?;
     let others = Vec::from_iter(object.rules.iter().copied().filter(|other| *other != rule));
     if !others.is_empty() {

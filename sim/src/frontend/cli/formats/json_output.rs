@@ -160,6 +160,9 @@ pub(crate) struct HarmObject<'a> {
     /// Whether the search has ended without a harm before its last run.
     pub(crate) stopped: bool,
     pub(crate) harm: Option<ShrinkObject<'a>>,
+    /// A harm that does not need the broken rule.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) other_failure: Option<ShrinkObject<'a>>,
 }
 
 /// The two searches for the harm of an injected bug.
