@@ -5,7 +5,7 @@
 //!   be larger, configurations are always accepted, and so are the entries that were in its log when it was elected.
 //! - The messages in flight to a follower and the pending reads are at most as many as configured.
 //! - A snapshot is taken when one is due, or with the next applied entry. That may wait while the one before is being written, or
-//!   the node does work beside its steps: it encodes the state there.
+//!   the node does work beside its steps: it encodes the state there. A node that is no member need not take any.
 //! - The log keeps no more trailing entries before the snapshot than configured, by number and by bytes. More stay only
 //!   while a follower receives an earlier snapshot, within another limit.
 //! - A message carries no more bytes of entries than configured, unless it carries a single entry.
@@ -227,9 +227,11 @@ fn check_log(
 ) -> Result<(), Violation> {
     let (covered, applied) = (snapshot.index, view.applied);
     let may_wait = outside.works || node.snapshot != Some(snapshot) || node.snapshot != node.disk_snapshot;
+    let is_member = || view.membership.contains(node.id) && node.configurations.at(applied).contains(node.id);
     if let Some(interval) = limits.snapshot_interval
         && !may_wait
         && covered.0 + interval.get() < applied.0
+        && is_member()
     {
         failure(
             rule::SNAPSHOT_IS_DUE,
@@ -254,7 +256,10 @@ fn check_log(
         )?;
     }
     let Some(limit) = limits.snapshot_bytes.map(NonZeroU64::get) else { return Ok(()) };
-    if !may_wait && node.log.bytes(covered, applied.previous()).is_some_and(|bytes| limit <= bytes) {
+    if !may_wait
+        && node.log.bytes(covered, applied.previous()).is_some_and(|bytes| limit <= bytes)
+        && is_member()
+    {
         let since = node.log.bytes(covered, applied).expect("applied entries are in the log");
         failure(
             rule::SNAPSHOT_IS_DUE,

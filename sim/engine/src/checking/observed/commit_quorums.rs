@@ -15,7 +15,7 @@ impl ObservedCluster {
 
     /// Whether the step to `view` first appends a configuration, and then commits older entries by its quorum alone. The leader
     /// must have been free to make that change without this quorum: before the step, or once the old quorum has committed the
-    /// configuration before it.
+    /// configuration before it. Only a change without joint consensus has to wait for a commit in the leader's own term.
     pub(crate) fn commits_by_new_configuration(&self, view: &View) -> bool {
         let node = self.node(view.node);
         let (index, latest) = node.configurations.latest();
@@ -25,11 +25,14 @@ impl ObservedCluster {
         let has_quorum = |membership, index| {
             self.has_commit_quorum(membership, index, node.log.get(index).map(|link| link.hash))
         };
-        let Some((before, _)) = node.configurations.previous() else { return false };
+        let Some((before, previous)) = node.configurations.previous() else { return false };
         let committed = before.max(node.last_view.commit);
-        let was_free = node.log.get(committed).map(|link| link.term) == self.leading_term(view)
-            && (committed == node.last_view.commit
-                || before < view.commit && has_quorum(&node.membership, before));
+        let is_of_own_term = node.log.get(committed).map(|link| link.term) == self.leading_term(view);
+        let was_free = if committed == node.last_view.commit {
+            is_of_own_term || previous.is_joint() || latest.is_joint()
+        } else {
+            is_of_own_term && before < view.commit && has_quorum(&node.membership, before)
+        };
         was_free && has_quorum(latest, view.commit) && !has_quorum(&node.membership, view.commit)
     }
 

@@ -3,7 +3,8 @@
 //! - A node uses the last configuration in its log, committed or not.
 //! - A leader appends a configuration only after the previous one was committed. So a log never contains two
 //!   uncommitted changes, and a joint configuration is committed before the cluster leaves it.
-//! - Before that, the leader must also have committed an entry of its own term (Ongaro, raft-dev, 2015).
+//! - Before a change of one server, the leader must also have committed an entry of its own term (Ongaro, raft-dev, 2015). Joint
+//!   consensus does not need that, because two rival changes both need a majority of the configuration that they start from.
 //! - Every quorum of a configuration overlaps every quorum of the next.
 //! - A leader that removes itself steps down when that configuration is committed (thesis §4.2.2), or when it applies it.
 //!
@@ -140,7 +141,8 @@ fn on_change(observed: &ObservedCluster, view: &View, activation: Activation) ->
             ).about(&[&me, &index, &before]),
         )?;
     }
-    if activation == Activation::WhenAppended && !commits_in_own_term(observed, view) {
+    let is_joint = previous.is_joint() || latest.is_joint();
+    if activation == Activation::WhenAppended && !is_joint && !commits_in_own_term(observed, view) {
         failure(
             rule::OWN_COMMIT_FIRST,
             format!(
