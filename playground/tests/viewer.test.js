@@ -9,7 +9,9 @@ const STALE_READ = fileURLToPath(new URL("../../docs/stale-read.json", import.me
 
 // Returns the report of the command line.
 async function open(page, scenario, fragment = "") {
-  const { stdout } = seaworthy("run", scenario, "--html", "run.html");
+  // With all rules, the run would end before a client gets a wrong answer.
+  const options = scenario === STALE_READ ? ["--harms-only"] : [];
+  const { stdout } = seaworthy("run", scenario, "--html", "run.html", ...options);
   await page.goto(pathToFileURL(join(scratch, "run.html")) + fragment);
   return stdout;
 }

@@ -7,6 +7,7 @@ use seaworthy_sim::prelude::*;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_full_raft");
 
+/// `bug` may be followed by options.
 fn report(scenario: &str, bug: &str) -> String {
     let folder = folder_with(&format!("full_raft/{scenario}"));
     run(&folder, PROGRAM, &format!("run a.json --inject {bug}"), 1)
@@ -34,7 +35,7 @@ fn without_its_bugs_it_passes_written_and_random_scenarios() {
 #[test]
 fn a_wrong_read_before_the_first_commit_reaches_its_client() {
     assert_contains(
-        &report("read-at-a-new-leader", "reads_before_commit"),
+        &report("read-at-a-new-leader", "reads_before_commit --harms-only"),
         &["VIOLATION linearizability", "as leader of term 2 with last 5@2, commit 3"],
     );
 }
@@ -42,7 +43,7 @@ fn a_wrong_read_before_the_first_commit_reaches_its_client() {
 #[test]
 fn a_report_shows_the_late_message_that_confirmed_a_stale_read() {
     assert_contains(
-        &report("late-read-round", "old_round_confirms"),
+        &report("late-read-round", "old_round_confirms --harms-only"),
         &[
             "n2 sent ReadRoundReply at 0.203000s, and n1 received it at 1.203000s, before the read arrived.",
             "n2 ← n1@1 ReadRound Message(Probe) { term: 1, round: 1 } ⇨ sends → n1 ReadRoundReply",

@@ -70,6 +70,11 @@ impl Property {
         }
     }
 
+    /// Whether a wrong answer violates the property. That is a harm, even if all the property's rules are only early signs of it.
+    pub(crate) fn judges_answers(self) -> bool {
+        self.definition().is_some_and(|row| row.judges_answers)
+    }
+
     /// Whether a run can go on after a violation.
     pub fn can_be_switched_off(self) -> bool {
         self.definition().is_none_or(|row| !row.is_essential)
@@ -107,7 +112,7 @@ impl Unchecked {
     pub(crate) fn contains(&self, property: Property) -> bool {
         let has_no_harm = || {
             let mut rules = PropertyRule::all_of(property).peekable();
-            rules.peek().is_some() && rules.all(|rule| rule.risk.is_some())
+            !property.judges_answers() && rules.peek().is_some() && rules.all(|rule| rule.risk.is_some())
         };
         (self.by_system.contains(&property)
             || self.by_user.contains(&property)

@@ -13,6 +13,11 @@ pub struct Time(pub u64);
 pub struct Span(pub u64);
 
 impl Time {
+    /// The time that is `span` earlier, or the start of the run.
+    pub(crate) const fn before(self, span: Span) -> Self {
+        Self(self.0.saturating_sub(span.0))
+    }
+
     /// The start of a run.
     pub const ZERO: Self = Self(0);
 

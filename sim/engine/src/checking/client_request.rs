@@ -8,6 +8,8 @@ use seaworthy_core::types::{NodeId, SessionId, Token};
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ClientRequest {
     pub(crate) at: Time,
+    /// The number of the step that handles it.
+    pub(crate) step: u64,
     pub(crate) node: NodeId,
     pub(crate) token: Token,
     pub(crate) client: ClientId,

@@ -21,6 +21,7 @@
 
 mod observation;
 mod client_request;
+mod delivery;
 mod observed;
 mod general;
 mod raft;
@@ -31,6 +32,7 @@ mod what_checkers_see;
 mod step_checks;
 mod sent_message_checks;
 mod disk_checks;
+mod heard_checks;
 mod progress_checks;
 mod abandoned_checks;
 mod occasions;
@@ -39,6 +41,7 @@ mod occasions;
 mod tests;
 
 pub(crate) use client_request::ClientRequest;
+pub(crate) use delivery::{Delivery, Handover, Moment};
 pub(crate) use general::application_checker::ApplicationChecker;
 pub(crate) use general::application_mistakes::ApplicationMistakes;
 pub use general::bounded_resources::Limits;
@@ -52,6 +55,8 @@ pub(crate) use observation::Observation;
 pub use observed::node_and_membership_text::{MembershipText, list_nodes};
 pub use progress::Patience;
 pub(crate) use progress::ProgressSettings;
+pub(crate) use raft::confirmed_reads::Leases;
+pub(crate) use raft::lease_promises::LeaseTiming;
 pub use what_checkers_see::{VISIBILITIES, Visibility};
 
 use crate::base::capabilities::Capabilities;
@@ -62,9 +67,11 @@ use crate::base::quorums::Quorum;
 use general::crash_consistency::CrashConsistency;
 use general::exactly_once::ExactlyOnce;
 use general::leaders_of_terms::LeadersOfTerms;
+use general::message_storms::MessageStorms;
 use general::replicas_agree::ReplicasAgree;
 use general::session_lifetime::SessionLifetime;
 use general::without_raft_state::WithoutRaftState;
+use heard_checks::HeardCheckers;
 use observed::inflight_messages::InflightMessages;
 use observed::observed_cluster::ObservedCluster;
 use observed::open_requests::OpenRequests;
@@ -108,6 +115,9 @@ pub struct Checkers {
     liveness: Liveness,
     progress: ProgressCheckers,
     appends_in_term: AppendsInTerm,
+    /// `None` unless the checkers are told of deliveries.
+    heard: Option<Box<HeardCheckers>>,
+    storms: MessageStorms,
     occasions: Occasions,
 }
 
@@ -136,6 +146,8 @@ impl Checkers {
             liveness: Liveness::default(),
             progress: ProgressCheckers::default(),
             appends_in_term: AppendsInTerm::new(count),
+            heard: None,
+            storms: MessageStorms::default(),
             occasions: Occasions::default(),
             observed,
         }
@@ -191,12 +203,22 @@ impl Checkers {
     /// Checks the next observation and records it.
     #[inline(always)]
     pub(crate) fn check(&mut self, observation: &Observation<'_>) -> Result<(), Violation> {
+        self.observed.unchecked.filter(self.storms.observe(observation))?;
         match *observation {
-            Observation::Request(request) => self.on_client_request(request),
+            Observation::Delivered(delivery) => self.on_delivery(delivery),
+            Observation::Request(request) => {
+                if let Some(reads) = self.confirmed_reads().filter(|_| !request.is_write) {
+                    reads.on_read(request);
+                }
+                self.on_client_request(request);
+            }
             Observation::Reply { at, node, token, refusal } => {
                 self.on_client_reply(at, node, token, refusal)?
             }
             Observation::SessionRefusal { node, request, has_ended } => {
+                if let Some(reads) = self.confirmed_reads() {
+                    reads.on_session_refusal(request);
+                }
                 let is_followed = self.visibility != Visibility::Clients;
                 let verdict = self.session_lifetime.on_refusal(node, request, has_ended);
                 return if is_followed { self.if_checked(verdict) } else { Ok(()) };
@@ -239,8 +261,10 @@ impl Checkers {
             Observation::Crashed { node } => {
                 self.observed.crash(node);
                 self.requests.forget(node);
+                self.heard.iter_mut().for_each(|heard| heard.on_crash(node));
                 Ok(())
             }
+            Observation::HandedOver(handover) => self.on_handover(handover),
             Observation::Wiped { node } | Observation::BackupRestored { node } => {
                 self.on_lost_disk(node, matches!(fact, Observation::Wiped { .. }));
                 Ok(())
@@ -319,9 +343,11 @@ impl Checkers {
 
     /// A node answered a request.
     fn on_reply(&mut self, node: NodeId, token: Token, granted: bool) {
-        if let Some(asks) = self.requests.reply(node, token, granted).filter(|_| granted)
-            && let Some(availability) = &mut self.progress.availability
-        {
+        let Some(asks) = self.requests.reply(node, token, granted) else { return };
+        if let Some(reads) = self.confirmed_reads() {
+            reads.on_reply(node, token, asks, granted);
+        }
+        if let Some(availability) = self.progress.availability.as_mut().filter(|_| granted) {
             availability.on_answer(&self.observed, asks);
         }
     }

@@ -1,6 +1,6 @@
 //! Everything that the checkers hear of, in the order in which it became true.
 
-use super::ClientRequest;
+use super::{ClientRequest, Delivery, Handover};
 use crate::base::health::{Grades, Mishap};
 use crate::base::observation::{
     CarriedEntries, HardStateFact, LogFacts, Promise, RequestKind, SnapshotFact, View,
@@ -121,6 +121,10 @@ pub(crate) enum Observation<'a> {
         /// The entries in the message.
         entries: CarriedEntries,
     },
+    /// A message arrived at a running node, which takes a step at once.
+    Delivered(&'a Delivery),
+    /// The message that has just been [`Observation::Released`] is a `TimeoutNow`.
+    HandedOver(Handover),
     /// A client's request arrived at a node, which takes a step at once.
     Requested {
         /// The node that received it.

@@ -66,6 +66,10 @@ impl Checkers {
                     to,
                     term,
                 ))?;
+                if let Some(heard) = &mut self.heard {
+                    let checked = heard.acknowledgements.on_send(&self.observed, (from, term), to, matched);
+                    self.if_disks_are_visible(checked)?;
+                }
             }
             Promise::Lead => self.if_checked(leader_quorum::on_lead(&self.observed, from, term))?,
             Promise::Nothing => {}

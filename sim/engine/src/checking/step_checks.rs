@@ -29,6 +29,9 @@ impl Checkers {
             }
             self.observed.unchecked.filter(self.session_lifetime.on_applied(node, id, request, executed))?;
         }
+        if let Some(reads) = self.confirmed_reads().filter(|_| executed) {
+            reads.on_executed(node, id.index);
+        }
         self.observed.apply(node, id.index);
         Ok(())
     }
@@ -41,6 +44,9 @@ impl Checkers {
     /// A node has taken a step.
     pub(super) fn on_step(&mut self, at: Time, view: &View) -> Result<(), Violation> {
         self.observe_service(&Observation::Stepped { at, view })?;
+        if let Some(heard) = &mut self.heard {
+            heard.before_step(&self.observed, view.node, at);
+        }
         self.observed.begin_step(view);
         let observed = &self.observed;
         let node = observed.node(view.node);
@@ -91,6 +97,9 @@ impl Checkers {
             long_log_base: self.snapshot_progress.long_log_base(view),
         };
         self.if_checked(bounded_resources::on_step(observed, &self.limits, &outside, view))?;
+        if let Some(heard) = &mut self.heard {
+            heard.on_step(observed, view, at)?;
+        }
         self.requests.step(view.node);
         self.snapshot_progress.on_step(view);
         self.appends_in_term.on_step(observed, view, at);

@@ -1,6 +1,7 @@
 //! The events of the simulation.
 
 use crate::base::history::ClientId;
+use crate::checking::Moment;
 use crate::engine::connections::Alarm;
 use crate::engine::connections::packet::Packet;
 use crate::interface::host::HostId;
@@ -22,6 +23,8 @@ pub(crate) enum Event<R: Replica> {
         to: NodeId,
         /// The message.
         message: R::Message,
+        /// When it left the sender.
+        sent: Moment,
     },
     /// A client's request arrives.
     Request {

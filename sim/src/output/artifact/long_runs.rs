@@ -99,7 +99,8 @@ mod tests {
                 {"at": "1s", "do": {"isolate": 1}},
                 {"at": "3s", "do": {"invoke": {"client": 1, "command": "SET a v", "node": 2}}},
                 {"at": "899s", "do": {"invoke": {"client": 2, "command": "GET a", "node": 1}}}]}"#;
-        let (simulator, scenario) = (Simulator::default(), parse("a.json", text).unwrap());
+        let simulator = Simulator::default().harms_only();
+        let scenario = parse("a.json", text).unwrap();
         let limit = RecordingLimit { lines: 1000, ..RecordingLimit::END_ONLY };
         let (report, end) = simulator.execute(RunRequest::new(&scenario, 0).recorded_within(limit));
         let explanation = Explanation::new(&report, &end).text_lines().join("\n");

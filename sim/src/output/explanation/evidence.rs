@@ -52,6 +52,7 @@ pub(super) fn select<'a>(report: &RunReport, run: &'a Steps<'a>, subjects: &'a S
             selection.quoted.extend(selection.violating);
             selection.operations();
             selection.request();
+            report.evidence().request.into_iter().for_each(|request| selection.unconfirmed_read(request));
             let node = subjects.nodes.first().copied().or(run.steps.last().and_then(|step| step.node));
             if let Some(node) = node {
                 selection.violation_at(node, property);
@@ -75,6 +76,23 @@ impl Selection<'_> {
         for arrival in self.last_in(0..self.run.steps.len(), Fact, 3, is_named) {
             self.last_in(0..arrival, Cause, 2, |step| step.becomes(Role::Leader).is_some());
         }
+    }
+
+    /// The arrival of a read that the violating step answers too early, and what the node heard before and after it.
+    fn unconfirmed_read(&mut self, (client, at): (ClientId, Option<Time>)) {
+        let Some(replied) = self.violating else { return };
+        let node = self.run.steps[replied].node;
+        let is_arrival = |step: &Step| {
+            let Input::Request(Some((caller, _))) = step.input else { return false };
+            step.node == node && caller.client == client && at == Some(step.at)
+        };
+        let Some(arrived) = self.last_in(0..=replied, Fact, 1, is_arrival).pop() else { return };
+        self.shows_rounds = arrived < replied;
+        self.add_causes(replied, &[Cause, Cause, Context, Context]);
+        let is_message = |step: &Step| step.node == node && step.received().is_some();
+        self.last_in(arrived..replied, Cause, 3, is_message);
+        self.last_in(0..arrived, Context, 2, is_message);
+        self.last_in(0..replied, Cause, 1, |step| step.becomes(Role::Leader).is_some());
     }
 
     fn violation_at(&mut self, node: NodeId, property: Property) {
@@ -327,6 +345,7 @@ impl Selection<'_> {
             });
         }
         self.last(Context, 2, extends);
+        self.last(Cause, 1, |step| step.sends(|message| message.kind == MessageKind::TimeoutNow));
         if old < new {
             self.election(new, Fact);
         }

@@ -11,7 +11,9 @@ pub(in crate::output) fn subjects_of(report: &RunReport, recording: &Recording) 
     let (Some(property), evidence) = (report.violated(), report.evidence()) else {
         return report.evidence().subjects.clone();
     };
-    if !matches!(property, Property::Linearizability | Property::StaleReads) && Kind::of(property).is_none() {
+    let is_of_answers =
+        matches!(property, Property::Linearizability | Property::StaleReads) || Kind::of(property).is_some();
+    if !is_of_answers || evidence.can_be_followed() {
         return evidence.subjects.clone();
     }
     let mut operations = evidence.subjects.operations.clone();

@@ -9,11 +9,17 @@ use crate::engine::report::{FoundViolation, MessageCounts};
 use crate::engine::trace::{Detail, Note, TraceEvent, TraceLine};
 use crate::internal::built_in::run_recorded;
 use crate::scenarios::{bundled, parse};
+use crate::simulator::Simulator;
 use seaworthy_core::types::{EntryId, LogIndex, Term};
 
+/// A bundled scenario's run. It goes on past the rules of reads, so that a client receives the wrong answer.
 fn recorded(path: &str) -> (RunReport, Recording) {
     let entry = bundled().iter().find(|entry| entry.path == path).expect("it is bundled");
-    run_recorded(&parse(path, entry.text).expect("it is valid"), 0)
+    let scenario = parse(path, entry.text).expect("it is valid");
+    match scenario.expects_violation_of(Property::Linearizability) {
+        true => Simulator::default().harms_only().run_recorded(&scenario, 0),
+        false => run_recorded(&scenario, 0),
+    }
 }
 
 /// The verdict and the explanation of a bundled scenario's run, as they are printed.
@@ -40,6 +46,18 @@ fn an_answer_that_is_not_linearizable_is_explained_by_the_clients() {
     let text = explained("injected/any-round-confirms.json");
     for line in ["c10 #1 asks SET a new", "c10 #1 ⇨ OK", "c11 #2 asks GET a", "c11 #2 ⇨ \"old\""] {
         assert!(text.contains(line), "{line} is missing\n{text}");
+    }
+}
+
+#[test]
+fn an_unconfirmed_read_is_explained_by_its_arrival_and_the_late_reply() {
+    let path = "injected/any-round-confirms.json";
+    let entry = bundled().iter().find(|entry| entry.path == path).expect("it is bundled");
+    let (report, recording) = run_recorded(&parse(path, entry.text).expect("it is valid"), 0);
+    let facts = Explanation::new(&report, &recording).steps.into_iter().filter(|step| step.is_fact);
+    let facts = Vec::from_iter(facts.map(|step| step.text)).join("\n");
+    for part in ["n1 ← c11 #2 read", "round 1 (sent 2s ago) ⇨ answers c11 #2"] {
+        assert!(facts.contains(part), "{part} is missing\n{facts}");
     }
 }
 

@@ -1,7 +1,7 @@
 use super::*;
-use crate::internal::built_in::{run, run_recorded};
 use crate::output::explanation::Explanation;
 use crate::scenarios::parse;
+use crate::simulator::Simulator;
 use serde_json::{Value, json};
 
 /// A short run with every kind of event that the timeline draws.
@@ -20,9 +20,13 @@ const STORMY: &str = r#"{
 }"#;
 
 fn shown(text: &str) -> (RunReport, Recording, String) {
+    shown_by(&Simulator::default(), text)
+}
+
+fn shown_by(simulator: &Simulator, text: &str) -> (RunReport, Recording, String) {
     let scenario = parse("test.json", text).unwrap();
-    let (report, recording) = run_recorded(&scenario, 7);
-    assert_eq!(run(&scenario, 7), report);
+    let (report, recording) = simulator.run_recorded(&scenario, 7);
+    assert_eq!(simulator.run(&scenario, 7), report);
     let page = page(&scenario, &report, &recording);
     (report, recording, page)
 }
@@ -148,7 +152,8 @@ fn the_page_opens_at_the_failure() {
 
 #[test]
 fn a_wrong_answer_comes_with_its_orders_the_logs_and_the_steps_of_the_report() {
-    let (report, recording, page) = shown(
+    let (report, recording, page) = shown_by(
+        &Simulator::default().harms_only(),
         r#"{
         "name": "stale", "claim": "A leader that was replaced answers.", "duration": "2s",
         "injected": ["read_unconfirmed"],

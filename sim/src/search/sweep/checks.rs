@@ -122,6 +122,10 @@ fn applies(checked: &PropertyRule, declaration: &Declaration) -> bool {
     let needs = [
         (rule::ELECTED_ONCE, capabilities.shows_raft_state()),
         (rule::HAS_LEADER, capabilities.shows_raft_state()),
+        (rule::READ_IS_CONFIRMED, capabilities.shows_raft_state()),
+        (rule::READ_IS_RECENT, capabilities.shows_raft_state()),
+        (rule::ACKNOWLEDGED_IS_KEPT, capabilities.shows_raft_state()),
+        (rule::NO_STORM, declaration.server.is_none()),
         (rule::OPERATIONS_END, declaration.has_clients),
         (rule::MEMBERS_CATCH_UP, capabilities.shows != Shows::Answers),
         (rule::OPERATORS_ARE_OBEYED, declaration.has_operator()),

@@ -41,10 +41,21 @@ impl Replica for Echo {
     fn persist((): &mut (), (): ()) {}
 }
 
+const SCENARIO: &str = r#"{"name": "a", "claim": "It ends."}"#;
+
+#[test]
+fn messages_that_multiply_are_a_storm() {
+    let simulator = System::<Echo>::new().simulator();
+    let (scenario, _) = simulator.system().parse("a.json", SCENARIO).unwrap();
+    let found = simulator.run(&scenario, 0).violation.expect("a storm is a violation");
+    assert_eq!(found.rule(), "liveness.no_storm");
+    assert!(found.detail.contains("% of the later ones went from n2 to itself"), "{found}");
+}
+
 #[test]
 fn a_run_that_exceeds_a_limit_names_the_messages_that_multiply() {
-    let simulator = System::<Echo>::new().simulator();
-    let (scenario, _) = simulator.system().parse("a.json", r#"{"name": "a", "claim": "It ends."}"#).unwrap();
+    let simulator = System::<Echo>::new().without_rule("liveness.no_storm").simulator();
+    let (scenario, _) = simulator.system().parse("a.json", SCENARIO).unwrap();
     let (_, text) = headline(&simulator.run(&scenario, 0));
     assert!(text.ends_with("messages in flight are 100 % Gossip(Ping)"), "{text}");
     let options = Options { max_steps: 20, record: true, ..Options::default() };

@@ -19,6 +19,11 @@ fn a_broken_rule_leads_to_a_scenario_that_breaks_it_first_and_then_does_harm() {
         ("acknowledged-before-durable", "persist_before_send.entries"),
         ("figure-8-commits", "commit_justified.own_term"),
         ("lease-without-grant", "lease_exclusivity.election"),
+        ("lease-too-long", "lease_exclusivity.length"),
+        ("lease-survives-transfer", "lease_exclusivity.transfer"),
+        ("lease-grant-forgotten-at-restart", "lease_exclusivity.vote"),
+        ("any-round-confirms", "linearizability.read_quorum"),
+        ("read-before-own-commit", "linearizability.read_index"),
     ] {
         let result = harm_of(&directory, scenario, "--runs 1000", 1);
         assert_eq!(
@@ -74,6 +79,29 @@ fn a_run_that_breaks_an_avoided_rule_does_not_count() {
     }
 }
 
+/// The clocks break a lease, but it is the old backups that lose an entry.
+#[test]
+fn a_harm_that_does_not_need_the_rule_is_another_failure() {
+    let directory = TestDirectory::new();
+    let scenario = r#"{"name": "two-causes", "claim": "It holds.", "duration": "3s",
+        "cluster": {"lease_drift": 0.01}, "network": {"latency": "1ms"}, "disk": {"sync": "1ms"},
+        "liveness": {"check": false}, "timeline": [
+            {"at": "0s", "do": {"back_up": 2}},
+            {"at": "0s", "do": {"back_up": 3}},
+            {"at": "700ms", "do": {"transfer_leadership": 1}},
+            {"at": "1s", "do": {"isolate": 1}},
+            {"at": "1s", "do": {"jump_clock": {"node": 3, "by": "160ms"}}},
+            {"at": "1001ms", "do": {"jump_clock": {"node": 2, "by": "1s"}}},
+            {"at": "2s", "do": {"restore_backup": 2}},
+            {"at": "2s", "do": {"restore_backup": 3}}]}"#;
+    std::fs::write(directory.path("two.json"), scenario).unwrap();
+    let command = "harm two.json --seed 0 --candidates 200 --budget 10min";
+    directory.run(command).expect(3, "also happens in a run that keeps lease_exclusivity.election");
+    let result = json(&directory.run(&format!("{command} --format json")).expect(3, "").stdout);
+    assert_eq!(result["harm"], Value::Null);
+    assert_eq!(result["other_failure"]["run"]["violation"]["harm"], true);
+}
+
 #[test]
 fn a_harmless_rule_gets_the_number_of_runs_and_no_verdict() {
     let directory = TestDirectory::new();
@@ -126,16 +154,16 @@ fn a_failure_without_a_broken_rule_is_refused_with_the_reason() {
             .expect(2, "the run with seed 3 violates no property");
     }
     let report =
-        directory.run("run staged --inject follower_reads_locally").expect(1, "VIOLATION linearizability");
+        directory.run("run staged --seed 1 --inject no_deduplication").expect(1, "VIOLATION exactly_once");
     assert!(!report.stdout.contains("Harm:"), "{}", report.stdout);
-    directory.run("harm").expect(2, "already a harm: it violates linearizability");
+    directory.run("harm").expect(2, "already a harm: it violates exactly_once");
     directory.run("harm --harms-only").expect(2, "no rule is checked");
     directory.run("harm -o calm.json").expect(2, "was not changed");
 }
 
 #[test]
 fn bugs_compares_it_with_a_sweep_for_each_bug_that_breaks_a_rule() {
-    let command = "bugs --harm --for 10min applies_uncommitted follower_reads_locally --format json";
+    let command = "bugs --harm --for 10min applies_uncommitted no_deduplication --format json";
     let result = json(&TestDirectory::new().run(command).expect(0, r#""type":"harms""#).stdout);
     let [bug] = &result["bugs"].as_array().unwrap()[..] else { panic!("not one bug: {result}") };
     assert_eq!([&bug["bug"], &bug["rule"]], ["applies_uncommitted", "order.indices"]);

@@ -162,9 +162,12 @@ fn a_program_can_follow_a_failure_in_json() {
 fn the_report_of_a_small_run_has_each_operation_and_the_round_of_its_read() {
     let directory = TestDirectory::new();
     let shrunk = json(
-        &directory.run("shrink injected/any-round-confirms --seed 0 --candidates 1 --format json").stdout,
+        &directory
+            .run("shrink injected/any-round-confirms --harms-only --seed 0 --candidates 1 --format json")
+            .stdout,
     );
-    let replay = directory.run(&format!("replay {} --seed 0", shrunk["file"].as_str().unwrap())).stdout;
+    let replay =
+        directory.run(&format!("replay {} --harms-only --seed 0", shrunk["file"].as_str().unwrap())).stdout;
     for part in
         ["#0 asks", "#1 asks", "#2 asks", "AppendEntries prev 3@1 round 2", "round 1 (sent 2s ago) ⇨ answers"]
     {

@@ -71,7 +71,7 @@ pub struct Evidence {
     /// The value that the answer lacks, or has too often.
     #[serde(skip)]
     pub value: Option<String>,
-    /// The client whose request a node has neglected, and the arrival of that request if it has arrived only once.
+    /// The client whose request a node has neglected or answered too early, and the arrival of that request if it has arrived only once.
     #[serde(skip)]
     pub request: Option<(ClientId, Option<Time>)>,
     /// Whether the text of the violation quotes the input at which a process has failed.

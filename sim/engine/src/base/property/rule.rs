@@ -106,7 +106,7 @@ impl PropertyRule {
     pub fn is_harm(property: Property, broken: Option<&Self>) -> bool {
         match broken {
             Some(rule) => rule.risk.is_none(),
-            None => Self::all_of(property).all(|rule| rule.risk.is_none()),
+            None => property.judges_answers() || Self::all_of(property).all(|rule| rule.risk.is_none()),
         }
     }
 }
@@ -185,6 +185,8 @@ rules! {
         "A leader's log contains every entry that was committed in an earlier term.", or(LOST_ENTRY);
     COMPLETE_LOG = LeaderCompleteness, "leader_completeness.log",
         "A log contains every entry that was committed before the term of its last entry.", or(LOST_ENTRY);
+    TRANSFER_COMPARES_LOGS = LeaderCompleteness, "leader_completeness.transfer",
+        "A node does not vote for the target of a leadership transfer if the target's log is older than its own.", or(LOST_ENTRY);
     SAME_APPLIED = StateMachineSafety, "state_machine_safety.applied",
         "All nodes apply the same entry at a given index.", leaves(Answers);
     SAME_COMMITTED = StateMachineSafety, "state_machine_safety.committed",
@@ -238,6 +240,10 @@ rules! {
         "A term is durable before any entries are acknowledged in that term.", or(LOST_ENTRY);
     DURABLE_ENTRIES = PersistBeforeSend, "persist_before_send.entries",
         "Entries are durable before they are acknowledged.", or(LOST_ENTRY);
+    ACKNOWLEDGED_IS_CHECKED = PersistBeforeSend, "persist_before_send.checked",
+        "A follower acknowledges only entries that are committed, or that it has checked against this term's leader.", or(LOST_ENTRY);
+    MATCH_IS_OF_TERM = MatchSoundness, "match_soundness.term",
+        "A leader does not raise a match index on an acknowledgement from an earlier term.", or(LOST_ENTRY);
     MATCH_IS_DURABLE = MatchSoundness, "match_soundness",
         "A match index covers only entries that are on the follower's disk.", or(LOST_ENTRY);
     WRITES_IN_ORDER = CrashConsistency, "crash_consistency.in_order",
@@ -250,6 +256,8 @@ rules! {
         "A node restarts with all writes that were reported durable.";
     COMMITTED_IS_KEPT = Durability, "durability.committed",
         "Every committed entry stays on the disks of a commit quorum.", unless("quorums");
+    ACKNOWLEDGED_IS_KEPT = Durability, "durability.acknowledged",
+        "A follower keeps the entries that it has acknowledged for the rest of the term.", or(LOST_ENTRY);
     ANSWERED_IS_KEPT = Durability, "durability.answered",
         "An entry is never replaced once its client has received an answer.", leaves(Answers);
     ANSWER_AFTER_COMMIT = Durability, "durability.commit_first",
@@ -267,7 +275,7 @@ rules! {
     ONE_CHANGE = MembershipSafety, "membership_safety.one_change",
         "A configuration is committed before the next one is appended.", or(TWO_QUORUMS);
     OWN_COMMIT_FIRST = MembershipSafety, "membership_safety.own_commit_first",
-        "A leader commits an entry from its own term before it changes the membership.", or(TWO_QUORUMS);
+        "A leader commits an entry from its own term before it changes the membership without joint consensus.", or(TWO_QUORUMS);
     MAJORITIES_OVERLAP = MembershipSafety, "membership_safety.overlap",
         "The majorities of consecutive configurations overlap.", or(TWO_QUORUMS);
     VALID_CONFIGURATION = MembershipSafety, "membership_safety.valid",
@@ -296,6 +304,18 @@ rules! {
         "A leader does not extend its lease after another leader is elected.", or(STALE_READ);
     READ_NEEDS_LEASE = LeaseExclusivity, "lease_exclusivity.read",
         "A node answers a read without waiting for confirmation only while it holds a lease.", or(STALE_READ);
+    LEASE_IS_PROMISED = LeaseExclusivity, "lease_exclusivity.length",
+        "A lease ends within an election timeout of when the leader sent a message that a quorum has answered.", or(STALE_READ);
+    TRANSFER_ENDS_LEASE = LeaseExclusivity, "lease_exclusivity.transfer",
+        "A leader that sends `TimeoutNow` holds no lease until the target has answered.", or(STALE_READ);
+    PROMISE_IS_KEPT = LeaseExclusivity, "lease_exclusivity.vote",
+        "A node does not vote for another candidate while a leader's lease relies on it.", or(STALE_READ);
+    RESTART_KEEPS_PROMISE = LeaseExclusivity, "lease_exclusivity.restart",
+        "A node that has supported a lease and then restarts does not vote for another candidate until a whole lease has passed.", or(STALE_READ);
+    READ_IS_CONFIRMED = Linearizability, "linearizability.read_quorum",
+        "Without a lease, a node answers a read only after a quorum has answered a message that was sent since the read began.", or(STALE_READ);
+    READ_IS_RECENT = Linearizability, "linearizability.read_index",
+        "A node answers a read only after it has applied every request that a client could have seen before the read began.", or(STALE_READ);
     MESSAGE_SIZE = BoundedResources, "bounded_resources.message_size",
         "The entries in a message stay within `max_batch_bytes`.", or("a message can be too large to arrive");
     INFLIGHT_MESSAGES = BoundedResources, "bounded_resources.inflight",
@@ -322,6 +342,8 @@ rules! {
         "Operator requests succeed after the last fault.";
     NO_ENDLESS_LOOP = Liveness, "liveness.no_loop",
         "Timeouts and messages do not loop forever.", essential();
+    NO_STORM = Liveness, "liveness.no_storm",
+        "Messages do not multiply: the nodes never send 100,000 of them in a second without timeouts, requests or entries to explain them.";
     LEADER_IS_STABLE = LeaderStability, "leader_stability",
         "An undisturbed leader stays the leader.",
         or("clients are interrupted needlessly"), unless("blocking_sync");

@@ -81,6 +81,11 @@ impl Violation {
         self
     }
 
+    /// Keeps the id of `rule` matching, because releases up to 0.1.7 noticed this mistake only when it broke that rule.
+    pub(crate) fn formerly_of(self, rule: &'static PropertyRule) -> Self {
+        self.formerly(rule.violation(None, ""))
+    }
+
     /// Describes this violation as 0.1.6 did.
     pub(crate) fn into_former(mut self) -> Box<FormerFailure> {
         self.evidence.former.0.take().unwrap_or_else(|| {

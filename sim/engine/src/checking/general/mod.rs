@@ -14,6 +14,7 @@ pub(super) mod replicas_agree;
 pub(super) mod facts_agree;
 pub(super) mod leaders_of_terms;
 pub(super) mod bounded_resources;
+pub(super) mod message_storms;
 pub(super) mod crash_consistency;
 pub(super) mod unneeded_files_deleted;
 pub(super) mod without_raft_state;

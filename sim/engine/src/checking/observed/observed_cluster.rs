@@ -2,11 +2,13 @@
 //! cluster the committed log, the leaders and the snapshots. Only this file updates it; checkers only read it.
 
 use super::hash_chain::{Gap, HashChain, Link};
+use super::heard::Heard;
 use super::nodes_by_term::NodesByTerm;
 use super::observed_committed_log::CommittedLog;
 use super::observed_configurations::MembershipHistory;
 use super::observed_environment::ObservedEnvironment;
 use super::observed_snapshots::ObservedSnapshots;
+use super::recent_configurations::RecentConfigurations;
 use super::view_summary::ViewSummary;
 use crate::base::design::DeclaredDesign;
 use crate::base::observation::{HardStateFact, LogFacts, SnapshotFact, View};
@@ -39,6 +41,8 @@ pub(crate) struct ObservedCluster {
     pub(super) fewest_votes: [u8; MAX_NODES as usize + 1],
     /// The terms of the entries with which the run started, ascending.
     initial_terms: Vec<Term>,
+    pub(crate) heard: Heard,
+    pub(super) recent_configurations: RecentConfigurations,
     pub(crate) environment: ObservedEnvironment,
     pub(crate) unchecked: Unchecked,
     pub(crate) design: DeclaredDesign,
@@ -68,6 +72,8 @@ impl ObservedCluster {
             shows_followers: None,
             fewest_votes: [u8::MAX; _],
             initial_terms: Vec::new(),
+            heard: Heard::default(),
+            recent_configurations: RecentConfigurations::default(),
             environment: ObservedEnvironment::new(nodes.len()),
             unchecked: Unchecked::default(),
             design: DeclaredDesign::default(),
@@ -249,6 +255,7 @@ impl ObservedCluster {
     }
 
     pub(crate) fn crash(&mut self, node: NodeId) {
+        self.recent_configurations.end_use(&self.nodes[position(node)], &self.heard, self.environment.now);
         let observed = self.node_mut(node);
         observed.up = false;
         observed.appended_from = None;
@@ -350,6 +357,7 @@ impl ObservedCluster {
     /// Records a step. All indices in `view` were checked against the log before.
     pub(crate) fn step(&mut self, view: &View, at: Time) {
         self.environment.now = at;
+        self.recent_configurations.on_step(&self.nodes[position(view.node)], view, &self.heard, at);
         if self.node(view.node).appended_from.is_some() {
             self.environment.on_append(view.node);
         }

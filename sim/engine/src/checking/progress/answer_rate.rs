@@ -163,6 +163,7 @@ mod tests {
             for at in times.step_by(interval as usize) {
                 let (node, token, client) = (NodeId::new(1), Token(at), ClientId(1));
                 checker.on_request(ClientRequest {
+                    step: 0,
                     at: Time(at),
                     node,
                     token,

@@ -1,9 +1,10 @@
 //! Votes of a quorum (Raft §5.2): a candidate becomes leader only with the votes of a quorum, and only an elected
 //! leader sends messages as leader.
 //!
-//! The votes are counted from the messages that left the voters, not from the leader's own count. Votes in flight count
-//! too: the checker cannot know which have arrived, so it never reports a correct leader.
+//! The votes are counted from the messages that left the voters, not from the leader's own count. They are then counted again
+//! without those that are still in flight: a candidate that wins too early has counted something else, such as pre-votes.
 
+use crate::base::node_sets::{Nodes, only};
 use crate::base::observation::View;
 use crate::base::property::{About, Violation, rule};
 use crate::base::quorums::Quorum;
@@ -13,11 +14,30 @@ use seaworthy_core::types::{NodeId, Term};
 
 /// A node has become a leader. The configuration from before the step counts.
 pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
-    let voters = &observed.node(view.node).membership.voters;
     let granted = |voter| {
         has_granted(observed, voter, view.node, view.term)
             || voter == view.node && observed.decides_alone(view)
     };
+    count_votes(observed, view, &granted, "that voted for it")
+}
+
+/// The same step again, with the `voters` whose votes have reached the node.
+pub(crate) fn on_arrived_votes(
+    observed: &ObservedCluster,
+    view: &View,
+    voters: Nodes,
+) -> Result<(), Violation> {
+    let has_arrived = |voter| voter == view.node || voters & only(voter) != 0;
+    count_votes(observed, view, &has_arrived, "whose votes had reached it")
+}
+
+fn count_votes(
+    observed: &ObservedCluster,
+    view: &View,
+    granted: &dyn Fn(NodeId) -> bool,
+    which: &str,
+) -> Result<(), Violation> {
+    let voters = &observed.node(view.node).membership.voters;
     if observed.design.quorums.is_reached(Quorum::Election, voters, granted) {
         return Ok(());
     }
@@ -30,9 +50,8 @@ pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(),
         && observed.design.quorums.is_reached(Quorum::Election, voters, |voter| voter == view.node);
     let (granted, all) = (list_voters(observed, voters, granted), Voters(voters));
     let me = NodeAtTerm(view.node, view.term);
-    let detail =
-        format!("{me} became leader, but the nodes that voted for it ({granted}) are not a quorum of {all}")
-            .about(&[&me, &granted, &all]);
+    let detail = format!("{me} became leader, but the nodes {which} ({granted}) are not a quorum of {all}")
+        .about(&[&me, &granted, &all]);
     let violation = rule::VOTES_OF_QUORUM.violation(view.node, detail);
     Err(violation.allowed_if_declared(is_other_quorum).or_allowed_by("blocking_sync", is_alone))
 }

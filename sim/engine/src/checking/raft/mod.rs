@@ -3,12 +3,16 @@
 pub(super) mod election_safety;
 pub(super) mod vote_once;
 pub(super) mod leader_quorum;
+pub(super) mod received_votes;
 pub(super) mod lease_exclusivity;
+pub(super) mod lease_promises;
+pub(super) mod confirmed_reads;
 pub(super) mod leader_append_only;
 pub(super) mod leader_completeness;
 pub(super) mod log_matching;
 pub(super) mod commit_justified;
 pub(super) mod match_soundness;
+pub(super) mod acknowledgements;
 pub(super) mod state_machine_safety;
 pub(super) mod durability;
 pub(super) mod persist_before_send;

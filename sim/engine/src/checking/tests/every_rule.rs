@@ -15,7 +15,7 @@ use crate::testing::{RULES_OF_OUTPUTS, RULES_OF_RUNS};
 use seaworthy_core::journal::File;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::ReadMode;
-use seaworthy_core::types::{EntryId, NodeId, SessionId, Term};
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId, Term};
 use std::num::NonZeroU64;
 
 /// Steps after those of [`ScriptedCluster::after`].
@@ -38,6 +38,14 @@ const STEPS: &[(&str, Steps)] = &[
     ("log_matching.no_gap", |it| it.invent(2, 1, 9)),
     ("leader_completeness.leader", |it| { it.commit_without_n3_at(0); it.elect(3, &[2]) }),
     ("leader_completeness.log", |it| { it.commit_without_n3_at(0); it.elect(3, &[2]) }),
+    ("leader_completeness.transfer", |it| {
+        it.commit_without_n3_at(0);
+        it.hand_over(1, 3);
+        it.campaign(3);
+        let request = it.post(3, 2, Promise::Campaign { last: EntryId::new(1, 2) });
+        it.arrive(request);
+        it.adopt(2, 2, Some(3));
+    }),
     ("state_machine_safety.applied", |it| { it.invent(3, 1, 2); it.commit(1, 2); it.commit(3, 2) }),
     ("state_machine_safety.committed", |it| { it.commit(1, 2); it.node(3).commit = 2; it.invent(3, 1, 2) }),
     ("state_machine_safety.from_log", |it| { it.node(2).log[1].id.term = Term(5); it.apply(2, true) }),
@@ -89,11 +97,24 @@ const STEPS: &[(&str, Steps)] = &[
     ("persist_before_send.campaign_log", |it| { it.propose(1); it.campaign(1); it.request_votes(1) }),
     ("persist_before_send.term", |it| { it.adopt(2, 2, None); it.send_ack(2, 1, 2) }),
     ("persist_before_send.entries", |it| it.send_ack(2, 1, 3)),
+    ("persist_before_send.checked", |it| {
+        it.elect(2, &[3]);
+        let heartbeat = it.post(2, 3, Promise::Lead);
+        it.deliver(heartbeat);
+        it.send_ack(3, 2, 2);
+    }),
+    ("match_soundness.term", |it| {
+        let late = it.post(3, 1, Promise::Acknowledge { matched: LogIndex(2) });
+        it.elect(1, &[2]);
+        it.arrive(late);
+        it.receive_ack(1, 3, 2);
+    }),
     ("match_soundness", |it| { it.propose(1); it.receive_ack(1, 2, 3) }),
     ("crash_consistency.in_order", |it| { it.adopt(2, 2, None); it.adopt(2, 3, None); it.node(2).queue.swap(0, 1); it.sync(2) }),
     ("crash_consistency.no_gap", |it| { it.node(2).queue.push_back(Write::Append(vec![entry(1, 9)])); it.sync(2) }),
     ("crash_consistency.restart", |it| it.restart_without_log(2)),
     ("durability.committed", |it| { it.restart_without_log(2); it.restart_without_log(3) }),
+    ("durability.acknowledged", |it| { it.propose(1); it.catch_up(1, 2); let kept = it.node(2).log[1]; it.append(2, &[kept]); it.step(2) }),
     ("durability.commit_first", |it| it.observe(&Observation::Acknowledged { session: SessionId(1), sequence: 2 })),
     ("durability.lost_disk", |it| { it.wipe(2); it.adopt(2, 2, Some(3)); it.send_vote(2, 3) }),
     ("lost_disks", |it| { it.node(1).given_up = Some(2); it.step(1) }),
@@ -113,6 +134,12 @@ const STEPS: &[(&str, Steps)] = &[
     ("lease_exclusivity.election", |it| { it.take_lease(); it.elect(2, &[3]) }),
     ("lease_exclusivity.extension", |it| { it.elect(2, &[3]); it.take_lease() }),
     ("lease_exclusivity.read", |it| { it.request(1, 1, RequestKind::Read(ReadMode::Lease)); it.reply(1, 1, true); it.step(1) }),
+    ("lease_exclusivity.length", |it| it.extend_lease(1, 1_000)),
+    ("lease_exclusivity.transfer", |it| { it.take_lease(); it.hand_over(1, 2) }),
+    ("lease_exclusivity.vote", |it| { it.pass(&[1, 2, 1]); it.take_lease(); it.adopt(2, 2, Some(3)) }),
+    ("lease_exclusivity.restart", |it| { it.pass(&[1, 2, 1]); it.take_lease(); it.crash(2, 0); it.boot(2); it.adopt(2, 2, Some(3)) }),
+    ("linearizability.read_quorum", |it| { it.begin_read(1, 1); it.answer_read(1, 1) }),
+    ("linearizability.read_index", |it| { it.commit(1, 2); (1..=2).for_each(|node| { it.begin_read(node, node); it.answer_read(node, node) }) }),
     ("bounded_resources.message_size", |it| {
         it.append(1, &[EntryFact { bytes: 1 << 30, ..entry(1, 3) }]);
         it.step(1);
@@ -128,6 +155,7 @@ const STEPS: &[(&str, Steps)] = &[
     ("liveness.leader", |it| { it.crash(1, 0); it.end_after_faults() }),
     ("liveness.answers", |it| { it.observe(&Observation::OperationBegan); it.end_after_faults() }),
     ("liveness.caught_up", |it| it.end_after_faults()),
+    ("liveness.no_storm", |it| (0..110_000).for_each(|_| it.release(1, 2, 1, Promise::Nothing))),
     ("catch_up.standstill", |it| { it.watch_progress(); (0..20).for_each(|timeouts| it.commit_without_n3_at(100 * timeouts)) }),
     ("catch_up.search", |it| {
         it.watch_progress();
@@ -200,7 +228,8 @@ impl ScriptedCluster {
         // It has no rules, and would report the state of a wrong snapshot again.
         declaration.unchecked.by_user.push(Property::ReplicasAgree);
         let mut cluster = Self::limited(3, Limits { snapshot_interval: NonZeroU64::new(1), ..limits() })
-            .map_checkers(|checkers| checkers.for_system(&declaration));
+            .map_checkers(|checkers| checkers.for_system(&declaration))
+            .hearing();
         cluster.elect(1, &[2]);
         cluster.propose(1);
         cluster.replicate_and_commit(&[2, 3], 1);

@@ -7,11 +7,11 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::quorum::{JointMajority, Majority};
 use seaworthy_core::types::NodeId;
 
-fn voters<const N: usize>(numbers: [u64; N]) -> Membership {
+pub(super) fn voters<const N: usize>(numbers: [u64; N]) -> Membership {
     Membership::new(numbers.map(NodeId::new))
 }
 
-fn joint<const N: usize, const M: usize>(incoming: [u64; N], outgoing: [u64; M]) -> Membership {
+pub(super) fn joint<const N: usize, const M: usize>(incoming: [u64; N], outgoing: [u64; M]) -> Membership {
     let majority = |nodes: &[u64]| Majority::new(nodes.iter().copied().map(NodeId::new));
     let voters = JointMajority { incoming: majority(&incoming), outgoing: majority(&outgoing) };
     Membership { voters, auto_leave: true, ..Membership::default() }
@@ -306,6 +306,21 @@ fn a_configuration_counts_in_the_step_that_appends_it_if_the_change_was_allowed_
     assert_eq!(changes_and_commits(true, false, voters([1, 3, 4])), Some(CommitJustified));
     assert_eq!(changes_and_commits(false, false, voters([1, 2, 3])), Some(CommitJustified));
     assert_eq!(changes_and_commits(true, true, voters([1, 2, 3])), Some(CommitJustified));
+}
+
+#[test]
+fn a_new_leader_may_leave_a_joint_configuration_and_commit_by_the_final_one_in_one_step() {
+    let mut cluster = ScriptedCluster::new(5).led_by_n1(5);
+    cluster.reconfigure(1, &joint([1, 2, 3], [1, 2, 3, 4, 5]));
+    cluster.sync(1);
+    (2..=5).for_each(|follower| cluster.catch_up(1, follower));
+    (1..=2).for_each(|node| cluster.commit(node, 2));
+    cluster.elect(2, &[3, 4]);
+    cluster.sync(2);
+    cluster.catch_up(2, 3);
+    cluster.node(2).commit = 3;
+    cluster.reconfigure(2, &voters([1, 2, 3]));
+    cluster.assert_no_violation();
 }
 
 #[test]

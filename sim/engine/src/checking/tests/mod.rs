@@ -2,6 +2,7 @@
 //! similar sequences that are correct.
 
 mod scripted_cluster;
+mod scripted_messages;
 
 mod crashes;
 mod elections;
@@ -9,6 +10,10 @@ mod designs;
 mod every_rule;
 mod abandoned_checks;
 mod leases;
+mod lease_promises;
+mod confirmed_reads;
+mod acknowledgements;
+mod message_storms;
 mod leader_stability;
 mod availability;
 pub(super) mod progress;

@@ -1,15 +1,23 @@
 //! Random runs of a small Raft, in one of its legal variants, and either correct or with one injected bug. A correct one must
 //! cause no violation. Each bug must be found whatever the variant, and in the plain Raft only by the checkers listed for it.
 
-use super::scripted_cluster::{ScriptedCluster, Snapshot, Write};
+mod reads;
+mod changes;
+
+use super::scripted_cluster::{ScriptedCluster, Snapshot, Write, limits};
 use crate::base::amount::plain_or_gate;
 use crate::base::design::DeclaredDesign;
 use crate::base::observation::{EntryFact, Promise};
 use crate::base::property::{Property, Violation};
 use crate::base::randomness::{Randomness, Stream};
+use crate::checking::{Delivery, Limits};
+use reads::Reads;
 use seaworthy_core::role::Role;
-use seaworthy_core::types::{EntryId, LogIndex, NodeId};
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 use std::collections::BTreeSet;
+use std::num::NonZeroU64;
+
+const SNAPSHOT_INTERVAL: NonZeroU64 = NonZeroU64::new(4).unwrap();
 
 /// A deviation from the correct Raft.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,6 +45,10 @@ enum InjectedBug {
     InstallsOtherState,
     /// Only with early vote requests.
     CountsOwnVoteEarly,
+    /// This and the rest only with reads.
+    AnyRoundConfirms,
+    ReadsBeforeOwnCommit,
+    ReadsBeforeApply,
 }
 
 /// A legal difference from the paper.
@@ -59,7 +71,22 @@ enum Variant {
     EarlyVoteRequests,
     /// The first entry of each leader holds the unchanged configuration.
     RepeatsConfiguration,
+    /// A leader appends an entry for some reads, and answers when that is applied.
+    ReadsThroughLog,
+    FollowerReads,
+    /// Reads wait for the leader's next round, and share it.
+    BatchedReads,
+    JointConsensus,
+    /// Snapshots are due regularly, but a node that has been removed takes none.
+    OnlyMembersCompact,
 }
+
+const READS: &[Variant] = &[Variant::ReadsThroughLog, Variant::FollowerReads, Variant::BatchedReads];
+
+const CHANGES: &[Variant] = &[Variant::JointConsensus, Variant::OnlyMembersCompact];
+
+const READS_AND_CHANGES: &[Variant] =
+    &[Variant::ReadsThroughLog, Variant::FollowerReads, Variant::BatchedReads, Variant::JointConsensus];
 
 const VARIANTS: &[Variant] = &[
     Variant::LoadsLater,
@@ -88,6 +115,10 @@ enum Body {
     Append { prev: EntryId, entries: Vec<EntryFact>, commit: u64 },
     Ack { matched: u64 },
     Install { snapshot: Snapshot },
+    Probe { round: u64 },
+    Probed { round: u64 },
+    ReadIndex { token: u64 },
+    ReadIndexReply { token: u64, index: u64 },
 }
 
 struct RandomizedRaft {
@@ -96,19 +127,22 @@ struct RandomizedRaft {
     count: u64,
     bug: Option<InjectedBug>,
     variants: &'static [Variant],
-    network: Vec<Message>,
+    network: Vec<(Message, Delivery)>,
     /// For each node the messages that wait, each with the number of writes that must become durable before it leaves.
     held: Vec<Vec<(usize, Message)>>,
     votes: Vec<BTreeSet<u64>>,
+    reads: Reads,
 }
 
-/// Runs one seed. Returns the violation found and the highest commit index.
-fn run(seed: u64, variants: &'static [Variant], bug: Option<InjectedBug>) -> (Option<Violation>, u64) {
+/// Runs one seed. Returns the violation found, the highest commit index and the number of answered reads.
+fn run(seed: u64, variants: &'static [Variant], bug: Option<InjectedBug>) -> (Option<Violation>, u64, u64) {
+    let snapshot_interval = variants.contains(&Variant::OnlyMembersCompact).then_some(SNAPSHOT_INTERVAL);
     let early_vote_requests = variants.contains(&Variant::EarlyVoteRequests);
     let count = 3 + seed % 3;
     let size = usize::try_from(count).unwrap();
     let mut raft = RandomizedRaft {
-        cluster: ScriptedCluster::new(count)
+        cluster: ScriptedCluster::limited(count, Limits { snapshot_interval, ..limits() })
+            .hearing()
             .with_design(DeclaredDesign { early_vote_requests, ..Default::default() }.builder()),
         random: Randomness::seeded(seed),
         count,
@@ -117,15 +151,18 @@ fn run(seed: u64, variants: &'static [Variant], bug: Option<InjectedBug>) -> (Op
         network: Vec::new(),
         held: vec![Vec::new(); size],
         votes: vec![BTreeSet::new(); size],
+        reads: Reads::default(),
     };
     for _ in 0..3000 {
+        raft.cluster.now.0 += 1;
         raft.act();
+        raft.answer_reads();
         if raft.cluster.found().is_some() {
             break;
         }
     }
     let committed = raft.cluster.nodes.iter().map(|node| node.commit).max().unwrap();
-    (raft.cluster.found().cloned(), committed)
+    (raft.cluster.found().cloned(), committed, raft.reads.answered)
 }
 
 impl RandomizedRaft {
@@ -158,13 +195,15 @@ impl RandomizedRaft {
         match self.below(1000) {
             0..500 if !self.network.is_empty() => self.deliver(),
             500..750 if up && !self.cluster.node(node).queue.is_empty() => self.sync_one(node),
-            750..752 if up && !leads => self.campaign(node),
-            752..770 if up && leaders.is_empty() => self.campaign(node),
+            750..752 if up && !leads && self.is_voter(node) => self.campaign(node),
+            752..770 if up && leaders.is_empty() && self.is_voter(node) => self.campaign(node),
             770..800 if up && leads => self.cluster.propose(node),
             800..830 if up && self.cluster.node(node).unloaded.is_some() => self.work_on_state(node),
             830..835 if leads && self.is(Variant::Reconnects) => self.reconnect(node),
+            835..860 if up && READS.iter().any(|variant| self.is(*variant)) => self.act_on_reads(node),
+            860..880 if leads && self.is(Variant::JointConsensus) => self.begin_change(node),
             800..985 if up && leads => self.send_append(node),
-            985..990 if up => self.take_snapshot(node),
+            985..990 if up && !self.is(Variant::OnlyMembersCompact) => self.take_snapshot(node),
             990..993 if up => self.crash(node),
             993.. if !up => self.boot(node),
             _ => {}
@@ -185,15 +224,27 @@ impl RandomizedRaft {
         }
     }
 
+    fn send_now(&mut self, from: u64, to: u64, body: Body) {
+        let term = self.cluster.term(from);
+        self.release(Message { from, to, term, body });
+    }
+
     fn release(&mut self, message: Message) {
         let promise = match message.body {
             Body::RequestVote { last } => Promise::Campaign { last },
             Body::Vote => Promise::Vote,
-            Body::Append { .. } | Body::Install { .. } => Promise::Lead,
+            Body::Append { .. } | Body::Install { .. } | Body::Probe { .. } => Promise::Lead,
+            Body::Probed { .. } | Body::ReadIndex { .. } | Body::ReadIndexReply { .. } => Promise::Nothing,
             Body::Ack { matched } => Promise::Acknowledge { matched: LogIndex(matched) },
         };
         self.cluster.release(message.from, message.to, message.term, promise);
-        self.network.push(message);
+        let mut delivery = self.cluster.post(message.from, message.to, promise);
+        delivery.term = Term(message.term);
+        if let Body::Append { prev, entries, .. } = &message.body {
+            delivery.about = *prev;
+            delivery.entries = u32::try_from(entries.len()).unwrap();
+        }
+        self.network.push((message, delivery));
     }
 
     fn sync_one(&mut self, node: u64) {
@@ -314,12 +365,13 @@ impl RandomizedRaft {
 
     fn deliver(&mut self) {
         let chosen = usize::try_from(self.below(self.network.len() as u64)).unwrap();
-        let message =
+        let (message, delivery) =
             if self.below(10) == 0 { self.network[chosen].clone() } else { self.network.swap_remove(chosen) };
         let me = message.to;
         if !self.cluster.node(me).up {
             return;
         }
+        self.cluster.arrive(delivery);
         let stale = message.term < self.cluster.term(me);
         if message.term > self.cluster.term(me) && !matches!(message.body, Body::RequestVote { .. }) {
             self.adopt(me, message.term, None);
@@ -332,7 +384,20 @@ impl RandomizedRaft {
             }
             Body::Ack { matched } if !stale => self.on_ack(me, message.from, *matched),
             Body::Install { snapshot } if !stale => self.on_install(&message, snapshot.clone()),
-            Body::Vote | Body::Append { .. } | Body::Ack { .. } | Body::Install { .. } => {}
+            Body::Probe { round } if !stale => {
+                self.cluster.step(me);
+                self.send_now(me, message.from, Body::Probed { round: *round });
+            }
+            Body::Probed { round } if !stale => {
+                self.cluster.step(me);
+                self.on_probed(me, message.from, *round);
+            }
+            Body::ReadIndex { token } => {
+                self.cluster.step(me);
+                self.queue_read(me, message.from, *token);
+            }
+            Body::ReadIndexReply { token, index } => self.confirm_read(me, *token, *index),
+            _ => self.cluster.step(me),
         }
     }
 
@@ -367,8 +432,9 @@ impl RandomizedRaft {
         if it.role != Role::Candidate || waits_for_own_vote && it.disk.hard_state != it.hard_state {
             return;
         }
-        let count = self.votes[Self::position(me)].len() as u64;
-        if count > self.count / 2 || self.has(InjectedBug::HalfIsQuorum) && count >= self.count / 2 {
+        let votes = self.votes[Self::position(me)].clone();
+        let is_half = self.has(InjectedBug::HalfIsQuorum) && votes.len() as u64 >= self.count / 2;
+        if is_half || self.is_quorum(me, |voter| votes.contains(&voter)) {
             if self.is(Variant::RepeatsConfiguration) {
                 let unchanged = self.cluster.membership(me, 0);
                 self.cluster.configure_next_entry(&unchanged);
@@ -465,24 +531,31 @@ impl RandomizedRaft {
         if self.cluster.node(me).role != Role::Leader {
             return;
         }
+        let has_appended = self.leave_joint(me);
         let early = self.has(InjectedBug::CountsItselfEarly);
         let node = self.cluster.node(me);
         let mut reached = node.matched.clone();
         reached[Self::position(me)] = if early { node.log.len() as u64 } else { node.durable_end() };
-        reached.sort();
-        let half = self.has(InjectedBug::HalfIsQuorum) && self.count.is_multiple_of(2);
-        let quorum = reached.len() / 2 + usize::from(!half);
-        let agreed = reached[reached.len() - quorum];
-        if agreed <= self.cluster.node(me).commit {
-            return;
+        let mut agreed = self.agreed_index(me, &reached);
+        if self.has(InjectedBug::HalfIsQuorum) {
+            reached.sort();
+            agreed = reached[reached.len() / 2];
         }
-        let entry = self.cluster.node(me).log[usize::try_from(agreed).unwrap() - 1].id;
-        if entry.term.0 == self.cluster.term(me) || self.has(InjectedBug::CommitsEarlierTerm) {
+        let counts_any_term = self.has(InjectedBug::CommitsEarlierTerm);
+        let node = self.cluster.node(me);
+        let is_own = || node.log[usize::try_from(agreed).unwrap() - 1].id.term == node.hard_state.term;
+        if node.commit < agreed && (counts_any_term || is_own()) {
+            self.step_down_if_removed(me, agreed);
             self.commit(me, agreed);
+        } else if has_appended {
+            self.cluster.step(me);
         }
     }
 
     fn commit(&mut self, node: u64, commit: u64) {
+        if self.is(Variant::OnlyMembersCompact) {
+            return self.commit_and_compact(node, commit);
+        }
         self.cluster.load_snapshot(node);
         if self.has(InjectedBug::AppliesTwice) && self.below(10) == 0 {
             let payload = self.cluster.node(node).log[0].payload;
@@ -495,14 +568,40 @@ impl RandomizedRaft {
 #[test]
 fn a_correct_raft_commits_entries_without_violations() {
     let alone = VARIANTS.chunks(1).map(|variant| (variant, 50));
-    for (variants, seeds) in alone.chain([(&[][..], 500), (VARIANTS, 200)]) {
+    for (variants, seeds) in alone.chain([(&[][..], 500), (VARIANTS, 200), (CHANGES, 200)]) {
         let (mut committed, seeds) = (0, plain_or_gate(seeds / 5, seeds));
         for seed in 0..seeds {
-            let (found, commit) = run(seed, variants, None);
+            let (found, commit, _) = run(seed, variants, None);
             assert_eq!(found, None, "{variants:?}, seed {seed}");
             committed += commit;
         }
         assert!(committed > 10 * seeds, "{variants:?} commits too few entries: {committed}");
+    }
+}
+
+#[test]
+fn a_correct_raft_answers_reads_without_violations() {
+    let seeds = plain_or_gate(20, 200);
+    for variants in READS.chunks(1).chain([READS, READS_AND_CHANGES]) {
+        let mut answered = 0;
+        for seed in 0..seeds {
+            let (found, _, reads) = run(seed, variants, None);
+            assert_eq!(found, None, "{variants:?}, seed {seed}");
+            answered += reads;
+        }
+        assert!(answered > 3 * seeds, "{variants:?} answers too few reads: {answered}");
+    }
+}
+
+#[test]
+fn each_bug_in_reads_breaks_its_rule() {
+    for (bug, rule) in [
+        (InjectedBug::AnyRoundConfirms, "linearizability.read_quorum"),
+        (InjectedBug::ReadsBeforeOwnCommit, "linearizability.read_index"),
+        (InjectedBug::ReadsBeforeApply, "linearizability.read_index"),
+    ] {
+        let found = (0..500).find_map(|seed| run(seed, READS, Some(bug)).0);
+        assert_eq!(found.and_then(|found| found.rule).map(|rule| rule.name), Some(rule), "{bug:?}");
     }
 }
 
@@ -540,7 +639,7 @@ fn each_bug_is_found_by_the_checkers_listed_for_it() {
         (SurvivorsOutOfOrder, &[CrashConsistency]),
         (LosesDurableEntries, &[CrashConsistency]),
         (AppliesTwice, &[ReplicasAgree, SnapshotMatchesLog]),
-        (InstallsAlways, &[Order, Monotonicity]),
+        (InstallsAlways, &[Order, Monotonicity, Durability]),
         (InstallsOtherState, &[SnapshotMatchesLog]),
     ];
     for (bug, expected) in table {

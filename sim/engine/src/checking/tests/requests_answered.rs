@@ -39,6 +39,7 @@ impl Cluster {
         self.now += 1;
         let (at, token, id) = (Time(self.now), Token(self.now), (SessionId(1), sequence));
         self.checker.on_request(ClientRequest {
+            step: 0,
             at,
             node: self.view.node,
             token,

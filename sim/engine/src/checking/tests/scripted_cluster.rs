@@ -24,6 +24,8 @@ pub(super) struct ScriptedCluster {
     pub(super) nodes: Vec<ScriptedNode>,
     found: Option<Violation>,
     pub(super) now: Time,
+    /// The number of steps so far.
+    pub(super) steps: u64,
     /// The configurations in the log, by the payload of their entry.
     memberships: BTreeMap<u64, Membership>,
     /// The number of payloads used. Each new entry gets the next one.
@@ -143,6 +145,7 @@ impl ScriptedCluster {
             nodes: Vec::new(),
             found: None,
             now: Time::ZERO,
+            steps: 0,
             memberships: BTreeMap::new(),
             payloads: 0,
         };
@@ -238,10 +241,12 @@ impl ScriptedCluster {
         self.release_to_all(node, Promise::Campaign { last });
     }
 
-    /// A node sends its vote.
+    /// A node sends its vote, which arrives at once.
     pub(super) fn send_vote(&mut self, voter: u64, candidate: u64) {
         let term = self.term(voter);
         self.release(voter, candidate, term, Promise::Vote);
+        let vote = self.post(voter, candidate, Promise::Vote);
+        self.arrive(vote);
     }
 
     /// A node becomes leader and appends its no-op entry.
@@ -427,6 +432,12 @@ impl ScriptedCluster {
         latest.or_else(first).cloned().unwrap_or_default()
     }
 
+    /// The index of the last configuration in a node's log, or 0 if there is none.
+    pub(super) fn configuration_index(&self, node: u64) -> u64 {
+        let mut log = self.nodes[usize::try_from(node).unwrap() - 1].log.iter();
+        log.rfind(|entry| self.memberships.contains_key(&entry.payload)).map_or(0, |entry| entry.id.index.0)
+    }
+
     // Disks and crashes.
 
     /// A node's whole queue becomes durable.
@@ -527,6 +538,7 @@ impl ScriptedCluster {
     // The single facts.
 
     pub(super) fn step(&mut self, node: u64) {
+        self.steps += 1;
         let view = self.view(node);
         self.observe(&Observation::Stepped { at: self.now, view: &view });
     }

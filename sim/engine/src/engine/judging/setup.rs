@@ -4,9 +4,10 @@ use super::client_operations::ClientOperations;
 use super::late_answers::LateAnswers;
 use crate::base::capabilities::Feature;
 use crate::base::declaration::Declaration;
+use crate::base::fault::FaultKind;
 use crate::base::property::Property;
 use crate::base::time::Span;
-use crate::checking::{Checkers, Limits, Patience, ProgressSettings, WorkloadChecker};
+use crate::checking::{Checkers, LeaseTiming, Leases, Limits, Patience, ProgressSettings, WorkloadChecker};
 use crate::engine::specification::Specification;
 use crate::scenarios::model::Scenario;
 use seaworthy_core::Application;
@@ -68,9 +69,42 @@ pub(super) fn checkers(
     {
         checkers = checkers.with_availability_checks(patience);
     }
+    if declaration.capabilities.shows_raft_state() {
+        let reads = declaration.checks(Property::Linearizability).then(|| leases(scenario, declaration));
+        checkers = checkers.with_heard_checks(reads, lease_timing(scenario));
+    }
     checkers
         .with_progress_checks(progress_settings(scenario, declaration), declaration)
         .for_system(declaration)
+}
+
+/// A system that reports no leases may still have them if it rules out the faults that would break them.
+fn leases(scenario: &Scenario, declaration: &Declaration) -> Leases {
+    if declaration.capabilities.has(Feature::Leases) {
+        Leases::Shown
+    } else if declaration.supports(FaultKind::ClockJump) && declaration.supports(FaultKind::Pause) {
+        Leases::RuledOut
+    } else {
+        Leases::Hidden(patience(scenario).answer / 4)
+    }
+}
+
+/// `None` if the scenario has no leases, or if its clocks jump or drift more than leases tolerate.
+fn lease_timing(scenario: &Scenario) -> Option<LeaseTiming> {
+    let cluster = &scenario.cluster;
+    let drift = u64::from(cluster.lease_drift?.get());
+    let mut timing = LeaseTiming {
+        heartbeat: cluster.heartbeat_interval,
+        election_min: cluster.election_timeout_min,
+        election_max: cluster.election_timeout_max,
+        rates: [1_000_000; _],
+    };
+    for clock in &scenario.clocks {
+        timing.rates[clock.node as usize - 1] = 1_000_000_u64.saturating_add_signed(clock.drift_ppm);
+    }
+    let rates = &timing.rates[..cluster.servers() as usize];
+    let keeps_to_bound = rates.iter().max()? * 1_000_000 <= rates.iter().min()? * (1_000_000 + drift);
+    (keeps_to_bound && !scenario.enabled_faults().contains(&FaultKind::ClockJump)).then_some(timing)
 }
 
 /// How long a cluster may take to elect a leader and to answer a request if nothing disturbs it: ten and four of the

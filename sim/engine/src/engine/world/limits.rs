@@ -114,7 +114,7 @@ impl<R: Replica> World<'_, R> {
         }
         let messages = || {
             self.queue.events().filter_map(|event| match event {
-                Event::Deliver { from, to, message } => Some((*from, *to, message)),
+                Event::Deliver { from, to, message, .. } => Some((*from, *to, message)),
                 _ => None,
             })
         };

@@ -2,7 +2,6 @@
 
 use super::World;
 use crate::base::fault::FaultKind;
-use crate::engine::event::Event;
 use crate::engine::network::Owner;
 use crate::engine::trace::Record;
 use crate::interface::replica::Replica;
@@ -123,8 +122,8 @@ impl<R: Replica> World<'_, R> {
 
     /// Delivers all held messages now, in order. Those of links that are still clogged are held again.
     pub(super) fn release_clogged(&mut self) {
-        for (from, to, message) in std::mem::take(&mut self.clogged) {
-            self.queue.schedule(self.now, Event::Deliver { from, to, message });
+        for delivery in std::mem::take(&mut self.clogged) {
+            self.queue.schedule(self.now, delivery);
         }
         self.release_clogged_packets();
     }

@@ -5,13 +5,13 @@ use crate::base::fault::FaultKind;
 use crate::base::observation::CarriedEntries;
 use crate::base::randomness::Stream;
 use crate::base::time::Time;
-use crate::checking::Observation;
+use crate::checking::{Handover, Moment, Observation};
 use crate::engine::event::Event;
 use crate::engine::host::position;
 use crate::engine::network::{LossCause, Route};
 use crate::engine::trace::{Detail, Record};
 use crate::engine::world::faults::memberships_in;
-use crate::interface::replica::{MessageFacts, Replica};
+use crate::interface::replica::{MessageFacts, MessageKind, Replica};
 use seaworthy_core::types::NodeId;
 
 impl<R: Replica> World<'_, R> {
@@ -129,9 +129,13 @@ impl<R: Replica> World<'_, R> {
             promise: facts.promise,
             entries: CarriedEntries { previous: facts.about.index, count: facts.entries },
         };
-        self.observers
-            .observe(&released)
-            .inspect_err(|_| self.observers.note_detail(|| Detail::Forbidden(facts)))?;
+        let sent = Moment { at: self.now, step: self.observers.steps };
+        let mut verdict = self.observers.observe(&released);
+        if facts.kind == MessageKind::TimeoutNow && verdict.is_ok() {
+            let handover = Handover { leader: from, term: facts.term, target: to, sent };
+            verdict = self.observers.judge.observe(&Observation::HandedOver(handover));
+        }
+        verdict.inspect_err(|_| self.observers.note_detail(|| Detail::Forbidden(facts)))?;
         let outer = facts.kind;
         self.observers.judge.scenario_use.add_inner_kind(&mut facts.kind, &message);
         let route = self.route(now, &facts)?;
@@ -154,9 +158,9 @@ impl<R: Replica> World<'_, R> {
                 }
                 if let Some(again) = route.second_arrival {
                     self.note_duplicate(facts, again);
-                    self.queue.schedule(again, Event::Deliver { from, to, message: message.clone() });
+                    self.queue.schedule(again, Event::Deliver { from, to, message: message.clone(), sent });
                 }
-                self.queue.schedule(arrival, Event::Deliver { from, to, message });
+                self.queue.schedule(arrival, Event::Deliver { from, to, message, sent });
             }
         }
         Ok(())

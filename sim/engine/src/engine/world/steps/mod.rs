@@ -27,14 +27,16 @@ mod repeated_work;
 
 use super::{Stop, World};
 use crate::base::observation::RequestKind;
-use crate::checking::{ClientRequest, Observation};
+use crate::checking::{ClientRequest, Delivery, Moment, Observation};
 use crate::engine::breakpoint;
 use crate::engine::event::Event;
 use crate::engine::host::{PendingRequest, position};
 use crate::engine::network::LossCause;
 use crate::engine::trace::Record;
 use crate::interface::custom_property::ActiveFault;
-use crate::interface::replica::{Effects, Input, InputOf, MessageKind, Replica, ReplicaType, Work};
+use crate::interface::replica::{
+    Effects, Input, InputOf, MessageFacts, MessageKind, Replica, ReplicaType, Work,
+};
 use seaworthy_core::Application;
 use seaworthy_core::membership::Change;
 use seaworthy_core::raft::Instruction;
@@ -85,9 +87,16 @@ impl<R: Replica> World<'_, R> {
 
     fn dispatch(&mut self, node: usize, event: Event<R>) -> Result<(), Stop> {
         match event {
-            Event::Deliver { from, to, message } => {
+            Event::Deliver { from, to, message, sent } => {
                 self.counts.messages.delivered += 1;
                 let mut facts = R::describe_message(from, to, &message);
+                let arrived = Moment { at: self.now, step: self.observers.steps + 1 };
+                self.observers.judge.observe(&Observation::Delivered(&delivery(
+                    (from, to),
+                    &facts,
+                    sent,
+                    arrived,
+                )))?;
                 let outer = facts.kind;
                 self.observers.judge.scenario_use.add_inner_kind(&mut facts.kind, &message);
                 if self.observers.judge.scenario_use.watches_kinds {
@@ -116,7 +125,8 @@ impl<R: Replica> World<'_, R> {
                 let asks =
                     if is_write { RequestKind::Write { session, sequence } } else { RequestKind::Read(mode) };
                 self.observers.observe(&Observation::Requested { node: at, token, asks })?;
-                let arrival = ClientRequest { at: now, node: at, token, client, id, is_write };
+                let step = self.observers.steps + 1;
+                let arrival = ClientRequest { at: now, step, node: at, token, client, id, is_write };
                 self.observers.judge.observe(&Observation::Request(arrival))?;
                 self.hosts[node].pending_requests.insert(token, PendingRequest { client, id, is_write });
                 self.step_replica(node, Input::Request { token, request, mode })
@@ -160,7 +170,7 @@ impl<R: Replica> World<'_, R> {
     /// Drops an event at a node that is down.
     pub(super) fn drop_event(&mut self, event: Event<R>) {
         match event {
-            Event::Deliver { from, to, message } => {
+            Event::Deliver { from, to, message, .. } => {
                 self.record_lost_message(from, to, &message, LossCause::Down)
             }
             Event::Request { client, node, .. } => self.observers.note(Record::CallLost { client, node }),
@@ -272,6 +282,13 @@ impl<R: Replica> ReplicaType<R> {
             breakpoint::stop_if_due(node, input);
         }
     }
+}
+
+#[inline(always)]
+fn delivery((from, to): (NodeId, NodeId), facts: &MessageFacts, sent: Moment, arrived: Moment) -> Delivery {
+    let MessageFacts { term, kind, promise, about, entries, .. } = *facts;
+    let is_opaque = matches!(kind, MessageKind::Other(_));
+    Delivery { from, to, sent, arrived, term, promise, about, entries, is_opaque }
 }
 
 /// `add n4 as learner, remove n2`

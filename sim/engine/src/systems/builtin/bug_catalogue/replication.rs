@@ -114,7 +114,7 @@ pub const BUGS: &[InjectedBug] = &[
         &[Bug::StaleAckCounted],
         "a leader counts acknowledgements of any term",
         "CCF, DropStaleResponse; raft.tla",
-        &[P::MatchSoundness, P::LostDisks, P::Liveness, P::Availability, P::LeaseExclusivity, P::NODE_AVAILABILITY, P::REQUESTS_ANSWERED, P::CATCH_UP, P::ELECTION_PROGRESS],
+        &[P::MatchSoundness, P::LostDisks, P::Liveness, P::Availability, P::LeaseExclusivity, P::NODE_AVAILABILITY, P::REQUESTS_ANSWERED, P::CATCH_UP, P::ELECTION_PROGRESS, P::Linearizability],
         3,
     ),
     bug(

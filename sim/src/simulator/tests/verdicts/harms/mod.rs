@@ -6,7 +6,7 @@ mod standstills;
 
 use super::scenario_for;
 use crate::amount::{part_or_whole, short_or_full};
-use crate::base::property::rule::{OF_PROCESSES, RULES};
+use crate::base::property::rule::{OF_PROCESSES, READ_IS_CONFIRMED, READ_IS_RECENT, RULES};
 use crate::base::property::{PropertyRule, TABLE};
 use crate::base::time::{Span, Time};
 use crate::engine::report::{FoundViolation, Verdict};
@@ -85,8 +85,9 @@ const HARMS: &[(&str, Evidence)] = &[
     ("answer_rate", standstills::writes_have_become_rare),
 ];
 
-/// The harms of other kinds of systems, and of an application. Each names the two values that differ.
-const OF_OTHER_SYSTEMS: [&str; 8] = [
+/// The harms of other kinds of systems, and of an application. Each names the two values that differ, or counts the messages.
+const OF_OTHER_SYSTEMS: [&str; 9] = [
+    "liveness.no_storm",
     "snapshot_matches_log.intact",
     "deterministic_application",
     "complete_encoding",
@@ -104,11 +105,15 @@ const QUICK_BUGS: [&str; 5] =
 /// Longer runs are not examined.
 const OPTIONS: Options = Options { record: false, details: true, check: true, max_steps: 30_000 };
 
+/// The early signs of a stale read. The read itself breaks no rule but its property.
+const OF_READS: [&PropertyRule; 2] = [READ_IS_CONFIRMED, READ_IS_RECENT];
+
 #[test]
 fn every_harm_has_a_row() {
-    let without_rules = TABLE
-        .iter()
-        .filter(|row| PropertyRule::all_of(row.property).all(|rule| OF_PROCESSES.contains(&rule)));
+    let without_rules = TABLE.iter().filter(|row| {
+        PropertyRule::all_of(row.property)
+            .all(|rule| OF_PROCESSES.contains(&rule) || OF_READS.contains(&rule))
+    });
     let harms = RULES.iter().filter(|rule| rule.risk.is_none()).map(|rule| rule.name);
     let all = BTreeSet::from_iter(harms.chain(without_rules.map(|row| row.name)));
     assert_eq!(all, BTreeSet::from_iter(HARMS.iter().map(|row| row.0).chain(OF_OTHER_SYSTEMS)));

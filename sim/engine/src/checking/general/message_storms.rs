@@ -1,0 +1,90 @@
+//! Storms: messages that keep causing more messages, without any other reason.
+//!
+//! A busy cluster sends many messages too, but each has a reason nearby: a timeout, a request, a sync, or an entry that is appended or
+//! applied. So a storm is a second with a great many messages, and few such reasons.
+
+use crate::base::property::{About, Violation, rule};
+use crate::base::short_text::grouped;
+use crate::base::sorted_map::SortedMap;
+use crate::base::time::{Span, Time};
+use crate::checking::Observation;
+use seaworthy_core::types::NodeId;
+
+const PERIOD: Span = Span::seconds(1);
+
+/// The messages that a period may have without any reason.
+const MESSAGES_MAX: u64 = 100_000;
+
+const MESSAGES_PER_REASON: u64 = 100;
+
+/// A snapshot may be sent byte by byte, to several followers and more than once.
+const MESSAGES_PER_BYTE: u64 = 20;
+
+/// The counts of the current period.
+#[derive(Debug, Default)]
+pub(crate) struct MessageStorms {
+    began: Time,
+    now: Time,
+    sent: u64,
+    delivered: u64,
+    /// The steps, and the entries that were appended or applied. All but the `delivered` are reasons.
+    events: u64,
+    /// The messages between each pair of nodes, once the period is halfway to a storm.
+    links: SortedMap<(NodeId, NodeId), u64>,
+    largest_snapshot: u64,
+}
+
+impl MessageStorms {
+    #[inline(always)]
+    pub(crate) fn observe(&mut self, fact: &Observation<'_>) -> Result<(), Violation> {
+        match *fact {
+            Observation::Stepped { at, .. } => {
+                if PERIOD <= at - self.began {
+                    self.begin_period(at);
+                }
+                self.now = at;
+                self.events += 1;
+            }
+            Observation::Appended { .. } | Observation::Applied { .. } => self.events += 1,
+            Observation::Delivered(_) => self.delivered += 1,
+            Observation::SnapshotStored { bytes } => self.largest_snapshot = self.largest_snapshot.max(bytes),
+            Observation::Released { from, to, .. } => {
+                self.sent += 1;
+                if MESSAGES_MAX / 2 < self.sent {
+                    return self.on_heavy_traffic(from, to);
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+
+    #[cold]
+    fn begin_period(&mut self, began: Time) {
+        *self = Self { began, now: began, largest_snapshot: self.largest_snapshot, ..Self::default() };
+    }
+
+    #[cold]
+    fn on_heavy_traffic(&mut self, from: NodeId, to: NodeId) -> Result<(), Violation> {
+        *self.links.get_or_default((from.min(to), from.max(to))) += 1;
+        let reasons = self.events.saturating_sub(self.delivered);
+        let for_snapshots = MESSAGES_PER_BYTE.saturating_mul(self.largest_snapshot).min(10 * MESSAGES_MAX);
+        if self.sent <= MESSAGES_MAX + MESSAGES_PER_REASON * reasons + for_snapshots {
+            return Ok(());
+        }
+        let (&(one, other), count) =
+            self.links.iter().max_by_key(|(_, count)| **count).expect("this message is counted");
+        let ends =
+            if one == other { format!("from {one} to itself") } else { format!("between {one} and {other}") };
+        let detail = format!(
+            "messages keep causing more messages: the nodes sent {} in {}, with only {} timeouts, requests, syncs and entries \
+             to explain them; {} % of the later ones went {ends}",
+            grouped(self.sent),
+            self.now - self.began,
+            grouped(reasons),
+            100 * count / (self.sent - MESSAGES_MAX / 2)
+        );
+        self.begin_period(self.now);
+        Err(rule::NO_STORM.violation(None, detail.about(&[&one, &other])))
+    }
+}

@@ -1,0 +1,123 @@
+//! What each node has heard of the others, directly or through third nodes.
+//!
+//! A node learns only from messages, so the recent deliveries say all that it can know. A step merely records its delivery. The
+//! chains of messages are followed when a checker asks, which it does once for each read and each extension of a lease.
+
+use crate::base::node_sets::{Nodes, members, only, position};
+use crate::base::property::{About, Sentence};
+use crate::base::quorums::MAX_NODES;
+use crate::base::time::Time;
+use crate::checking::delivery::{Delivery, Moment};
+use seaworthy_core::types::NodeId;
+use std::cmp::Reverse;
+
+/// When this many deliveries are recorded, the older half is forgotten.
+const DELIVERIES_MAX: usize = 8_192;
+
+/// The most nodes whose silence a violation explains.
+const EXPLAINED_MAX: usize = 2;
+
+/// A value for each node. Node n is at position n - 1.
+pub(crate) type PerNode<T> = [T; MAX_NODES as usize];
+
+/// The recent deliveries of a run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Heard {
+    /// In the order of their arrival.
+    hops: Vec<Hop>,
+    /// The arrival of the last delivery that is forgotten.
+    forgotten: Option<Moment>,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Hop {
+    sent: Moment,
+    arrived: Moment,
+    /// The positions of the sender and the receiver.
+    from: u8,
+    to: u8,
+}
+
+/// Something that only `nodes` know at the moment `since`, such as the arrival of a read.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct News {
+    pub(crate) nodes: Nodes,
+    pub(crate) since: Moment,
+}
+
+impl Heard {
+    #[inline]
+    pub(crate) fn record(&mut self, delivery: &Delivery) {
+        if self.hops.len() == DELIVERIES_MAX {
+            self.forgotten = self.hops.drain(..DELIVERIES_MAX / 2).next_back().map(|hop| hop.arrived);
+        }
+        let from = position(delivery.from) as u8;
+        let to = position(delivery.to) as u8;
+        self.hops.push(Hop { sent: delivery.sent, arrived: delivery.arrived, from, to });
+    }
+
+    /// Whether all deliveries since this moment are still known.
+    pub(crate) fn reaches_back_to(&self, moment: Moment) -> bool {
+        self.forgotten.is_none_or(|last| last < moment)
+    }
+
+    /// The nodes that `node` has heard from after the news had reached them, and `node` itself. If the news is older than the
+    /// record, any node may have answered.
+    pub(crate) fn answers(&self, node: NodeId, news: News) -> Nodes {
+        if !self.reaches_back_to(news.since) {
+            return Nodes::MAX;
+        }
+        let hops = self.hops_since(news.since);
+        let mut informed_in: PerNode<u64> = [u64::MAX; _];
+        let mut answers = only(node);
+        let latest = latest_moments(hops, node);
+        for hop in hops {
+            let from = usize::from(hop.from);
+            let to = usize::from(hop.to);
+            let is_source = news.nodes >> from & 1 == 1 && news.since <= hop.sent;
+            if is_source || informed_in[from] <= hop.sent.step {
+                informed_in[to] = informed_in[to].min(hop.arrived.step);
+                answers |= Nodes::from(hop.arrived.step <= latest[to].step) << from;
+            }
+        }
+        answers
+    }
+
+    /// Says why the `silent` nodes are not among the [`answers`](Self::answers) to `node`, beginning with the node that came
+    /// closest. `event` names the news, as in `the read began`.
+    #[cold]
+    pub(crate) fn explain_silence(&self, node: NodeId, silent: Nodes, since: Time, event: &str) -> Sentence {
+        let latest = latest_moments(&self.hops, node);
+        let mut silent = Vec::from_iter(members(silent));
+        silent.sort_by_key(|other| Reverse(latest[position(*other)]));
+        silent.truncate(EXPLAINED_MAX);
+        let reason = |other: &NodeId| match latest[position(*other)] {
+            Moment::START if self.forgotten.is_none() => format!("it had never heard from {other}"),
+            Moment::START => format!("it had not heard from {other} for a long time"),
+            sent if sent.at < since => {
+                format!("its latest news from {other} was sent {} before {event}", since - sent.at)
+            }
+            _ => format!("its latest news from {other} was sent before {other} could know that {event}"),
+        };
+        Vec::from_iter(silent.iter().map(reason)).join(", and ").about(&[&silent.as_slice()])
+    }
+
+    fn hops_since(&self, moment: Moment) -> &[Hop] {
+        // The moment is usually recent.
+        let count = self.hops.iter().rev().take_while(|hop| moment <= hop.arrived).count();
+        &self.hops[self.hops.len() - count..]
+    }
+}
+
+/// The latest moment of each node that `node` has heard of through these deliveries, or [`Moment::START`] if there is none.
+fn latest_moments(hops: &[Hop], node: NodeId) -> PerNode<Moment> {
+    let mut latest: PerNode<Moment> = [Moment::START; _];
+    latest[position(node)].step = u64::MAX;
+    for hop in hops.iter().rev() {
+        let from = usize::from(hop.from);
+        if hop.arrived.step <= latest[usize::from(hop.to)].step && latest[from].step < hop.sent.step {
+            latest[from] = hop.sent;
+        }
+    }
+    latest
+}

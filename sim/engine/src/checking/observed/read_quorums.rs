@@ -1,0 +1,47 @@
+//! Which nodes must answer to confirm a read or to support a lease.
+
+use super::observed_cluster::{ObservedCluster, ObservedNode};
+use crate::base::node_sets::{Nodes, is_quorum, only};
+use crate::base::quorums::Quorum;
+use crate::base::time::Time;
+use seaworthy_core::membership::Membership;
+use seaworthy_core::types::NodeId;
+
+impl ObservedCluster {
+    /// Whether the `answers` that `node` has had `since` that time rule out a newer leader. Its `current` configuration counts, and so
+    /// does any other that it has used meanwhile. A follower relies on the configurations of the leader that has answered it.
+    pub(crate) fn rules_out_newer_leader(
+        &self,
+        node: NodeId,
+        current: &Membership,
+        answers: Nodes,
+        since: Time,
+    ) -> bool {
+        let blocks = |membership: &Membership| blocks_elections(self, membership, answers);
+        let counts = |user, is_leader| user == node || is_leader && answers & only(user) != 0;
+        let mut former = self.recent_configurations.since(since);
+        let mut users = self.nodes().filter(|user| counts(user.id, user.leads()));
+        blocks(current)
+            || former.any(|former| counts(former.node, former.as_leader) && blocks(&former.membership))
+            || users.any(|user| blocks(&user.membership) || is_committed_quorum(self, user, answers))
+    }
+
+    pub(crate) fn voters_of(&self, membership: &Membership) -> Nodes {
+        self.nodes().map(|node| node.id).filter(|node| membership.voters.contains(*node)).map(only).sum()
+    }
+}
+
+/// Whether the other voters are too few for an election, in each half of a joint configuration. Of an even number of voters, half
+/// is enough for that.
+fn blocks_elections(observed: &ObservedCluster, membership: &Membership, answers: Nodes) -> bool {
+    [&membership.voters.incoming, &membership.voters.outgoing].iter().all(|half| {
+        let others = half.voters().iter().filter(|voter| answers & only(**voter) == 0).count();
+        others < observed.design.quorums.size(Quorum::Election, half.voters().len())
+    })
+}
+
+/// While a change of one server is not committed, every quorum of the old configuration overlaps those of the new one.
+fn is_committed_quorum(observed: &ObservedCluster, user: &ObservedNode, answers: Nodes) -> bool {
+    let committed = user.configurations.at(user.last_view.commit);
+    !user.membership.is_joint() && is_quorum(&observed.design.quorums, Quorum::Commit, committed, answers)
+}
