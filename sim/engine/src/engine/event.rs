@@ -1,6 +1,7 @@
 //! The events of the simulation.
 
 use crate::base::history::ClientId;
+use crate::checking::Moment;
 use crate::interface::replica::{Replica, ReplyOf};
 use seaworthy_core::Application;
 use seaworthy_core::raft::{Instruction, ReadMode};
@@ -19,6 +20,8 @@ pub enum Event<R: Replica> {
         to: NodeId,
         /// The message.
         message: R::Message,
+        /// When it left the sender.
+        sent: Moment,
     },
     /// A client's request arrives.
     Request {

@@ -107,7 +107,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             Event::Start => N::start(self),
 
             // These lead to `step_node`, unless the node is down, paused or busy.
-            Event::Deliver { from, to, message } => self.deliver(from, to, message),
+            Event::Deliver { from, to, message, sent } => self.deliver(from, to, message, sent),
             Event::Request { node, ref request, .. } => {
                 self.show_request_to_waits(node, request);
                 self.handle_node_event(node, event)

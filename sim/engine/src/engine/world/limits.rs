@@ -46,7 +46,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         }
         let messages = || {
             self.queue.events().filter_map(|event| match event {
-                Due::OfWorld(Event::Deliver { from, to, message }) => Some((*from, *to, message)),
+                Due::OfWorld(Event::Deliver { from, to, message, .. }) => Some((*from, *to, message)),
                 _ => None,
             })
         };

@@ -2,7 +2,6 @@
 
 use super::{Nodes, World};
 use crate::base::fault::FaultKind;
-use crate::engine::event::Event;
 use crate::engine::network::Owner;
 use crate::engine::trace::Record;
 use crate::interface::replica::Replica;
@@ -127,8 +126,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Delivers all held messages now, in order. Those of links that are still clogged are held again.
     pub(super) fn release_clogged(&mut self) {
-        for (from, to, message) in std::mem::take(&mut self.faults.clogged) {
-            self.queue.schedule(self.now, Event::Deliver { from, to, message });
+        for delivery in std::mem::take(&mut self.faults.clogged) {
+            self.queue.schedule(self.now, delivery);
         }
     }
 }

@@ -1,5 +1,6 @@
 //! Decides when faults may happen, and remembers those that end by themselves.
 
+use crate::engine::event::Event;
 use super::{Nodes, World};
 use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
@@ -20,7 +21,7 @@ pub struct Faults<R: Replica> {
     /// The node and the number of each pause that ends by itself. Their events have the positions that follow those of the timeline.
     pub(super) ending_pauses: Vec<(NodeId, u32)>,
     /// Messages that are held back, in the order of their arrival.
-    pub(crate) clogged: Vec<(NodeId, NodeId, R::Message)>,
+    pub(crate) clogged: Vec<Event<R>>,
 }
 
 impl<R: Replica> Faults<R> {
