@@ -23,6 +23,8 @@ pub struct Unused {
 pub enum UnusedPart {
     /// A rule that matched no message.
     Rule(usize),
+    /// A rule that delayed messages, all of which were then lost.
+    FutileDelay(usize),
     /// A rule whose kind is only the beginning of the name of a message that it covers.
     ShortKindInRule(usize),
     /// Like `ShortKindInRule`, for an expectation.

@@ -60,6 +60,13 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
             "if a sweep reports this too, the test no longer reaches that code",
         ),
         UnusedPart::Rule(position) => rule_problem(unused, position, scenario.rules[position].kind),
+        UnusedPart::FutileDelay(position) => Problem {
+            code: "W0002",
+            message: "every message that this rule delayed was then lost".into(),
+            path: format!("rules[{position}]"),
+            help: "a message needs an open link when it is sent and when it arrives, and a running receiver"
+                .into(),
+        },
         UnusedPart::ShortKindInRule(position) => {
             let kind = scenario.rules[position].kind.expect("this rule has a kind");
             short_kind_problem(unused, kind, format!("rules[{position}].kind.other"))

@@ -29,6 +29,8 @@ pub(crate) struct ScenarioUse {
     /// `None` unless the scenario names a kind that Raft does not have, or a search reads the records of the run.
     pub(crate) inner_kinds: Option<InnerKinds>,
     pub(crate) watches_snapshots: bool,
+    /// Whether a Raft voter has ever reacted to `campaign`; `None` until one that doesn't lead is told to.
+    obeys_campaigns: Option<bool>,
     kinds_delivered: Vec<MessageKind>,
     /// The nodes that have installed a snapshot.
     installed: Vec<NodeId>,
@@ -52,6 +54,7 @@ impl ScenarioUse {
             watches_kinds: names_own_kind || expects(|that| matches!(that, Predicate::Delivered(_))),
             inner_kinds: names_own_kind.then(|| InnerKinds::for_named(own_kinds)),
             watches_snapshots: expects(|that| matches!(that, Predicate::InstalledSnapshot(_))),
+            obeys_campaigns: None,
             kinds_delivered: Vec::new(),
             installed: Vec::new(),
         }
@@ -73,16 +76,25 @@ impl ScenarioUse {
         add_once(&mut self.kinds_delivered, kind);
     }
 
+    pub(crate) fn note_campaign(&mut self, has_reacted: bool) {
+        self.obeys_campaigns = self.obeys_campaigns.max(Some(has_reacted));
+    }
+
+    pub(crate) fn has_ignored_all_campaigns(&self) -> bool {
+        self.obeys_campaigns == Some(false)
+    }
+
     pub(crate) fn note_unused(&mut self, part: UnusedPart) {
         self.unused.parts.push(part);
     }
 
-    /// Notes the rules that have matched nothing. Call it before they are removed at the end of the faults.
+    /// Notes the rules that have had no effect. Call it before they are removed at the end of the faults.
     pub(crate) fn note_unmatched_rules<R: Replica>(&mut self, run: &Situation<'_, R>) {
         let has_begun =
             |position: &usize| Time(run.scenario.rules[*position].after.unwrap_or_default().0) <= run.now;
         let unmatched = run.network.unmatched_rules().filter(has_begun);
         self.unused.parts.extend(unmatched.map(UnusedPart::Rule));
+        self.unused.parts.extend(run.network.futile_delays().map(UnusedPart::FutileDelay));
     }
 
     /// Notes whether the step that a node has just taken writes a snapshot of entries that it has not applied itself.

@@ -4,17 +4,46 @@ use crate::base::time::{Span, Time};
 use crate::interface::replica::MessageFacts;
 use crate::scenarios::model::{Rule, Verdict};
 use seaworthy_core::types::NodeId;
+use std::collections::VecDeque;
 
 /// The rules, with the number of messages that each has matched.
 #[derive(Clone, Debug)]
 pub struct Rules {
     rules: Vec<(Rule, u64)>,
+    /// What became of the messages that each rule has delayed.
+    delays: Vec<DelayedMessages>,
+}
+
+/// Tells whether a rule has delayed only messages that were then lost.
+#[derive(Clone, Debug, Default)]
+struct DelayedMessages {
+    /// The arrival, sender and receiver of each message that isn't known to be lost, in order of arrival.
+    not_lost: VecDeque<(Time, NodeId, NodeId)>,
+    is_any_lost: bool,
+}
+
+impl DelayedMessages {
+    fn add(&mut self, now: Time, message: (Time, NodeId, NodeId)) {
+        // Once a message has arrived, the later ones no longer matter.
+        if self.not_lost.front().is_none_or(|(arrival, ..)| now <= *arrival) {
+            self.not_lost.push_back(message);
+        }
+    }
+
+    fn lose(&mut self, message: (Time, NodeId, NodeId)) {
+        let mut due = self.not_lost.iter().take_while(|(arrival, ..)| *arrival <= message.0);
+        if let Some(position) = due.position(|other| *other == message) {
+            self.not_lost.remove(position);
+            self.is_any_lost = true;
+        }
+    }
 }
 
 impl Rules {
     /// Rules that have matched no message yet.
     pub fn new(rules: &[Rule]) -> Self {
-        Self { rules: rules.iter().map(|rule| (rule.clone(), 0)).collect() }
+        let delays = vec![DelayedMessages::default(); rules.len()];
+        Self { rules: rules.iter().map(|rule| (rule.clone(), 0)).collect(), delays }
     }
 
     /// The verdict of the first rule that matches a message sent now; `None` if none does.
@@ -23,16 +52,30 @@ impl Rules {
     /// decides.
     pub fn decide(&mut self, now: Time, message: &MessageFacts) -> Option<Verdict> {
         let mut verdict = None;
-        for (rule, seen) in &mut self.rules {
+        for ((rule, seen), delays) in self.rules.iter_mut().zip(&mut self.delays) {
             if !matches(rule, now, message) {
                 continue;
             }
             *seen += 1;
             if verdict.is_none() && rule.nth.is_none_or(|nth| nth == *seen) {
                 verdict = Some(rule.verdict.clone());
+                if let Verdict::Delay(delay) = rule.verdict {
+                    delays.add(now, (now + delay, message.from, message.to));
+                }
             }
         }
         verdict
+    }
+
+    /// Notes the loss of a message that was due at `arrival`.
+    pub(super) fn note_loss(&mut self, arrival: Time, from: NodeId, to: NodeId) {
+        self.delays.iter_mut().for_each(|delays| delays.lose((arrival, from, to)));
+    }
+
+    /// The positions of the rules that have delayed messages, all of which were lost.
+    pub(super) fn futile_delays(&self) -> impl Iterator<Item = usize> {
+        let is_futile = |delays: &DelayedMessages| delays.is_any_lost && delays.not_lost.is_empty();
+        (0..self.delays.len()).filter(move |position| is_futile(&self.delays[*position]))
     }
 
     /// The verdicts of the rules that apply to any number of messages, or to one that was not sent yet.
@@ -93,6 +136,7 @@ impl Rules {
     /// Removes all rules.
     pub fn clear(&mut self) {
         self.rules.clear();
+        self.delays.clear();
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::dropped_lines::DroppedLines;
 use super::excused_ends::ExcusedEnds;
+use super::suite_counts::counted;
 use super::{
     Activity, Cutoff, ExchangeChoice, Extent, Findings, FoundViolation, Gap, NotJudged, RunReport, SdkUse,
     Suspects, TwoLeaders, Verdict, WaitCounts,
@@ -64,6 +65,10 @@ pub struct Reached {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub two_leaders: Option<TwoLeaders>,
+    /// The number of runs in which a Raft's voters ignored every `campaign`; `None` for no such run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[doc(hidden)]
+    pub ignored_campaigns: Option<u64>,
     /// `None` unless a program has used an SDK of Antithesis.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
@@ -160,6 +165,7 @@ impl Reached {
     /// Like `gaps`, for runs that may come from `sweep --exchanges`.
     pub fn gaps_with(&self, runs: u64, choice: ExchangeChoice) -> Vec<Gap> {
         let mut gaps = Vec::from_iter(self.two_leaders.map(|leaders| leaders.gap(runs)));
+        gaps.extend(self.gap_of_campaigns(runs));
         gaps.extend(self.not_judged.gaps(runs));
         gaps.extend(self.suspects.gap());
         gaps.extend(self.sdk.iter().flat_map(|sdk| sdk.gaps()));
@@ -167,6 +173,15 @@ impl Reached {
         gaps.extend(self.waits.gap());
         gaps.extend(self.dropped_lines.gap());
         gaps
+    }
+
+    /// A correct Raft ignores a campaign now and then, so a few such runs mean nothing.
+    fn gap_of_campaigns(&self, runs: u64) -> Option<Gap> {
+        let ignored = self.ignored_campaigns.filter(|ignored| runs <= ignored.saturating_mul(20))?;
+        Some(Gap::new(
+            format!("the nodes ignored every `campaign` in {}", counted(ignored, "run", "runs")),
+            "Start an election when a node is told to campaign, because scenarios choose their leaders that way.",
+        ))
     }
 
     /// Says in words why a run that ended with `cutoff` is undecided.
@@ -186,6 +201,9 @@ impl Reached {
         self.suspects.add(&other.suspects);
         let two_leaders = self.two_leaders.into_iter().chain(other.two_leaders);
         self.two_leaders = two_leaders.reduce(TwoLeaders::add);
+        if let Some(runs) = other.ignored_campaigns {
+            self.ignored_campaigns = Some(runs.saturating_add(self.ignored_campaigns.unwrap_or(0)));
+        }
         if let Some(sdk) = &other.sdk {
             self.sdk.get_or_insert_default().add(sdk);
             sdk.marks.keys().for_each(|name| _ = self.marks.entry(name.clone()).or_default());

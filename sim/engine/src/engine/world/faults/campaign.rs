@@ -3,6 +3,7 @@
 use super::{Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
+use crate::engine::host::Host;
 use crate::engine::trace::Record;
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::{Input, Replica};
@@ -25,12 +26,18 @@ struct Activity {
 impl<R: Replica> World<'_, R> {
     pub(crate) fn campaign(&mut self, node: usize) -> Result<(), Stop> {
         self.observers.note(Record::Campaign { node: self.hosts[node].id });
-        if self.replica_type.shows_raft_state() {
-            // A Raft handles the input, and has reasons to do nothing: it is a learner, or it installs a snapshot.
-            return self.step_replica(node, Input::Campaign);
-        }
         let before = self.activity(node);
+        let Host { id, view, .. } = &self.hosts[node];
+        let may_campaign = view.role != Role::Leader && view.membership.voters.contains(*id);
         self.step_replica(node, Input::Campaign)?;
+        if self.replica_type.shows_raft_state() {
+            // A Raft can have reasons to do nothing, such as installing a snapshot, so its timer is left alone.
+            if may_campaign {
+                let has_reacted = self.activity(node) != before;
+                self.observers.judge.scenario_use.note_campaign(has_reacted);
+            }
+            return Ok(());
+        }
         let had_effect = self.activity(node) != before || self.expire_timer(node)?;
         self.count_fault_if(FaultKind::Campaign, had_effect);
         Ok(())

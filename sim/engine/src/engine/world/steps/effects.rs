@@ -200,6 +200,7 @@ impl<R: Replica> World<'_, R> {
         cause: LossCause,
     ) {
         self.counts.messages.dropped += 1;
+        self.network.note_loss(self.now, from, to);
         self.observers.note(Record::Lost { message: R::describe_message(from, to, message), cause });
     }
 }

@@ -106,6 +106,7 @@ impl<R: Replica> World<'_, R> {
         let (judge, run) = self.judge();
         let (unused, nothing_checked) =
             (judge.scenario_use.take_unused(&run), judge.has_checked_nothing(&run));
+        let ignored_campaigns = judge.scenario_use.has_ignored_all_campaigns().then_some(1);
         let excused_ends = judge.take_excused_ends();
         let suspects = judge.take_suspects();
         let mut marks = std::mem::take(&mut self.effects.marks).into_counts();
@@ -125,6 +126,7 @@ impl<R: Replica> World<'_, R> {
             fault_points_fired: tree_of(points.map(|point| (point.name.clone(), point.fired))),
             marks,
             unused,
+            ignored_campaigns,
             excused_ends,
             suspects,
             sdk,
