@@ -6,6 +6,7 @@ pub use change::{Change, ChangeError};
 
 use crate::quorum::{JointMajority, Majority};
 use crate::types::NodeId;
+use alloc::collections::BTreeSet;
 use alloc::vec::Vec;
 use core::fmt;
 
@@ -39,6 +40,21 @@ impl Membership {
     pub fn new(voters: impl IntoIterator<Item = NodeId>) -> Self {
         let voters = JointMajority { incoming: Majority::new(voters), outgoing: Majority::default() };
         Self { voters, ..Self::default() }
+    }
+
+    /// The joint configuration on the way from the `old` voters to the `new` ones, which the leader leaves by itself.
+    pub fn joint(old: impl IntoIterator<Item = NodeId>, new: impl IntoIterator<Item = NodeId>) -> Self {
+        let voters = JointMajority { incoming: Majority::new(new), outgoing: Majority::new(old) };
+        Self { voters, auto_leave: true, ..Self::default() }
+    }
+
+    /// This configuration with these learners, given in any order. A voter of the outgoing half becomes a learner only
+    /// when the joint configuration ends.
+    #[must_use]
+    pub fn with_learners(self, learners: impl IntoIterator<Item = NodeId>) -> Self {
+        let sorted = BTreeSet::from_iter(learners).into_iter();
+        let (learners_next, learners) = sorted.partition(|node| self.voters.outgoing.contains(*node));
+        Self { learners, learners_next, ..self }
     }
 
     /// Whether this is a joint configuration, in which two majorities must agree.
@@ -141,6 +157,12 @@ mod tests {
             learners_next: nodes([5]),
             auto_leave: true,
         }
+    }
+
+    #[test]
+    fn a_joint_configuration_is_built_from_its_two_halves_and_its_learners() {
+        let built = Membership::joint(nodes([5, 4, 2, 1]), nodes([1, 2, 3])).with_learners(nodes([6, 5]));
+        assert_eq!(built, joint());
     }
 
     #[test]

@@ -34,6 +34,7 @@ pub struct Design {
 pub struct DeclaredDesign {
     pub quorums: Quorums,
     pub always_on: Vec<Feature>,
+    pub leases_need_pre_vote: bool,
     pub campaigns_at_boot: bool,
     pub blocking_sync: bool,
     pub late_proposals: bool,
@@ -100,6 +101,13 @@ impl Design {
         self.demand("always_on", is_setting, "only `pre_vote` and `check_quorum` can be `always_on`")
     }
 
+    /// Declares that the system grants leases only while PreVote is enabled. Every scenario with leases then runs with
+    /// PreVote.
+    pub fn leases_need_pre_vote(mut self) -> Self {
+        self.declared.leases_need_pre_vote = true;
+        self
+    }
+
     /// Allows a node to start an election as soon as it boots, without waiting for a timeout.
     pub fn campaigns_at_boot(mut self) -> Self {
         self.declared.campaigns_at_boot = true;
@@ -126,8 +134,8 @@ impl Design {
     }
 
     /// Declares that a new leader must not receive reads until it has committed an entry of its own term, because the
-    /// library leaves that wait to its users (thesis §6.4). A service from
-    /// [`KvService::start`](crate::interface::replica::kv_service::KvService::start) then refuses such reads.
+    /// library leaves that wait to its users (thesis §6.4). For a `RaftLibrary`, or with
+    /// [`KvService::start`](crate::interface::replica::kv_service::KvService::start), Seaworthy then refuses such reads.
     pub fn no_early_reads(mut self) -> Self {
         self.declared.no_early_reads = true;
         self

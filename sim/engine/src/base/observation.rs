@@ -237,3 +237,10 @@ pub struct FollowerView {
     /// Whether the leader has stopped sending to this follower, because it believes that the follower lost its disk.
     pub given_up: bool,
 }
+
+impl FollowerView {
+    /// The progress of a follower that the leader still sends to.
+    pub fn new(node: NodeId, matched: LogIndex, next: LogIndex) -> Self {
+        Self { node, matched, next, given_up: false }
+    }
+}

@@ -68,12 +68,17 @@ impl DeclaredDesign {
     }
 
     fn switch_features_on(&self, cluster: &mut Cluster) {
-        cluster.pre_vote |= self.always_on.contains(&Feature::PreVote);
+        cluster.pre_vote |= self.needs_pre_vote(cluster);
         cluster.check_quorum |= self.always_on.contains(&Feature::CheckQuorum);
     }
 
+    fn needs_pre_vote(&self, cluster: &Cluster) -> bool {
+        self.always_on.contains(&Feature::PreVote)
+            || self.leases_need_pre_vote && cluster.lease_drift.is_some()
+    }
+
     fn overrides_features_of(&self, cluster: &Cluster) -> bool {
-        !cluster.pre_vote && self.always_on.contains(&Feature::PreVote)
+        !cluster.pre_vote && self.needs_pre_vote(cluster)
             || !cluster.check_quorum && self.always_on.contains(&Feature::CheckQuorum)
     }
 }
@@ -114,6 +119,10 @@ impl Declaration {
             });
         let conflicts = [
             ("quorums", !sizes.clone().all(has_majorities)),
+            (
+                "leases_need_pre_vote",
+                design.leases_need_pre_vote && cluster.lease_drift.is_some() && !cluster.pre_vote,
+            ),
             ("always_on", design.overrides_features_of(cluster)),
             ("campaigns_at_boot", design.campaigns_at_boot && needs_calm_start),
             ("timeouts", design.timeouts.is_some_and(|own| !elects_as_soon(own, cluster.timeouts()))),

@@ -18,6 +18,19 @@ pub struct Entry {
     pub membership: Option<Box<Membership>>,
 }
 
+impl Entry {
+    /// An entry with a client's request, or a no-op if `data` is empty.
+    pub fn new(id: EntryId, data: &[u8]) -> Self {
+        Self { id, data: Bytes::new(data), membership: None }
+    }
+
+    /// An entry that changes the configuration to `membership`.
+    pub fn configuration(id: EntryId, membership: Membership) -> Self {
+        let data = format!("{membership:?}").as_str().into();
+        Self { id, data, membership: Some(Box::new(membership)) }
+    }
+}
+
 /// Term, vote and commit index.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Default)]
 pub struct HardState {
@@ -173,8 +186,17 @@ impl Disk {
         if index == self.base.index {
             return Some(self.base.term);
         }
-        let entry = self.entries.get(self.position(index)).filter(|entry| entry.id.index == index);
-        entry.map(|entry| entry.id.term)
+        self.entry(index).map(|entry| entry.id.term)
+    }
+
+    /// Returns all entries of the log.
+    pub fn log(&self) -> &[Entry] {
+        &self.entries
+    }
+
+    /// Returns the entry at `index`, or `None` if it has been compacted or doesn't exist.
+    pub fn entry(&self, index: LogIndex) -> Option<&Entry> {
+        self.entries.get(self.position(index)).filter(|entry| entry.id.index == index)
     }
 
     /// Returns the entries in `low..high`, all of which must be in the log.

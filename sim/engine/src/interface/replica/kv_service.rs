@@ -116,6 +116,13 @@ impl KvService {
         Self { passed_reads: PassedReads::All, ..self }
     }
 
+    /// Finds each write's entry by its data, as with late proposals, so that `propose` need not know the entry's id.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn finding_writes_by_data(self) -> Self {
+        Self { late_writers: Some(Vec::new()), ..self }
+    }
+
     /// The index of the last applied entry.
     pub fn applied(&self) -> LogIndex {
         self.applied
@@ -299,12 +306,8 @@ impl KvService {
     }
 
     /// Refuses the confirmed reads whose index is not applied yet, because the next leader's log may never reach it.
-    #[cfg(feature = "process")]
-    pub(crate) fn fail_reads_of_unapplied_entries(
-        &mut self,
-        leader: Option<NodeId>,
-        replies: &mut Vec<Reply>,
-    ) {
+    #[doc(hidden)]
+    pub fn fail_reads_of_unapplied_entries(&mut self, leader: Option<NodeId>, replies: &mut Vec<Reply>) {
         for (key @ (index, _), read) in std::mem::take(&mut self.ready) {
             if self.applied < index {
                 replies.push((read.token, Err(Refusal::NotLeader { leader })));

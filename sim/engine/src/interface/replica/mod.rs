@@ -84,10 +84,10 @@ use std::ops::AddAssign;
 /// | use [sockets and files](crate::interface::host) | [`design`](Self::design), [`on_host_events`](Self::on_host_events), [`perform`](Self::perform) |
 ///
 /// # Raft implementations
-/// To check Raft's own properties, declare [`Shows::RaftState`](crate::base::capabilities::Shows::RaftState) and
+/// Most Rafts can implement the smaller `RaftLibrary` trait instead. To check Raft's own properties without it, declare [`Shows::RaftState`](crate::base::capabilities::Shows::RaftState) and
 /// implement [`view`](Self::view), [`describe_message`](Self::describe_message),
 /// [`describe_write`](Self::describe_write) and [`describe_durable`](Self::describe_durable). If you use leases, also
-/// implement [`lease_until`](Self::lease_until). See `docs/your-raft.md` for a guide. A system that reports only `role`
+/// implement [`lease_until`](Self::lease_until). See `docs/replica.md` for a guide. A system that reports only `role`
 /// and `term` can still declare [`Design::one_leader_per_term`].
 pub trait Replica: Sized + 'static {
     /// The system's name, such as `raft-rs 0.7`. It is stored in saved runs, which can only be replayed by a program

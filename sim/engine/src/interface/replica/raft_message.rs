@@ -4,8 +4,7 @@ use super::{MessageFacts, MessageKind, MessageName};
 use crate::base::observation::Promise;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
 
-/// Describes one of your Raft's messages in the terms of the paper and the thesis. For any other message, use
-/// [`MessageFacts::named`].
+/// Describes one of your Raft's messages in the terms of the paper and the thesis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum RaftMessage {
@@ -41,6 +40,8 @@ pub enum RaftMessage {
         /// The index up to which the sender's log matches the leader's, or `None` for a rejection.
         matched: Option<LogIndex>,
     },
+    /// A reply to `AppendEntries` that neither acknowledges nor rejects any entries. Its kind is `AppendReply`.
+    HeartbeatReply,
     /// A leader sends a snapshot, or a part of one (Raft Figure 13).
     InstallSnapshot {
         /// The last entry that the snapshot covers.
@@ -66,6 +67,8 @@ pub enum RaftMessage {
         /// The index that the follower must apply first; `None` for a refusal.
         index: Option<LogIndex>,
     },
+    /// Any other message, with a name of one word. In a scenario, `Other("Ping")` is `{"other": "Ping"}`.
+    Other(&'static str),
 }
 
 impl RaftMessage {
@@ -104,6 +107,7 @@ impl RaftMessage {
                 ..facts(MessageKind::AppendEntries, Promise::Lead, previous, false)
             },
             Self::AppendReply { matched } => acknowledgement(MessageKind::AppendReply, matched),
+            Self::HeartbeatReply => facts(MessageKind::AppendReply, nothing, none, true),
             Self::InstallSnapshot { last } => facts(MessageKind::InstallSnapshot, Promise::Lead, last, false),
             Self::SnapshotReply { matched } => acknowledgement(MessageKind::SnapshotReply, matched),
             Self::TimeoutNow => facts(MessageKind::TimeoutNow, Promise::Lead, none, false),
@@ -113,6 +117,7 @@ impl RaftMessage {
             Self::ReadIndexReply { index } => {
                 facts(MessageKind::ReadIndexReply, nothing, index.map_or(none, at), index.is_some())
             }
+            Self::Other(name) => facts(own_kind(name), nothing, none, false),
         }
     }
 }
