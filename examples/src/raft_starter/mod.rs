@@ -2,37 +2,23 @@
 
 pub mod raft;
 
-use raft::{Body, Config, Durable, Entry, Message, Output, Position, Raft, Record};
-use seaworthy_sim::prelude::*;
-use seaworthy_sim::raft_state::*;
+use raft::{Body, Config, Durable, Message, Output, Position, Raft, Record};
+use seaworthy_sim::raft_library::*;
 use std::time::Duration;
 
-/// A request, and the token used to answer its client.
-type Command = (Token, Request<kv::Command>);
-
-/// One node: Raft, and the key-value store on top of it.
+/// One node, whose commands are the bytes of clients' requests.
 pub struct Node {
-    pub raft: Raft<Command>,
-    service: Service<Store>,
-    /// The last write that the Raft knows to be durable.
-    durable: WriteSeq,
+    pub raft: Raft<Bytes>,
 }
 
-impl Replica for Node {
+impl RaftLibrary for Node {
     const SYSTEM: &'static str = "small-raft";
-    const CAPABILITIES: Capabilities = Capabilities {
-        shows: Shows::RaftState,
-        min_voters: 2,
-        features: &[Feature::MinorityDown],
-        ..Capabilities::BASIC
-    };
+    const CAPABILITIES: Capabilities =
+        Capabilities { min_voters: 2, ..Capabilities::raft(&[Feature::MinorityDown]) };
 
-    type Application = Store;
-    type Message = Message<Command>;
-    type Write = Record<Command>;
-    type DurableState = Durable<Command>;
+    type Message = Message<Bytes>;
 
-    fn boot(boot: &Boot<'_>, now: Instant, disk: &Self::DurableState, _: &mut Effects<Self>) -> Self {
+    fn start(boot: &Boot<'_>, io: &mut Io<'_, Self>) -> Self {
         let config = Config {
             id: boot.config.id.get(),
             peers: boot.founders.nodes().filter(|node| *node != boot.config.id).map(NodeId::get).collect(),
@@ -41,75 +27,59 @@ impl Replica for Node {
             max_batch_entries: boot.config.max_batch_entries,
             seed: boot.config.seed,
         };
-        let raft = Raft::new(config, disk.clone(), Duration::from_nanos(now.0));
-        Self { raft, service: Service::new(boot), durable: WriteSeq::ZERO }
+        let HardState { term, vote, .. } = io.disk().hard_state();
+        let durable = Durable { term: term.0, vote: vote.map(NodeId::get), log: io.own_log() };
+        Self { raft: Raft::new(config, durable, Duration::from_nanos(io.now().0)) }
     }
 
-    fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
-        let now = Duration::from_nanos(now.0);
-        match input {
-            Input::Request { token, request, .. } => {
-                if let Err(leader) = self.raft.propose((token, request)) {
-                    effects.reply(token, Err(Refusal::NotLeader { leader: leader.map(NodeId::new) }));
-                }
+    fn handle(&mut self, event: Event<Self::Message>, io: &mut Io<'_, Self>) {
+        let now = Duration::from_nanos(io.now().0);
+        match event {
+            // This Raft has no faster way to read than through its log.
+            Event::Propose { id, data } | Event::Read { id, data, .. } => {
+                self.raft.propose(data).unwrap_or_else(|_| io.refuse(id));
             }
-            Input::Message(message) => self.raft.on_message(now, message),
-            Input::Timeout => self.raft.on_timeout(now),
-            Input::Campaign => self.raft.campaign(now),
-            Input::Persisted { seq } => {
-                self.raft.on_durable((seq.0 - self.durable.0) as usize);
-                self.durable = seq;
-            }
+            Event::Message { message, .. } => self.raft.on_message(now, message),
+            Event::Timeout => self.raft.on_timeout(now),
+            Event::Campaign => self.raft.campaign(now),
+            Event::Synced { writes } => self.raft.on_durable(writes),
             _ => {}
         }
         for output in self.raft.outputs.drain(..) {
             match output {
-                Output::Write(record) => _ = effects.write(record),
-                Output::Send(to, message) => effects.send(NodeId::new(to), message),
-                Output::SendNow(to, message) => effects.send_now(NodeId::new(to), message),
+                Output::Write(Record::Vote { term, vote }) => {
+                    let vote = vote.map(NodeId::new);
+                    io.write(Write::HardState(HardState { term: Term(term), vote, commit: LogIndex::ZERO }));
+                }
+                Output::Write(Record::Entry { index, entry }) => io.append([entry], |it| to_entry(index, it)),
+                Output::Send(to, message) => io.send(NodeId::new(to), message),
+                Output::SendNow(to, message) => io.send_now(NodeId::new(to), message),
             }
         }
-        for entry in self.raft.state.log.iter().take(self.raft.commit).skip(self.service.applied()) {
-            self.service.apply_in_term(Term(entry.term), entry.command.as_ref(), effects);
-        }
+        io.apply_through(index(self.raft.commit));
     }
 
-    fn deadline(&self) -> Instant {
-        Instant(0) + self.raft.deadline
-    }
-
-    fn persist(disk: &mut Self::DurableState, record: Self::Write) {
-        disk.apply(record);
-    }
-
-    fn service(&self) -> Option<&Service<Store>> {
-        Some(&self.service)
-    }
-
-    // The remaining methods only expose the state to the checkers.
-
-    fn view(&self, view: &mut View) {
+    fn state(&self) -> State {
         let raft = &self.raft;
-        (view.term, view.vote) = (Term(raft.state.term), raft.state.vote.map(NodeId::new));
-        view.leader = raft.leader.map(NodeId::new);
-        (view.commit, view.last) = (index(raft.commit), entry_id(raft.last()));
-        view.followers.clear();
-        view.role = match &raft.role {
-            raft::Role::Follower => Role::Follower,
-            raft::Role::Candidate { .. } => Role::Candidate,
-            raft::Role::Leader { followers } => {
-                view.followers.extend(followers.iter().map(|(id, progress)| FollowerView {
-                    node: NodeId::new(*id),
-                    matched: index(progress.matched),
-                    next: index(progress.next),
-                    given_up: false,
-                }));
-                Role::Leader
-            }
+        let (role, followers) = match &raft.role {
+            raft::Role::Follower => (Role::Follower, Vec::new()),
+            raft::Role::Candidate { .. } => (Role::Candidate, Vec::new()),
+            raft::Role::Leader { followers } => (Role::Leader, followers.iter().map(follower).collect()),
         };
+        State {
+            role,
+            term: Term(raft.state.term),
+            vote: raft.state.vote.map(NodeId::new),
+            leader: raft.leader.map(NodeId::new),
+            commit: index(raft.commit),
+            last: entry_id(raft.last()),
+            followers,
+            deadline: Instant(0) + raft.deadline,
+            ..State::default()
+        }
     }
 
-    fn describe_message(from: NodeId, to: NodeId, message: &Self::Message) -> MessageFacts {
+    fn describe(message: &Self::Message) -> (Term, RaftMessage) {
         let described = match &message.body {
             Body::RequestVote { last } => RaftMessage::RequestVote { last: entry_id(*last) },
             Body::Vote { granted } => RaftMessage::VoteReply { granted: *granted },
@@ -119,35 +89,16 @@ impl Replica for Node {
             Body::Accepted { matched } => RaftMessage::AppendReply { matched: Some(index(*matched)) },
             Body::Rejected { .. } => RaftMessage::AppendReply { matched: None },
         };
-        described.facts(from, to, Term(message.term))
-    }
-
-    fn describe_write<'a>(record: &'a Self::Write, log: &mut LogFacts) -> WriteFacts<'a> {
-        match record {
-            Record::Vote { term, vote } => WriteFacts::HardState(hard_state(*term, *vote)),
-            Record::Entry { index, entry } => {
-                describe_entry(*index, entry, log);
-                WriteFacts::Append
-            }
-        }
-    }
-
-    fn describe_durable<'a>(
-        disk: &'a Self::DurableState,
-        log: &mut LogFacts,
-    ) -> (HardStateFact, Option<SnapshotFact<'a>>) {
-        (1..).zip(&disk.log).for_each(|(index, entry)| describe_entry(index, entry, log));
-        (hard_state(disk.term, disk.vote), None)
+        (Term(message.term), described)
     }
 }
 
-/// No two requests have the same token, so the token identifies an entry's content.
-fn describe_entry(index: usize, entry: &Entry<Command>, log: &mut LogFacts) {
-    log.push(EntryId::new(entry.term, index as u64), entry.command.as_ref().map(|(token, _)| token));
+fn to_entry(index: usize, entry: &raft::Entry<Bytes>) -> Entry {
+    Entry::new(EntryId::new(entry.term, index as u64), entry.command.as_deref().unwrap_or_default())
 }
 
-fn hard_state(term: u64, vote: Option<u64>) -> HardStateFact {
-    HardStateFact { term: Term(term), vote: vote.map(NodeId::new) }
+fn follower((id, progress): (&raft::Id, &raft::Progress)) -> FollowerView {
+    FollowerView::new(NodeId::new(*id), index(progress.matched), index(progress.next))
 }
 
 fn entry_id(position: Position) -> EntryId {
@@ -159,7 +110,7 @@ fn index(index: usize) -> LogIndex {
 }
 
 /// This Raft and the properties it must satisfy. The command line, the tests and the fuzzer all use this.
-pub fn system() -> System<Node> {
+pub fn system() -> System<RaftNode<Node>> {
     System::new()
 }
 

@@ -14,6 +14,7 @@ fn the_documents_show_code_that_is_compiled() {
         include_str!("../../src/bin/gossip_set.rs"),
         include_str!("../../src/raft_starter/mod.rs"),
         include_str!("../../src/full_raft/mod.rs"),
+        include_str!("raft_library.rs"),
         include_str!("leaders_of_terms.rs"),
         include_str!("proptest_and_insta.rs"),
         include_str!("convergent_counter.rs"),

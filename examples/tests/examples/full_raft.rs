@@ -2,8 +2,10 @@
 
 use crate::command_line::run;
 use crate::own_words::{assert_contains, folder_with};
-use seaworthy_examples::full_raft::Node;
-use seaworthy_sim::prelude::*;
+use seaworthy_examples::full_raft::raft::Raft;
+use seaworthy_sim::raft_library::{RaftNode, Sweep};
+
+type Node = RaftNode<Raft>;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_full_raft");
 
@@ -87,4 +89,20 @@ fn a_report_says_that_an_entry_was_never_written_before_it_is_applied() {
         &run(&folder, PROGRAM, "run a.json --inject replaces_in_memory", 1),
         &["VIOLATION log_matching", "n1 received 2@2 to replace 2@1, but never wrote it"],
     );
+}
+
+#[test]
+fn a_rule_whose_delayed_messages_are_all_lost_gets_a_warning() {
+    for (heal, warns) in [("900ms", true), ("300ms", false)] {
+        let scenario = format!(
+            r#"{{ "name": "a", "claim": "It holds.", "duration": "1s",
+            "rules": [{{ "from": 1, "to": 2, "after": "100ms", "before": "250ms", "verdict": {{ "delay": "400ms" }} }}],
+            "timeline": [{{ "at": "0s", "do": {{ "campaign": 1 }} }}, {{ "at": "200ms", "do": {{ "isolate": 2 }} }},
+                {{ "at": "{heal}", "do": "heal" }}] }}"#
+        );
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::write(folder.path().join("a.json"), scenario).unwrap();
+        let text = run(&folder, PROGRAM, "run a.json", 0);
+        assert_eq!(text.contains("every message that this rule delayed was then lost"), warns, "{text}");
+    }
 }

@@ -8,6 +8,7 @@ mod replica_with_raft_state;
 mod leaders_of_terms;
 mod raft_starter;
 mod full_raft;
+mod raft_library;
 mod proptest_and_insta;
 mod marks_and_fault_points;
 mod convergent_counter;

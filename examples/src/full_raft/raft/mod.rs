@@ -40,12 +40,12 @@ pub enum Output {
     Send(NodeId, Message),
     /// Answer this read once `index` is applied.
     ReadConfirmed {
-        context: Vec<u8>,
+        id: u64,
         index: LogIndex,
     },
     /// This node cannot confirm the read, because it does not lead, or no longer does.
     ReadRefused {
-        context: Vec<u8>,
+        id: u64,
     },
     /// Replace the state machine with this snapshot.
     Restore(Snapshot),

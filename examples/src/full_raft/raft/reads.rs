@@ -5,21 +5,21 @@ use seaworthy_sim::prelude::{NodeId, Role};
 use seaworthy_sim::raft_state::LogIndex;
 
 pub(super) struct PendingRead {
-    context: Vec<u8>,
+    id: u64,
     round: u64,
     index: LogIndex,
 }
 
 impl Raft {
     /// Begins a read, which ends with [`Output::ReadConfirmed`] or [`Output::ReadRefused`].
-    pub fn begin_read(&mut self, context: Vec<u8>) {
+    pub fn begin_read(&mut self, id: u64) {
         if self.role != Role::Leader {
-            return self.outputs.push(Output::ReadRefused { context });
+            return self.outputs.push(Output::ReadRefused { id });
         }
         // Everything that earlier leaders committed comes before this leader's no-op.
         let earliest = if self.config.bugs.reads_before_commit { LogIndex::ZERO } else { self.term_start };
         self.round += 1;
-        self.reads.push_back(PendingRead { context, round: self.round, index: self.commit.max(earliest) });
+        self.reads.push_back(PendingRead { id, round: self.round, index: self.commit.max(earliest) });
         self.probe();
     }
 
@@ -41,15 +41,15 @@ impl Raft {
     }
 
     pub(super) fn refuse_reads(&mut self) {
-        self.outputs.extend(self.reads.drain(..).map(|read| Output::ReadRefused { context: read.context }));
+        self.outputs.extend(self.reads.drain(..).map(|read| Output::ReadRefused { id: read.id }));
     }
 
     fn confirm_reads(&mut self) {
         let answered =
             self.majority_value(|voter| self.followers.get(&voter).map_or(self.round, |it| it.round));
         let confirmed = self.reads.partition_point(|read| read.round <= answered);
-        for PendingRead { context, index, .. } in self.reads.drain(..confirmed) {
-            self.outputs.push(Output::ReadConfirmed { context, index });
+        for PendingRead { id, index, .. } in self.reads.drain(..confirmed) {
+            self.outputs.push(Output::ReadConfirmed { id, index });
         }
     }
 }

@@ -5,20 +5,18 @@ use seaworthy_sim::prelude::{NodeId, Role};
 use seaworthy_sim::raft_state::{Change, LogIndex, Membership};
 
 impl Raft {
-    /// Appends a configuration with this change. Returns whether it did.
-    pub fn change_membership(&mut self, change: Change) -> bool {
+    /// Appends a configuration with this change, if it can.
+    pub fn change_membership(&mut self, change: Change) {
         let is_ready = self.role == Role::Leader
             && self.transfer.is_none()
             && self.members_index.max(self.term_start) <= self.commit;
-        let Some(next) = self.members.simple_change(&[change]).ok().filter(|_| is_ready) else {
-            return false;
-        };
-        self.append(format!("{change:?}").as_str().into(), Some(next));
-        true
+        if is_ready && let Ok(next) = self.members.simple_change(&[change]) {
+            self.append(format!("{change:?}").as_str().into(), Some(next));
+        }
     }
 
-    /// Begins to hand the leadership to another voter. Returns whether it did.
-    pub fn transfer_leadership(&mut self, successor: NodeId) -> bool {
+    /// Begins to hand the leadership to another voter, if it can.
+    pub fn transfer_leadership(&mut self, successor: NodeId) {
         let is_ready = self.transfer.is_none()
             && self.followers.contains_key(&successor)
             && self.voters().contains(&successor);
@@ -26,7 +24,6 @@ impl Raft {
             self.transfer = Some((successor, self.now + self.config.election_timeout.start));
             self.hand_over_if_ready();
         }
-        is_ready
     }
 
     pub(super) fn hand_over_if_ready(&mut self) {
