@@ -1,7 +1,6 @@
 #![doc = include_str!("../README.md")]
 #![forbid(unsafe_code)]
 
-pub mod ticks;
 pub mod no_raft;
 pub mod raft_rs;
 pub mod omni_paxos;

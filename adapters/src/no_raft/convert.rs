@@ -1,10 +1,7 @@
 //! Converts the types of noraft to those of the simulator, and back.
 
 use noraft::{ClusterConfig, Log, LogEntries, LogEntry, LogPosition};
-use seaworthy_core::membership::Membership;
-use seaworthy_core::quorum::Majority;
-use seaworthy_core::types::{EntryId, NodeId};
-use seaworthy_sim::replica::disk_content::Disk;
+use seaworthy_sim::raft_library::{Disk, EntryId, Membership, NodeId};
 use std::collections::BTreeSet;
 
 pub(super) fn node_id(id: noraft::NodeId) -> NodeId {
@@ -21,13 +18,11 @@ pub(super) fn log_position(id: EntryId) -> LogPosition {
 
 pub(super) fn membership(config: &ClusterConfig) -> Membership {
     let ids = |nodes: &BTreeSet<_>| Vec::from_iter(nodes.iter().copied().map(node_id));
-    let is_joint = config.is_joint_consensus();
-    let (new, old) =
-        if is_joint { (&config.new_voters, &config.voters) } else { (&config.voters, &BTreeSet::new()) };
-    let mut members =
-        Membership { learners: ids(&config.non_voters), auto_leave: is_joint, ..Membership::new(ids(new)) };
-    members.voters.outgoing = Majority::new(ids(old));
-    members
+    let voters = match config.is_joint_consensus() {
+        true => Membership::joint(ids(&config.voters), ids(&config.new_voters)),
+        false => Membership::new(ids(&config.voters)),
+    };
+    voters.with_learners(ids(&config.non_voters))
 }
 
 pub(super) fn cluster_config(members: &Membership) -> ClusterConfig {
@@ -40,7 +35,7 @@ pub(super) fn cluster_config(members: &Membership) -> ClusterConfig {
 /// The node that a disk holds. noraft keeps only the kinds of the entries, and not their data.
 pub(super) fn restart(id: NodeId, disk: &Disk) -> noraft::Node {
     let mut entries = LogEntries::new(log_position(disk.base()));
-    for entry in disk.entries(disk.base().index.next(), disk.last().index.next()) {
+    for entry in disk.log() {
         let term = log_position(entry.id).term;
         entries.push(match &entry.membership {
             Some(members) => LogEntry::ClusterConfig(cluster_config(members)),

@@ -1,17 +1,28 @@
 //! Passes time, messages and requests to the library, and keeps it from elections that it would get wrong.
 
-use super::library::AsConsensus;
 use super::{Library, RaftRs, bugs};
 use raft::eraftpb::{Message, MessageType};
 use seaworthy_core::quorum::VoteResult;
-use seaworthy_core::raft::Instruction;
-use seaworthy_sim::prelude::*;
+use seaworthy_sim::raft_library::*;
 
 impl<L: Library> RaftRs<L> {
-    pub(super) fn pass_time(&mut self, now: Instant) {
-        let skips = !self.library.leads() && !self.may_campaign();
-        let timeout = self.ticks.election_timeout();
-        self.ticks.catch_up(now, || skips || self.library.tick(timeout));
+    /// Returns whether a timeout has elapsed. Any later ticks are then skipped, as a real timer skips them after a pause.
+    pub(super) fn tick(&mut self, io: &mut Io<'_, Self>) -> bool {
+        let is_held = !self.library.leads() && !self.may_campaign();
+        let has_elapsed = !is_held && self.library.tick(self.election_timeout);
+        if is_held || has_elapsed {
+            io.skip_late_ticks();
+        }
+        has_elapsed
+    }
+
+    pub(super) fn watch_disk_and_snapshots(&mut self, io: &Io<'_, Self>) {
+        let now = io.now();
+        let is_disk_idle = self.persisting.is_empty() && self.commit_of_change.1 <= self.durable;
+        if is_disk_idle || self.durable < io.durable() {
+            self.disk_worked_at = now;
+        }
+        self.durable = io.durable();
         // The library applies only entries that its own disk has, but its heartbeats keep the others from an election.
         let disk_hangs = self.disk_worked_at + 2 * self.settings.election_timeout_max <= now;
         if disk_hangs && self.library.leads() && !self.has_bug(bugs::LEADS_ON_HANGING_DISK) {
@@ -24,30 +35,27 @@ impl<L: Library> RaftRs<L> {
         }
     }
 
-    pub(super) fn on_input(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
-        match input {
-            Input::Persisted { seq } => self.durable = seq,
-            Input::Message(message) => self.on_message(message, effects),
-            Input::Request { token, request, mode } => {
-                let answer =
-                    self.service.on_request(&mut AsConsensus(&mut self.library), now, token, &request, mode);
-                effects.replies.extend(answer.map(|answer| (token, answer)));
+    pub(super) fn on_event(&mut self, event: Event<Message>, io: &mut Io<'_, Self>) {
+        match event {
+            Event::Message { message, .. } => self.on_message(message, io),
+            Event::Propose { id, data } => self.library.propose(&data).unwrap_or_else(|| io.refuse(id)),
+            Event::Read { id, .. } => self.library.read_index(id),
+            Event::ChangeMembers { changes, .. } if !self.library.has_pending_change() => {
+                self.library.propose_changes(&changes);
             }
-            Input::Instruct { token, instruction } => {
-                let result = self.on_instruction(&instruction, effects);
-                effects.reply(token, result.map(|()| Outcome::Done));
-            }
+            Event::Transfer(to) => self.library.transfer_leadership(to),
+            Event::StepDown => self.library.set_role(Role::Follower),
             // The library checks whether a node is a voter after an election timeout, but not in `campaign`.
-            Input::Campaign
+            Event::Campaign
                 if self.may_campaign() && (self.is_voter() || self.has_bug(bugs::LEARNER_CAMPAIGNS)) =>
             {
                 self.library.campaign();
             }
-            Input::Timeout | Input::Campaign | Input::WorkFinished(_) => {}
+            _ => {}
         }
     }
 
-    fn on_message(&mut self, mut message: Message, effects: &mut Effects<Self>) {
+    fn on_message(&mut self, mut message: Message, io: &mut Io<'_, Self>) {
         match message.msg_type {
             MessageType::MsgTimeoutNow if !self.may_campaign() => return,
             // The library would take a late answer to the first heartbeat with this context for one to the second.
@@ -68,7 +76,7 @@ impl<L: Library> RaftRs<L> {
                 message.clear_context();
             }
             MessageType::MsgRequestVote if !self.has_bug(bugs::IGNORES_STALE_CANDIDATE) => {
-                self.help_stale_candidate(&message, effects);
+                self.help_stale_candidate(&message, io);
             }
             _ => {}
         }
@@ -77,37 +85,18 @@ impl<L: Library> RaftRs<L> {
 
     /// The library does not tell a candidate of an earlier term the current one (Raft Figure 2). If their configurations differ,
     /// no other message may do so either, and this node, which cannot win, may always be one term ahead.
-    fn help_stale_candidate(&mut self, request: &Message, effects: &mut Effects<Self>) {
+    fn help_stale_candidate(&mut self, request: &Message, io: &mut Io<'_, Self>) {
         let (term, last) = (self.library.disk().hard_state().term.0, self.library.disk().last());
         if request.term < term {
             let (msg_type, from, to) = (MessageType::MsgRequestVoteResponse, request.to, request.from);
             let refusal = Message { msg_type, from, to, term, reject: true, ..Message::default() };
-            effects.send(NodeId::new(to), refusal);
+            io.send(NodeId::new(to), refusal);
         }
         let has_newer_log = (last.term.0, last.index.0) < (request.log_term, request.index);
         if request.term <= term && has_newer_log && self.library.leader().is_none() {
             // This restarts the election timer, so that the candidate has an even chance to be first.
             self.library.set_role(Role::Follower);
         }
-    }
-
-    /// Begins to carry out an instruction. Operators watch the cluster for the result.
-    fn on_instruction(
-        &mut self,
-        instruction: &Instruction,
-        effects: &mut Effects<Self>,
-    ) -> Result<(), Refusal> {
-        match instruction {
-            Instruction::TakeSnapshot => self.take_snapshot(effects),
-            _ if !self.library.leads() => return Err(Refusal::NotLeader { leader: self.library.leader() }),
-            Instruction::TransferLeadership(to) => self.library.transfer_leadership(*to),
-            Instruction::StepDown => self.library.set_role(Role::Follower),
-            Instruction::ChangeMembership(_) if self.library.has_pending_change() => {
-                return Err(Refusal::Busy);
-            }
-            Instruction::ChangeMembership(changes) => self.library.propose_changes(changes)?,
-        }
-        Ok(())
     }
 
     /// Whether the library may start an election. It would panic while a received snapshot is being written: it looks for
@@ -124,11 +113,11 @@ impl<L: Library> RaftRs<L> {
 
     /// Makes an only voter a candidate, and a leader once its vote is durable. The library would do both at once, and
     /// could lead the same term again after a crash.
-    pub(super) fn elect_sole_voter(&mut self, now: Instant, effects: &mut Effects<Self>) {
-        if !self.library.leads() && self.durable == effects.last_write() && self.is_sole_voter() {
+    pub(super) fn elect_sole_voter(&mut self, io: &mut Io<'_, Self>) {
+        if !self.library.leads() && self.durable == io.last_write() && self.is_sole_voter() {
             let has_voted = self.library.role() == Role::Candidate;
             self.library.set_role(if has_voted { Role::Leader } else { Role::Candidate });
-            self.drain(now, effects);
+            self.drain(io);
         }
     }
 }

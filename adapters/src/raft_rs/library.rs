@@ -1,20 +1,13 @@
 //! What the adapter needs of a version of raft-rs. Messages and records have the types of 0.7.
 
-use crate::ticks::Ticks;
 use raft::eraftpb::{Entry, Message};
-use seaworthy_core::membership::{Change, Membership};
-use seaworthy_core::types::{Bytes, EntryId, LogIndex};
-use seaworthy_sim::observation::FollowerView;
-use seaworthy_sim::replica::disk_content::{Disk, HardState, Snapshot};
-use seaworthy_sim::replica::kv_service::Consensus;
-use seaworthy_sim::{Activation, prelude::*};
+use seaworthy_sim::raft_library::*;
 
 pub(super) const SHARED_CAPABILITIES: Capabilities = Capabilities {
-    shows: Shows::RaftState,
     activation: Activation::WhenApplied,
     // Slow disks depose a leader by design: a follower answers a heartbeat only after the writes before it.
     unchecked: &[Property::LeaderStability],
-    ..Capabilities::BASIC
+    ..Capabilities::raft(&[])
 };
 
 /// The content of a `Ready`.
@@ -38,17 +31,17 @@ pub struct Output {
 
 /// The calls that differ between the versions.
 pub trait Library: SharedCalls + 'static {
-    /// See [`Replica::SYSTEM`].
+    /// See [`RaftLibrary::SYSTEM`].
     const SYSTEM: &'static str;
-    /// See [`Replica::CAPABILITIES`].
+    /// See [`RaftLibrary::CAPABILITIES`].
     const CAPABILITIES: Capabilities;
-    /// See [`Replica::BUGS`].
+    /// See [`RaftLibrary::BUGS`].
     const BUGS: &'static [&'static str];
     /// Whether committed entries may wait. If not, the library has output until they are applied.
     const CAN_APPLY_LATER: bool = true;
 
     /// Starts the library on a disk whose snapshot has been applied.
-    fn start(boot: &Boot<'_>, ticks: &Ticks, disk: Disk) -> Self;
+    fn start(boot: &Boot<'_>, ticks: Ticks, disk: Disk) -> Self;
     /// Passes a message on. One that the library rejects counts as lost.
     fn receive(&mut self, message: Message);
     /// Takes the next `Ready`. The caller adds its records to the disk before any other call.
@@ -59,11 +52,8 @@ pub trait Library: SharedCalls + 'static {
     fn on_applied(&mut self, index: LogIndex);
     /// The configuration in force.
     fn membership(&self) -> Membership;
-    /// Proposes these changes, or as many as this version can make at once.
-    ///
-    /// # Errors
-    /// If nothing was proposed.
-    fn propose_changes(&mut self, changes: &[Change]) -> Result<(), Refusal>;
+    /// Proposes these changes, or as many as this version can make at once. Returns `None` if it proposes nothing.
+    fn propose_changes(&mut self, changes: &[Change]) -> Option<()>;
     /// Activates the membership change in the data of a committed entry.
     fn apply_change(&mut self, data: &[u8]);
     /// For how many ticks a leader has nothing to do, at least.
@@ -76,12 +66,10 @@ pub trait SharedCalls {
     fn leads(&self) -> bool;
     /// The leader; `None` if this node knows none.
     fn leader(&self) -> Option<NodeId>;
-    /// See [`Consensus::has_committed_in_own_term`].
-    fn has_committed_in_own_term(&self) -> bool;
-    /// See [`Consensus::propose`].
-    fn propose(&mut self, data: Bytes) -> Option<EntryId>;
-    /// See [`Consensus::read_index`].
-    fn read_index(&mut self, context: Vec<u8>);
+    /// Appends an entry. Returns `None` if the library refuses.
+    fn propose(&mut self, data: &[u8]) -> Option<()>;
+    /// Begins a read, whose context is its id.
+    fn read_index(&mut self, id: u64);
     /// Everything that the node has written, durable or not.
     fn disk(&self) -> &Disk;
     /// Mutable access to [`disk`](Self::disk).
@@ -92,7 +80,7 @@ pub trait SharedCalls {
     fn role(&self) -> Role;
     /// Changes the role without an election. A candidate enters the next term, and sends nothing.
     fn set_role(&mut self, role: Role);
-    /// The progress of the other members, in any order.
+    /// The progress of the members, in any order.
     fn followers(&self) -> impl Iterator<Item = FollowerView>;
     /// Lets a tick pass. Returns whether a timeout has elapsed.
     fn tick(&mut self, election_timeout: usize) -> bool;
@@ -144,12 +132,8 @@ macro_rules! implement_shared_calls {
             }
 
             fn followers(&self) -> impl Iterator<Item = FollowerView> {
-                let others = self.raft.prs().iter().filter(|(number, _)| **number != self.raft.id);
-                others.map(|(number, progress)| FollowerView {
-                    node: NodeId::new(*number),
-                    matched: LogIndex(progress.matched),
-                    next: LogIndex(progress.next_idx),
-                    given_up: false,
+                self.raft.prs().iter().map(|(number, it)| {
+                    FollowerView::new(NodeId::new(*number), LogIndex(it.matched), LogIndex(it.next_idx))
                 })
             }
 
@@ -186,17 +170,12 @@ macro_rules! implement_shared_calls {
                 NodeId::try_new(self.raft.leader_id)
             }
 
-            fn has_committed_in_own_term(&self) -> bool {
-                self.raft.raft_log.match_term(self.raft.raft_log.committed, self.raft.term)
+            fn propose(&mut self, data: &[u8]) -> Option<()> {
+                $raft::RawNode::propose(self, Vec::new(), data.to_vec()).ok()
             }
 
-            fn propose(&mut self, data: Bytes) -> Option<EntryId> {
-                $raft::RawNode::propose(self, Vec::new(), data.to_vec()).ok()?;
-                Some(EntryId::new(self.raft.term, self.raft.raft_log.last_index()))
-            }
-
-            fn read_index(&mut self, context: Vec<u8>) {
-                $raft::RawNode::read_index(self, context);
+            fn read_index(&mut self, id: u64) {
+                $raft::RawNode::read_index(self, id.to_le_bytes().into());
             }
         }
     };
@@ -208,40 +187,15 @@ implement_shared_calls!(raft_0_4);
 /// The disk as the library's `Storage`.
 pub struct DiskStorage(pub Disk);
 
-/// The library as the service sees it.
-pub(super) struct AsConsensus<'a, L>(pub(super) &'a mut L);
-
-impl<L: SharedCalls> Consensus for AsConsensus<'_, L> {
-    fn leads(&self) -> bool {
-        self.0.leads()
-    }
-
-    fn leader(&self) -> Option<NodeId> {
-        self.0.leader()
-    }
-
-    fn has_committed_in_own_term(&self) -> bool {
-        self.0.has_committed_in_own_term()
-    }
-
-    fn propose(&mut self, data: Bytes) -> Option<EntryId> {
-        self.0.propose(data)
-    }
-
-    fn read_index(&mut self, context: Vec<u8>) {
-        self.0.read_index(context);
-    }
-}
-
 /// The settings that both versions have.
 macro_rules! shared_config {
     ($raft:ident, $settings:expr, $ticks:expr, $disk:expr) => {
         $raft::Config {
             id: $settings.id.get(),
-            election_tick: $ticks.election_min,
-            heartbeat_tick: $ticks.heartbeat,
-            min_election_tick: $ticks.election_min,
-            max_election_tick: $ticks.election_max,
+            election_tick: $ticks.election_min as usize,
+            heartbeat_tick: $ticks.heartbeat as usize,
+            min_election_tick: $ticks.election_min as usize,
+            max_election_tick: $ticks.election_max as usize,
             applied: $disk.snapshot().map_or(0, |snapshot| snapshot.last.index.0),
             max_size_per_msg: $settings.max_batch_bytes as u64,
             max_inflight_msgs: $settings.max_inflight_messages,

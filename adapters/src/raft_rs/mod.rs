@@ -1,4 +1,4 @@
-//! raft-rs as a [`Replica`]: passes each input to the library, and converts each `Ready` that it returns to effects.
+//! raft-rs as a [`RaftLibrary`]: passes each event to the library, and carries out each `Ready` that it returns.
 
 mod inputs;
 mod outputs;
@@ -9,33 +9,26 @@ mod version_0_4;
 mod convert;
 mod message_facts;
 
-use crate::ticks::Ticks;
 use library::{DiskStorage, Library};
 use raft::eraftpb::Message;
 use seaworthy_core::config::Config as Settings;
-use seaworthy_core::membership::Membership;
-use seaworthy_core::types::LogIndex;
-use seaworthy_sim::observation::{HardStateFact, LogFacts, SnapshotFact};
-use seaworthy_sim::prelude::*;
-use seaworthy_sim::replica::disk_content::{Disk, Write};
-use seaworthy_sim::replica::kv_service::KvService;
-use seaworthy_sim::replica::{InitialState, MessageFacts, WriteFacts};
+use seaworthy_sim::raft_library::*;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 /// raft-rs 0.7.0.
-pub type RaftRs07 = RaftRs<raft::RawNode<DiskStorage>>;
+pub type RaftRs07 = RaftNode<RaftRs<raft::RawNode<DiskStorage>>>;
 
 /// raft-rs 0.4.0.
-pub type RaftRs04 = RaftRs<raft_0_4::RawNode<DiskStorage>>;
+pub type RaftRs04 = RaftNode<RaftRs<raft_0_4::RawNode<DiskStorage>>>;
 
-/// A key-value server on the version `L` of raft-rs.
+/// A node of the version `L` of raft-rs.
 ///
 /// - The library's disk contains everything that the server has written, durable or not. The simulated disk follows it.
 /// - A `Ready` is reported as persisted when all writes up to and including its own are durable.
 pub struct RaftRs<L> {
     library: L,
-    service: KvService,
-    ticks: Ticks,
+    /// The current election timeout, in ticks. The library would draw its own from the operating system.
+    election_timeout: usize,
     settings: Settings,
     bugs: Vec<&'static str>,
     /// A copy of the library's configuration.
@@ -55,137 +48,116 @@ pub struct RaftRs<L> {
     sent_snapshots: BTreeMap<NodeId, Instant>,
     /// The contexts of the forwarded reads that it has received as a leader.
     forwarded_reads: BTreeSet<Vec<u8>>,
-    /// Term and leader after the last step.
+    /// Term and leader after the last event.
     leader: (Term, Option<NodeId>),
 }
 
-impl<L: Library> Replica for RaftRs<L> {
+impl<L: Library> RaftLibrary for RaftRs<L> {
     const SYSTEM: &'static str = L::SYSTEM;
     const CAPABILITIES: Capabilities = L::CAPABILITIES;
     const BUGS: &'static [&'static str] = L::BUGS;
+    // More ticks give election timeouts more possible values.
+    const TICKS_PER_HEARTBEAT: u32 = 10;
 
-    type Application = Store;
     type Message = Message;
-    type Write = Write;
-    type DurableState = Disk;
 
     fn design() -> Design {
         // The library silently drops a read that arrives before the leader's first commit.
         Design::new().no_early_reads()
     }
 
-    fn founding_disk(initial: &InitialState) -> Disk {
-        Disk::founding(initial)
-    }
-
-    fn persist(disk: &mut Disk, write: Write) {
-        disk.write(write);
-    }
-
-    fn boot(boot: &Boot<'_>, now: Instant, disk: &Disk, effects: &mut Effects<Self>) -> Self {
-        let mut disk = disk.clone();
-        if let Some(write) = disk.name_founders_if_blank(boot) {
-            effects.write(write);
-        }
-        let service = KvService::start(boot, disk.snapshot());
-        let ticks = Ticks::new(boot.config, now);
-        let stored_commit = disk.hard_state().commit;
-        let library = L::start(boot, &ticks, disk);
+    fn start(boot: &Boot<'_>, io: &mut Io<'_, Self>) -> Self {
+        let library = L::start(boot, io.ticks(), io.disk().clone());
         let mut node = Self {
             membership: library.membership(),
             library,
-            service,
-            ticks,
+            election_timeout: 0,
             settings: boot.config.clone(),
             bugs: L::BUGS.iter().copied().filter(|bug| boot.has_bug(bug)).collect(),
-            durable: WriteSeq::ZERO,
-            disk_worked_at: now,
+            durable: io.durable(),
+            disk_worked_at: io.now(),
             installed: WriteSeq::ZERO,
             committed: LogIndex::ZERO,
-            commit_of_change: (stored_commit, WriteSeq::ZERO),
+            commit_of_change: (io.disk().hard_state().commit, WriteSeq::ZERO),
             persisting: VecDeque::new(),
             sent_snapshots: BTreeMap::new(),
             forwarded_reads: BTreeSet::new(),
             leader: (Term::ZERO, None),
         };
-        node.step(now, Input::Timeout, effects);
+        node.finish_event(true, io);
         node
     }
 
-    fn step(&mut self, now: Instant, input: InputOf<Self>, effects: &mut Effects<Self>) {
-        let timed_out = matches!(input, Input::Timeout);
-        if self.persisting.is_empty() && self.commit_of_change.1 <= self.durable
-            || matches!(input, Input::Persisted { .. })
-        {
-            self.disk_worked_at = now;
-        }
-        self.pass_time(now);
-        self.on_input(now, input, effects);
-        self.drain(now, effects);
-        self.elect_sole_voter(now, effects);
-        let leader = (self.library.hard_state().term, self.library.leader());
-        let leader_changed = leader != std::mem::replace(&mut self.leader, leader);
-        if leader_changed {
-            self.service.fail_waiting_clients(leader.1, &mut effects.replies);
-        }
-        self.service.answer_reads(now, &mut effects.replies);
-        if timed_out || leader_changed {
-            self.ticks.draw_election_timeout();
-        }
-    }
-
-    fn deadline(&self) -> Instant {
-        if self.library.leads() {
-            self.ticks.after(self.library.idle_ticks())
-        } else if self.is_voter() && self.may_campaign() {
-            self.ticks.after(self.ticks.to_election(self.library.election_elapsed()))
-        } else {
-            Instant::NEVER
-        }
-    }
-
-    fn view(&self, view: &mut View) {
-        let (state, disk) = (self.library.hard_state(), self.library.disk());
-        (view.term, view.vote, view.commit) = (state.term, state.vote, state.commit);
-        (view.role, view.leader) = (self.library.role(), self.library.leader());
-        (view.applied, view.state_hash) = (self.service.applied(), self.service.hash());
-        (view.last, view.snapshot) = (disk.last(), disk.snapshot().map(|snapshot| snapshot.last));
-        view.show_membership(&self.membership);
-        view.membership_index = view.applied;
-        view.followers.clear();
-        if view.role == Role::Leader {
-            view.followers.extend(self.library.followers());
-            view.followers.sort_by_key(|follower| follower.node);
-        }
-        if !self.has_bug(bugs::SHOWS_RAW_NEXT_INDEX) {
-            // After a delayed rejection, the library's next index can be at or below its match index (raft-rs#555).
-            for follower in &mut view.followers {
-                follower.next = follower.next.max(follower.matched.next());
+    fn handle(&mut self, event: Event<Message>, io: &mut Io<'_, Self>) {
+        let is_tick = matches!(event, Event::Tick);
+        match event {
+            Event::Tick if !self.tick(io) => {}
+            // This can arrive in the middle of `drain`.
+            Event::Compact { snapshot, compacted } => self.compact(snapshot, compacted, io),
+            event => {
+                self.watch_disk_and_snapshots(io);
+                self.on_event(event, io);
+                self.finish_event(is_tick, io);
             }
         }
-        // Messages in flight are unknown: the library forgets them whenever it probes a follower.
-        view.usage.log_entries = Some(disk.len());
-        view.usage.pending_reads = Some(self.service.pending_reads());
     }
 
-    fn application(&self) -> Option<&Store> {
-        Some(self.service.store())
+    fn state(&self) -> State {
+        let HardState { term, vote, commit } = self.library.hard_state();
+        let disk = self.library.disk();
+        State {
+            role: self.library.role(),
+            term,
+            vote,
+            leader: self.library.leader(),
+            commit,
+            last: disk.last(),
+            followers: if self.library.leads() { self.followers() } else { Vec::new() },
+            membership: Some(self.membership.clone()),
+            idle_ticks: self.idle_ticks(),
+            // Messages in flight are unknown: the library forgets them whenever it probes a follower.
+            usage: ReportedUsage { log_entries: Some(disk.len()), ..ReportedUsage::default() },
+            ..State::default()
+        }
     }
 
-    fn describe_message(from: NodeId, to: NodeId, message: &Message) -> MessageFacts {
-        message_facts::describe_message(from, to, message)
-    }
-
-    fn describe_write<'a>(write: &'a Write, log: &mut LogFacts) -> WriteFacts<'a> {
-        write.describe(log)
-    }
-
-    fn describe_durable<'a>(disk: &'a Disk, log: &mut LogFacts) -> (HardStateFact, Option<SnapshotFact<'a>>) {
-        disk.describe(log)
+    fn describe(message: &Message) -> (Term, RaftMessage) {
+        (Term(message.term), message_facts::describe(message))
     }
 }
 
-impl<L> RaftRs<L> {
+impl<L: Library> RaftRs<L> {
+    fn finish_event(&mut self, has_timed_out: bool, io: &mut Io<'_, Self>) {
+        self.drain(io);
+        self.elect_sole_voter(io);
+        let leader = (self.library.hard_state().term, self.library.leader());
+        if leader != std::mem::replace(&mut self.leader, leader) || has_timed_out {
+            let Ticks { election_min, election_max, .. } = io.ticks();
+            self.election_timeout = io.random(election_min..election_max) as usize;
+        }
+    }
+
+    fn idle_ticks(&self) -> u64 {
+        if self.library.leads() {
+            self.library.idle_ticks() as u64
+        } else if self.is_voter() && self.may_campaign() {
+            self.election_timeout.saturating_sub(self.library.election_elapsed()) as u64
+        } else {
+            u64::MAX
+        }
+    }
+
+    fn followers(&self) -> Vec<FollowerView> {
+        let mut followers = Vec::from_iter(self.library.followers());
+        if !self.has_bug(bugs::SHOWS_RAW_NEXT_INDEX) {
+            // After a delayed rejection, the library's next index can be at or below its match index (raft-rs#555).
+            for follower in &mut followers {
+                follower.next = follower.next.max(follower.matched.next());
+            }
+        }
+        followers
+    }
+
     fn has_bug(&self, name: &str) -> bool {
         self.bugs.contains(&name)
     }

@@ -5,14 +5,10 @@
 
 use super::library::{DiskStorage, Library, Output, SHARED_CAPABILITIES, shared_config};
 use super::{bugs, convert};
-use crate::ticks::Ticks;
 use raft::eraftpb::{ConfChange, ConfChangeSingle, EntryType, Message};
 use raft_0_4::eraftpb::{Entry, Snapshot};
 use raft_0_4::{RaftState, RawNode, ReadOnlyOption, Storage, StorageError};
-use seaworthy_core::membership::{Change, Membership};
-use seaworthy_core::types::LogIndex;
-use seaworthy_sim::prelude::*;
-use seaworthy_sim::replica::disk_content::Disk;
+use seaworthy_sim::raft_library::*;
 
 impl Library for RawNode<DiskStorage> {
     const SYSTEM: &'static str = "raft-rs 0.4";
@@ -35,7 +31,7 @@ impl Library for RawNode<DiskStorage> {
         &[bugs::SENDS_EARLY, bugs::READS_ON_LEASE, bugs::FORGETS_TERM_AT_START, bugs::LEARNER_CONFIRMS_READ];
     const CAN_APPLY_LATER: bool = false;
 
-    fn start(boot: &Boot<'_>, ticks: &Ticks, disk: Disk) -> Self {
+    fn start(boot: &Boot<'_>, ticks: Ticks, disk: Disk) -> Self {
         let mut config = shared_config!(raft_0_4, boot.config, ticks, disk);
         if boot.has_bug(bugs::READS_ON_LEASE) {
             config.read_only_option = ReadOnlyOption::LeaseBased;
@@ -86,18 +82,18 @@ impl Library for RawNode<DiskStorage> {
 
     /// This version changes one node at a time, and cannot demote a voter: that is removed first. Operators repeat their
     /// request until all of it is done.
-    fn propose_changes(&mut self, changes: &[Change]) -> Result<(), Refusal> {
+    fn propose_changes(&mut self, changes: &[Change]) -> Option<()> {
         let before = self.membership();
-        let change = match *changes.first().ok_or(Refusal::Busy)? {
+        let change = match *changes.first()? {
             Change::AddLearner(node) if before.voters.contains(node) => Change::Remove(node),
             change => change,
         };
-        if before.simple_change(&[change]).map_err(Refusal::Change)?.voters.incoming.voters().len() < 2 {
-            return Err(Refusal::Busy);
+        if before.simple_change(&[change]).ok()?.voters.incoming.voters().len() < 2 {
+            return None;
         }
         let ConfChangeSingle { change_type, node_id, .. } = convert::to_change(change);
         let change = ConfChange { change_type, node_id, ..Default::default() };
-        self.propose_conf_change(Vec::new(), recode(&change)).map_err(|_| Refusal::Busy)
+        self.propose_conf_change(Vec::new(), recode(&change)).ok()
     }
 
     fn apply_change(&mut self, data: &[u8]) {

@@ -2,13 +2,9 @@
 
 use super::library::{DiskStorage, Library, Output, SHARED_CAPABILITIES, shared_config};
 use super::{bugs, convert};
-use crate::ticks::Ticks;
 use raft::eraftpb::{self, ConfChangeV2, Entry, EntryType, Message};
 use raft::{GetEntriesContext, RaftState, RawNode, ReadOnlyOption, Storage, StorageError};
-use seaworthy_core::membership::{Change, Membership};
-use seaworthy_core::types::LogIndex;
-use seaworthy_sim::prelude::*;
-use seaworthy_sim::replica::disk_content::Disk;
+use seaworthy_sim::raft_library::*;
 use slog::{Discard, Logger, o};
 
 impl Library for RawNode<DiskStorage> {
@@ -43,7 +39,7 @@ impl Library for RawNode<DiskStorage> {
         bugs::SEPARATES_COMMIT_FROM_CHANGE,
     ];
 
-    fn start(boot: &Boot<'_>, ticks: &Ticks, disk: Disk) -> Self {
+    fn start(boot: &Boot<'_>, ticks: Ticks, disk: Disk) -> Self {
         let mut config = shared_config!(raft, boot.config, ticks, disk);
         // The library requires at least the size of the largest message.
         config.max_uncommitted_size = config.max_size_per_msg.max(boot.config.max_uncommitted_bytes as u64);
@@ -89,12 +85,12 @@ impl Library for RawNode<DiskStorage> {
         convert::membership(&self.raft.prs().conf().to_conf_state())
     }
 
-    fn propose_changes(&mut self, changes: &[Change]) -> Result<(), Refusal> {
+    fn propose_changes(&mut self, changes: &[Change]) -> Option<()> {
         // The library checks a change only when it is committed.
-        convert::changed(&self.membership(), changes).map_err(Refusal::Change)?;
+        convert::changed(&self.membership(), changes).ok()?;
         let changes = changes.iter().copied().map(convert::to_change).collect();
         let change = ConfChangeV2 { changes, ..Default::default() };
-        self.propose_conf_change(Vec::new(), change).map_err(|_| Refusal::Busy)
+        self.propose_conf_change(Vec::new(), change).ok()
     }
 
     fn apply_change(&mut self, data: &[u8]) {
