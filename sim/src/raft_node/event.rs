@@ -101,6 +101,7 @@ pub struct State {
 }
 
 impl Default for State {
+    #[inline]
     fn default() -> Self {
         Self {
             role: Role::Follower,

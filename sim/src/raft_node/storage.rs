@@ -37,26 +37,26 @@ impl From<Disk> for Storage {
 }
 
 impl Storage {
+    #[inline]
     pub(super) fn write(&mut self, Record { write, mut own }: Record) {
-        let mut keeps_configuration = false;
-        match &write {
-            Write::HardState(_) => keeps_configuration = true,
+        let needs_scan = match &write {
+            Write::HardState(_) => false,
             Write::Append(entries) => {
                 let first = entries.first().expect("`Write::Append` needs an entry").id.index;
-                keeps_configuration =
-                    self.last_configuration < first && entries.iter().all(|entry| entry.membership.is_none());
-                self.own_entries.split_off(&first);
                 self.own_entries.extend(entries.iter().map(|entry| entry.id.index).zip(own));
+                first <= self.disk.last().index || entries.iter().any(|entry| entry.membership.is_some())
             }
-            Write::Truncate { after } => _ = self.own_entries.split_off(&after.next()),
-            Write::Snapshot { compacted, .. } => {
-                self.own_entries = self.own_entries.split_off(&compacted.next());
+            Write::Truncate { .. } => true,
+            Write::Snapshot { .. } => {
                 self.own_snapshot = own.pop();
+                true
             }
-        }
+        };
         self.disk.write(write);
-        if !keeps_configuration {
+        // Most writes neither remove an entry nor add a configuration.
+        if needs_scan {
             self.last_configuration = self.disk.last_configuration();
+            self.own_entries.retain(|index, _| self.disk.entry(*index).is_some());
         }
     }
 

@@ -31,6 +31,7 @@ impl Ticks {
 
     /// Advances to `now`, and returns how many ticks to deliver. After a long pause, one election timeout is enough to
     /// make every timer expire.
+    #[inline]
     pub(super) fn take_due(&mut self, now: Instant) -> u64 {
         let due = now.0.saturating_sub(self.last.0) / self.length;
         self.last = self.after(due);
@@ -38,11 +39,13 @@ impl Ticks {
     }
 
     /// The time of the nth tick from now.
+    #[inline]
     pub(super) fn after(&self, ticks: u64) -> Instant {
         Instant(self.last.0.saturating_add(self.length.saturating_mul(ticks)))
     }
 
     /// When to wake a library that has nothing to do before the nth tick.
+    #[inline]
     pub(super) fn deadline(&self, idle_ticks: u64) -> Instant {
         match idle_ticks {
             u64::MAX => Instant::NEVER,
