@@ -106,3 +106,11 @@ fn a_rule_whose_delayed_messages_are_all_lost_gets_a_warning() {
         assert_eq!(text.contains("every message that this rule delayed was then lost"), warns, "{text}");
     }
 }
+
+#[test]
+fn keep_reuses_the_result_of_shrink_for_a_run_that_was_never_saved() {
+    let folder = folder_with("full_raft/entry-is-replaced");
+    let failure = "a.json#inject=replaces_in_memory --seed 5";
+    run(&folder, PROGRAM, &format!("shrink {failure} -o small.json"), 0);
+    assert_contains(&run(&folder, PROGRAM, &format!("keep {failure}"), 0), &["already shrunk"]);
+}

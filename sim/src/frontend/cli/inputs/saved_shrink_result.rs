@@ -1,4 +1,4 @@
-//! The result of `shrink` in the folder of a saved failure, so that `keep` need not shrink again.
+//! The result of `shrink`, which is saved so that `keep` need not shrink again.
 
 use crate::base::catch_panic::catch_panic;
 use crate::engine::report::{Fingerprint, RunReport};
@@ -10,11 +10,12 @@ use crate::frontend::cli::terminal::output::note;
 use crate::output::artifact::{RESULT, find_artifact};
 use crate::search::shrink::{CANDIDATES, ShrunkScenario};
 use crate::simulator::Simulator;
+use std::fs;
 use std::path::{Path, PathBuf};
 
 const SHRUNK: &str = "shrink-result.json";
 
-/// Saves the result of a search that has ended by itself, if the failure has a folder. Returns the file.
+/// Saves the result of a search that has ended by itself. Returns the file.
 pub(crate) fn save(
     simulator: &Simulator,
     arguments: &FailureArguments,
@@ -28,7 +29,8 @@ pub(crate) fn save(
     let repeated = || catch_panic(|| simulator.run(&failure.scenario, failure.seed).fingerprint).ok();
     if !shrunk.stopped
         && !had_too_few
-        && let Some(path) = known.or_else(repeated).and_then(|fingerprint| path(arguments, fingerprint))
+        && let Some(path) = known.or_else(repeated).map(|fingerprint| path(arguments, fingerprint))
+        && fs::create_dir_all(path.with_file_name("")).is_ok()
         && OutputKind::ShrunkScenario.check(&path, arguments.target.as_slice()).is_ok()
     {
         // The folder may be read-only. Then `keep` shrinks again.
@@ -46,20 +48,27 @@ pub(crate) fn find(
     report: &RunReport,
 ) -> Option<ShrunkScenario> {
     let saved = || {
-        let (scenario, _) = simulator.system().load(&path(arguments, report.fingerprint)?).ok()?;
-        let seed = scenario.seeds.first().copied().unwrap_or(failure.seed);
-        let shrunk = ShrunkScenario::recognize(simulator, &scenario, seed)?;
-        (simulator.run(&scenario, seed).cause() == report.cause()
-            && scenario.injected == failure.scenario.injected)
-            .then_some(shrunk)
+        let (scenario, _) = simulator.system().load(&path(arguments, report.fingerprint)).ok()?;
+        // A result that lists no seed fails with any, but its claim describes one run, usually the one with seed 0.
+        let seeds = [scenario.seeds.first().copied().unwrap_or(0), failure.seed];
+        let shrunk =
+            seeds.into_iter().find_map(|seed| ShrunkScenario::recognize(simulator, &scenario, seed))?;
+        // Shrinking leaves out the injected bugs if the failure doesn't need them.
+        (simulator.run(&scenario, shrunk.seed).cause() == report.cause()
+            && scenario.injected.iter().all(|bug| failure.scenario.injected.contains(bug)))
+        .then_some(shrunk)
     };
     let shrunk = ShrunkScenario::recognize(simulator, &failure.scenario, failure.seed).or_else(saved)?;
     note(format_args!("already shrunk to {}", ShownSize::of(&shrunk)));
     Some(shrunk)
 }
 
-fn path(arguments: &FailureArguments, fingerprint: u64) -> Option<PathBuf> {
+/// The file is in the failure's folder, unless the run was only named by its scenario and seed.
+fn path(arguments: &FailureArguments, fingerprint: u64) -> PathBuf {
     let named = arguments.target.as_ref().and_then(|target| find_artifact(Path::new(target)));
     let mut folders = named.into_iter().chain([arguments.out.join(Fingerprint(fingerprint).to_string())]);
-    folders.find(|folder| folder.join(RESULT).is_file()).map(|folder| folder.join(SHRUNK))
+    match folders.find(|folder| folder.join(RESULT).is_file()) {
+        Some(folder) => folder.join(SHRUNK),
+        None => arguments.out.join(format!("shrunk-{}.json", Fingerprint(fingerprint))),
+    }
 }
