@@ -77,6 +77,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         let (judge, run) = self.judge();
         let (unused, nothing_checked) =
             (judge.scenario_use.take_unused(&run), judge.has_checked_nothing(&run));
+        let ignored_campaigns = judge.scenario_use.has_ignored_all_campaigns().then_some(1);
         let suspects = judge.take_suspects();
         let marks = std::mem::take(&mut self.effects.marks).into_counts();
         let points = self.effects.fault_points.points.iter();
@@ -88,6 +89,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             fault_points_fired: tree_of(points.map(|point| (point.name.clone(), point.fired))),
             marks,
             unused,
+            ignored_campaigns,
             suspects,
             ..Reached::default()
         }
