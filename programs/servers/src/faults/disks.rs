@@ -19,6 +19,10 @@ use seaworthy_wire::host::HostEvent;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn apply_to_disk(&mut self, id: NodeId, action: &Action) -> Step {
+        let cuts_power = matches!(action.fault_kind(), Some(FaultKind::CrashAt | FaultKind::TearWrite));
+        if cuts_power && !self.world.may_lose_power(id) {
+            return Ok(());
+        }
         let node = position(id);
         match *action {
             Action::FileFault { fault, nth, counts_all, after_growth, .. } => {
@@ -29,7 +33,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                     .trace
                     .note_bytes(format!("{id} {} {nth}", fault.kind().name()).as_bytes());
             }
-            Action::TearWrite { nth, counts_all, .. } if self.world.may_lose_power(id) => {
+            Action::TearWrite { nth, counts_all, .. } => {
                 self.world.nodes.machines[node].countdown = Some(Countdown::to_tear(nth, counts_all));
                 self.world.observers.trace.note_bytes(format!("{id} tear_write {nth}").as_bytes());
             }

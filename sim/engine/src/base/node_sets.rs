@@ -5,8 +5,7 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::types::NodeId;
 
 /// A set of nodes: bit n - 1 stands for node n.
-pub type Nodes = u32;
-pub type NodeSet = Nodes;
+pub type NodeSet = u32;
 
 /// The place of a node in a list of all nodes, which is also its bit in a set.
 #[inline]
@@ -15,22 +14,22 @@ pub fn position(node: NodeId) -> usize {
 }
 
 /// The set of this node alone.
-pub fn only(node: NodeId) -> Nodes {
+pub fn only(node: NodeId) -> NodeSet {
     1 << (node.get() - 1)
 }
 
 /// The nodes of a set, ascending.
-pub fn members(set: Nodes) -> impl Iterator<Item = NodeId> {
+pub fn members(set: NodeSet) -> impl Iterator<Item = NodeId> {
     (0..set.checked_ilog2().map_or(0, |last| last + 1))
         .filter(move |place| set >> place & 1 == 1)
         .map(|place| NodeId::new(u64::from(place) + 1))
 }
 
 /// The nodes of a set for which `pick` returns true.
-pub(crate) fn those_of(set: Nodes, pick: impl Fn(NodeId) -> bool) -> Nodes {
+pub(crate) fn those_of(set: NodeSet, pick: impl Fn(NodeId) -> bool) -> NodeSet {
     members(set).filter(|node| pick(*node)).map(only).sum()
 }
 
-pub(crate) fn is_quorum(quorums: &Quorums, quorum: Quorum, membership: &Membership, set: Nodes) -> bool {
+pub(crate) fn is_quorum(quorums: &Quorums, quorum: Quorum, membership: &Membership, set: NodeSet) -> bool {
     quorums.is_reached(quorum, &membership.voters, |voter| set & only(voter) != 0)
 }

@@ -1,7 +1,7 @@
 //! The grades of hosts and links, and the mishaps of single messages, syncs and pieces of work.
 
 use crate::base::excuse::Excuse;
-use crate::base::node_sets::{Nodes, only};
+use crate::base::node_sets::{NodeSet, only};
 use crate::base::time::Span;
 use seaworthy_core::types::NodeId;
 
@@ -45,7 +45,7 @@ pub struct Grades {
     /// Whether `links` is known to be as it was in the last grades.
     pub(crate) has_same_links: bool,
     /// The hosts at which something has just happened that no grade shows, such as a jump of the clock.
-    pub(crate) touched: Nodes,
+    pub(crate) touched: NodeSet,
     /// A lasting reason for which a leader may lose its leadership.
     pub(crate) unrest: Option<Excuse>,
 }
@@ -69,7 +69,7 @@ pub enum Mishap {
 
 impl Mishap {
     /// The affected host, or both ends of the affected link. `None` if the mishap only threatens a leader's stability.
-    pub(crate) fn hosts(self) -> Option<Nodes> {
+    pub(crate) fn hosts(self) -> Option<NodeSet> {
         match self {
             Self::LostMessage { from, to } | Self::LateMessage { from, to } => Some(only(from) | only(to)),
             Self::SlowHeartbeat => None,

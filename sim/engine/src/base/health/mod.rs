@@ -15,7 +15,7 @@ pub(crate) use grades::{Grades, HostGrade, LinkGrade, Mishap};
 pub(crate) use thresholds::Thresholds;
 
 use crate::base::excuse::Excuse;
-use crate::base::node_sets::{Nodes, members, only, position};
+use crate::base::node_sets::{NodeSet, members, only, position};
 use crate::base::time::{Span, Time};
 use seaworthy_core::types::NodeId;
 
@@ -27,9 +27,9 @@ pub(crate) struct Health {
     /// By sender, then receiver.
     links: Vec<Part<LinkGrade>>,
     /// The nodes that run and are not paused.
-    pub(crate) responding: Nodes,
+    pub(crate) responding: NodeSet,
     /// The nodes whose hosts have been slow at any time.
-    pub(crate) were_slow: Nodes,
+    pub(crate) were_slow: NodeSet,
     /// When a fault last began or ended anywhere, or an operator acted. Mishaps do not count.
     pub(crate) changed_at: Time,
     /// See [`Grades::unrest`].
@@ -133,8 +133,8 @@ impl Health {
             let has_changed =
                 (host.grade, host.duration) != (grade, sync) || grades.touched >> place & 1 == 1;
             host.regrade(at, (grade, sync), grade.excuse(), has_changed);
-            self.responding |= Nodes::from(grade != HostGrade::Stopped) << place;
-            self.were_slow |= Nodes::from(HostGrade::Stopped < grade && grade < HostGrade::Reliable) << place;
+            self.responding |= NodeSet::from(grade != HostGrade::Stopped) << place;
+            self.were_slow |= NodeSet::from(HostGrade::Stopped < grade && grade < HostGrade::Reliable) << place;
             any |= has_changed;
         }
         let links = if grades.has_same_links { &[][..] } else { &grades.links };
@@ -181,8 +181,8 @@ impl Health {
     }
 
     /// All nodes.
-    pub(crate) fn nodes(&self) -> Nodes {
-        Nodes::MAX.unbounded_shr(Nodes::BITS - self.hosts.len() as u32)
+    pub(crate) fn nodes(&self) -> NodeSet {
+        NodeSet::MAX.unbounded_shr(NodeSet::BITS - self.hosts.len() as u32)
     }
 
     #[inline]
@@ -222,14 +222,14 @@ impl Health {
     }
 
     /// Whether the [last event](Health::last_event) of these nodes has been over for so long by `now`.
-    pub(crate) fn is_steady_for(&self, set: Nodes, span: Span, now: Time) -> Result<(), Excuse> {
+    pub(crate) fn is_steady_for(&self, set: NodeSet, span: Span, now: Time) -> Result<(), Excuse> {
         // Most runs are too short, and need no look at their links.
         LastFault::default().is_over_for(span, now)?;
         self.last_event(set).is_over_for(span, now)
     }
 
     /// The last fault, mishap or change of these hosts and the links between them.
-    pub(crate) fn last_event(&self, set: Nodes) -> LastFault {
+    pub(crate) fn last_event(&self, set: NodeSet) -> LastFault {
         let (mut fault, mut changed_at) = (LastFault::default(), Time::ZERO);
         let count = self.hosts.len();
         for from in 0..count {
@@ -249,7 +249,7 @@ impl Health {
     }
 
     /// When another node last began or ceased to reach one of these. Only for a set that no other node reaches.
-    pub(crate) fn last_change_around(&self, set: Nodes) -> Time {
+    pub(crate) fn last_change_around(&self, set: NodeSet) -> Time {
         let change = |inside, outside| {
             let [one, other] =
                 [(inside, outside), (outside, inside)].map(|(from, to)| &self.links[self.place(from, to)]);
@@ -275,13 +275,13 @@ impl Health {
     }
 
     /// How long a message and a sync usually take at most among these nodes, twice each.
-    pub(crate) fn round_trip(&self, set: Nodes) -> Span {
+    pub(crate) fn round_trip(&self, set: NodeSet) -> Span {
         let sync = members(set).map(|node| self.hosts[position(node)].duration).max().unwrap_or_default();
         let latency = self.links_within(set).map(|link| link.duration).max().unwrap_or_default();
         Span(latency.0.saturating_add(sync.0).saturating_mul(2))
     }
 
-    fn links_within(&self, set: Nodes) -> impl Iterator<Item = &Part<LinkGrade>> {
+    fn links_within(&self, set: NodeSet) -> impl Iterator<Item = &Part<LinkGrade>> {
         members(set)
             .flat_map(move |from| members(set & !only(from)).map(move |to| &self.links[self.place(from, to)]))
     }

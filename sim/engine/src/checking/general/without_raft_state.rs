@@ -5,7 +5,7 @@ use super::exactly_once::{ExactlyOnce, Execution};
 use super::replicas_agree::ReplicasAgree;
 use crate::base::capabilities::Shows;
 use crate::base::node_role::NodeRoles;
-use crate::base::node_sets::{Nodes, only};
+use crate::base::node_sets::{NodeSet, only};
 use crate::base::observation::View;
 use crate::base::property::{About, Sentence, Unchecked, Violation, rule};
 use crate::base::short_text::{entry_count, ordinal};
@@ -31,7 +31,7 @@ pub(crate) struct WithoutRaftState {
     /// Whether these checks have taken over from those of a Raft. Its figures have other limits, and it need not bring back a
     /// node that has lost its disk.
     is_raft: bool,
-    lost_disks: Nodes,
+    lost_disks: NodeSet,
     /// The highest index of a request whose client has its answer.
     acknowledged: LogIndex,
     /// The applied index and the membership of each node that runs.

@@ -3,7 +3,7 @@
 //! A node learns only from messages, so the recent deliveries say all that it can know. A step merely records its delivery. The
 //! chains of messages are followed when a checker asks, which it does once for each read and each extension of a lease.
 
-use crate::base::node_sets::{Nodes, members, only, position};
+use crate::base::node_sets::{NodeSet, members, only, position};
 use crate::base::property::{About, Sentence};
 use crate::base::quorums::MAX_NODES;
 use crate::base::time::Time;
@@ -41,7 +41,7 @@ struct Hop {
 /// Something that only `nodes` know at the moment `since`, such as the arrival of a read.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct News {
-    pub(crate) nodes: Nodes,
+    pub(crate) nodes: NodeSet,
     pub(crate) since: Moment,
 }
 
@@ -63,9 +63,9 @@ impl Heard {
 
     /// The nodes that `node` has heard from after the news had reached them, and `node` itself. If the news is older than the
     /// record, any node may have answered.
-    pub(crate) fn answers(&self, node: NodeId, news: News) -> Nodes {
+    pub(crate) fn answers(&self, node: NodeId, news: News) -> NodeSet {
         if !self.reaches_back_to(news.since) {
-            return Nodes::MAX;
+            return NodeSet::MAX;
         }
         let hops = self.hops_since(news.since);
         let mut informed_in: PerNode<u64> = [u64::MAX; _];
@@ -77,7 +77,7 @@ impl Heard {
             let is_source = news.nodes >> from & 1 == 1 && news.since <= hop.sent;
             if is_source || informed_in[from] <= hop.sent.step {
                 informed_in[to] = informed_in[to].min(hop.arrived.step);
-                answers |= Nodes::from(hop.arrived.step <= latest[to].step) << from;
+                answers |= NodeSet::from(hop.arrived.step <= latest[to].step) << from;
             }
         }
         answers
@@ -86,7 +86,7 @@ impl Heard {
     /// Says why the `silent` nodes are not among the [`answers`](Self::answers) to `node`, beginning with the node that came
     /// closest. `event` names the news, as in `the read began`.
     #[cold]
-    pub(crate) fn explain_silence(&self, node: NodeId, silent: Nodes, since: Time, event: &str) -> Sentence {
+    pub(crate) fn explain_silence(&self, node: NodeId, silent: NodeSet, since: Time, event: &str) -> Sentence {
         let latest = latest_moments(&self.hops, node);
         let mut silent = Vec::from_iter(members(silent));
         silent.sort_by_key(|other| Reverse(latest[position(*other)]));

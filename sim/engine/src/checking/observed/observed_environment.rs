@@ -1,7 +1,7 @@
 //! The health of the hosts and links, and when the nodes last did what gives a cluster time again.
 
 use crate::base::health::{Health, HostGrade};
-use crate::base::node_sets::{Nodes, only};
+use crate::base::node_sets::{NodeSet, only};
 use crate::base::time::Time;
 use seaworthy_core::types::{NodeId, Term};
 
@@ -20,7 +20,7 @@ pub(crate) struct ObservedEnvironment {
     /// The last node that was told to transfer its leadership, with its term at that time.
     pub(crate) told_to_transfer: Option<(Term, NodeId)>,
     /// The nodes that have written to a disk that does not work, since the last change of the health.
-    stalled: Nodes,
+    stalled: NodeSet,
     /// When the last of them did so for the first time. The fault of a disk has no effect before that.
     pub(crate) stalled_at: Time,
 }

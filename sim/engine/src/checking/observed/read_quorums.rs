@@ -1,7 +1,7 @@
 //! Which nodes must answer to confirm a read or to support a lease.
 
 use super::observed_cluster::{ObservedCluster, ObservedNode};
-use crate::base::node_sets::{Nodes, is_quorum, only};
+use crate::base::node_sets::{NodeSet, is_quorum, only};
 use crate::base::quorums::Quorum;
 use crate::base::time::Time;
 use seaworthy_core::membership::Membership;
@@ -14,7 +14,7 @@ impl ObservedCluster {
         &self,
         node: NodeId,
         current: &Membership,
-        answers: Nodes,
+        answers: NodeSet,
         since: Time,
     ) -> bool {
         let blocks = |membership: &Membership| blocks_elections(self, membership, answers);
@@ -26,14 +26,14 @@ impl ObservedCluster {
             || users.any(|user| blocks(&user.membership) || is_committed_quorum(self, user, answers))
     }
 
-    pub(crate) fn voters_of(&self, membership: &Membership) -> Nodes {
+    pub(crate) fn voters_of(&self, membership: &Membership) -> NodeSet {
         self.nodes().map(|node| node.id).filter(|node| membership.voters.contains(*node)).map(only).sum()
     }
 }
 
 /// Whether the other voters are too few for an election, in each half of a joint configuration. Of an even number of voters, half
 /// is enough for that.
-fn blocks_elections(observed: &ObservedCluster, membership: &Membership, answers: Nodes) -> bool {
+fn blocks_elections(observed: &ObservedCluster, membership: &Membership, answers: NodeSet) -> bool {
     [&membership.voters.incoming, &membership.voters.outgoing].iter().all(|half| {
         let others = half.voters().iter().filter(|voter| answers & only(**voter) == 0).count();
         others < observed.design.quorums.size(Quorum::Election, half.voters().len())
@@ -41,7 +41,7 @@ fn blocks_elections(observed: &ObservedCluster, membership: &Membership, answers
 }
 
 /// While a change of one server is not committed, every quorum of the old configuration overlaps those of the new one.
-fn is_committed_quorum(observed: &ObservedCluster, user: &ObservedNode, answers: Nodes) -> bool {
+fn is_committed_quorum(observed: &ObservedCluster, user: &ObservedNode, answers: NodeSet) -> bool {
     let committed = user.configurations.at(user.last_view.commit);
     !user.membership.is_joint() && is_quorum(&observed.design.quorums, Quorum::Commit, committed, answers)
 }

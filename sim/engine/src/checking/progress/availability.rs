@@ -23,7 +23,7 @@
 
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::{HostGrade, LastFault, LinkGrade};
-use crate::base::node_sets::{Nodes, is_quorum, members, those_of};
+use crate::base::node_sets::{NodeSet, is_quorum, members, those_of};
 use crate::base::observation::RequestKind;
 use crate::base::property::{About, Property, Violation};
 use crate::base::quorums::Quorum;
@@ -210,7 +210,7 @@ fn working_quorum(observed: &ObservedCluster) -> Option<Vec<NodeId>> {
     let connected_to = |one: NodeId, least: LinkGrade| {
         those_of(health.responding, |other| one == other || least <= health.between(one, other))
     };
-    let connected: Vec<Nodes> =
+    let connected: Vec<NodeSet> =
         observed.nodes().map(|node| connected_to(node.id, LinkGrade::Lossy)).collect();
     let persists = those_of(health.responding, |node| {
         observed.environment.has_working_disk(node) && !observed.node(node).lost_disk_as_voter
@@ -224,7 +224,7 @@ fn working_quorum(observed: &ObservedCluster) -> Option<Vec<NodeId>> {
             return None;
         }
     }
-    let catches_up_soon = |one: NodeId, set: Nodes| {
+    let catches_up_soon = |one: NodeId, set: NodeSet| {
         members(set).all(|other| catches_up_soon(observed.node(one), observed.node(other), committed))
     };
     let in_use = responding_voters(observed).map(|node| &*node.membership);

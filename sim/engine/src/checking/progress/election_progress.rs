@@ -16,7 +16,7 @@ use super::ProgressSettings;
 use crate::base::capabilities::Activation;
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::{Health, LastFault, LinkGrade};
-use crate::base::node_sets::{Nodes, is_quorum, members, only, those_of};
+use crate::base::node_sets::{NodeSet, is_quorum, members, only, those_of};
 use crate::base::observation::View;
 use crate::base::property::{About, Property, Violation};
 use crate::base::quorums::Quorum;
@@ -129,7 +129,7 @@ impl ElectionProgress {
     fn allows_election(
         &self,
         observed: &ObservedCluster,
-        group: Nodes,
+        group: NodeSet,
         candidate: NodeId,
     ) -> Result<(), Excuse> {
         let rivals = those_of(group, |node| node != candidate && !observed.node(node).is_blank());
@@ -144,7 +144,7 @@ impl ElectionProgress {
 }
 
 /// The nodes that respond, and from which or to which a message can get from `first`, directly or through others.
-fn group_of(health: &Health, first: NodeId) -> Nodes {
+fn group_of(health: &Health, first: NodeId) -> NodeSet {
     let is_linked = |one, other| health.link(one, other).max(health.link(other, one)) != LinkGrade::Blocked;
     let mut group = only(first);
     loop {
@@ -161,9 +161,9 @@ fn group_of(health: &Health, first: NodeId) -> Nodes {
 fn voters_for(
     observed: &ObservedCluster,
     candidate: &ObservedNode,
-    group: Nodes,
+    group: NodeSet,
     activation: Activation,
-) -> Option<Nodes> {
+) -> Option<NodeSet> {
     let (committed_at, committed) = observed.committed_log.configurations.latest();
     let own = &*candidate.membership;
     // It may have the only log that can win (thesis §4.2.2).

@@ -16,14 +16,13 @@
 
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::{Health, LastFault};
-use crate::base::node_sets::{Nodes, is_quorum, members, only, those_of};
+use crate::base::node_sets::{NodeSet, is_quorum, members, only, those_of};
 use crate::base::observation::{RequestKind, View};
 use crate::base::property::{About, Property, Violation};
 use crate::base::quorums::{Quorum, Quorums};
 use crate::base::time::{Span, Time};
-use crate::checking::Observation;
+use crate::checking::{Observation, violation};
 use crate::checking::observed::observed_cluster::position;
-use crate::checking::violation;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::role::Role;
@@ -42,7 +41,7 @@ pub(crate) struct NodeAvailability {
     /// Node n is at position n - 1.
     nodes: Vec<Reader>,
     /// The nodes that have lost their disk at any time.
-    lost_disks: Nodes,
+    lost_disks: NodeSet,
     /// The number of answers so far that needed a quorum.
     answers: u64,
     pub(super) attempts: Attempts,
@@ -197,7 +196,7 @@ impl NodeAvailability {
         if has_quorum { Ok(()) } else { everywhere() }
     }
 
-    fn followers_of(&self, leader: NodeId, health: &Health) -> Nodes {
+    fn followers_of(&self, leader: NodeId, health: &Health) -> NodeSet {
         those_of(health.responding & !self.lost_disks, |other| {
             let other = &self.nodes[position(other)];
             (other.term, other.leader) == (self.nodes[position(leader)].term, Some(leader))

@@ -13,7 +13,7 @@
 use super::repeated_refusals::Refusals;
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::{Health, LastFault, Mishap};
-use crate::base::node_sets::{Nodes, only};
+use crate::base::node_sets::{NodeSet, only};
 use crate::base::observation::View;
 use crate::base::property::{Evidence, Violation, rule};
 use crate::base::time::{Span, Time};
@@ -41,7 +41,7 @@ pub(crate) struct RequestsAnswered {
     latest: Vec<(SessionId, u64)>,
     refusals: Refusals,
     /// The nodes that respond, if they and their links are all reliable. Otherwise none.
-    healthy: Nodes,
+    healthy: NodeSet,
     /// When the health or a configuration last changed, or the last mishap ends.
     changed_at: Time,
     /// The change at `changed_at`, or the fault that is still active.

@@ -5,7 +5,7 @@
 //! - It keeps those entries for the rest of the term, because the leader may commit them at any time.
 //! - A leader does not raise a match index on an acknowledgement from an earlier term.
 
-use crate::base::node_sets::{Nodes, only, position};
+use crate::base::node_sets::{NodeSet, only, position};
 use crate::base::observation::{Promise, View};
 use crate::base::property::{About, Violation, rule};
 use crate::checking::delivery::Delivery;
@@ -23,7 +23,7 @@ pub(crate) struct Acknowledgements {
     /// The highest index that each follower has acknowledged in its latest term, since it started.
     sent: PerNode<(Term, LogIndex)>,
     /// For each leader, the followers whose replies of that term it has received.
-    received: PerNode<(Term, Nodes)>,
+    received: PerNode<(Term, NodeSet)>,
     /// The sender and the term of the message in the current step, if it is an acknowledgement from an earlier term.
     outdated: Option<(NodeId, Term)>,
 }

@@ -11,7 +11,7 @@
 //! refusal does not count, because the attempt may be in a log by then.
 
 use crate::base::history::ClientId;
-use crate::base::node_sets::{Nodes, only, position};
+use crate::base::node_sets::{NodeSet, only, position};
 use crate::base::observation::{RequestKind, View};
 use crate::base::property::{About, Property, Violation, rule};
 use crate::base::sorted_map::SortedMap;
@@ -191,7 +191,7 @@ impl ConfirmedReads {
             return Ok(());
         }
         if let Leases::Hidden(length) = self.leases {
-            news = News { nodes: Nodes::MAX, since: Moment::first_at(began.before(length)) };
+            news = News { nodes: NodeSet::MAX, since: Moment::first_at(began.before(length)) };
         }
         let answers = observed.heard.answers(view.node, news);
         if observed.rules_out_newer_leader(view.node, &view.membership, answers, news.since.at)

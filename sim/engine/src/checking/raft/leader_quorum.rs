@@ -4,7 +4,7 @@
 //! The votes are counted from the messages that left the voters, not from the leader's own count. They are then counted again
 //! without those that are still in flight: a candidate that wins too early has counted something else, such as pre-votes.
 
-use crate::base::node_sets::{Nodes, only};
+use crate::base::node_sets::{NodeSet, only};
 use crate::base::observation::View;
 use crate::base::property::{About, Violation, rule};
 use crate::base::quorums::Quorum;
@@ -25,7 +25,7 @@ pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(),
 pub(crate) fn on_arrived_votes(
     observed: &ObservedCluster,
     view: &View,
-    voters: Nodes,
+    voters: NodeSet,
 ) -> Result<(), Violation> {
     let has_arrived = |voter| voter == view.node || voters & only(voter) != 0;
     count_votes(observed, view, &has_arrived, "whose votes had reached it")

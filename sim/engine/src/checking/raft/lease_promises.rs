@@ -10,7 +10,7 @@
 //! Nodes do not report how long they promise. It is the shortest election timeout in the thesis, and the longest one in some libraries.
 //! The first lease of a term tells them apart, because it cannot count from before the campaign.
 
-use crate::base::node_sets::{Nodes, only, position};
+use crate::base::node_sets::{NodeSet, only, position};
 use crate::base::observation::View;
 use crate::base::property::{About, PropertyRule, Sentence, Violation, rule};
 use crate::base::time::{Span, Time};
@@ -61,9 +61,9 @@ struct Lease {
     /// The time of the earliest message whose answer can support it.
     since: Time,
     /// The nodes whose promises may last until its end, and that have not voted since.
-    supporters: Nodes,
+    supporters: NodeSet,
     /// The nodes that have supported any lease of this term.
-    all_supporters: Nodes,
+    all_supporters: NodeSet,
     /// The most time that was ever left of it.
     length: Span,
     given_up_at: Option<Time>,
@@ -300,7 +300,7 @@ fn supporters(
     observed: &ObservedCluster,
     leader: NodeId,
     start_for: impl Fn(NodeId) -> Time,
-) -> (Nodes, Time) {
+) -> (NodeSet, Time) {
     let mut supporters = only(leader);
     let mut earliest = Time(u64::MAX);
     // Nodes whose clocks run at the same speed share one search.

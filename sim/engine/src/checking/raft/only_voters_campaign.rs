@@ -4,7 +4,7 @@
 //! cannot know which of those will stay. With the declaration `learners_campaign`, a learner may also campaign after a
 //! candidate with an older log has asked for its vote, because that candidate may need it.
 
-use crate::base::node_sets::{Nodes, only};
+use crate::base::node_sets::{NodeSet, only};
 use crate::base::observation::View;
 use crate::base::property::{About, Violation, rule};
 use crate::checking::observed::node_and_membership_text::{MembershipText, NodeAtTerm};
@@ -15,7 +15,7 @@ use seaworthy_core::types::{EntryId, NodeId};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct OnlyVotersCampaign {
     /// The nodes that a candidate with an older log has asked for a vote, since they last took entries from a leader.
-    blocking: Nodes,
+    blocking: NodeSet,
 }
 
 impl OnlyVotersCampaign {

@@ -3,7 +3,7 @@
 //! A voter compares logs in a transfer too (thesis §3.10). The target was up to date when it was told to campaign, so skipping the
 //! comparison rarely elects a wrong leader. In any other election, `leader_completeness` soon sees the consequence.
 
-use crate::base::node_sets::{Nodes, only, position};
+use crate::base::node_sets::{NodeSet, only, position};
 use crate::base::observation::{Promise, View};
 use crate::base::property::{About, Violation, rule};
 use crate::checking::delivery::Delivery;
@@ -16,7 +16,7 @@ use std::cmp::Ordering;
 #[derive(Debug, Default)]
 pub(crate) struct ReceivedVotes {
     /// For each candidate, the nodes whose votes in that term have reached it.
-    votes: PerNode<(Term, Nodes)>,
+    votes: PerNode<(Term, NodeSet)>,
     /// The latest term in which each node was told to campaign.
     told_in: PerNode<Option<Term>>,
     /// The request in the current step, if it comes from the target of a transfer whose log is older than the voter's.
@@ -58,12 +58,12 @@ impl ReceivedVotes {
     }
 
     /// The nodes whose votes in its current term have reached a node. Once a later vote has, any may have.
-    pub(crate) fn voters_for(&self, view: &View) -> Nodes {
+    pub(crate) fn voters_for(&self, view: &View) -> NodeSet {
         let (term, voters) = self.votes[position(view.node)];
         match term.cmp(&view.term) {
             Ordering::Less => 0,
             Ordering::Equal => voters,
-            Ordering::Greater => Nodes::MAX,
+            Ordering::Greater => NodeSet::MAX,
         }
     }
 

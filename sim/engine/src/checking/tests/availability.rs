@@ -2,12 +2,11 @@
 
 use super::scripted_cluster::ScriptedCluster;
 use crate::base::health::{Grades, HostGrade, LinkGrade};
-use crate::base::node_sets::Nodes;
+use crate::base::node_sets::NodeSet;
 use crate::base::observation::RequestKind;
 use crate::base::property::Property::Availability;
 use crate::base::time::{Span, Time};
-use crate::checking::Observation;
-use crate::checking::Patience;
+use crate::checking::{Observation, Patience};
 use seaworthy_core::raft::ReadMode;
 
 const READ: RequestKind = RequestKind::Read(ReadMode::Leader);
@@ -35,7 +34,7 @@ fn grades(links: &[(usize, usize)], hanging: &[usize]) -> Grades {
     let mut grades = Grades {
         hosts: (1..=5).map(|node| (host(node), Span::ZERO)).collect(),
         links: vec![(LinkGrade::Blocked, Span::ZERO); 5 * 5],
-        touched: Nodes::MAX,
+        touched: NodeSet::MAX,
         ..Grades::default()
     };
     grade_links(&mut grades, links, LinkGrade::Lossy);

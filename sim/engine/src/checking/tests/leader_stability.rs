@@ -3,7 +3,7 @@
 use super::scripted_cluster::ScriptedCluster;
 use crate::base::excuse::Excuse;
 use crate::base::health::Grades;
-use crate::base::node_sets::Nodes;
+use crate::base::node_sets::NodeSet;
 use crate::base::property::Property::LeaderStability;
 use crate::base::time::{Span, Time};
 use crate::checking::observation::Observation;
@@ -16,7 +16,7 @@ fn led(calm: bool) -> ScriptedCluster {
     cluster.elect(1, &[2]);
     cluster.adopt(3, 1, None);
     let unrest = (!calm).then_some(Excuse::FrequentFaults);
-    let grades = Grades { touched: Nodes::MAX, unrest, ..Grades::default() };
+    let grades = Grades { touched: NodeSet::MAX, unrest, ..Grades::default() };
     cluster.observe(&Observation::Graded { at: Time(1_000), grades: &grades });
     cluster
 }

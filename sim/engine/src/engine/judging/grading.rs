@@ -3,7 +3,7 @@
 use super::{Judge, Situation, Stop};
 use crate::base::excuse::Excuse;
 use crate::base::health::{Grades, HostGrade, LinkGrade, Mishap, Thresholds};
-use crate::base::node_sets::Nodes;
+use crate::base::node_sets::NodeSet;
 use crate::base::time::{Span, Time};
 use crate::checking::Observation;
 use crate::engine::host::{Host, position};
@@ -173,10 +173,10 @@ impl<R: Replica> Judge<R> {
 
     /// Notes something that has happened to these hosts whatever their grades: a crash, a start, a jump of the clock, a
     /// fault point, or an instruction of an operator.
-    pub(crate) fn touch(&mut self, hosts: Nodes, now: Time) {
+    pub(crate) fn touch(&mut self, hosts: NodeSet, now: Time) {
         self.grading.grades.touched |= hosts;
         (self.grading.due_at, self.grading.touched_at) = (Time::ZERO, now);
-        if hosts != Nodes::MAX {
+        if hosts != NodeSet::MAX {
             self.grading.disturbed_at = now;
         }
     }

@@ -7,7 +7,7 @@ use super::command_source::OldKey;
 use super::retries::{Backoff, next_node};
 use crate::base::declaration::Declaration;
 use crate::base::history::{ClientId, OperationId};
-use crate::base::node_sets::{Nodes, members, only};
+use crate::base::node_sets::{NodeSet, members, only};
 use crate::base::property::{About, Violation, rule};
 use crate::base::service::{FinalAnswers, Service};
 use crate::base::short_text::{listed, printable};
@@ -39,7 +39,7 @@ pub(super) struct FinalNodeCheck {
     current: SortedMap<ClientId, Call>,
     given_up: Vec<Call>,
     /// The nodes that have been given up.
-    lost: Nodes,
+    lost: NodeSet,
     /// Whether a node has answered a read only after the final reads.
     has_late_reader: bool,
     doubted: SortedSet<Service>,
@@ -150,7 +150,7 @@ impl FinalNodeCheck {
     pub(super) fn begin_stage(
         &mut self,
         now: Time,
-        (nodes, excused): (&[NodeId], Nodes),
+        (nodes, excused): (&[NodeId], NodeSet),
         services: &[Service],
         old_keys: &[OldKey],
     ) -> Option<Stage> {
@@ -185,7 +185,7 @@ impl FinalNodeCheck {
             .collect()
     }
 
-    fn call_silent_nodes(&mut self, excused: Nodes) {
+    fn call_silent_nodes(&mut self, excused: NodeSet) {
         for (node, service) in self.silent() {
             if only(node) & (excused | self.lost) == 0 {
                 self.doubted.insert(service);

@@ -21,7 +21,7 @@ pub(crate) use store_commands::StoreCommands;
 
 use crate::base::declaration::{Declaration, Requests};
 use crate::base::history::{ClientId, HistoryEvent, OperationId};
-use crate::base::node_sets::Nodes;
+use crate::base::node_sets::NodeSet;
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
@@ -87,7 +87,7 @@ struct Shared<A: Application> {
     /// The nodes that take requests, ascending.
     nodes: Vec<NodeId>,
     /// The nodes that never start again. Clients do not know that, until [`Clients::leave_dead_nodes`].
-    dead: Nodes,
+    dead: NodeSet,
     /// No node runs before this time, so no client begins an attempt.
     rests_until: Time,
     has_sessions: bool,

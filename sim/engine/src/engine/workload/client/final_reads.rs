@@ -2,7 +2,7 @@
 //! node check follows.
 
 use super::{Client, Task};
-use crate::base::node_sets::Nodes;
+use crate::base::node_sets::NodeSet;
 use crate::base::property::Violation;
 use crate::base::service::Service;
 use crate::base::time::Time;
@@ -52,7 +52,7 @@ impl<A: Application> Clients<A> {
         &mut self,
         now: Time,
         end: Time,
-        excused: Nodes,
+        excused: NodeSet,
         effects: &mut Vec<ClientEffect<A>>,
     ) {
         let (living, Shared { final_node_check, commands, .. }) =
