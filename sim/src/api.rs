@@ -110,7 +110,7 @@ pub mod raft_library {
     //! Connect a Raft by implementing [`RaftLibrary`]. `use seaworthy_sim::raft_library::*;` imports everything that you
     //! need, including the [`prelude`](crate::prelude). See `docs/your-raft.md` for a guide.
 
-    pub use crate::raft_node::{Event, Io, RaftLibrary, RaftNode, State, Ticks};
+    pub use crate::interface::raft_library::{Event, Io, RaftLibrary, RaftNode, State, Ticks};
     #[doc(no_inline)]
     pub use crate::{
         Activation,

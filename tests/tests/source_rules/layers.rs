@@ -6,11 +6,10 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 /// Each layer, from the lowest, with those from which it may import.
-const LAYERS: [(&str, &[&str]); 12] = [
+const LAYERS: [(&str, &[&str]); 11] = [
     ("base", &[]),
     ("files", &[]),
     ("interface", &["base"]),
-    ("raft_node", &["base", "interface"]),
     ("checking", &["base"]),
     ("scenarios", &["base", "files", "interface"]),
     ("engine", &["base", "interface", "checking", "scenarios"]),

@@ -121,6 +121,47 @@ mod coroutines {
     pub(super) fn suspend() {
         without_catching(|| generator::yield_with(()));
     }
+
+    #[cfg(test)]
+    mod tests {
+        use super::super::*;
+        use crate::base::catch_panic::catch_panic;
+        use std::sync::Mutex;
+
+        /// What three tasks after a first one have noted, in order.
+        fn notes(task: impl Fn(&dyn Fn(&str)) + Sync) -> String {
+            let (numbers, notes) = (Mutex::new(0..4), Mutex::new(Vec::new()));
+            run_tasks(&|_| numbers.lock().unwrap().next(), &|number| {
+                if request() {
+                    task(&|note| notes.lock().unwrap().push(format!("{number}{note}")));
+                }
+            });
+            notes.into_inner().unwrap().join(" ")
+        }
+
+        #[test]
+        fn tasks_after_a_request_take_turns() {
+            let notes = notes(|note| {
+                note("a");
+                let_others_run();
+                note(if alone(request) { "!" } else { "b" });
+            });
+            assert_eq!(notes, "1a 2a 3a 1b 2b 3b");
+            assert!(!request());
+        }
+
+        #[test]
+        fn each_task_catches_its_own_panic() {
+            let notes = notes(|note| {
+                let result = catch_panic(|| {
+                    let_others_run();
+                    panic!("x")
+                });
+                note(&result.unwrap_err().message);
+            });
+            assert_eq!(notes, "1x 2x 3x");
+        }
+    }
 }
 
 #[cfg(not(all(feature = "coroutines", unix, any(target_arch = "x86_64", target_arch = "aarch64"))))]
@@ -128,45 +169,4 @@ mod coroutines {
     pub(super) fn interleave(_: super::NextTask<'_>, _: &(dyn Fn(u64) + Sync)) {}
 
     pub(super) fn suspend() {}
-}
-
-#[cfg(all(test, feature = "coroutines", unix, any(target_arch = "x86_64", target_arch = "aarch64")))]
-mod tests {
-    use super::*;
-    use crate::base::catch_panic::catch_panic;
-    use std::sync::Mutex;
-
-    /// What three tasks after a first one have noted, in order.
-    fn notes(task: impl Fn(&dyn Fn(&str)) + Sync) -> String {
-        let (numbers, notes) = (Mutex::new(0..4), Mutex::new(Vec::new()));
-        run_tasks(&|_| numbers.lock().unwrap().next(), &|number| {
-            if request() {
-                task(&|note| notes.lock().unwrap().push(format!("{number}{note}")));
-            }
-        });
-        notes.into_inner().unwrap().join(" ")
-    }
-
-    #[test]
-    fn tasks_after_a_request_take_turns() {
-        let notes = notes(|note| {
-            note("a");
-            let_others_run();
-            note(if alone(request) { "!" } else { "b" });
-        });
-        assert_eq!(notes, "1a 2a 3a 1b 2b 3b");
-        assert!(!request());
-    }
-
-    #[test]
-    fn each_task_catches_its_own_panic() {
-        let notes = notes(|note| {
-            let result = catch_panic(|| {
-                let_others_run();
-                panic!("x")
-            });
-            note(&result.unwrap_err().message);
-        });
-        assert_eq!(notes, "1x 2x 3x");
-    }
 }

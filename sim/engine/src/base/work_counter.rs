@@ -1,6 +1,5 @@
 //! Counts units of work in tests, so that they can bound the cost of an algorithm without a clock.
 
-#[cfg(any(test, feature = "testing"))]
 thread_local! {
     static WORK: std::cell::Cell<u64> = const { std::cell::Cell::new(0) };
 }
@@ -8,8 +7,9 @@ thread_local! {
 /// Counts one unit of work. It does nothing outside of tests.
 #[inline(always)]
 pub fn count_work() {
-    #[cfg(any(test, feature = "testing"))]
-    WORK.set(WORK.get() + 1);
+    if cfg!(any(test, feature = "testing")) {
+        WORK.set(WORK.get() + 1);
+    }
 }
 
 /// The units that a function counts.

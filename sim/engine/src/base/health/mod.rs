@@ -134,7 +134,8 @@ impl Health {
                 (host.grade, host.duration) != (grade, sync) || grades.touched >> place & 1 == 1;
             host.regrade(at, (grade, sync), grade.excuse(), has_changed);
             self.responding |= NodeSet::from(grade != HostGrade::Stopped) << place;
-            self.were_slow |= NodeSet::from(HostGrade::Stopped < grade && grade < HostGrade::Reliable) << place;
+            self.were_slow |=
+                NodeSet::from(HostGrade::Stopped < grade && grade < HostGrade::Reliable) << place;
             any |= has_changed;
         }
         let links = if grades.has_same_links { &[][..] } else { &grades.links };

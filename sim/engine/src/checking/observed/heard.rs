@@ -86,7 +86,13 @@ impl Heard {
     /// Says why the `silent` nodes are not among the [`answers`](Self::answers) to `node`, beginning with the node that came
     /// closest. `event` names the news, as in `the read began`.
     #[cold]
-    pub(crate) fn explain_silence(&self, node: NodeId, silent: NodeSet, since: Time, event: &str) -> Sentence {
+    pub(crate) fn explain_silence(
+        &self,
+        node: NodeId,
+        silent: NodeSet,
+        since: Time,
+        event: &str,
+    ) -> Sentence {
         let latest = latest_moments(&self.hops, node);
         let mut silent = Vec::from_iter(members(silent));
         silent.sort_by_key(|other| Reverse(latest[position(*other)]));

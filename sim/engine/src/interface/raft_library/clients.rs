@@ -56,7 +56,6 @@ impl Clients {
     }
 
     /// Either replies at once, or returns what to ask the library.
-    #[inline]
     pub(super) fn on_request(
         &mut self,
         mut library: StandIn<'_>,
@@ -75,7 +74,6 @@ impl Clients {
         Some(Question { id, data: [READ_ENTRY, &id.to_le_bytes()].concat().into(), is_read: true })
     }
 
-    #[inline]
     pub(super) fn apply(&mut self, entry: &Entry, replies: &mut Vec<Reply>) -> AppliedEntry {
         let read = entry.data.strip_prefix(READ_ENTRY).and_then(|id| id.try_into().ok());
         let Some(read) = read.filter(|_| entry.membership.is_none()) else {

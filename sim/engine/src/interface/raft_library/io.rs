@@ -274,7 +274,6 @@ impl<L: RaftLibrary> Io<'_, L> {
 
 impl Surroundings {
     /// Combines the library's state with what Seaworthy knows about its store and its disk.
-    #[inline]
     pub(super) fn view(&self, state: &State, activation: Activation, view: &mut View) {
         view.role = state.role;
         view.term = state.term;
@@ -298,13 +297,11 @@ impl Surroundings {
         };
     }
 
-    #[inline]
     fn snapshot(&self) -> &Snapshot {
         self.written.disk.snapshot().expect("a running node has a snapshot")
     }
 
     /// The snapshot to take now, if any, and the last entry to remove from the log.
-    #[inline]
     fn due_snapshot(&mut self) -> Option<(Snapshot, LogIndex)> {
         let index = self.clients.service.applied();
         let since = index.0.saturating_sub(self.snapshot().last.index.0);
@@ -322,7 +319,6 @@ impl Surroundings {
     }
 
     /// SplitMix64.
-    #[inline]
     fn next_random(&mut self) -> u64 {
         self.randomness = self.randomness.wrapping_add(0x9e37_79b9_7f4a_7c15);
         let mixed = (self.randomness ^ (self.randomness >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);

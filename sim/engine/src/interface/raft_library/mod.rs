@@ -1,6 +1,4 @@
 //! Runs a Raft library as a [`Replica`](crate::interface::replica::Replica), with a key-value service on top of it.
-//!
-//! This crate is not optimized for speed, so whatever runs in most steps is generic or `#[inline]`, and compiles with the library.
 
 mod event;
 mod io;

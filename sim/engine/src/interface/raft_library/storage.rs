@@ -37,7 +37,6 @@ impl From<Disk> for Storage {
 }
 
 impl Storage {
-    #[inline]
     pub(super) fn write(&mut self, Record { write, mut own }: Record) {
         let needs_scan = match &write {
             Write::HardState(_) => false,

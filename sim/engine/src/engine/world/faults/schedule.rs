@@ -1,11 +1,11 @@
 //! Decides when faults may happen, and remembers those that end by themselves.
 
-use crate::engine::event::Event;
 use super::{Nodes, World};
 use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
 use crate::base::randomness::Randomness;
 use crate::base::time::Time;
+use crate::engine::event::Event;
 use crate::engine::nemesis::Nemeses;
 use crate::interface::replica::Replica;
 use crate::scenarios::model::{Action, Scenario};

@@ -31,7 +31,13 @@ use seaworthy_core::types::{Instant, NodeId};
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// A message reaches the end of its link, which may have been clogged or cut since it was sent.
     #[inline(always)]
-    pub(super) fn deliver(&mut self, from: NodeId, to: NodeId, message: R::Message, sent: Moment) -> Result<(), Stop> {
+    pub(super) fn deliver(
+        &mut self,
+        from: NodeId,
+        to: NodeId,
+        message: R::Message,
+        sent: Moment,
+    ) -> Result<(), Stop> {
         if self.network.is_clogged(from, to) {
             self.faults.clogged.push(Event::Deliver { from, to, message, sent });
             return Ok(());
