@@ -106,21 +106,6 @@ pub mod replica {
     }
 }
 
-pub mod raft_library {
-    //! Connect a Raft by implementing [`RaftLibrary`]. `use seaworthy_sim::raft_library::*;` imports everything that you
-    //! need, including the [`prelude`](crate::prelude). See `docs/your-raft.md` for a guide.
-
-    pub use crate::interface::raft_library::{Event, Io, RaftLibrary, RaftNode, State, Ticks};
-    #[doc(no_inline)]
-    pub use crate::{
-        Activation,
-        observation::{FollowerView, ReportedUsage},
-        prelude::*,
-        raft_state::{Bytes, Change, EntryId, LogIndex, Membership, RaftMessage},
-        replica::disk_content::{Disk, Entry, HardState, Snapshot, Write},
-    };
-}
-
 pub mod raft_state {
     //! The imports that a Raft needs, in addition to the [`prelude`](crate::prelude), if it implements
     //! [`Replica`](crate::Replica) itself. Most Rafts can use [`raft_library`](crate::raft_library) instead.

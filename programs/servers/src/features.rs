@@ -2,7 +2,7 @@
 
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::time::Time;
-use seaworthy_engine::engine::run::CollectedFeatures;
+use seaworthy_engine::engine::world::CollectedFeatures;
 use seaworthy_printed::cause::messages;
 use seaworthy_printed::log_lines::{LineClass, NewLine, Shape};
 use seaworthy_printed::phrases::Excerpt;

@@ -114,7 +114,7 @@ pub struct Servers<R: Replica> {
     awaited_exchanges: Vec<AwaitedExchange>,
     /// What a host needs that cannot be simulated, which has ended the run.
     unsupported: Option<String>,
-    /// See [`Settings::hides_refusals`](seaworthy_engine::engine::run::Settings::hides_refusals).
+    /// See [`Settings::hides_refusals`](seaworthy_engine::engine::world::Settings::hides_refusals).
     hides_refusals: bool,
     survey_events: Vec<SurveyEvent>,
     /// The values that clients have sent to Linux programs, at which damage aims.

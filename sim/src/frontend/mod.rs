@@ -7,3 +7,4 @@ pub(crate) mod fuzz;
 #[cfg(feature = "system-cli")]
 pub(crate) mod cli;
 pub mod prelude;
+pub mod raft_library;

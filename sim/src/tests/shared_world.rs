@@ -2,9 +2,9 @@
 
 use crate::amount::plain_or_gate;
 use crate::base::randomness::Randomness;
-use crate::engine::run::{HAS_SHARED_WORLD, Settings, run_replica};
+use crate::engine::run::{HAS_SHARED_WORLD, run_replica};
 use crate::engine::specification::TestedApplication;
-use crate::engine::world::Options;
+use crate::engine::world::{Options, Settings};
 use crate::scenarios::SystemDescription;
 use crate::search::generators::{MEMBERSHIP, STAGED, SWARM};
 use seaworthy_core::injected_bug::InjectedBugs;

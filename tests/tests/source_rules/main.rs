@@ -139,6 +139,8 @@ fn core_history_and_simulator_use_no_outside_randomness() {
         "sim/engine/src/base/work_counter.rs: thread_local!",
         // Decides how much a test reports about a run that has ended.
         "sim/src/frontend/cargo_test/repeated_assertion.rs: thread_local!",
+        // Only in the message of a panic, which has already ended the run.
+        "sim/engine/src/interface/raft_library/storage.rs: type_name",
         // Names the application in reports. No run sees it.
         "sim/search/src/linked/mod.rs: type_name",
     ];

@@ -7,6 +7,7 @@ use crate::data_flow::Scope;
 use crate::event::ServerEvent;
 use crate::machine::files::{PAGE, ServerFiles, Tear};
 use crate::machine::process::PendingSync;
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::randomness::Stream;
 use seaworthy_engine::base::safe_text::printable_path;
@@ -78,23 +79,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if let Call::Sync { file, id: number } = call {
             let last_change =
                 self.files_with(node, file).begin_sync(file).map_err(|text| mistake(host, text))?;
-            let awaits_hung = |sync: &PendingSync| sync.due == HUNG && (sync.file == file || file == 0);
-            let mut due = HUNG;
-            if fault == Some(FileFault::HangSync)
-                || self.world.nodes.machines[node].process.syncs.iter().any(awaits_hung)
-            {
-                self.world.counts.fault(FaultKind::SlowDisk);
-                self.world.observers.touch(id);
-                self.note_host(id, |server| {
-                    TraceEvent::Fault(HostFaultEvent::SyncHangs(sync_target(
-                        file,
-                        server.files_with(node, file),
-                    )))
-                });
-            } else {
-                due = self.end_of_sync(node, file);
-                self.world.queue.schedule_for_nodes(due, ServerEvent::SyncDue(node));
-            }
+            let due = self.schedule_sync(id, file, fault == Some(FileFault::HangSync));
             self.world.nodes.machines[node].process.syncs.push(PendingSync {
                 due,
                 id: number,
@@ -116,6 +101,23 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             return self.tear_write(node, tear).map(|()| Flow::ProcessEnded);
         }
         if stores == Stores::Outside { self.stop_at(node, later) } else { Ok(Flow::GoesOn) }
+    }
+
+    /// Returns when a new sync of `file` ends. It hangs if a fault says so, or if it has to wait for a sync that hangs.
+    fn schedule_sync(&mut self, id: NodeId, file: u64, hangs: bool) -> Time {
+        let node = position(id);
+        let awaits_hung = |sync: &PendingSync| sync.due == HUNG && (sync.file == file || file == 0);
+        if hangs || self.world.nodes.machines[node].process.syncs.iter().any(awaits_hung) {
+            self.world.counts.fault(FaultKind::SlowDisk);
+            self.world.observers.touch(id);
+            self.note_host(id, |server| {
+                TraceEvent::Fault(HostFaultEvent::SyncHangs(sync_target(file, server.files_with(node, file))))
+            });
+            return HUNG;
+        }
+        let due = self.end_of_sync(node, file);
+        self.world.queue.schedule_for_nodes(due, ServerEvent::SyncDue(node));
+        due
     }
 
     /// Carries out a fault that has waited for the end of these stores.

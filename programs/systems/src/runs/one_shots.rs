@@ -9,8 +9,8 @@ use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::base::service::{CalmCluster, ONE_SHOT_TIME};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::RunReport;
-use seaworthy_engine::engine::run::Settings;
 use seaworthy_engine::engine::trace::Recording;
+use seaworthy_engine::engine::world::Settings;
 use seaworthy_engine::scenarios::Scenario;
 
 /// Most such services end within this time, which costs less to simulate.

@@ -3,7 +3,7 @@
 use super::second_run::first_or_second;
 use seaworthy_engine::base::declaration::Declaration;
 use seaworthy_engine::engine::report::RunReport;
-use seaworthy_engine::engine::run::Settings;
+use seaworthy_engine::engine::world::Settings;
 
 /// Makes a run in which supervisors skip starts that cannot succeed. If one of those might have succeeded, the result is that of
 /// a run with all.

@@ -11,9 +11,8 @@ use seaworthy_engine::base::declaration::Declaration;
 use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::base::service::{CalmCluster, Service};
 use seaworthy_engine::engine::report::RunReport;
-use seaworthy_engine::engine::run::Settings;
 use seaworthy_engine::engine::trace::Recording;
-use seaworthy_engine::engine::world::Options;
+use seaworthy_engine::engine::world::{Options, Settings};
 use seaworthy_engine::scenarios::Scenario;
 
 impl ServerRuns<'_> {

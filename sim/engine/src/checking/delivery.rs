@@ -6,7 +6,7 @@ use seaworthy_core::types::{EntryId, NodeId, Term};
 
 /// A point in a run. The number of the step orders the events that happen at the same time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Moment {
+pub struct Moment {
     pub(crate) at: Time,
     /// The step that is under way, or else the last one. Steps are numbered from 1, across all nodes.
     pub(crate) step: u64,
@@ -24,7 +24,7 @@ impl Moment {
 
 /// A message that its receiver handles in the next step.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Delivery {
+pub struct Delivery {
     pub(crate) from: NodeId,
     pub(crate) to: NodeId,
     /// When it left the sender. It may carry anything that the sender knew by then.
@@ -42,7 +42,7 @@ pub(crate) struct Delivery {
 
 /// A leader tells a target to campaign.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Handover {
+pub struct Handover {
     pub(crate) leader: NodeId,
     pub(crate) term: Term,
     pub(crate) target: NodeId,

@@ -2,108 +2,21 @@
 
 use crate::base::declaration::Declaration;
 use crate::base::randomness::Randomness;
-use crate::checking::Visibility;
-use crate::engine::call_watcher::CallWatcher;
 use crate::engine::erased::Erased;
 use crate::engine::expected_violation::run_to_expected_violation;
 use crate::engine::report::RunReport;
 use crate::engine::specification::{Specification, TestedApplication};
-use crate::engine::trace::{Recording, RecordingLimit};
-use crate::engine::world::{Blueprint, Options, World};
+use crate::engine::trace::Recording;
+use crate::engine::world::{Settings, World};
 use crate::interface::replica::{Replica, ReplicaType, Runtime};
 use crate::scenarios::Scenario;
 use crate::scenarios::model::Expectation;
 use seaworthy_core::Application;
 use seaworthy_core::kv::Store;
 use std::any::Any;
-use std::borrow::Cow;
-
-/// The default limit on the steps in a run. The longest swarm runs take a few hundred thousand.
-pub const DEFAULT_MAX_STEPS: u64 = 20_000_000;
 
 /// Whether [`run_replica`] runs all replicas of an application in one world. `build.rs` decides that.
 pub const HAS_SHARED_WORLD: bool = cfg!(shared_world);
-
-/// How a run is observed.
-#[derive(Clone, Copy)]
-pub struct Settings<'a> {
-    pub options: Options,
-    pub visibility: Visibility,
-    pub declaration: &'a Declaration,
-    pub keeps_records: bool,
-    pub features: Option<CollectedFeatures>,
-    pub watcher: Option<&'a dyn CallWatcher>,
-    pub limit: Option<RecordingLimit>,
-    pub process_use: ProcessUse,
-    /// Whether the refusals of datagrams travel as usual, but no program hears of them. Each takes random numbers of the network, so
-    /// a run without them differs even for a program that never notices one.
-    pub hides_refusals: bool,
-}
-
-/// Where a system in another process gets the outputs of a run. Other systems ignore it.
-#[derive(Clone, Copy)]
-pub enum ProcessUse {
-    /// From a new process if the run is recorded, and else from any.
-    NewToRecord,
-    /// From any process.
-    Any,
-    /// From any process, and they are kept if the run fails.
-    KeepOutputs { seed: u64 },
-    /// From those that were kept for this run, or else from any process.
-    KeptOutputs { seed: u64, fingerprint: u64 },
-}
-
-/// Which features a run collects.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CollectedFeatures {
-    /// The first appearance of each template and block.
-    First,
-    /// The first appearances, and also the first after a fault.
-    AlsoAfterFault,
-}
-
-impl<'a> Settings<'a> {
-    /// All checkers of the system, and no recording.
-    pub fn of(declaration: &'a Declaration) -> Self {
-        Self {
-            options: Options::default(),
-            visibility: Visibility::All,
-            declaration,
-            keeps_records: false,
-            features: None,
-            watcher: None,
-            limit: None,
-            process_use: ProcessUse::NewToRecord,
-            hides_refusals: false,
-        }
-    }
-
-    pub fn blueprint<'w, 's, R: Replica>(
-        &self,
-        replica_type: &'static ReplicaType<R>,
-        context: &'w dyn Any,
-        specification: &'s Specification<R::Application>,
-        scenario: &'w Scenario,
-        random: &'w mut Randomness,
-    ) -> Blueprint<'w, 's, R> {
-        Blueprint {
-            replica_type,
-            declaration: self.declaration.clone(),
-            context,
-            specification,
-            scenario: Cow::Borrowed(scenario),
-            random,
-            options: self.options,
-        }
-    }
-}
-
-impl Default for Options {
-    /// All checkers, and no recording.
-    fn default() -> Self {
-        Self { record: false, details: true, check: true, max_steps: DEFAULT_MAX_STEPS }
-    }
-}
 
 /// Runs a scenario in a world with another kind of nodes. The arguments are those of [`run_replica`].
 pub struct RunScenario<A: Application>(pub RunFunction<A>);

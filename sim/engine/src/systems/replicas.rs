@@ -3,9 +3,10 @@
 use super::builtin::{self, raft_replica::RaftReplica};
 use crate::base::randomness::Randomness;
 use crate::engine::report::RunReport;
-use crate::engine::run::{Settings, run_replica};
+use crate::engine::run::run_replica;
 use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Recording;
+use crate::engine::world::Settings;
 use crate::interface::replica::Replica;
 use crate::scenarios::Scenario;
 use seaworthy_core::Raft;

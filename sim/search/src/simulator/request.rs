@@ -2,9 +2,8 @@
 
 use crate::base::randomness::Randomness;
 use crate::engine::call_watcher::CallWatcher;
-use crate::engine::run::{ProcessUse, Settings};
 use crate::engine::trace::RecordingLimit;
-use crate::engine::world::Options;
+use crate::engine::world::{Options, ProcessUse, Settings};
 use crate::scenarios::Scenario;
 
 #[must_use]

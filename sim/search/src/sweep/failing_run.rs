@@ -8,8 +8,8 @@ use super::{
 use crate::base::program::{program, test_command};
 use crate::base::safe_text::path_argument;
 use crate::engine::report::{RunReport, headline, run_identity};
-use crate::engine::run::ProcessUse;
 use crate::engine::trace::{Recording, RecordingLimit};
+use crate::engine::world::ProcessUse;
 use crate::generators::has_fault_in_first_start;
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_or_renew};

@@ -14,7 +14,7 @@ use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::base::short_text::listed;
 use seaworthy_engine::base::time::Span;
-use seaworthy_engine::engine::run::Settings;
+use seaworthy_engine::engine::world::Settings;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::{Action, TimelineEvent};
 use seaworthy_engine::scenarios::scalar::Target;

@@ -11,7 +11,7 @@ use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::property::Property;
 use seaworthy_engine::base::version::Version;
 use seaworthy_engine::engine::report::RunReport;
-use seaworthy_engine::engine::run::Settings;
+use seaworthy_engine::engine::world::Settings;
 use seaworthy_engine::scenarios::Scenario;
 use serde_json::{Value, json};
 

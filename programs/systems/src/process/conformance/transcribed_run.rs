@@ -9,7 +9,7 @@ use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::base::version::Version;
 use seaworthy_engine::engine::report::RunReport;
-use seaworthy_engine::engine::run::Settings;
+use seaworthy_engine::engine::world::Settings;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_printed::without_colors;
 use seaworthy_terms::HostId;

@@ -5,7 +5,7 @@
 
 use super::{SweepFeatures, collecting};
 use seaworthy_engine::base::catch_panic::catch_panic;
-use seaworthy_engine::engine::run::CollectedFeatures;
+use seaworthy_engine::engine::world::CollectedFeatures;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::Purpose;
 use seaworthy_search::simulator::{RunRequest, Simulator};

@@ -8,7 +8,7 @@ use crate::process::code_observer::HostObserver;
 use crate::scenarios::calm::CalmScenarios;
 use seaworthy_engine::base::catch_panic::catch_panic;
 use seaworthy_engine::base::time::Span;
-use seaworthy_engine::engine::run::CollectedFeatures;
+use seaworthy_engine::engine::world::CollectedFeatures;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::{Action, TimelineEvent};
 use seaworthy_engine::scenarios::scalar::Target;

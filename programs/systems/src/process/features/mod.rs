@@ -23,7 +23,7 @@ use log_lines::LogLines;
 use reached_code::ReachedCode;
 use seaworthy_engine::base::short_text::{listed, printable};
 use seaworthy_engine::engine::report::Gap;
-use seaworthy_engine::engine::run::CollectedFeatures;
+use seaworthy_engine::engine::world::CollectedFeatures;
 use seaworthy_search::simulator::RunRequest;
 use seaworthy_search::sweep::{Observed, ObservedRecord, Summary};
 use seaworthy_servers::features::RunFeatures;

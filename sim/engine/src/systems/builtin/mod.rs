@@ -5,9 +5,10 @@ pub mod bug_catalogue;
 
 use crate::base::randomness::Randomness;
 use crate::engine::report::RunReport;
-use crate::engine::run::{Settings, by_application, run_world};
+use crate::engine::run::{by_application, run_world};
 use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Recording;
+use crate::engine::world::Settings;
 use crate::interface::replica::ReplicaType;
 use crate::scenarios::Scenario;
 use raft_replica::RaftReplica;

@@ -34,15 +34,7 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
         path: format!("timeline[{position}].do"),
         help: help.into(),
     };
-    let place = |position: usize, message: &str, help: &str| Problem {
-        code: "W0002",
-        message: format!(
-            "{message} {}",
-            quoted(scenario.fault_points[position].place.as_ref().map_or("", |place| &place.function))
-        ),
-        path: format!("fault_points[{position}].place"),
-        help: help.into(),
-    };
+    let place = |position, message, help| place_problem(scenario, position, message, help);
     match part {
         UnusedPart::PlaceGone(position) => place(
             position,
@@ -113,6 +105,16 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
             path: format!("workload.{field}"),
             help: "commands come from `System::commands`, or `commands` in a process's `hello`".into(),
         },
+    }
+}
+
+fn place_problem(scenario: &Scenario, position: usize, message: &str, help: &str) -> Problem {
+    let function = scenario.fault_points[position].place.as_ref().map_or("", |place| &place.function);
+    Problem {
+        code: "W0002",
+        message: format!("{message} {}", quoted(function)),
+        path: format!("fault_points[{position}].place"),
+        help: help.into(),
     }
 }
 

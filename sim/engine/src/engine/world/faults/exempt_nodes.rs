@@ -11,7 +11,9 @@ use seaworthy_core::types::NodeId;
 
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     pub fn is_exempt(&self, node: NodeId, fault: FaultKind) -> bool {
-        self.hosts[position(node)].has_finished || self.declaration.roles.deployment_of(node).rules_out(fault)
+        self.hosts[position(node)].has_finished
+            || self.declaration.server.is_some()
+                && self.declaration.roles.deployment_of(node).rules_out(fault)
     }
 
     /// Removes the exempt nodes from the targets of aimed actions.

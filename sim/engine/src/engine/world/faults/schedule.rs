@@ -57,7 +57,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     #[inline(always)]
     pub fn awaits_first_answer(&self) -> bool {
         self.scenario.faults_after_first_answer
-            && (self.counts.operations.ok == 0 || self.hosts.iter().any(|host| host.awaits_others))
+            && (self.counts.operations.ok == 0
+                || self.declaration.server.is_some() && self.hosts.iter().any(|host| host.awaits_others))
             && self.declaration.has_clients
     }
 

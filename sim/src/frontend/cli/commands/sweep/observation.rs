@@ -9,7 +9,7 @@ use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::search::generators::SITUATIONS;
 use crate::search::sweep::{Batch, Observed, PlannedRun};
 use crate::simulator::{RunRequest, Simulator};
-use seaworthy_engine::engine::run::CollectedFeatures;
+use seaworthy_engine::engine::world::CollectedFeatures;
 pub(super) use seaworthy_servers::features::RunFeatures;
 use seaworthy_servers::recording::ServerRecording;
 pub(super) use seaworthy_systems::process::branching::{Branching, StoredBranching};

@@ -8,7 +8,7 @@ use super::progress::{Ending, ProgressKeeper};
 use crate::base::interruption::{end_started_runs, has_ended_a_run};
 use crate::base::time::Span;
 use crate::engine::report::{Reached, RunReport};
-use crate::engine::run::ProcessUse;
+use crate::engine::world::ProcessUse;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::{save, save_first, save_known, save_suspects, warn_of_known};
 use crate::frontend::cli::formats::marks_output::warn_of_unused;

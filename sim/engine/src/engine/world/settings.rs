@@ -1,0 +1,114 @@
+//! How a run is observed. The caller chooses this, and the scenario has no say in it.
+
+use super::construction::Blueprint;
+use super::{Nodes, Options, World};
+use crate::base::declaration::Declaration;
+use crate::base::randomness::Randomness;
+use crate::checking::Visibility;
+use crate::engine::call_watcher::CallWatcher;
+use crate::engine::specification::Specification;
+use crate::engine::trace::RecordingLimit;
+use crate::interface::replica::{Replica, ReplicaType};
+use crate::scenarios::Scenario;
+use std::any::Any;
+use std::borrow::Cow;
+
+/// The default limit on the steps in a run. The longest swarm runs take a few hundred thousand.
+pub const DEFAULT_MAX_STEPS: u64 = 20_000_000;
+
+/// How a run is observed.
+#[derive(Clone, Copy)]
+pub struct Settings<'a> {
+    pub options: Options,
+    pub visibility: Visibility,
+    pub declaration: &'a Declaration,
+    pub keeps_records: bool,
+    pub features: Option<CollectedFeatures>,
+    pub watcher: Option<&'a dyn CallWatcher>,
+    pub limit: Option<RecordingLimit>,
+    pub process_use: ProcessUse,
+    /// Whether the refusals of datagrams travel as usual, but no program hears of them. Each takes random numbers of the network, so
+    /// a run without them differs even for a program that never notices one.
+    pub hides_refusals: bool,
+}
+
+/// Where a system in another process gets the outputs of a run. Other systems ignore it.
+#[derive(Clone, Copy)]
+pub enum ProcessUse {
+    /// From a new process if the run is recorded, and else from any.
+    NewToRecord,
+    /// From any process.
+    Any,
+    /// From any process, and they are kept if the run fails.
+    KeepOutputs { seed: u64 },
+    /// From those that were kept for this run, or else from any process.
+    KeptOutputs { seed: u64, fingerprint: u64 },
+}
+
+/// Which features a run collects.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum CollectedFeatures {
+    /// The first appearance of each template and block.
+    First,
+    /// The first appearances, and also the first after a fault.
+    AlsoAfterFault,
+}
+
+impl<'a> Settings<'a> {
+    /// All checkers of the system, and no recording.
+    pub fn of(declaration: &'a Declaration) -> Self {
+        Self {
+            options: Options::default(),
+            visibility: Visibility::All,
+            declaration,
+            keeps_records: false,
+            features: None,
+            watcher: None,
+            limit: None,
+            process_use: ProcessUse::NewToRecord,
+            hides_refusals: false,
+        }
+    }
+
+    pub fn blueprint<'w, 's, R: Replica>(
+        &self,
+        replica_type: &'static ReplicaType<R>,
+        context: &'w dyn Any,
+        specification: &'s Specification<R::Application>,
+        scenario: &'w Scenario,
+        random: &'w mut Randomness,
+    ) -> Blueprint<'w, 's, R> {
+        Blueprint {
+            replica_type,
+            declaration: self.declaration.clone(),
+            context,
+            specification,
+            scenario: Cow::Borrowed(scenario),
+            random,
+            options: self.options,
+        }
+    }
+}
+
+impl Default for Options {
+    /// All checkers, and no recording.
+    fn default() -> Self {
+        Self { record: false, details: true, check: true, max_steps: DEFAULT_MAX_STEPS }
+    }
+}
+
+impl<'a, R: Replica, N: Nodes<Replica = R>> World<'a, N> {
+    /// Sets what the checkers see, and what the run keeps.
+    #[must_use]
+    pub fn observed(mut self, settings: Settings<'a>) -> Self {
+        if settings.keeps_records {
+            self.observers.trace.records = Some(Vec::with_capacity(1 << 12));
+            self.observers.judge.scenario_use.inner_kinds.get_or_insert_default();
+        }
+        self.watcher = settings.watcher;
+        self.observers.limit = settings.limit;
+        self.observers.trace.values.are_whole = settings.limit.is_some_and(|limit| limit.has_whole_values);
+        self.observers.judge.limit_visibility(settings.visibility);
+        self
+    }
+}
