@@ -53,7 +53,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// Returns whether the action has had an effect.
     fn apply_to_host(&mut self, owner: Owner, action: &Action, id: NodeId) -> Result<bool, Stop> {
         let node = position(id);
-        // The bytes for the fingerprint are those of the releases, whatever the line of the event says.
+        // Each arm gives the event for the trace and the text for the fingerprint. To reword a `plain` line, separate the two.
+        let plain = |text: String| (HostFaultEvent::Other(text.clone()), text);
         let (event, hashed) = match action {
             Action::Kill(_) if self.world.is_up(id) => {
                 return self.end_process(node, Ending::Killed).map(|()| true);
@@ -74,7 +75,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             &Action::LimitBandwidth { bytes_per_second, duration, .. } => {
                 self.limit_bandwidth(id, bytes_per_second, duration);
                 (
-                    HostFaultEvent::BandwidthLimit { bytes_per_second, duration },
+                    HostFaultEvent::Other(format!(
+                        "its connections with nodes carry {bytes_per_second} bytes per second for {duration}"
+                    )),
                     format!("bandwidth {bytes_per_second}"),
                 )
             }
@@ -89,7 +92,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 }
                 self.servers().client_cuts.push(cut);
                 self.world.clients.note_broken_connections();
-                (HostFaultEvent::CutOffFrom(cut.1), format!("cut off from {}", cut.1))
+                plain(format!("cut off from {}", cut.1))
             }
             Action::Operate { command, .. } => {
                 self.tell_operator(id, HostEvent::Operate { command: command.clone(), to: id.into() })?;
@@ -100,11 +103,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             }
             Action::WallClockForward { by, .. } => {
                 self.set_wall_clock(id, *by, 1);
-                (HostFaultEvent::WallClockForward(*by), format!("its wall clock is set forward by {by}"))
+                plain(format!("its wall clock is set forward by {by}"))
             }
             Action::WallClockBack { by, .. } => {
                 self.set_wall_clock(id, *by, -1);
-                (HostFaultEvent::WallClockBack(*by), format!("its wall clock is set back by {by}"))
+                plain(format!("its wall clock is set back by {by}"))
             }
             _ => return Ok(false),
         };

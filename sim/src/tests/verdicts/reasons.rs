@@ -3,6 +3,7 @@
 use super::{excuse, scenario_for};
 use crate::amount::{part_or_whole, short_or_full};
 use crate::base::excuse::Excuse::{self, *};
+use crate::base::fault::FaultKind;
 use crate::base::time::Time;
 use crate::engine::duration_sampler::Sampler;
 use crate::engine::network::LossCause;
@@ -73,7 +74,7 @@ impl Run<'_> {
                 self.records.iter().any(is_late)
             }
             SlowHost => {
-                0 < self.count(|record| matches!(record, Record::DiskLatencyChanged { .. }))
+                0 < self.count(|record| matches!(record, Record::Fault { kind: FaultKind::SlowDisk, .. }))
                     || scenario.cpu != Default::default()
                     || is_slow(&scenario.disk.sync)
                     || scenario.disk.nodes.iter().any(|disk| is_slow(&disk.sync))

@@ -1,6 +1,7 @@
 //! The records of a trace, their fingerprint and their text.
 
 use super::fingerprint_hasher::FingerprintHasher;
+use crate::base::fault::FaultKind;
 use crate::base::history::ClientId;
 use crate::base::observation::{HardStateFact, Promise};
 use crate::base::time::{Span, Time};
@@ -50,14 +51,12 @@ pub enum Record {
     Paused { node: NodeId },
     /// A node goes on.
     Resumed { node: NodeId },
-    /// A node will crash in the middle of a step.
-    WillCrashMidStep { node: NodeId },
+    /// A fault that no other code needs to recognize, so it has no record of its own. `text` follows the node's name in the trace.
+    Fault { node: NodeId, kind: FaultKind, text: &'static str },
     /// A node will crash when its disk reaches this point.
     CrashPointSet { node: NodeId, point: CrashPoint },
     /// A node's process will be killed when its disk reaches this point.
     KillPointSet { node: NodeId, point: CrashPoint },
-    /// A node's next sync will fail.
-    SyncWillFail { node: NodeId },
     /// A node's disk is full, or has space again.
     DiskSpaceChanged { node: NodeId, full: bool },
     /// Durable data on a node's disk was damaged.
@@ -66,8 +65,6 @@ pub enum Record {
     Refused { node: NodeId, why: RecoveryError },
     /// A node's clock was set forward.
     ClockJumped { node: NodeId, by: Span },
-    /// A node's syncs take a different time from now on.
-    DiskLatencyChanged { node: NodeId },
     /// A node received an operator's instruction.
     Instructed { node: NodeId, instruction: InstructionName },
     /// A node's disk lost all data.
@@ -141,16 +138,14 @@ impl Record {
             | Self::DiskFailed { node, .. }
             | Self::CrashPointSet { node, .. }
             | Self::KillPointSet { node, .. }
-            | Self::SyncWillFail { node }
             | Self::DiskSpaceChanged { node, .. }
             | Self::Rotted { node }
             | Self::Refused { node, .. }
             | Self::Booted { node, .. }
             | Self::Paused { node }
             | Self::Resumed { node }
-            | Self::WillCrashMidStep { node }
+            | Self::Fault { node, .. }
             | Self::ClockJumped { node, .. }
-            | Self::DiskLatencyChanged { node }
             | Self::Instructed { node, .. }
             | Self::Wiped { node }
             | Self::BackedUp { node }
@@ -210,9 +205,9 @@ impl Record {
             }
             Self::Paused { node } => put(14, node, &[]),
             Self::Resumed { node } => put(15, node, &[]),
-            Self::WillCrashMidStep { node } => put(16, node, &[]),
+            Self::Fault { node, kind: FaultKind::CrashMidStep, .. } => put(16, node, &[]),
             Self::ClockJumped { node, by } => put(17, node, &[by.0]),
-            Self::DiskLatencyChanged { node } => put(18, node, &[]),
+            Self::Fault { node, kind: FaultKind::SlowDisk, .. } => put(18, node, &[]),
             Self::Cut { from, to, .. } => put(19, from, &[to.get()]),
             Self::LinksHealed { links, .. } => put(20, no_node, &[links]),
             Self::LossChanged { ppm } => put(21, no_node, &[u64::from(ppm)]),
@@ -235,7 +230,7 @@ impl Record {
                 put(31, node, &[what]);
             }
             Self::CrashPointSet { node, point } => put(32, node, &[point as u64]),
-            Self::SyncWillFail { node } => put(33, node, &[]),
+            Self::Fault { node, kind: FaultKind::FailSync, .. } => put(33, node, &[]),
             Self::DiskSpaceChanged { node, full } => put(34, node, &[u64::from(full)]),
             Self::Rotted { node } => put(35, node, &[]),
             Self::Refused { node, .. } => put(36, node, &[]),
@@ -244,6 +239,7 @@ impl Record {
             Self::BackedUp { node } => put(39, node, &[]),
             Self::BackupRestored { node } => put(40, node, &[]),
             Self::KillPointSet { node, point } => put(41, node, &[point as u64]),
+            Self::Fault { node, kind, .. } => put(42, node, &[kind as u64]),
         }
     }
 }
@@ -311,7 +307,6 @@ impl fmt::Display for Record {
             Self::DiskFailed { node, failure } => write!(f, "{node} stops: {failure}"),
             Self::CrashPointSet { node, point } => write!(f, "{node} will {}", DiskFailure::Crash(point)),
             Self::KillPointSet { node, point } => write!(f, "{node} will be {}", DiskFailure::Kill(point)),
-            Self::SyncWillFail { node } => write!(f, "{node} will fail its next sync"),
             Self::DiskSpaceChanged { node, full: true } => write!(f, "{node} disk full"),
             Self::DiskSpaceChanged { node, full: false } => write!(f, "{node} disk has space"),
             Self::Rotted { node } => write!(f, "{node} disk data damaged"),
@@ -322,9 +317,8 @@ impl fmt::Display for Record {
             }
             Self::Paused { node } => write!(f, "{node} paused"),
             Self::Resumed { node } => write!(f, "{node} resumed"),
-            Self::WillCrashMidStep { node } => write!(f, "{node} will crash in its next step"),
+            Self::Fault { node, text, .. } => write!(f, "{node} {text}"),
             Self::ClockJumped { node, by } => write!(f, "{node} clock forward by {by}"),
-            Self::DiskLatencyChanged { node } => write!(f, "{node} disk latency changed"),
             Self::Instructed { node, instruction } => {
                 let what = match instruction {
                     InstructionName::ChangeMembership => "change the membership",

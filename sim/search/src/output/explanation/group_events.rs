@@ -157,11 +157,9 @@ impl<'a> Grouping<'a> {
             | Record::Healed => self.begin(node, Input::Fault, text),
             // The text of their action says more.
             Record::Cut { .. }
-            | Record::WillCrashMidStep { .. }
+            | Record::Fault { .. }
             | Record::CrashPointSet { .. }
             | Record::KillPointSet { .. }
-            | Record::SyncWillFail { .. }
-            | Record::DiskLatencyChanged { .. }
             | Record::LossChanged { .. }
             | Record::DuplicateChanged { .. }
             | Record::LatencyChanged => {}

@@ -36,10 +36,6 @@ pub enum HostFaultEvent {
         port: u16,
         peer: (HostId, u16),
     },
-    BandwidthLimit {
-        bytes_per_second: u64,
-        duration: Span,
-    },
     /// A start has made the call that `interrupt_start` has waited for.
     StartInterrupted {
         nth: u32,
@@ -51,10 +47,7 @@ pub enum HostFaultEvent {
         callee: HostId,
         duration: Span,
     },
-    CutOffFrom(HostId),
     OperatorCommand(String),
-    WallClockForward(Span),
-    WallClockBack(Span),
     /// See [`HostFault::LateTimers`](crate::base::host_fault::HostFault::LateTimers).
     LateTimers,
     SyncFails(SyncTarget),
@@ -66,6 +59,8 @@ pub enum HostFaultEvent {
     DiskLost,
     /// The node is no member any more, and its disk is erased.
     Removed,
+    /// A fault that no explanation needs to recognize, with its line in the trace.
+    Other(String),
 }
 
 impl Ending {
@@ -101,10 +96,6 @@ impl fmt::Display for HostFaultEvent {
             Self::ResetOne { port, peer: (peer, to) } => {
                 write!(f, "a reset ends its connection from :{port} to {peer}:{to}")
             }
-            Self::BandwidthLimit { bytes_per_second, duration } => write!(
-                f,
-                "its connections with nodes carry {bytes_per_second} bytes per second for {duration}"
-            ),
             Self::StartInterrupted { nth, counts_all } => {
                 let among = if *counts_all { "" } else { " on its data" };
                 write!(f, "its start is interrupted after system call {nth}{among}")
@@ -115,10 +106,8 @@ impl fmt::Display for HostFaultEvent {
                 ExchangeFault::DelayReply => write!(f, "a reply from {callee} is held back for {duration}"),
                 ExchangeFault::LoseRequest => write!(f, "a reset takes the place of its request to {callee}"),
             },
-            Self::CutOffFrom(client) => write!(f, "cut off from {client}"),
             Self::OperatorCommand(command) => write!(f, "the operator gives the command {command:?}"),
-            Self::WallClockForward(by) => write!(f, "its wall clock is set forward by {by}"),
-            Self::WallClockBack(by) => write!(f, "its wall clock is set back by {by}"),
+            Self::Other(text) => f.write_str(text),
             Self::LateTimers => f.write_str("it handles what has arrived before its timers"),
             Self::SyncFails(target) => write!(f, "the sync of {target} fails"),
             Self::SyncHangs(target) => write!(f, "the sync of {target} hangs"),

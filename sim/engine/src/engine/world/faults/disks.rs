@@ -26,7 +26,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
                 self.note(Record::KillPointSet { node, point });
             }
             Action::FailSync(_) if host.replica.is_some() && host.disk.fail_sync() => {
-                self.note(Record::SyncWillFail { node });
+                self.note(Record::Fault { node, kind: FaultKind::FailSync, text: "will fail its next sync" });
             }
             Action::FillDisk(_) | Action::FreeDisk(_) if host.disk.fill(full) => {
                 self.note(Record::DiskSpaceChanged { node, full });
@@ -35,7 +35,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
                 let sync = Sampler::from(sync);
                 let is_slower = host.disk.sync != sync && sync != base_sync(&self.scenario, node);
                 self.change_disk_latency(position(node), sync);
-                self.note(Record::DiskLatencyChanged { node });
+                self.note(Record::Fault { node, kind: FaultKind::SlowDisk, text: "disk latency changed" });
                 self.count_fault_if(FaultKind::SlowDisk, is_slower);
             }
             Action::BackUp(_) => {

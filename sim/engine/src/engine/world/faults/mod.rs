@@ -269,7 +269,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             Action::Upgrade(_) | Action::Downgrade(_) => {
                 self.change_version(owner, action, |_, _, _| Ok(false))?
             }
-            _ => panic!("validation allows this action only for another kind of node: {action:?}"),
+            _ => {
+                panic!("this kind of node has no effect for {action:?}, so validation should have refused it")
+            }
         }
         Ok(())
     }
@@ -284,7 +286,11 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         match action {
             Action::CrashMidStep(_) if up && !host.crash_mid_step => {
                 host.crash_mid_step = true;
-                self.note(Record::WillCrashMidStep { node });
+                self.note(Record::Fault {
+                    node,
+                    kind: FaultKind::CrashMidStep,
+                    text: "will crash in its next step",
+                });
             }
             Action::Pause(_) if up && !host.paused => {
                 (host.paused, host.pauses) = (true, host.pauses + 1);
