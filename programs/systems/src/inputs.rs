@@ -134,7 +134,7 @@ impl SystemInputs {
     fn of(recording: &Recording, version: Version) -> Option<Self> {
         let file = system_file(recording, version)?;
         let entries =
-            ServerRecording::of(&recording).lookups.iter().filter_map(|(other, lookup)| match lookup {
+            ServerRecording::of(recording).lookups.iter().filter_map(|(other, lookup)| match lookup {
                 Lookup::Entry(path) | Lookup::Listing(path) if *other == version => {
                     Some((path.clone(), stored_entry(&beside(file, path))))
                 }
@@ -192,7 +192,7 @@ fn processor() -> String {
 }
 
 fn system_file(recording: &Recording, version: Version) -> Option<&str> {
-    ServerRecording::of(&recording).lookups.iter().find_map(|(other, lookup)| match lookup {
+    ServerRecording::of(recording).lookups.iter().find_map(|(other, lookup)| match lookup {
         Lookup::SystemFile(path) if *other == version => Some(path.as_str()),
         _ => None,
     })

@@ -38,14 +38,14 @@ use super::output_file::{OutputFile, OutputKind};
 use super::terminal::output;
 use super::{Error, Exit, Output, debugger};
 use crate::simulator::Simulator;
-use seaworthy_servers::machine::limits::ServerLimits;
 
 /// Runs the command of `arguments`.
 pub(super) fn dispatch(simulator: &Simulator, mut arguments: Arguments) -> Result<Exit, Error> {
     #[cfg(unix)]
     super::terminal::interrupt::keep_exit_statuses();
     check_output_file(&arguments.command)?;
-    ServerLimits::of_environment().map_err(Error::Input)?;
+    #[cfg(feature = "servers")]
+    seaworthy_servers::machine::limits::ServerLimits::of_environment().map_err(Error::Input)?;
     let pack = process::unpack(&mut arguments)?;
     #[cfg(all(unix, feature = "process"))]
     super::inspection::prepare(&mut arguments)?;

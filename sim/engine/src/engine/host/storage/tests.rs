@@ -243,7 +243,7 @@ fn a_disk_of_whole_records_keeps_any_prefix_of_the_pending_writes() {
         (0..100).map(|_| node.disk.draw_surviving_writes(&mut random, STREAM)).collect();
     assert_eq!(kept, (0..4).collect());
     assert!(
-        !node.disk.corrupt(&mut random, STREAM).is_some() && !node.disk.fail_sync() && !node.disk.fill(true)
+        node.disk.corrupt(&mut random, STREAM).is_none() && !node.disk.fail_sync() && !node.disk.fill(true)
     );
     assert!(!node.disk.crash_at(CrashPoint::BeforeSync) && !node.disk.kill_at(CrashPoint::BeforeSync));
 }
