@@ -155,6 +155,9 @@ pub struct View {
     pub lease_until: Option<Time>,
     /// The node's usage of resources that must stay bounded.
     pub usage: ReportedUsage,
+    /// Whether the node has shown this state in the middle of a step.
+    #[doc(hidden)]
+    pub is_intermediate: bool,
 }
 
 /// The resources that a node is using. Leave a figure as `None` to skip its check.
@@ -204,6 +207,7 @@ impl View {
             membership_index: LogIndex::ZERO,
             lease_until: None,
             usage: ReportedUsage::default(),
+            is_intermediate: false,
         }
     }
 

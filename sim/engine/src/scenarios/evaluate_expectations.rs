@@ -312,6 +312,7 @@ mod tests {
     /// A node in `term` that has applied all of its log.
     fn view(node: u64, role: Role, term: u64, last: EntryId) -> View {
         View {
+            is_intermediate: false,
             node: NodeId::new(node),
             role,
             term: Term(term),

@@ -7,7 +7,7 @@
 //! - A snapshot is taken when one is due, or with the next applied entry. That may wait while the one before is being written, or
 //!   the node does work beside its steps: it encodes the state there. A node that is no member need not take any.
 //! - The log keeps no more trailing entries before the snapshot than configured, by number and by bytes. More stay only
-//!   while a follower receives an earlier snapshot, within another limit.
+//!   while a follower receives an earlier snapshot, within another limit, or until a second write trims the log.
 //! - A message carries no more bytes of entries than configured, unless it carries a single entry.
 //!
 //! Most of this is judged by the usage that a node reports about itself. So the report is checked too: it must not be
@@ -226,7 +226,10 @@ fn check_log(
     failure: impl Fn(&'static PropertyRule, Sentence) -> Result<(), Violation>,
 ) -> Result<(), Violation> {
     let (covered, applied) = (snapshot.index, view.applied);
-    let may_wait = outside.works || node.snapshot != Some(snapshot) || node.snapshot != node.disk_snapshot;
+    let may_wait = outside.works
+        || view.is_intermediate
+        || node.snapshot != Some(snapshot)
+        || node.snapshot != node.disk_snapshot;
     let is_member = || view.membership.contains(node.id) && node.configurations.at(applied).contains(node.id);
     if let Some(interval) = limits.snapshot_interval
         && !may_wait

@@ -16,6 +16,8 @@ pub(crate) struct LogCompaction {
     nodes_at_work: SortedSet<NodeId>,
     /// The snapshots that left more of the log than usual, by node and last index, with the last entry that they removed.
     long_logs: SortedMap<(NodeId, LogIndex), LogIndex>,
+    /// The nodes whose last snapshot has removed nothing from a long log. Many designs trim it only once the snapshot is durable.
+    owing_trim: SortedSet<NodeId>,
 }
 
 impl LogCompaction {
@@ -36,6 +38,7 @@ impl LogCompaction {
         log: &LogFacts,
     ) {
         self.nodes_at_work.remove(&node);
+        self.owing_trim.remove(&node);
         self.long_logs.retain(|(owner, _), _| *owner != node);
         if let Some(last) = snapshot.map(|snapshot| snapshot.last.index)
             && let covered = log.entries.iter().take_while(|entry| entry.id.index <= last)
@@ -46,7 +49,7 @@ impl LogCompaction {
     }
 
     /// A node takes a snapshot that removes its log up to `compacted`. More than usual may stay only in the log of a
-    /// leader, for a follower that lacks these entries, and only within a limit.
+    /// leader, for a follower that lacks these entries, and only within a limit. Or all of it stays, and the next such write trims it.
     pub(crate) fn on_snapshot(
         &mut self,
         observed: &ObservedCluster,
@@ -58,6 +61,8 @@ impl LogCompaction {
         let kept = last.0.saturating_sub(compacted.0);
         let leader = observed.node(node);
         let bytes = leader.log.bytes(compacted, last).unwrap_or(0);
+        let owed_trim = self.owing_trim.contains(&node);
+        self.owing_trim.remove(&node);
         if !is_long(limits, kept, bytes) {
             return Ok(());
         }
@@ -69,6 +74,11 @@ impl LogCompaction {
         }
         if kept <= limits.trailing_entries {
             // The bytes are judged by what the node reports to hold.
+            return Ok(());
+        }
+        if !owed_trim && compacted <= leader.log.base() {
+            self.owing_trim.insert(node);
+            self.long_logs.insert((node, last), compacted);
             return Ok(());
         }
         let me = NodeAtTerm(node, leader.last_view.term);

@@ -1,13 +1,12 @@
 //! The memory of a node stays within its configured limits.
 
 use super::scripted_cluster::{ENTRY, ScriptedCluster, Write, limits};
-use crate::base::observation::{EntryFact, RequestKind};
+use crate::base::observation::{EntryFact, RequestKind, View};
 use crate::base::property::Property::BoundedResources;
-use crate::checking::Limits;
-use crate::checking::Observation;
+use crate::checking::{Limits, Observation};
 use seaworthy_core::config::Usage;
 use seaworthy_core::raft::ReadMode;
-use seaworthy_core::types::{EntryId, NodeId, SessionId};
+use seaworthy_core::types::{EntryId, LogIndex, NodeId, SessionId};
 use std::num::NonZeroU64;
 
 /// n1 is leader, and reports these usages one after the other.
@@ -331,6 +330,34 @@ fn a_log_keeps_no_more_trailing_entries_than_configured() {
         BoundedResources,
         "n1@1 keeps 4 log entries, but the limit is 3: those after its snapshot up to 3@1, and 2 before",
     );
+}
+
+#[test]
+fn a_snapshot_may_leave_the_trimming_of_the_log_to_the_next_write() {
+    let after = |compacted: &[u64]| {
+        let mut cluster = three_applied(limits());
+        cluster.catch_up(1, 3);
+        compacted.iter().for_each(|index| cluster.take_snapshot_trimming(1, Some(LogIndex(*index))));
+        cluster
+    };
+    after(&[0]).assert_no_violation();
+    after(&[0, 3]).assert_no_violation();
+    after(&[0, 0]).assert_violation(BoundedResources, "keeps 3 entries");
+    after(&[1]).assert_violation(BoundedResources, "keeps 2 entries");
+}
+
+#[test]
+fn no_snapshot_is_due_in_the_middle_of_a_step() {
+    let mut cluster =
+        ScriptedCluster::limited(3, Limits { snapshot_interval: NonZeroU64::new(2), ..limits() });
+    cluster.observe(&Observation::BackgroundWork { node: NodeId::new(1), count: 1 });
+    apply_three(&mut cluster);
+    cluster.observe(&Observation::BackgroundWork { node: NodeId::new(1), count: 0 });
+    let view = View { is_intermediate: true, ..cluster.view(1) };
+    cluster.observe(&Observation::Stepped { at: cluster.now, view: &view });
+    cluster.assert_no_violation();
+    cluster.step(1);
+    cluster.assert_violation(BoundedResources, "one is due every 2 entries");
 }
 
 /// n1 appends a fourth entry of this size, and replicates it.

@@ -364,11 +364,16 @@ impl ScriptedCluster {
 
     /// A node writes a snapshot of its applied entries.
     pub(super) fn take_snapshot(&mut self, node: u64) {
+        self.take_snapshot_trimming(node, None);
+    }
+
+    /// The write says that it removes the log only up to `compacted`, if that is given.
+    pub(super) fn take_snapshot_trimming(&mut self, node: u64, compacted: Option<LogIndex>) {
         let applied = usize::try_from(self.node(node).applied).unwrap();
         let (log, state) = (self.node(node).log[..applied].to_vec(), self.node(node).state);
         let last = log.last().map_or(EntryId::ZERO, |entry| entry.id);
         let membership = self.membership(node, last.index.0);
-        self.write_snapshot(node, Snapshot { last, membership, state }, log);
+        self.write_snapshot(node, Snapshot { last, membership, state }, log, compacted);
         self.step(node);
     }
 
@@ -391,7 +396,7 @@ impl ScriptedCluster {
         it.log.clone_from(&log);
         (it.commit, it.applied, it.state) = (index, index, snapshot.state);
         it.snapshot = Some(snapshot.clone());
-        self.write_snapshot(node, snapshot, log);
+        self.write_snapshot(node, snapshot, log, None);
         self.step(node);
     }
 
@@ -403,7 +408,7 @@ impl ScriptedCluster {
             it.log.clone_from(&log);
         }
         it.unloaded = Some(snapshot.clone());
-        self.write_snapshot(node, snapshot, log);
+        self.write_snapshot(node, snapshot, log, None);
     }
 
     /// A node loads the snapshot that it has stored, unless it has applied those entries since.
@@ -414,11 +419,17 @@ impl ScriptedCluster {
         }
     }
 
-    fn write_snapshot(&mut self, node: u64, snapshot: Snapshot, log: Vec<EntryFact>) {
+    fn write_snapshot(
+        &mut self,
+        node: u64,
+        snapshot: Snapshot,
+        log: Vec<EntryFact>,
+        compacted: Option<LogIndex>,
+    ) {
         self.observe(&Observation::SnapshotWritten {
             node: NodeId::new(node),
             snapshot: fact(&snapshot),
-            compacted: snapshot.last.index,
+            compacted: compacted.unwrap_or(snapshot.last.index),
         });
         self.node(node).queue.push_back(Write::Snapshot(snapshot, log));
     }
@@ -552,6 +563,7 @@ impl ScriptedCluster {
         let progress = it.matched.iter().zip(&it.next);
         let followers = (1..).zip(progress).filter(|(peer, _)| leads && *peer != node);
         let mut view = View {
+            is_intermediate: false,
             node: NodeId::new(node),
             role: it.role,
             term: it.hard_state.term,

@@ -56,7 +56,10 @@ impl<L: RaftLibrary> Replica for RaftNode<L> {
             leader: None,
             wants_snapshot: false,
         };
-        let library = L::start(boot, &mut Io { surroundings: &mut surroundings, effects });
+        let mut io = Io { surroundings: &mut surroundings, effects };
+        let mut library = L::start(boot, &mut io);
+        // The library may have applied its log again.
+        io.compact_if_due(&mut library);
         let state = library.state();
         assert!(
             state.membership.is_some() || !L::CAPABILITIES.has(Feature::MembershipChanges),

@@ -111,6 +111,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             let lease = replica.lease_until();
             view.lease_until = (lease > Instant::default()).then(|| host.clock.earliest(lease)).flatten();
         }
+        view.is_intermediate = shown.is_some();
         let View { role, term, commit, last, state_hash, .. } = *view;
         self.observers.note_frequent(Record::Stepped { node, term, commit, last, state_hash });
         if (role, term) != (before.0, before.1) {
