@@ -121,7 +121,7 @@ export const STORIES = [
       ['c2 #2 ⇨ "new"', "The client turns to n2 and reads “new”: the answer is late, but right."],
     ],
     withBug:
-      "n1 answers “old” at once, and a checker stops the run: no order of the three operations that respects their times gives this answer.",
+      "n1 answers “old” at once, and a checker stops the run: n1 has not heard from a majority since the read began, so it cannot know that it still leads.",
   },
   {
     name: "membership",

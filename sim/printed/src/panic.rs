@@ -10,7 +10,7 @@ pub fn panics<'a>(lines: &'a [&'a str]) -> impl Iterator<Item = Panic<'a>> {
     (0..lines.len()).rev().filter_map(|start| Panic::at(&lines[start..]))
 }
 
-/// Whether a panic with this first line is a [crash](seaworthy_wire::process_end::EndKind::Crash).
+/// Whether a panic with this first line counts as a crash.
 pub fn is_crash(message: &str) -> bool {
     let mut parts = go::CRASHES.iter().chain(&rust::CRASHES).chain(&native::CRASHES);
     parts.any(|part| message.contains(part)) || mistake_name(message).is_some()

@@ -139,11 +139,14 @@ fn most_mutations_suit_a_system_that_supports_little() {
 
 #[test]
 fn mutations_alone_find_a_bug_that_needs_faults() {
-    let (_, found) = fuzz(&mut search(Some("read_unconfirmed"), true), 3_000);
+    // The rules for reads would catch this bug in a calm run.
+    let simulator = Simulator::default().harms_only();
+    let options = Options { injected: Some("read_unconfirmed".into()), starts_calm: true };
+    let (_, found) = fuzz(&mut GuidedSearch::new(simulator.clone(), options, &[]), 3_000);
     let (FuzzInput { scenario, seed }, report) = found.expect("the bug is found");
-    assert!(matches!(report.violated(), Some(Property::Linearizability | Property::LeaseExclusivity)));
+    assert_eq!(report.violated(), Some(Property::Linearizability));
     assert_eq!(scenario.name, "fuzzed");
-    assert_eq!(Simulator::default().run(&scenario, seed), report);
+    assert_eq!(simulator.run(&scenario, seed), report);
     assert_eq!(Simulator::default().run(&scenario.without_bugs(), seed).verdict, Verdict::Ok);
 }
 
