@@ -107,7 +107,8 @@ impl<L: Library> RaftRs<L> {
     /// Returns whether the next entry may be applied. A membership change waits until its commit index is durable. Without
     /// that, a node could start with the configuration before, whose other voters may be gone by then.
     fn prepare_next_entry(&mut self, io: &mut Io<'_, Self>) -> bool {
-        let (index, disk) = (io.applied().next(), self.library.disk());
+        let index = io.applied().next();
+        let disk = self.library.disk();
         if disk.entries(index, index.next())[0].membership.is_none()
             || self.has_bug(bugs::LOSES_COMMIT_OF_CHANGE)
         {

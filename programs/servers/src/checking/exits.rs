@@ -52,7 +52,8 @@ enum Explanation {
 }
 
 fn explain<R: Replica>(run: &ServerSituation<'_, R>, host: &Host<R>) -> Explanation {
-    let (process, faults) = (&run.machine(host).process, &host.disk.faults);
+    let process = &run.machine(host).process;
+    let faults = &host.disk.faults;
     let recent = |time: Option<Span>| time.filter(|time| *time <= REACTION_TIME);
     let since_sync = recent(process.fault_times.since_failed_sync(run.now));
     let since_full =

@@ -25,7 +25,8 @@ pub(super) struct Failures {
 impl<R: Replica> ServerJudge<'_, R> {
     /// The process of this host has ended with an error, and its supervisor starts it again.
     pub(super) fn note_failure(&mut self, run: &ServerSituation<'_, R>, host: &Host<R>, exit: &Violation) {
-        let (process, end_of_faults) = (&run.machine(host).process, Time::ZERO + run.scenario.duration);
+        let process = &run.machine(host).process;
+        let end_of_faults = Time::ZERO + run.scenario.duration;
         let has_met_fault = run.has_lost_connection(host.id);
         if run.declaration.has_machine() && (end_of_faults <= process.started_at || !has_met_fault) {
             let failures = self.checks.failures.get_or_default(host.id);

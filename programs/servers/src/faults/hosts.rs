@@ -119,7 +119,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// Returns their number. A kernel without a machine keeps those that it is opening, on which its saved runs depend.
     fn reset_connections(&mut self, id: NodeId) -> usize {
-        let (has_machine, streams) = (self.world.declaration.has_machine(), &mut self.servers().streams);
+        let has_machine = self.world.declaration.has_machine();
+        let streams = &mut self.servers().streams;
         streams.reset_all(id.into()) + if has_machine { streams.reset_connecting(id.into()) } else { 0 }
     }
 

@@ -143,7 +143,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 self.note_fault_for(callee, ActiveFault::SlowLink(callee, caller), duration);
             }
             ExchangeFault::KillCaller => {
-                let (node, incarnation) = (position(caller), self.world.hosts[position(caller)].incarnation);
+                let node = position(caller);
+                let incarnation = self.world.hosts[position(caller)].incarnation;
                 self.apply_resolved_action(Owner::Timeline, &Action::Kill(vec![caller.into()]))?;
                 let end = ServerEvent::InterruptionOver { node, incarnation, pause: None };
                 self.world.queue.schedule_for_nodes(now + duration, end);

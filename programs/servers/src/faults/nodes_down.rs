@@ -26,7 +26,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// Notes which nodes have recovered. It is called before each action, and at each operation for the faults that end by themselves.
     pub(crate) fn follow_recoveries(&mut self) {
         let Some((_, recovery_time)) = self.limit_of_nodes_down() else { return };
-        let (now, soon) = (self.world.now, self.world.now + self.world.scenario.cluster.heartbeat_interval);
+        let now = self.world.now;
+        let soon = self.world.now + self.world.scenario.cluster.heartbeat_interval;
         let servers = &self.world.nodes;
         let is_held_up = self.are_requests_held_up()
             || servers

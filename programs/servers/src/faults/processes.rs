@@ -111,7 +111,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// Sends SIGTERM. Returns whether the node runs, and has not got it before.
     pub(crate) fn terminate(&mut self, node: usize) -> bool {
-        let (id, incarnation) = (self.world.hosts[node].id, self.world.hosts[node].incarnation);
+        let id = self.world.hosts[node].id;
+        let incarnation = self.world.hosts[node].incarnation;
         if !self.world.is_up(id) || std::mem::replace(&mut self.world.hosts[node].is_stopping, true) {
             return false;
         }

@@ -169,7 +169,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// A late removal would hit a node that has been added again, and a late addition one that is gone. So the opposite step waits
     /// until each attempt has had its time.
     fn awaits_late_attempts(&mut self, step: MemberStep, node: NodeId, after: u64) -> bool {
-        let (now, opposite) = (self.world.now, (node, step != MemberStep::Remove));
+        let now = self.world.now;
+        let opposite = (node, step != MemberStep::Remove);
         if !self.servers().members.late_attempts.contains(&opposite) {
             return now < self.servers().members.waits_until;
         }
@@ -186,7 +187,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// A fault or a lagging member may spoil a join for good. As a real operator would, this one removes the node and tries once more.
     fn start_over_if_stuck(&mut self) {
-        let (now, half) = (self.world.now, Span(self.world.scenario.liveness.within.0 / 2));
+        let now = self.world.now;
+        let half = Span(self.world.scenario.liveness.within.0 / 2);
         let faults_end = Time::ZERO + self.world.scenario.duration;
         let members = &mut self.servers().members;
         if let Some(&(MemberStep::Promote, node)) = members.steps.front()
@@ -211,7 +213,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// The operator's host reports the result of an attempt.
     pub(crate) fn on_attempt_result(&mut self, id: u64, is_done: bool) -> Result<(), Stop> {
-        let (now, pause) = (self.world.now, Span(self.world.scenario.cluster.election_timeout_min.0 / 2));
+        let now = self.world.now;
+        let pause = Span(self.world.scenario.cluster.election_timeout_min.0 / 2);
         let is_data_delayed = self.are_requests_held_up();
         let members = &mut self.servers().members;
         if !is_done {

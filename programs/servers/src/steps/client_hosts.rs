@@ -129,8 +129,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// Lets the program of a client `run`, and carries out its effects.
     fn run_client(&mut self, host: HostId, run: impl FnOnce(&mut Self, Instant)) -> Result<(), Stop> {
         self.world.observers.steps += 1;
-        let (now, peer, points) =
-            (self.world.now, self.client_host(host).peer, &mut self.world.effects.fault_points);
+        let now = self.world.now;
+        let peer = self.client_host(host).peer;
+        let points = &mut self.world.effects.fault_points;
         // No fault point fires here, and no question counts for a node.
         let has_ended = std::mem::replace(&mut points.ended, true);
         points.node = NodeId::new(HostId::OPERATOR.number());

@@ -68,7 +68,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// Tells the judge of the takes without an answer that can get no message any more.
     #[cold]
     fn expire_takes(&mut self) {
-        let (now, soon) = (self.world.now, self.world.now + self.world.scenario.cluster.heartbeat_interval);
+        let now = self.world.now;
+        let soon = self.world.now + self.world.scenario.cluster.heartbeat_interval;
         let servers = &self.world.nodes;
         let is_any = self.are_requests_held_up()
             || servers

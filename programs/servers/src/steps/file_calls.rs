@@ -51,7 +51,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             }
             return Ok(Flow::GoesOn);
         };
-        let (node, now, file) = (position(id), self.world.now, file_of(&call).unwrap_or_default());
+        let node = position(id);
+        let now = self.world.now;
+        let file = file_of(&call).unwrap_or_default();
         let (before, later) = points(&call, self.files_with(node, file));
         let tear = self.due_tear(node, &call);
         let follows_growth =
@@ -169,7 +171,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// Ends the first sync of a node whose time has come.
     pub(crate) fn end_due_sync(&mut self, node: usize) -> Result<(), Stop> {
-        let (now, id) = (self.world.now, self.world.hosts[node].id);
+        let now = self.world.now;
+        let id = self.world.hosts[node].id;
         let syncs = &mut self.world.nodes.machines[node].process.syncs;
         let Some(place) = syncs.iter().position(|sync| sync.due <= now) else {
             return Ok(());

@@ -58,8 +58,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// The program of a node has exited with 0, and never starts again.
     pub(crate) fn on_finished(&mut self, node: NodeId) {
-        let (roles, deployment) =
-            (self.world.declaration.roles, self.world.declaration.roles.deployment_of(node));
+        let roles = self.world.declaration.roles;
+        let deployment = self.world.declaration.roles.deployment_of(node);
         if !deployment.is_job && deployment.restart.is_none() {
             return;
         }

@@ -118,7 +118,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     fn send_packet(&mut self, packet: Packet) -> Result<(), Stop> {
-        let (now, from, to) = (self.world.now, packet.from.0, packet.to.0);
+        let now = self.world.now;
+        let from = packet.from.0;
+        let to = packet.to.0;
         if !self.exists(to) {
             self.servers().streams.lose(now, &packet);
             return Ok(());

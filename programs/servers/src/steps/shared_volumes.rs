@@ -137,8 +137,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                     self.world.nodes.machines[*other].process.shared_endpoints.contains(&file)
                 };
                 if let Some(other) = self.other_users(volume, node).into_iter().find(uses_it) {
-                    let (path, other) = (self.files_with(node, file).path(file), self.world.hosts[other].id);
-                    let (name, other) = (self.volumes()[volume].name, self.situation().name_of(other.into()));
+                    let path = self.files_with(node, file).path(file);
+                    let other = self.world.hosts[other].id;
+                    let name = self.volumes()[volume].name;
+                    let other = self.situation().name_of(other.into());
                     let what = format!(
                         "a Unix socket or a named pipe between two nodes: {other} also uses {path:?}, in the volume {name:?}. \
                          Let them talk over TCP, or run both programs on one node"
@@ -171,7 +173,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// A node loses power. A volume keeps its cache while any of its nodes has power, because their programs have seen it.
     pub(crate) fn cut_power_of_volumes(&mut self, node: usize, losses: &mut Losses) {
-        let (id, now) = (self.world.hosts[node].id, self.world.now);
+        let id = self.world.hosts[node].id;
+        let now = self.world.now;
         if self.world.declaration.roles.deployment_of(id).rules_out(FaultKind::LostWrites) {
             self.sync_volumes_of(node);
         }

@@ -97,7 +97,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// Kills a test command that has exceeded its time limit. Its node then reports the exit, along with its output.
     pub(crate) fn kill_overdue_test(&mut self, position: usize) {
-        let (limit, now) = (self.time_without_faults(), self.world.now);
+        let limit = self.time_without_faults();
+        let now = self.world.now;
         let tests = self.tests();
         let running = &mut tests.queue.running[position];
         (running.is_killed, running.missed_limit, tests.last_start) = (true, Some(limit), now);
@@ -107,7 +108,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// Runs the drivers again, unless a last command has run, which nothing may follow. Returns whether the run must wait for them.
     pub(crate) fn awaits_repeated_tests(&mut self) -> bool {
-        let (now, limit) = (self.world.now, self.time_without_faults());
+        let now = self.world.now;
+        let limit = self.time_without_faults();
         let is_off = self.world.declaration.unchecked.excuses(rule::DRIVERS_END);
         let tests = self.tests();
         let (repetition, queue) = (&mut tests.repetition, &mut tests.queue);

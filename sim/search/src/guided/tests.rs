@@ -179,8 +179,8 @@ fn a_search_begins_with_the_runs_of_a_sweep_and_few_of_them_teach_goals() {
 
 #[test]
 fn each_mark_of_a_run_is_a_facet() {
-    let (input, mut reached) =
-        (Arc::new(FuzzInput { scenario: crate::built_in::generate("swarm", 3), seed: 3 }), Vec::new());
+    let input = Arc::new(FuzzInput { scenario: crate::built_in::generate("swarm", 3), seed: 3 });
+    let mut reached = Vec::new();
     let marks = search(None, false).run(&input, &mut |facet| reached.push(facet)).reached.marks;
     assert!(!marks.is_empty());
     assert!(marks.iter().all(|(name, count)| reached.contains(&facets::of_mark(name, *count))));

@@ -63,7 +63,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         }
         let node = host.id;
         self.buffers.log.clear();
-        let (log, observers) = (&mut self.buffers.log, &mut self.observers);
+        let log = &mut self.buffers.log;
+        let observers = &mut self.observers;
         let mut is_snapshot = false;
         host.disk.persist_next(|write| {
             let facts = R::describe_write(write, log);
