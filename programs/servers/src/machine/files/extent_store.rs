@@ -9,7 +9,7 @@ use std::io::{Seek, SeekFrom, Write};
 use std::sync::{LazyLock, Mutex, MutexGuard};
 
 /// The name under which `/proc` shows the file.
-#[cfg(target_os = "linux")]
+#[cfg(unix)]
 pub const NAME: &str = "seaworthy-extents";
 
 /// The last slot still begins at a position that a file can have.
