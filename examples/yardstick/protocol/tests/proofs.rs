@@ -4,7 +4,7 @@ use seaworthy_sim::prelude::*;
 use yardstick_raft::{Node, system};
 
 /// The property that each mistake violates in its scenario.
-const PROOFS: [(&str, Property); 12] = [
+const PROOFS: [(&str, Property); 33] = [
     ("mistake_01", Property::LeaderQuorum),
     ("mistake_02", Property::Linearizability),
     ("mistake_03", Property::SnapshotMatchesLog),
@@ -17,6 +17,27 @@ const PROOFS: [(&str, Property); 12] = [
     ("mistake_10", Property::SnapshotMatchesLog),
     ("mistake_11", Property::Linearizability),
     ("mistake_12", Property::NoPanic),
+    ("mistake_13", Property::Availability),
+    ("mistake_14", Property::Liveness),
+    ("mistake_15", Property::Monotonicity),
+    ("mistake_16", Property::StateMachineSafety),
+    ("mistake_17", Property::SnapshotMatchesLog),
+    ("mistake_18", Property::ELECTION_PROGRESS),
+    ("mistake_19", Property::ELECTION_PROGRESS),
+    ("mistake_20", Property::PersistBeforeSend),
+    ("mistake_21", Property::PersistBeforeSend),
+    ("mistake_22", Property::LeaderCompleteness),
+    ("mistake_23", Property::NoPanic),
+    ("mistake_24", Property::PersistBeforeSend),
+    ("mistake_25", Property::Liveness),
+    ("mistake_26", Property::MatchSoundness),
+    ("mistake_27", Property::Linearizability),
+    ("mistake_28", Property::Availability),
+    ("mistake_29", Property::Linearizability),
+    ("mistake_30", Property::NoPanic),
+    ("mistake_31", Property::ELECTION_PROGRESS),
+    ("mistake_32", Property::MembershipSafety),
+    ("mistake_33", Property::Linearizability),
 ];
 
 fn scenario(mistake: &str) -> Sweep<Node> {

@@ -15,6 +15,9 @@ impl Raft {
         if self.is_leader() {
             return;
         }
+        if self.makes(Mistake::ReadIdsRestartAtTimeout) {
+            self.forwarded_reads.rewind();
+        }
         self.leader = None;
         self.restart_election_timer();
         if !self.may_campaign() {
@@ -31,7 +34,11 @@ impl Raft {
     }
 
     pub(super) fn on_poll(&mut self, from: NodeId, term: Term, last: EntryId) {
-        let granted = self.term < term && self.log.last() <= last && !self.hears_leader();
+        if term < self.term && self.makes(Mistake::OutdatedPollIgnored) {
+            return;
+        }
+        let distrusts = self.makes(Mistake::StrangersPollRefused) && !self.members().contains(from);
+        let granted = self.term < term && self.log.last() <= last && !distrusts && !self.hears_leader();
         self.send_in_term(from, if granted { term } else { self.term }, Body::PollReply { granted });
     }
 
@@ -69,15 +76,30 @@ impl Raft {
 
     /// A node votes even if it is not a voter in its own configuration, because it may have missed its promotion.
     pub(super) fn on_vote_request(&mut self, from: NodeId, last: EntryId, cause: Cause) {
+        let awaited =
+            if self.makes(Mistake::RepeatedVoteChecksTermWrite) { self.term_write } else { self.vote_write };
+        let is_repeated = self.vote == Some(from);
         let is_free = self.vote.is_none_or(|vote| vote == from);
         let trusts_log = cause == Cause::Transfer && self.makes(Mistake::TransferSkipsLogCheck);
-        let granted = is_free && (self.log.last() <= last || trusts_log);
+        let granted = is_free && (self.is_up_to_date(last) || trusts_log);
         if granted {
             self.store_vote(self.term, Some(from));
             self.state = State::Follower;
             self.restart_election_timer();
         }
-        self.send(from, Body::Vote { granted });
+        if is_repeated && awaited <= self.durable_write {
+            self.send_now(from, Body::Vote { granted });
+        } else {
+            self.send(from, Body::Vote { granted });
+        }
+    }
+
+    /// Whether a log that ends with `last` is at least as up to date as this node's log (Raft §5.4.1).
+    fn is_up_to_date(&self, last: EntryId) -> bool {
+        if self.log.is_empty() && self.makes(Mistake::EmptyLogGrantsVote) {
+            return self.log.last().index <= last.index;
+        }
+        self.log.last() <= last
     }
 
     pub(super) fn on_vote(&mut self, from: NodeId) {
@@ -92,7 +114,12 @@ impl Raft {
         let State::Candidate { votes } = &self.state else { return };
         let has_won = self.configurations.latest.is_quorum(|node| votes.contains(&node));
         if has_won && self.vote_write <= self.durable_write {
-            self.state = State::Leader(Leadership::new(self.log.last().index));
+            let mut leadership = Leadership::new(self.log.last().index);
+            if let Some(last) = self.last_leadership.take() {
+                leadership.round = last.round;
+                leadership.reads = last.reads;
+            }
+            self.state = State::Leader(leadership);
             self.leader = Some(self.id);
             self.deadline = self.now + self.settings.heartbeat_interval;
             self.track_members();
@@ -103,6 +130,7 @@ impl Raft {
     pub(super) fn enter_term(&mut self, term: Term) {
         self.step_down();
         self.store_vote(term, None);
+        self.term_write = self.last_write;
     }
 
     /// Only a leader restarts its timer here. Otherwise a candidate that cannot win could delay all others forever.
@@ -110,7 +138,11 @@ impl Raft {
         if self.is_leader() {
             self.restart_election_timer();
         }
-        self.state = State::Follower;
+        if let State::Leader(leadership) = std::mem::replace(&mut self.state, State::Follower)
+            && self.makes(Mistake::ReadsSurviveStepDown)
+        {
+            self.last_leadership = Some(leadership);
+        }
         self.leader = None;
     }
 
@@ -134,9 +166,13 @@ impl Raft {
         if (term, vote) != (self.term, self.vote) {
             self.term = term;
             self.vote = vote;
-            self.write(Write::HardState(HardState { term, vote, commit: LogIndex::ZERO }));
+            self.write_hard_state(LogIndex::ZERO);
             self.vote_write = self.last_write;
         }
+    }
+
+    pub(super) fn write_hard_state(&mut self, commit: LogIndex) {
+        self.write(Write::HardState(HardState { term: self.term, vote: self.vote, commit }));
     }
 
     fn other_voters(&self) -> Vec<NodeId> {

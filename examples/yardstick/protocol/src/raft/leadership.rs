@@ -3,7 +3,7 @@
 use super::reads::PendingRead;
 use super::snapshots::OutgoingSnapshot;
 use super::transfer::Transfer;
-use seaworthy_sim::prelude::{Instant, NodeId, WriteSeq};
+use seaworthy_sim::prelude::{Instant, NodeId};
 use seaworthy_sim::raft_state::LogIndex;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -12,10 +12,6 @@ pub(super) struct Leadership {
     pub(super) followers: BTreeMap<NodeId, Progress>,
     /// The index of the no-op entry that starts the term.
     pub(super) term_start: LogIndex,
-    /// The last entry that is durable on the leader's own disk.
-    pub(super) durable: LogIndex,
-    /// The entries after `durable`, with their writes.
-    pub(super) unsynced: VecDeque<(WriteSeq, LogIndex)>,
     /// The number of the latest heartbeat. The first heartbeat of a term has the number 1.
     pub(super) round: u64,
     /// The reads that wait for a heartbeat round, oldest first.
@@ -47,22 +43,13 @@ pub(super) enum Flow {
 }
 
 impl Leadership {
-    /// The log up to `last` is durable, because it was written before the vote.
     pub(super) fn new(last: LogIndex) -> Self {
         Self {
             followers: BTreeMap::new(),
             term_start: last.next(),
-            durable: last,
-            unsynced: VecDeque::new(),
             round: 0,
             reads: VecDeque::new(),
             transfer: None,
-        }
-    }
-
-    pub(super) fn on_persisted(&mut self, seq: WriteSeq) {
-        while let Some((_, index)) = self.unsynced.pop_front_if(|(write, _)| *write <= seq) {
-            self.durable = index;
         }
     }
 }

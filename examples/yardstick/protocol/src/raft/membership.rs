@@ -113,7 +113,9 @@ impl Raft {
 
     /// Updates the configurations for `entries`, which replace the follower's log from `first` on.
     pub(super) fn adopt_configurations(&mut self, first: LogIndex, entries: &[Entry]) {
-        if first <= self.configurations.latest.index {
+        let skips_rollback = self.makes(Mistake::ReplacedConfigurationKept)
+            && entries.iter().any(|entry| entry.membership.is_some());
+        if first <= self.configurations.latest.index && !skips_rollback {
             self.configurations.latest = self.configurations.previous.clone();
         }
         if !self.makes(Mistake::BatchSkipsConfiguration) {
@@ -126,6 +128,9 @@ impl Raft {
     /// A node whose removal is not committed must still campaign, because its log may be the only one that can win
     /// (thesis §4.2.2).
     pub(super) fn may_campaign(&self) -> bool {
+        if self.partial_snapshot.is_some() && self.makes(Mistake::PartialSnapshotBlocksCampaign) {
+            return false;
+        }
         let Configurations { latest, previous } = &self.configurations;
         latest.has_voter(self.id) || (self.commit < latest.index && previous.has_voter(self.id))
     }

@@ -3,6 +3,7 @@
 mod election;
 mod replication;
 mod following;
+mod durability;
 mod reads;
 mod snapshots;
 mod membership;
@@ -12,6 +13,7 @@ mod settings;
 
 use crate::message::{Body, Message};
 use crate::mistake::Mistake;
+use durability::Durability;
 use leadership::Leadership;
 use membership::Configurations;
 use reads::ForwardedReads;
@@ -42,9 +44,14 @@ pub(crate) struct Raft {
     deadline: Instant,
     last_write: WriteSeq,
     durable_write: WriteSeq,
+    /// The write with which the node last adopted the term of another node.
+    term_write: WriteSeq,
     /// The last write of the term and the vote.
     vote_write: WriteSeq,
+    durability: Durability,
     forwarded_reads: ForwardedReads,
+    /// The state of the last term of office. Only a mistake keeps it.
+    last_leadership: Option<Leadership>,
     partial_snapshot: Option<PartialSnapshot>,
     outputs: Vec<Output>,
 }
@@ -89,6 +96,7 @@ impl Raft {
             settings: Settings::new(boot),
             mistakes,
             now,
+            durability: Durability::new(log.last().index),
             log,
             term,
             vote,
@@ -100,8 +108,10 @@ impl Raft {
             deadline: now,
             last_write,
             durable_write: WriteSeq::ZERO,
+            term_write: WriteSeq::ZERO,
             vote_write: WriteSeq::ZERO,
             forwarded_reads: ForwardedReads::starting_at(first_read_id),
+            last_leadership: None,
             partial_snapshot: None,
             outputs: Vec::new(),
         };
@@ -119,6 +129,10 @@ impl Raft {
             Body::Poll { last } => return self.on_poll(from, term, last),
             Body::PollReply { granted: true } => return self.on_approval(from, term),
             Body::RequestVote { cause, .. } if self.protects_leader(cause) => return,
+            Body::Chunk(ref chunk)
+                if term < self.term
+                    && self.makes(Mistake::OutdatedChunkContinues)
+                    && self.expects_chunk(chunk) => {}
             _ if term < self.term => return self.on_outdated_message(from, &body),
             _ if self.term < term => self.enter_term(term),
             _ => {}
@@ -146,6 +160,12 @@ impl Raft {
     /// Tells an outdated leader or candidate the current term.
     fn on_outdated_message(&mut self, from: NodeId, body: &Body) {
         match *body {
+            Body::Accepted { matched }
+                if self.makes(Mistake::OutdatedAckCompletesSnapshot)
+                    && self.outgoing_snapshot_end(from) == Some(matched) =>
+            {
+                self.on_accepted(from, matched);
+            }
             Body::RequestVote { .. } => self.send_now(from, Body::Vote { granted: false }),
             Body::Heartbeat { round, .. } => {
                 // The sender may lead the current term too, and its rounds start again in each term.
@@ -173,8 +193,8 @@ impl Raft {
     pub(crate) fn on_persisted(&mut self, seq: WriteSeq) {
         let was_vote_pending = self.is_vote_pending();
         self.durable_write = seq;
-        if let State::Leader(leadership) = &mut self.state {
-            leadership.on_persisted(seq);
+        self.durability.on_persisted(seq);
+        if self.is_leader() {
             self.advance_commit();
         } else if was_vote_pending && self.vote_write <= seq {
             // The election only starts now, because its messages have waited for this write.

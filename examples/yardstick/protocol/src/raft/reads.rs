@@ -31,15 +31,24 @@ impl ForwardedReads {
         Self { next_id: first_id, contexts: VecDeque::new() }
     }
 
-    /// Returns the id of the new read. Replies can be lost, so the oldest read makes room once there are `limit` reads.
-    fn insert(&mut self, context: Vec<u8>, limit: usize) -> u64 {
-        if limit <= self.contexts.len() {
-            self.contexts.pop_front();
+    /// Replies can be lost, so the oldest read makes room once there are `limit` reads. Returns the id of that read.
+    fn make_room(&mut self, limit: usize) -> Option<u64> {
+        if self.contexts.len() < limit {
+            return None;
         }
+        self.contexts.pop_front().map(|(id, _)| id)
+    }
+
+    fn new_id(&mut self) -> u64 {
         let id = self.next_id;
         self.next_id = id.wrapping_add(1);
-        self.contexts.push_back((id, context));
         id
+    }
+
+    /// Forgets the waiting reads, and hands out their ids again.
+    pub(super) fn rewind(&mut self) {
+        self.next_id = self.contexts.front().map_or(self.next_id, |(id, _)| *id);
+        self.contexts.clear();
     }
 
     fn remove(&mut self, id: u64) -> Option<Vec<u8>> {
@@ -53,7 +62,12 @@ impl Raft {
         if self.is_leader() {
             self.queue_read(Reader::Local { context });
         } else if let Some(leader) = self.leader {
-            let id = self.forwarded_reads.insert(context, self.settings.max_pending_reads);
+            let evicted = self.forwarded_reads.make_room(self.settings.max_pending_reads);
+            let id = match evicted {
+                Some(id) if self.makes(Mistake::EvictedIdReused) => id,
+                _ => self.forwarded_reads.new_id(),
+            };
+            self.forwarded_reads.contexts.push_back((id, context));
             self.send_now(leader, Body::ReadIndex { id });
         }
     }

@@ -3,6 +3,7 @@
 use super::leadership::{Flow, Progress};
 use super::{Raft, State};
 use crate::message::Body;
+use crate::mistake::Mistake;
 use seaworthy_sim::prelude::NodeId;
 use seaworthy_sim::raft_state::{Bytes, EntryId, LogIndex, Membership};
 use seaworthy_sim::replica::disk_content::{Entry, Write};
@@ -12,9 +13,7 @@ impl Raft {
     pub(super) fn append_as_leader(&mut self, data: Bytes, membership: Option<Membership>) -> EntryId {
         let id = EntryId { term: self.term, index: self.log.last().index.next() };
         self.write(Write::Append(vec![Entry { id, data, membership: membership.clone().map(Box::new) }]));
-        if let State::Leader(leadership) = &mut self.state {
-            leadership.unsynced.push_back((self.last_write, id.index));
-        }
+        self.track_log_write(id.index.previous());
         if let Some(membership) = membership {
             self.configurations.push(id.index, membership);
             self.track_members();
@@ -55,6 +54,11 @@ impl Raft {
     }
 
     pub(super) fn on_accepted(&mut self, from: NodeId, matched: LogIndex) {
+        if self.makes(Mistake::SnapshotEndsAtExactIndex)
+            && self.outgoing_snapshot_end(from).is_some_and(|end| end != matched)
+        {
+            return;
+        }
         let Some(progress) = self.hear(from) else { return };
         let is_news = progress.matched < matched;
         progress.accept(matched);
@@ -76,7 +80,7 @@ impl Raft {
     pub(super) fn advance_commit(&mut self) {
         let State::Leader(leadership) = &self.state else { return };
         let stored = LogIndex(self.members().voters.reached_by_quorum(|node| {
-            leadership.followers.get(&node).map_or(leadership.durable, |progress| progress.matched).0
+            leadership.followers.get(&node).map_or(self.durability.index, |progress| progress.matched).0
         }));
         if self.commit < stored && leadership.term_start <= stored {
             self.commit = stored;
@@ -131,9 +135,17 @@ impl Raft {
     fn hears_quorum(&self) -> bool {
         let State::Leader(leadership) = &self.state else { return false };
         // The only voter without a progress is the leader itself.
-        self.configurations.latest.is_quorum(|node| {
-            leadership.followers.get(&node).is_none_or(|progress| self.is_responsive(progress))
-        })
+        let is_heard =
+            |node| leadership.followers.get(&node).is_none_or(|progress| self.is_responsive(progress));
+        if self.makes(Mistake::CheckQuorumIgnoresOutgoing) {
+            return self.members().voters.incoming.reached_by_quorum(|node| is_heard(node).into()) != 0;
+        }
+        if self.makes(Mistake::CheckQuorumCountsRemovedLeader) && !self.members().is_joint() {
+            let voters = self.members().voters.incoming.voters();
+            let heard = 1 + voters.iter().filter(|node| **node != self.id && is_heard(**node)).count();
+            return voters.len() < 2 * heard;
+        }
+        self.configurations.latest.is_quorum(is_heard)
     }
 
     pub(super) fn is_responsive(&self, progress: &Progress) -> bool {

@@ -63,9 +63,23 @@ impl Raft {
     }
 
     pub(super) fn start_snapshot(&mut self, to: NodeId) {
-        let snapshot = self.snapshot().clone();
+        let mut outgoing = OutgoingSnapshot { snapshot: self.snapshot().clone(), offset: 0 };
+        if self.makes(Mistake::RestartedSnapshotKeepsOffset)
+            && let Some(older) = self.outgoing_snapshot(to)
+        {
+            outgoing.offset = older.offset;
+        }
+        if self.makes(Mistake::RestartedSnapshotKeepsJoint)
+            && let Some(older) = self.outgoing_snapshot(to)
+        {
+            let old = &older.snapshot.membership;
+            let new = &mut outgoing.snapshot.membership;
+            if old.voters.incoming == new.voters.incoming && old.learners == new.learners {
+                new.clone_from(old);
+            }
+        }
         let Some(progress) = self.progress(to) else { return };
-        progress.flow = Flow::Snapshot(OutgoingSnapshot { snapshot, offset: 0 });
+        progress.flow = Flow::Snapshot(outgoing);
         self.send_chunk(to);
     }
 
@@ -81,12 +95,13 @@ impl Raft {
 
     pub(super) fn on_chunk_reply(&mut self, from: NodeId, last: EntryId, received: usize) {
         self.hear(from);
+        let trusts_reply = self.makes(Mistake::ChunkReplyUnchecked);
         let Some(outgoing) = self.outgoing_snapshot(from) else { return };
-        if outgoing.snapshot.last != last {
+        if outgoing.snapshot.last != last && !trusts_reply {
             return;
         }
         let is_progress = outgoing.offset < received;
-        outgoing.offset = received.min(outgoing.snapshot.data.len());
+        outgoing.offset = received;
         // Answering every reply with a chunk would keep duplicates circulating.
         if is_progress {
             self.send_chunk(from);
@@ -108,6 +123,11 @@ impl Raft {
         self.send_now(to, Body::Chunk(Box::new(chunk)));
     }
 
+    /// The last index of the snapshot that this leader is sending to `to`.
+    pub(super) fn outgoing_snapshot_end(&mut self, to: NodeId) -> Option<LogIndex> {
+        self.outgoing_snapshot(to).map(|outgoing| outgoing.snapshot.last.index)
+    }
+
     fn outgoing_snapshot(&mut self, to: NodeId) -> Option<&mut OutgoingSnapshot> {
         match &mut self.progress(to)?.flow {
             Flow::Snapshot(outgoing) => Some(outgoing),
@@ -115,16 +135,27 @@ impl Raft {
         }
     }
 
+    pub(super) fn expects_chunk(&self, chunk: &Chunk) -> bool {
+        self.partial_snapshot
+            .as_ref()
+            .is_some_and(|partial| partial.last == chunk.last && partial.bytes.len() == chunk.offset)
+    }
+
     pub(super) fn on_chunk(&mut self, leader: NodeId, chunk: Chunk) {
         let Chunk { last, membership, offset, bytes, is_final } = chunk;
         if last.index <= self.commit {
-            return self.send(leader, Body::Accepted { matched: self.commit });
+            return self.acknowledge_again(leader, self.commit);
         }
         let checks_log = offset == 0 || !self.makes(Mistake::LogCheckedAtFirstChunkOnly);
         if checks_log && self.log.term(last.index) == Some(last.term) {
             // The log stays, because the node may have acknowledged entries after the snapshot.
             self.commit = last.index;
-            return self.send(leader, Body::Accepted { matched: last.index });
+            return self.acknowledge_again(leader, last.index);
+        }
+        if self.makes(Mistake::OlderSnapshotIgnored)
+            && self.partial_snapshot.as_ref().is_some_and(|partial| last.index < partial.last.index)
+        {
+            return;
         }
         let continues_any = 0 < offset && self.makes(Mistake::ChunksMixed);
         let mut partial = match self.partial_snapshot.take() {
@@ -153,6 +184,7 @@ impl Raft {
             self.write(Write::Truncate { after: last });
         }
         self.write(Write::Snapshot { snapshot: snapshot.clone(), compacted: last });
+        self.track_log_write(self.commit);
         self.commit = last;
         self.configurations = Configurations::load(&self.log);
         self.outputs.push(Output::Restore(snapshot));
