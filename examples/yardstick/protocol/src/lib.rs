@@ -3,7 +3,7 @@
 //! The mistakes measure how well Seaworthy searches. If you work on the search, do not read further than this file,
 //! because a search that is fitted to these mistakes says nothing about unknown ones.
 //!
-//! Select a mistake by its name, from `mistake_01` to `mistake_33`: with `--inject` on the command line, with
+//! Select a mistake by its name, from `mistake_01` to `mistake_34`: with `--inject` on the command line, with
 //! `Sweep::inject` in a test, or with `SEAWORTHY_INJECT` in a fuzz target.
 
 mod node;

@@ -43,8 +43,8 @@ pub(crate) enum Mistake {
     PartialSnapshotBlocksCampaign,
     /// A node refuses the poll of a node that is missing from its own configuration.
     StrangersPollRefused,
-    /// A voter repeats its vote as soon as the term is durable, although the vote may have been written later.
-    RepeatedVoteChecksTermWrite,
+    /// A restarted node skips a joint configuration when it looks for the previous one, so a truncation goes back too far.
+    RestartSkipsJoint,
     /// When the sync of replaced entries completes, a follower takes their replacements for durable.
     TruncationKeepsUnsynced,
     /// A voter that has compacted its whole log compares only the index of its last entry, and not the term.
@@ -71,11 +71,13 @@ pub(crate) enum Mistake {
     ReplacedConfigurationKept,
     /// At an election timeout, a follower drops its forwarded reads and uses their ids again.
     ReadIdsRestartAtTimeout,
+    /// A follower compares a snapshot with its own snapshot rather than its commit index, which then goes back.
+    MatchingSnapshotLowersCommit,
 }
 
 impl Mistake {
     /// The names are neutral, so that the output of a search does not reveal the mistakes.
-    pub(crate) const ALL: [(&str, Self); 33] = [
+    pub(crate) const ALL: [(&str, Self); 34] = [
         ("mistake_01", Self::TransferKeepsTally),
         ("mistake_02", Self::ReadIdsRestart),
         ("mistake_03", Self::SnapshotTakesPreviousConfiguration),
@@ -95,7 +97,7 @@ impl Mistake {
         ("mistake_17", Self::RestartedSnapshotKeepsJoint),
         ("mistake_18", Self::PartialSnapshotBlocksCampaign),
         ("mistake_19", Self::StrangersPollRefused),
-        ("mistake_20", Self::RepeatedVoteChecksTermWrite),
+        ("mistake_20", Self::RestartSkipsJoint),
         ("mistake_21", Self::TruncationKeepsUnsynced),
         ("mistake_22", Self::EmptyLogGrantsVote),
         ("mistake_23", Self::ChunkReplyUnchecked),
@@ -109,6 +111,7 @@ impl Mistake {
         ("mistake_31", Self::OutdatedPollIgnored),
         ("mistake_32", Self::ReplacedConfigurationKept),
         ("mistake_33", Self::ReadIdsRestartAtTimeout),
+        ("mistake_34", Self::MatchingSnapshotLowersCommit),
     ];
 
     pub(crate) fn injected(boot: &Boot<'_>) -> Vec<Self> {

@@ -4,7 +4,7 @@ use seaworthy_sim::prelude::*;
 use yardstick_raft::{Node, system};
 
 /// The property that each mistake violates in its scenario.
-const PROOFS: [(&str, Property); 33] = [
+const PROOFS: [(&str, Property); 34] = [
     ("mistake_01", Property::LeaderQuorum),
     ("mistake_02", Property::Linearizability),
     ("mistake_03", Property::SnapshotMatchesLog),
@@ -24,7 +24,7 @@ const PROOFS: [(&str, Property); 33] = [
     ("mistake_17", Property::SnapshotMatchesLog),
     ("mistake_18", Property::ELECTION_PROGRESS),
     ("mistake_19", Property::ELECTION_PROGRESS),
-    ("mistake_20", Property::PersistBeforeSend),
+    ("mistake_20", Property::MembershipSafety),
     ("mistake_21", Property::PersistBeforeSend),
     ("mistake_22", Property::LeaderCompleteness),
     ("mistake_23", Property::NoPanic),
@@ -38,6 +38,7 @@ const PROOFS: [(&str, Property); 33] = [
     ("mistake_31", Property::ELECTION_PROGRESS),
     ("mistake_32", Property::MembershipSafety),
     ("mistake_33", Property::Linearizability),
+    ("mistake_34", Property::NoPanic),
 ];
 
 fn scenario(mistake: &str) -> Sweep<Node> {

@@ -76,8 +76,6 @@ impl Raft {
 
     /// A node votes even if it is not a voter in its own configuration, because it may have missed its promotion.
     pub(super) fn on_vote_request(&mut self, from: NodeId, last: EntryId, cause: Cause) {
-        let awaited =
-            if self.makes(Mistake::RepeatedVoteChecksTermWrite) { self.term_write } else { self.vote_write };
         let is_repeated = self.vote == Some(from);
         let is_free = self.vote.is_none_or(|vote| vote == from);
         let trusts_log = cause == Cause::Transfer && self.makes(Mistake::TransferSkipsLogCheck);
@@ -87,7 +85,7 @@ impl Raft {
             self.state = State::Follower;
             self.restart_election_timer();
         }
-        if is_repeated && awaited <= self.durable_write {
+        if is_repeated && self.vote_write <= self.durable_write {
             self.send_now(from, Body::Vote { granted });
         } else {
             self.send(from, Body::Vote { granted });
@@ -130,7 +128,6 @@ impl Raft {
     pub(super) fn enter_term(&mut self, term: Term) {
         self.step_down();
         self.store_vote(term, None);
-        self.term_write = self.last_write;
     }
 
     /// Only a leader restarts its timer here. Otherwise a candidate that cannot win could delay all others forever.

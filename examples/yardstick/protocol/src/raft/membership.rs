@@ -34,6 +34,17 @@ impl Configurations {
         configurations
     }
 
+    /// Replaces a joint `previous` with the configuration before it.
+    pub(super) fn skip_joint(&mut self, log: &Disk) {
+        let is_in_log = log.snapshot().is_some_and(|snapshot| snapshot.last.index < self.previous.index);
+        if self.previous.members.is_joint()
+            && is_in_log
+            && let Some(members) = log.membership_before(self.previous.index)
+        {
+            self.previous.members = members.clone();
+        }
+    }
+
     pub(super) fn push(&mut self, index: LogIndex, members: Membership) {
         self.previous = std::mem::replace(&mut self.latest, Configuration { index, members });
     }

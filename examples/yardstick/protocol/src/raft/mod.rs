@@ -44,8 +44,6 @@ pub(crate) struct Raft {
     deadline: Instant,
     last_write: WriteSeq,
     durable_write: WriteSeq,
-    /// The write with which the node last adopted the term of another node.
-    term_write: WriteSeq,
     /// The last write of the term and the vote.
     vote_write: WriteSeq,
     durability: Durability,
@@ -88,7 +86,10 @@ impl Raft {
     pub(crate) fn new(boot: &Boot<'_>, now: Instant, log: Disk, last_write: WriteSeq) -> Self {
         let mistakes = Mistake::injected(boot);
         let HardState { term, vote, commit } = log.hard_state();
-        let configurations = Configurations::load(&log);
+        let mut configurations = Configurations::load(&log);
+        if mistakes.contains(&Mistake::RestartSkipsJoint) {
+            configurations.skip_joint(&log);
+        }
         // The seed differs at each start, so a late reply to an earlier incarnation matches no read.
         let first_read_id = if mistakes.contains(&Mistake::ReadIdsRestart) { 0 } else { boot.config.seed };
         let mut raft = Self {
@@ -108,7 +109,6 @@ impl Raft {
             deadline: now,
             last_write,
             durable_write: WriteSeq::ZERO,
-            term_write: WriteSeq::ZERO,
             vote_write: WriteSeq::ZERO,
             forwarded_reads: ForwardedReads::starting_at(first_read_id),
             last_leadership: None,

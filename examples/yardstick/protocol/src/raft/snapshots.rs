@@ -143,7 +143,12 @@ impl Raft {
 
     pub(super) fn on_chunk(&mut self, leader: NodeId, chunk: Chunk) {
         let Chunk { last, membership, offset, bytes, is_final } = chunk;
-        if last.index <= self.commit {
+        let covered = if self.makes(Mistake::MatchingSnapshotLowersCommit) {
+            self.snapshot().last.index
+        } else {
+            self.commit
+        };
+        if last.index <= covered {
             return self.acknowledge_again(leader, self.commit);
         }
         let checks_log = offset == 0 || !self.makes(Mistake::LogCheckedAtFirstChunkOnly);
