@@ -63,7 +63,7 @@ pub struct Config {
     /// `None`, there is no limit between snapshots, and `snapshot_bytes_min` limits the trailing entries.
     pub snapshot_bytes: Option<NonZeroU64>,
     /// Maximum bytes of entries that a leader keeps in its log for a follower that is still receiving an earlier
-    /// snapshot.
+    /// snapshot. It drops thousands of entries sooner if a new snapshot is less than half their size.
     pub max_transfer_log_bytes: u64,
     /// Maximum bytes of a snapshot in one message.
     pub max_chunk_bytes: usize,

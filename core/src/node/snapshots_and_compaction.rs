@@ -27,6 +27,13 @@ const INDEX_MAX: LogIndex = LogIndex(u64::MAX / 2);
 const SMALL_LOG: usize = 1_000;
 const SMALL_SNAPSHOT: u64 = 1 << 20;
 
+/// A leader always keeps a backlog of up to this many entries for a follower that is receiving a snapshot. They fit into
+/// the default window of messages, so another snapshot would save nothing.
+const SHORT_BACKLOG: u64 = 4_096;
+
+/// A longer backlog is dropped once it costs this many times as much to send as the newest snapshot.
+const BACKLOG_COST_MAX: u64 = 2;
+
 /// A snapshot of the own state that is not durable yet. Until it is, the log stays as it is.
 #[derive(Clone, Debug)]
 pub(super) struct PendingSnapshot {
@@ -68,23 +75,25 @@ impl<B: Bugs> Node<B> {
         let term = self.log.term(index).expect("committed entries behind the last snapshot are in the log");
         let membership = self.configurations.at(index).clone();
         let snapshot = Snapshot { last: EntryId { term, index }, membership, data };
-        let compacted = self.compaction_end(now, index);
+        let compacted = self.compaction_end(now, &snapshot);
         let seq = self.queue.write_snapshot(snapshot.clone(), compacted, effects);
         self.pending_snapshot = Some(PendingSnapshot { seq, snapshot, compacted });
     }
 
-    /// The last entry that a snapshot up to `index` removes from the log. A few before `index` stay for followers that lag
-    /// a little. Within a limit, so do those behind a snapshot that a follower is receiving: otherwise it would need
-    /// another one by then, and under load it might never catch up.
-    fn compaction_end(&mut self, now: Instant, index: LogIndex) -> LogIndex {
+    /// The last entry that a new snapshot removes from the log. A few that it covers stay for followers that lag a little.
+    /// Within a limit, so do those behind a snapshot that a follower is receiving: otherwise it would need another one by
+    /// then, and under load it might never catch up.
+    fn compaction_end(&mut self, now: Instant, snapshot: &Snapshot) -> LogIndex {
         let config = &self.config;
+        let index = snapshot.last.index;
         let bytes = config.snapshot_bytes.map_or(config.snapshot_bytes_min, NonZeroU64::get);
         let end = self.log.trailing_base(index, config.trailing_entries, bytes);
         let State::Leader(leadership) = &self.state else { return end };
         let received = |follower: &Progress| follower.receives_up_to(now, config.election_timeout_max);
         let members =
             leadership.followers.iter().filter(|follower| self.membership().contains(follower.node));
-        match members.filter_map(received).min() {
+        let replays = |received: &LogIndex| !self.is_snapshot_cheaper(snapshot, *received);
+        match members.filter_map(received).filter(replays).min() {
             Some(received) if received < end => {
                 self.marks.note::<B>(Mark::CompactionHeldBack);
                 let limit = self.log.trailing_base(index, u64::MAX, config.max_transfer_log_bytes);
@@ -92,6 +101,23 @@ impl<B: Bugs> Node<B> {
             }
             _ => end,
         }
+    }
+
+    /// Whether a follower that has everything up to `received` catches up much sooner with `snapshot` than with the entries
+    /// in between, for example because its disk has hung for a minute.
+    ///
+    /// The snapshot must need both fewer bytes and fewer messages. Then this cannot trap a follower in one transfer after
+    /// another: if such a backlog builds up during a transfer, the link is too slow to replay the entries as well.
+    fn is_snapshot_cheaper(&self, snapshot: &Snapshot, received: LogIndex) -> bool {
+        let index = snapshot.last.index;
+        let size = snapshot.data.size();
+        let entries = index.0.saturating_sub(received.0);
+        let batches = entries.div_ceil(self.config.max_batch_entries as u64);
+        let chunks = size.div_ceil(self.config.max_chunk_bytes as u64);
+        SHORT_BACKLOG < entries
+            && BACKLOG_COST_MAX * chunks <= batches
+            // This also holds if an earlier snapshot has dropped a part of the backlog.
+            && received < self.log.trailing_base(index, u64::MAX, BACKLOG_COST_MAX * size)
     }
 
     /// Replaces the beginning of the log by the snapshot once that is durable. Any earlier, a crash could lose both.

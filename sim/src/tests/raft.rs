@@ -35,3 +35,12 @@ fn an_injected_bug_is_found_by_its_property() {
     let found = report.violation.expect("found");
     assert_eq!((report.verdict, found.property), (Verdict::Violation, Property::PersistBeforeSend));
 }
+
+/// The follower misses about 40,000 entries, which it could not replay in the time that it has after the last fault.
+#[test]
+fn a_follower_catches_up_after_its_disk_has_hung_for_a_minute_under_load() {
+    let text = r#"{"name": "hung-disk", "claim": "a test", "duration": "60s", "workload": {"clients": 64},
+        "timeline": [{"at": "1s", "do": {"slow_disk": {"node": "a follower", "sync": {"constant": "20h"}}}}]}"#;
+    let report = run(&serde_json::from_str(text).expect("a valid scenario"), 0);
+    assert_eq!((report.verdict, &report.violation), (Verdict::Ok, &None), "{report:?}");
+}

@@ -7,7 +7,7 @@ use seaworthy_core::input::{Input, SnapshotCheck};
 use seaworthy_core::membership::{Change, Membership};
 use seaworthy_core::message::{AppendOutcome, Body, Message, SnapshotChunk};
 use seaworthy_core::snapshot::{ReceivedSnapshot, Snapshot};
-use seaworthy_core::types::{EntryId, LogIndex, NodeId, Round, Token};
+use seaworthy_core::types::{Bytes, EntryId, LogIndex, NodeId, Round, Token};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -136,39 +136,90 @@ fn a_follower_that_needs_compacted_entries_gets_a_snapshot() {
     assert_eq!(cluster.view(away).commit, LogIndex(6));
 }
 
-/// While a follower receives a snapshot, the log behind it stays, but a slow follower must not make it grow without end.
-#[test]
-fn the_log_behind_a_transfer_stays_within_its_limit() {
-    // An entry of one byte counts 25 bytes.
-    let options = Options::default().with(|config| {
-        (config.max_chunk_bytes, config.max_transfer_log_bytes) = (4, 60);
-    });
-    let mut cluster = Cluster::new(&options);
-    let (leader, slow) = (NodeId::new(1), NodeId::new(3));
-    cluster.elect(leader);
-    cluster.partition(&[vec![leader, NodeId::new(2)]]);
-    cluster.step(leader, Input::Propose { token: Token(1), data: "x".into() });
+const LEADER: NodeId = NodeId::new(1);
+const SLOW: NodeId = NodeId::new(3);
+
+/// A cluster whose leader has begun to send its snapshot up to index 2 to the `SLOW` follower.
+fn cluster_in_transfer(options: &Options) -> Cluster {
+    let mut cluster = Cluster::new(options);
+    cluster.elect(LEADER);
+    cluster.partition(&[vec![LEADER, NodeId::new(2)]]);
+    cluster.step(LEADER, Input::Propose { token: Token(1), data: "x".into() });
     cluster.run(Duration::from_millis(50));
-    cluster.take_snapshot(leader);
+    cluster.take_snapshot(LEADER);
     cluster.heal();
-    cluster.timeout(leader);
-    let is_other = |message: &Message| message.to != slow && message.from != slow;
-    let refusal = |cluster: &mut Cluster| {
-        let to_slow = cluster.network.iter().position(|packet| packet.message.to == slow);
-        cluster.deliver(to_slow.expect("the leader has sent a heartbeat"));
-        let from_slow = cluster.network.iter().position(|packet| packet.message.from == slow);
-        cluster.deliver(from_slow.expect("the follower answers"));
-    };
-    refusal(&mut cluster);
-    let bases = (2..6).map(|number| {
-        cluster.step(leader, Input::Propose { token: Token(number), data: "x".into() });
+    cluster.timeout(LEADER);
+    let to_slow = cluster.network.iter().position(|packet| packet.message.to == SLOW);
+    cluster.deliver(to_slow.expect("the leader has sent a heartbeat"));
+    let from_slow = cluster.network.iter().position(|packet| packet.message.from == SLOW);
+    cluster.deliver(from_slow.expect("the follower answers"));
+    cluster
+}
+
+/// Commits entries of one byte, which count 25 bytes each, while the messages of the `SLOW` follower wait.
+fn commit_without_slow_follower(cluster: &mut Cluster, entries: u64) {
+    let is_other = |message: &Message| message.to != SLOW && message.from != SLOW;
+    for _ in 0..entries {
+        let token = Token(cluster.node(LEADER).log().last().index.0);
+        cluster.step(LEADER, Input::Propose { token, data: "x".into() });
         while let Some(position) = cluster.network.iter().position(|packet| is_other(&packet.message)) {
             cluster.deliver(position);
         }
-        cluster.take_snapshot(leader);
-        cluster.node(leader).log().base().index.0
+    }
+}
+
+/// While a follower receives a snapshot, the log behind it stays, but a slow follower must not make it grow without end.
+#[test]
+fn the_log_behind_a_transfer_stays_within_its_limit() {
+    let options = Options::default().with(|config| {
+        (config.max_chunk_bytes, config.max_transfer_log_bytes) = (4, 60);
+    });
+    let mut cluster = cluster_in_transfer(&options);
+    let bases = (0..4).map(|_| {
+        commit_without_slow_follower(&mut cluster, 1);
+        cluster.take_snapshot(LEADER);
+        cluster.node(LEADER).log().base().index.0
     });
     assert_eq!(bases.collect::<Vec<_>>(), [2, 2, 3, 4], "at most two entries stay");
+}
+
+/// The last entry that the leader would remove from its log, if its state had this many bytes.
+fn compacted_by_snapshot_of(cluster: &Cluster, bytes: usize) -> u64 {
+    let mut leader = cluster.node(LEADER).clone();
+    let mut effects = Effects::default();
+    let taken = Input::SnapshotTaken { index: leader.commit(), data: Bytes::from(vec![0; bytes]).into() };
+    leader.step(cluster.now, taken, &mut effects);
+    match effects.writes[0].record {
+        Record::Snapshot { compacted, .. } => compacted.0,
+        ref other => panic!("{other:?} is no snapshot"),
+    }
+}
+
+/// A follower that has been stuck for long gets a new snapshot, unless the state is about as large as its backlog.
+#[test]
+fn a_long_backlog_gives_way_to_a_much_smaller_snapshot() {
+    let mut cluster = cluster_in_transfer(&Options::default());
+    commit_without_slow_follower(&mut cluster, 4_096);
+    assert_eq!(compacted_by_snapshot_of(&cluster, 10), 2, "a short backlog always stays");
+    commit_without_slow_follower(&mut cluster, 4);
+    // The backlog has 102,500 bytes.
+    assert_eq!([51_000, 52_000].map(|bytes| compacted_by_snapshot_of(&cluster, bytes)), [4_102, 2]);
+
+    cluster.take_snapshot(LEADER);
+    commit_without_slow_follower(&mut cluster, 1);
+    cluster.take_snapshot(LEADER);
+    assert_eq!(cluster.node(LEADER).log().entries(), [], "the rest of a backlog is of no use");
+    cluster.run(Duration::from_millis(200));
+    assert_eq!(cluster.view(SLOW).snapshot, Some(EntryId::new(1, 4_103)));
+}
+
+/// Otherwise the follower would be even further behind after each transfer.
+#[test]
+fn a_long_backlog_stays_if_the_snapshot_needs_about_as_many_messages() {
+    let mut cluster = cluster_in_transfer(&Options::default().with(|config| config.max_chunk_bytes = 100));
+    commit_without_slow_follower(&mut cluster, 4_100);
+    // The backlog needs 65 messages.
+    assert_eq!([3_200, 3_300].map(|bytes| compacted_by_snapshot_of(&cluster, bytes)), [4_102, 2]);
 }
 
 /// "Reply immediately if term < currentTerm" (Raft Figure 13, 1)
