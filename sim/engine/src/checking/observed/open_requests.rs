@@ -2,9 +2,10 @@
 
 use super::observed_cluster::position;
 use crate::base::observation::RequestKind;
-use crate::base::sorted_map::SortedSet;
+use crate::base::sorted_map::SortedMap;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{NodeId, SessionId, Token};
+use std::collections::BTreeMap;
 
 /// The open requests of all nodes.
 #[derive(Clone, Debug)]
@@ -13,12 +14,15 @@ pub(crate) struct OpenRequests {
     nodes: Vec<RequestsOfNode>,
 }
 
-/// The open requests of one node. They are few, so a linear search is cheaper than a sorted collection.
+/// The open requests of one node. Those that it never answers pile up, so no step may go through all of them. Tokens
+/// rise with time, so the maps by token change near their ends.
 #[derive(Clone, Debug, Default)]
 struct RequestsOfNode {
-    reads: Vec<(Token, ReadMode)>,
+    reads: SortedMap<Token, ReadMode>,
     /// With session and sequence number, which stay the same when a request is sent again.
-    writes: Vec<(Token, (SessionId, u64))>,
+    writes: SortedMap<Token, (SessionId, u64)>,
+    /// How often each session and sequence number occurs in `writes`.
+    attempts: BTreeMap<(SessionId, u64), u32>,
     /// The request that arrived in the current step.
     new: Option<(Token, RequestKind)>,
     /// The request that arrived in the current step, if it was also granted in that step.
@@ -35,8 +39,11 @@ impl OpenRequests {
         let open = &mut self.nodes[position(node)];
         open.new = Some((token, asks));
         match asks {
-            RequestKind::Read(mode) => open.reads.push((token, mode)),
-            RequestKind::Write { session, sequence } => open.writes.push((token, (session, sequence))),
+            RequestKind::Read(mode) => _ = open.reads.insert(token, mode),
+            RequestKind::Write { session, sequence } => {
+                open.writes.insert(token, (session, sequence));
+                *open.attempts.entry((session, sequence)).or_default() += 1;
+            }
         }
     }
 
@@ -44,14 +51,7 @@ impl OpenRequests {
     /// are not recorded here.
     pub(crate) fn reply(&mut self, node: NodeId, token: Token, granted: bool) -> Option<RequestKind> {
         let open = &mut self.nodes[position(node)];
-        let answered = if let Some(position) = open.reads.iter().position(|(read, _)| *read == token) {
-            Some(RequestKind::Read(open.reads.swap_remove(position).1))
-        } else if let Some(position) = open.writes.iter().position(|(write, _)| *write == token) {
-            let (session, sequence) = open.writes.swap_remove(position).1;
-            Some(RequestKind::Write { session, sequence })
-        } else {
-            None
-        };
+        let answered = open.reads.remove(&token).map(RequestKind::Read).or_else(|| open.remove_write(token));
         let new = open.new.filter(|(new, _)| granted && *new == token);
         open.granted_at_once = open.granted_at_once.or(new.map(|(_, asks)| asks));
         answered
@@ -82,16 +82,43 @@ impl OpenRequests {
     /// The number of different writes that a node has not answered, minus `some`. A write that was sent again counts
     /// once.
     pub(crate) fn writes_beyond(&self, node: NodeId, some: u64) -> u64 {
-        let writes = &self.nodes[position(node)].writes;
-        if writes.len() as u64 <= some {
-            return 0;
-        }
-        let different: SortedSet<_> = writes.iter().map(|(_, request)| request).collect();
-        (different.len() as u64).saturating_sub(some)
+        (self.nodes[position(node)].attempts.len() as u64).saturating_sub(some)
     }
 
     /// The number of requests kept.
     pub(crate) fn len(&self) -> usize {
         self.nodes.iter().map(|open| open.reads.len() + open.writes.len()).sum()
+    }
+}
+
+impl RequestsOfNode {
+    fn remove_write(&mut self, token: Token) -> Option<RequestKind> {
+        let (session, sequence) = self.writes.remove(&token)?;
+        let attempts = self.attempts.get_mut(&(session, sequence)).expect("each open write is counted");
+        *attempts -= 1;
+        if *attempts == 0 {
+            self.attempts.remove(&(session, sequence));
+        }
+        Some(RequestKind::Write { session, sequence })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_write_counts_once_until_its_last_attempt_is_answered() {
+        let node = NodeId::new(1);
+        let mut requests = OpenRequests::new(1);
+        for (token, sequence) in [(1, 7), (3, 8), (2, 7)] {
+            requests.ask(node, Token(token), RequestKind::Write { session: SessionId(1), sequence });
+        }
+        assert_eq!([0, 1, 5].map(|some| requests.writes_beyond(node, some)), [2, 1, 0]);
+        let left = [1, 1, 2, 3].map(|token| {
+            requests.reply(node, Token(token), true);
+            requests.writes_beyond(node, 0)
+        });
+        assert_eq!(left, [2, 2, 1, 0]);
     }
 }

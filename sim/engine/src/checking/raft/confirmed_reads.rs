@@ -40,8 +40,8 @@ pub(crate) struct ConfirmedReads {
     leases: Leases,
     /// The latest read of each client.
     reads: SortedMap<ClientId, Read>,
-    /// The attempts that have arrived and have no reply yet.
-    waiting: Vec<Attempt>,
+    /// The attempts that have arrived and have no reply yet. Those that a node never answers pile up.
+    waiting: SortedMap<(Token, NodeId), Attempt>,
     /// The attempts that are answered in the current step.
     answered: Vec<Attempt>,
     /// The attempt that arrives in the current step.
@@ -91,7 +91,7 @@ impl ConfirmedReads {
         Self {
             leases,
             reads: SortedMap::new(),
-            waiting: Vec::new(),
+            waiting: SortedMap::new(),
             answered: Vec::new(),
             arriving: None,
             shows_state: false,
@@ -118,7 +118,7 @@ impl ConfirmedReads {
         }
         self.reads.insert(request.client, read);
         self.arriving = Some(request.token);
-        self.waiting.push(Attempt { request, start: read.start });
+        self.waiting.insert((request.token, request.node), Attempt { request, start: read.start });
     }
 
     pub(crate) fn on_executed(&mut self, node: NodeId, index: LogIndex) {
@@ -130,9 +130,7 @@ impl ConfirmedReads {
         let is_stale = asks == RequestKind::Read(ReadMode::Stale);
         self.shows_state |= granted && !is_stale;
         let RequestKind::Read(_) = asks else { return };
-        let is_meant = |attempt: &Attempt| attempt.request.node == node && attempt.request.token == token;
-        let Some(place) = self.waiting.iter().position(is_meant) else { return };
-        let attempt = self.waiting.swap_remove(place);
+        let Some(attempt) = self.waiting.remove(&(token, node)) else { return };
         if granted {
             self.answered.extend((!is_stale).then_some(attempt));
         } else if self.arriving.take_if(|arriving| *arriving == token).is_some()
@@ -148,7 +146,7 @@ impl ConfirmedReads {
     }
 
     pub(crate) fn on_crash(&mut self, node: NodeId) {
-        self.waiting.retain(|attempt| attempt.request.node != node);
+        self.waiting.retain(|_, attempt| attempt.request.node != node);
         self.executed[position(node)] = LogIndex::ZERO;
     }
 
