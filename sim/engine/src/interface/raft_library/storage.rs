@@ -38,24 +38,34 @@ impl From<Disk> for Storage {
 
 impl Storage {
     pub(super) fn write(&mut self, Record { write, mut own }: Record) {
-        let needs_scan = match &write {
-            Write::HardState(_) => false,
+        match &write {
+            Write::HardState(_) | Write::Truncate { .. } => {}
             Write::Append(entries) => {
-                let first = entries.first().expect("`Write::Append` needs an entry").id.index;
+                assert!(!entries.is_empty(), "`Write::Append` needs an entry");
                 self.own_entries.extend(entries.iter().map(|entry| entry.id.index).zip(own));
-                first <= self.disk.last().index || entries.iter().any(|entry| entry.membership.is_some())
+                if let Some(entry) = entries.iter().rfind(|entry| entry.membership.is_some()) {
+                    self.last_configuration = entry.id.index;
+                }
             }
-            Write::Truncate { .. } => true,
-            Write::Snapshot { .. } => {
-                self.own_snapshot = own.pop();
-                true
-            }
-        };
+            Write::Snapshot { .. } => self.own_snapshot = own.pop(),
+        }
         self.disk.write(write);
-        // Most writes neither remove an entry nor add a configuration.
-        if needs_scan {
+        self.forget_removed_entries();
+    }
+
+    /// Looks only at what the last write has removed, because a log without snapshots grows for as long as the run lasts.
+    fn forget_removed_entries(&mut self) {
+        let is_removed = |index: &LogIndex| self.disk.entry(*index).is_none();
+        while let Some(own) = self.own_entries.first_entry().filter(|own| is_removed(own.key())) {
+            own.remove();
+        }
+        while let Some(own) = self.own_entries.last_entry().filter(|own| is_removed(own.key())) {
+            own.remove();
+        }
+        if self.last_configuration != LogIndex::ZERO
+            && self.disk.entry(self.last_configuration).is_none_or(|entry| entry.membership.is_none())
+        {
             self.last_configuration = self.disk.last_configuration();
-            self.own_entries.retain(|index, _| self.disk.entry(*index).is_some());
         }
     }
 
@@ -76,4 +86,47 @@ impl Storage {
 #[track_caller]
 fn downcast<T: Any>(own: &Rc<dyn Any>) -> &T {
     own.downcast_ref().unwrap_or_else(|| panic!("the glue wrote another type than {}", type_name::<T>()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::interface::replica::disk_content::{Entry, Snapshot};
+    use seaworthy_core::membership::Membership;
+    use seaworthy_core::types::{Bytes, EntryId};
+
+    /// Appends from index `first` on: a configuration for each `c`, and a no-op for any other letter.
+    fn append(first: u64, kinds: &str) -> Record {
+        let entry = |(index, kind)| match kind {
+            'c' => Entry::configuration(EntryId::new(1, index), Membership::default()),
+            _ => Entry::new(EntryId::new(1, index), &[]),
+        };
+        let own = kinds.chars().map(|kind| Rc::new(kind) as Rc<dyn Any>).collect();
+        Record { write: Write::Append((first..).zip(kinds.chars()).map(entry).collect()), own }
+    }
+
+    fn snapshot(last: u64, compacted: u64) -> Record {
+        let last = EntryId::new(1, last);
+        let snapshot = Snapshot { last, membership: Membership::default(), data: Bytes::default() };
+        Write::Snapshot { snapshot, compacted: LogIndex(compacted) }.into()
+    }
+
+    #[test]
+    fn own_entries_and_the_last_configuration_follow_the_log() {
+        let mut storage = Storage::default();
+        for (record, kinds, last_configuration) in [
+            (append(1, "ncnccn"), "ncnccn", 5),
+            (append(6, "x"), "ncnccx", 5),
+            (append(5, "x"), "ncncx", 4),
+            (Write::Truncate { after: LogIndex(3) }.into(), "ncn", 2),
+            (snapshot(3, 1), "cn", 2),
+            (snapshot(3, 2), "n", 0),
+            (append(4, "cn"), "ncn", 4),
+            (snapshot(9, 9), "", 0),
+        ] {
+            storage.write(record);
+            assert_eq!(String::from_iter(storage.own_entries.values().map(downcast::<char>)), kinds);
+            assert_eq!(storage.last_configuration, LogIndex(last_configuration), "{kinds}");
+        }
+    }
 }
