@@ -20,7 +20,10 @@ use std::process::ExitCode;
 /// Call it first in `main`: programs replace the memory at low addresses, where a static may have put its blocks.
 pub fn main() -> ExitCode {
     if let Err(error) = heap::share() {
-        return reject_machine(error);
+        return match heap::explain_address_limit() {
+            Some(explanation) => fail(&explanation),
+            None => reject_machine(error),
+        };
     }
     confinement::leave_addresses_of_programs();
     let launch = match Launch::of(std::env::args_os().skip(1).collect()) {

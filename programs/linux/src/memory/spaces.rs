@@ -8,6 +8,7 @@ use crate::machine::random::Fingerprint;
 use crate::outcome::{Errno, Result, Stop, unsupported};
 use crate::real::pages::{self, MAPPABLE};
 use crate::real::turns::{Handover, Turn};
+use rustix::process::{Resource, getrlimit};
 use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::ops::Range;
@@ -367,6 +368,9 @@ impl Memory {
 /// An error of the real machine. A lack of its resources is not the program's fault, and would not repeat.
 pub(super) fn refused(error: Errno) -> Stop {
     match error {
+        Errno::NOMEM if getrlimit(Resource::As).current.is_some() => {
+            unsupported("more address space than the real machine gives it (raise `ulimit -v`)")
+        }
         Errno::NOMEM | Errno::AGAIN | Errno::NFILE | Errno::PERM => {
             unsupported(format!("a mapping that the real machine refuses ({error})"))
         }

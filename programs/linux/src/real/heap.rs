@@ -5,6 +5,7 @@
 use super::call;
 use rustix::fs::MemfdFlags;
 use rustix::io::Errno;
+use rustix::process::{Resource, getrlimit};
 use std::alloc::{GlobalAlloc, Layout};
 use std::os::fd::IntoRawFd;
 use std::ptr::null_mut;
@@ -12,6 +13,8 @@ use std::sync::atomic::{AtomicI32, AtomicPtr, Ordering::Relaxed};
 
 /// Only the pages in use take memory.
 const SIZE: usize = 16 << 30;
+/// The addresses that a host needs for its heap, its own code and a small program.
+const ADDRESSES_NEEDED: u64 = SIZE as u64 + (4 << 30);
 const PAGE: usize = 4096;
 /// The pages of a free block of this size go back to Linux.
 const LARGE: usize = 8 << 20;
@@ -60,6 +63,18 @@ pub(crate) fn share() -> Result<(), String> {
     } else {
         Err("the host needs `heap` as the global allocator".into())
     }
+}
+
+/// The error for the user, if `ulimit -v` leaves too few addresses for the heap.
+pub(crate) fn explain_address_limit() -> Option<String> {
+    let limit = getrlimit(Resource::As).current.filter(|limit| *limit < ADDRESSES_NEEDED)?;
+    Some(format!(
+        "`ulimit -v` allows {} KiB of address space, but a host needs about {} GiB, and uses very little of it as memory.\n\
+         Raise the limit with `ulimit -v {}` or `ulimit -v unlimited`. To limit memory, use a cgroup instead.",
+        limit >> 10,
+        ADDRESSES_NEEDED >> 30,
+        ADDRESSES_NEEDED >> 10
+    ))
 }
 
 /// # Safety

@@ -111,12 +111,28 @@ fn a_machine_that_forbids_seccomp_gets_a_clear_error() {
     assert_eq!(output.status.code(), Some(2));
 }
 
-#[test]
-fn an_unlimited_stack_leaves_the_programs_addresses_free() {
-    let line = Host::command_line("true");
-    let script = "ulimit -s \"$(ulimit -H -s)\"; echo '{\"type\":\"hello\"}' | \"$@\"";
+/// Starts a host under these options of `ulimit`, and greets it.
+fn hello_under(limit: &str) -> std::process::Output {
+    let script = format!(r#"ulimit {limit}; echo '{{"type":"hello"}}' | "$@""#);
     let mut shell = Command::new("sh");
     shell.env(seaworthy_wire::commands::HELLO_VARIABLE, r#"{"protocol":1}"#);
-    let output = shell.args(["-c", script, "sh"]).args(line).output().expect("`sh` runs");
+    shell.args(["-c", &script, "sh"]).args(Host::command_line("true")).output().expect("`sh` runs")
+}
+
+#[test]
+fn an_unlimited_stack_leaves_the_programs_addresses_free() {
+    let output = hello_under("-s \"$(ulimit -H -s)\"");
+    assert!(String::from_utf8_lossy(&output.stdout).contains("\"protocol\":1"), "{output:?}");
+}
+
+#[test]
+fn a_low_limit_on_addresses_is_named_along_with_one_that_works() {
+    let output = hello_under("-v 16777216");
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(error.starts_with("error: `ulimit -v` allows 16777216 KiB"), "{error}");
+    assert!(error.contains("`ulimit -v 20971520`"), "{error}");
+    assert!(!error.contains("x86-64"), "{error}");
+    assert_eq!(output.status.code(), Some(2));
+    let output = hello_under("-v 20971520");
     assert!(String::from_utf8_lossy(&output.stdout).contains("\"protocol\":1"), "{output:?}");
 }
