@@ -58,6 +58,16 @@ impl NumberedEffect {
         }
     }
 
+    /// Whether the operation may be possible in this state, and does not simply overwrite it.
+    pub(crate) fn may_depend_on(self, state: StateNumber) -> bool {
+        match self {
+            Self::Read(need) | Self::Replace(need, _) => need == state,
+            Self::ReadOther(other) => other != state,
+            Self::Write(_) => false,
+            Self::ReadAny | Self::ConditionalWrite(_) | Self::Any => true,
+        }
+    }
+
     pub(crate) fn is_read(self) -> bool {
         matches!(self, Self::Read(_) | Self::ReadOther(_) | Self::ReadAny)
     }

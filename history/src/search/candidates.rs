@@ -6,9 +6,27 @@ use crate::operation::Operation;
 use crate::part::Part;
 use crate::part::compact_operation::{Item, NumberedEffect, StateNumber};
 use crate::part::selected_operations::Selection;
+use std::cell::LazyCell;
 use std::cmp::Reverse;
 
 impl Search {
+    /// Removes the optional writes from the candidates from `start` on, unless an item that can come next depends on the value.
+    /// Only another write could follow them, so any order is just as valid without them.
+    pub(super) fn drop_useless_writes<S>(&mut self, part: &Part<S>, start: usize) {
+        let concurrent = self.concurrent.iter().map(|item| part.items[*item as usize].effect);
+        // With many values, most of the concurrent items are optional writes themselves.
+        let readers = LazyCell::new(|| {
+            Vec::from_iter(concurrent.filter(|effect| !matches!(effect, NumberedEffect::Write(_))))
+        });
+        let is_useless = |candidate: &mut u32| match part.items[*candidate as usize] {
+            Item { effect: NumberedEffect::Write(to), is_required: false, .. } => {
+                !readers.iter().any(|reader| reader.may_depend_on(to))
+            }
+            _ => false,
+        };
+        self.candidates.extract_if(start.., is_useless).for_each(drop);
+    }
+
     /// Removes the candidates from `start` on that need not be tried, and sorts the others: the last one is tried first.
     pub(super) fn choose<M: Model>(
         &mut self,
@@ -85,7 +103,9 @@ fn sort_best_last(candidates: &mut [u32], items: &[Item], need: Option<StateNumb
         let is_needed = need.is_some() && item.effect.result() == need;
         // A replacement is possible now and perhaps never again. A write is possible at any time.
         let is_replacement = matches!(item.effect, NumberedEffect::Replace(..));
-        Reverse((!item.is_required, !is_replacement, !is_needed, item.end, *candidate))
+        let is_for_later = !item.is_required && !is_needed;
+        // Of interchangeable items, only the best is tried. That must be a required one if there is any.
+        Reverse((is_for_later, !is_replacement, !is_needed, !item.is_required, item.end, *candidate))
     });
 }
 

@@ -38,6 +38,9 @@ const DEPTH: u32 = 16;
 /// a limit, the time would grow with the square of the length of the history.
 const NEARBY_NEEDS: usize = 64;
 
+/// How many items [`LookAhead::may_return_in_time`] looks at.
+const NEARBY_ITEMS: usize = 256;
+
 /// The most pairs of a source and a need. It bounds the memory.
 const PAIRS_MAX: usize = 1 << 24;
 
@@ -217,6 +220,36 @@ impl LookAhead {
             }
             Way::Unknown => true,
         }
+    }
+
+    /// Whether a state that the system leaves has a source that is called before any operation that needs the state ends. `left`
+    /// are the items that have not taken effect, sorted by call. Counts its work in `steps`.
+    ///
+    /// If values repeat, a state always has more sources later in the history. Without this check, the search would try every
+    /// order of the concurrent writes before it noticed that they come too late.
+    pub(crate) fn may_return_in_time<'a>(
+        &self,
+        state: StateNumber,
+        left: impl Iterator<Item = &'a Item>,
+        steps: &mut u64,
+    ) -> bool {
+        if self.way != Way::Direct || self.needs[state as usize] == 0 {
+            return true;
+        }
+        let mut deadline = u64::MAX;
+        for item in left.take(NEARBY_ITEMS) {
+            *steps += 1;
+            if deadline < item.call {
+                return false;
+            }
+            if item.effect.result() == Some(state) {
+                break;
+            }
+            if item.is_required && item.effect.need() == Some(state) {
+                deadline = deadline.min(item.end);
+            }
+        }
+        true
     }
 
     /// Whether all answers remain possible after the system was in a state to which nothing can lead back. It is in `now`.

@@ -8,8 +8,9 @@
 //! - **Among identical operations, only the one that ends first is tried**, because it could swap places with any of
 //!   the others.
 //! - **Among identical writes with an unknown outcome, only the first unused one is tried.** See [`spare_writes`].
-//! - **The search doesn't leave a state that answers still need**, unless something can lead back to it. See
+//! - **The search doesn't leave a state that answers still need**, unless something can lead back to it in time. See
 //!   [`LookAhead`].
+//! - **A write with an unknown outcome is tried only where the next operation may depend on it.**
 //! - **A write whose value is never read goes before other writes**, which then overwrite it unnoticed.
 //! - **A field's value is forgotten after its last read**, along with the optional operations that write it.
 //! - **An operation waits unless it can influence the one that ends first.** See [`Model::commute`].
@@ -19,6 +20,7 @@ mod spare_writes;
 mod look_ahead;
 mod field_values;
 mod visited;
+mod used_items;
 mod state_size;
 
 use crate::model::Model;
@@ -27,7 +29,9 @@ use crate::part::compact_operation::{Item, NumberedEffect, StateNumber};
 use crate::part::selected_operations::Selection;
 use field_values::FieldValues;
 use look_ahead::LookAhead;
+use std::iter::successors;
 use std::num::NonZeroU32;
+use used_items::UsedItems;
 use visited::Visited;
 
 /// The result of a search.
@@ -87,12 +91,10 @@ pub(crate) struct Search {
     last_call: u64,
     /// The highest value of `last_call` in the last search. If that found no order, the reason is often close to this time.
     pub(crate) furthest_call: u64,
-    /// Identifies the set of items that have taken effect, except for those in `used`.
+    /// Identifies the set of required items that have taken effect.
     fingerprint: u128,
-    /// A bit for each of the optional items that have taken effect. Only the first 128 have one.
-    used: u128,
-    /// For each item the number of optional ones before it.
-    optional_before: Vec<u32>,
+    /// The optional items that have taken effect.
+    used: UsedItems,
     /// The combinations of this set and the state from which all operations were tried.
     visited: Visited,
     /// The candidates of all frames, one after another.
@@ -148,9 +150,10 @@ impl Search {
             if limits.steps < self.steps {
                 return Found::Undecided;
             }
+            self.drop_useless_writes(part, candidates);
             // A single candidate is tried again faster than it is remembered.
             let is_new = self.candidates.len() - candidates < 2
-                || self.visited.insert(self.point(), self.used, &mut self.steps);
+                || self.visited.insert(self.point(), &mut self.used, &mut self.steps);
             if is_new {
                 self.choose(selection, part, candidates, limits.steps);
             } else {
@@ -212,14 +215,8 @@ impl Search {
         }
         (self.positioned, self.steps, self.furthest_call) = (0, 0, 0);
         self.required = part.items.iter().filter(|item| item.is_required).count();
-        (self.state, self.last_call, self.fingerprint, self.used) = (0, 0, 0, 0);
-        self.optional_before.clear();
-        let mut optional = 0;
-        self.optional_before.extend(part.items.iter().map(|item| {
-            let before = optional;
-            optional += u32::from(!item.is_required);
-            before
-        }));
+        (self.state, self.last_call, self.fingerprint) = (0, 0, 0);
+        self.used.start(part.items.len());
         self.visited.clear();
         self.candidates.clear();
         self.frames.clear();
@@ -348,7 +345,10 @@ impl Search {
         }
         let links = &self.links;
         let is_left = |item: u32| links[links[item as usize].previous as usize].next == item;
+        let after = |item: &usize| Some(links[*item].next as usize);
+        let left = successors(after(&part.items.len()), after).map_while(|item| part.items.get(item));
         self.look_ahead.may_move(selection.model, part, candidate, (from, to), is_left)
+            && (from == to || self.look_ahead.may_return_in_time(from, left, &mut self.steps))
     }
 
     /// The state after an item: `None` if its answer does not fit, and `Some(None)` if [`Search::state`] stays the same.
@@ -378,16 +378,16 @@ impl Search {
     /// Removes an optional item that can take effect no more, or need not.
     fn leave_out<S>(&mut self, part: &Part<S>, item: u32) {
         self.unlink(item);
-        self.count_left_out(part, item, |count| count - 1);
+        self.count_left_out(part, item, true);
         self.order.push(item | LEFT_OUT);
     }
 
-    fn count_left_out<S>(&mut self, part: &Part<S>, number: u32, change: fn(u32) -> u32) {
+    fn count_left_out<S>(&mut self, part: &Part<S>, number: u32, is_done: bool) {
         let item = &part.items[number as usize];
-        self.look_ahead.count(item, change);
+        self.look_ahead.count(item, |count| if is_done { count - 1 } else { count + 1 });
         if part.fields.is_some() {
             // What can follow is the same as if the item had been used, so the combinations must not differ.
-            self.toggle(item, number);
+            self.mark(item, number, is_done);
         }
     }
 
@@ -411,7 +411,7 @@ impl Search {
             if entry == item {
                 self.count(part, item, false);
             } else {
-                self.count_left_out(part, item, |count| count + 1);
+                self.count_left_out(part, item, false);
             }
         }
         (self.state, self.last_call) = (before.state, before.last_call);
@@ -419,7 +419,7 @@ impl Search {
 
     fn count<S>(&mut self, part: &Part<S>, number: u32, is_done: bool) {
         let item = &part.items[number as usize];
-        self.toggle(item, number);
+        self.mark(item, number, is_done);
         let change = |count: u32| if is_done { count - 1 } else { count + 1 };
         self.required = match (item.is_required, is_done) {
             (false, _) => self.required,
@@ -437,17 +437,13 @@ impl Search {
         }
     }
 
-    /// Adds an item to the set of those that have taken effect, or removes it.
-    fn toggle(&mut self, item: &Item, number: u32) {
-        match self.optional_bit(item, number) {
-            Some(bit) => self.used ^= bit,
-            None => self.fingerprint ^= scatter(Numbered::Item, number),
+    /// Adds an item to the set of those that have taken effect, or removes the one that was added last.
+    fn mark(&mut self, item: &Item, number: u32, is_done: bool) {
+        match (item.is_required, is_done) {
+            (true, _) => self.fingerprint ^= scatter(Numbered::Item, number),
+            (false, true) => self.used.push(number),
+            (false, false) => self.used.pop(),
         }
-    }
-
-    /// The bit of an item in `used`.
-    fn optional_bit(&self, item: &Item, number: u32) -> Option<u128> {
-        if item.is_required { None } else { 1_u128.checked_shl(self.optional_before[number as usize]) }
     }
 
     /// Identifies the state and the required items that have taken effect.

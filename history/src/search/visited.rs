@@ -1,5 +1,6 @@
 //! Combinations from which a search has tried everything.
 
+use super::used_items::{UsedItems, UsedSet};
 use rustc_hash::FxHashMap;
 
 /// A set of combinations, each of a *point* (the state, and the required operations that have taken effect) and the
@@ -16,8 +17,7 @@ pub(crate) struct Visited {
 
 #[derive(Debug)]
 struct Entry {
-    /// A bit per optional operation.
-    used: u128,
+    used: UsedSet,
     /// The entry of the same point before this one, or [`u32::MAX`].
     previous: u32,
 }
@@ -31,18 +31,17 @@ impl Visited {
     }
 
     /// Adds a combination. Returns false if it was included already. Counts its work and memory in `steps`.
-    pub(crate) fn insert(&mut self, point: u128, used: u128, steps: &mut u64) -> bool {
+    pub(super) fn insert(&mut self, point: u128, used: &mut UsedItems, steps: &mut u64) -> bool {
         let last = self.last.entry(point).or_insert(u32::MAX);
         let mut number = *last;
         while let Some(entry) = self.entries.get(number as usize) {
-            *steps += 1;
-            if entry.used & !used == 0 {
+            if used.includes(entry.used, steps) {
                 return false;
             }
             number = entry.previous;
         }
         *steps += (size_of::<Entry>() + size_of::<(u128, u32)>()) as u64;
-        self.entries.push(Entry { used, previous: *last });
+        self.entries.push(Entry { used: used.save(steps), previous: *last });
         *last = self.entries.len() as u32 - 1;
         true
     }

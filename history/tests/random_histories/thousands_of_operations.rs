@@ -16,16 +16,26 @@ fn record<M: Model>(
     loses_writes: bool,
     command: impl Fn(&mut Random, Value) -> M::Command,
 ) -> History<M> {
+    record_so_many(OPERATIONS, model, processes, loses_writes, command)
+}
+
+fn record_so_many<M: Model>(
+    operations: usize,
+    model: &M,
+    processes: usize,
+    loses_writes: bool,
+    command: impl Fn(&mut Random, Value) -> M::Command,
+) -> History<M> {
     let (mut random, mut recorder, mut calls) = (Random(1), Recorder::new(), 0);
     let (mut state, mut old) = (model.initial(), model.initial());
     let mut answers = vec![None; processes];
-    while calls < OPERATIONS {
+    while calls < operations {
         let process = random.below(processes);
         match (recorder.open(process as u64), answers[process].take()) {
             (None, _) => {
                 calls += 1;
                 recorder.call(process as u64, command(&mut random, (calls as i64).into())).unwrap();
-                if calls <= OPERATIONS / 2 {
+                if calls <= operations / 2 {
                     old.clone_from(&state);
                 } else if loses_writes && calls % 100 == 0 {
                     state.clone_from(&old);
@@ -83,6 +93,27 @@ fn texts_with_appends_and_deletes() {
         1..6 => RegisterCommand::Append(format!("{unique};").into()),
         _ => RegisterCommand::Read,
     });
+}
+
+/// Any old write with an unknown outcome may explain a read of its value, and hundreds of them pile up.
+#[test]
+fn registers_with_few_values_take_a_fixed_number_of_steps_per_operation() {
+    const LENGTH: usize = 30_000;
+    let model = Register::default();
+    for (processes, values, kinds_of_commands) in [(10, 5, 2), (30, 20, 2), (10, 5, 3)] {
+        let history = record_so_many(LENGTH, &model, processes, false, |random, _| {
+            let [old, new] = [(); 2].map(|()| Value::from(random.below(values) as i64));
+            match random.below(kinds_of_commands) {
+                0 => RegisterCommand::Read,
+                1 => RegisterCommand::Write(new),
+                _ => RegisterCommand::CompareAndSet(old, new),
+            }
+        });
+        match check(&model, &history, Budget { steps: (5 * processes * LENGTH) as u64 }).unwrap() {
+            Verdict::Linearizable(order) => order.verify(&model, &history).unwrap(),
+            verdict => panic!("{processes} processes and {values} values: {verdict:?}"),
+        }
+    }
 }
 
 #[test]
