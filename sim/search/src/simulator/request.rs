@@ -69,9 +69,10 @@ impl<'a> RunRequest<'a> {
         Self { limit: Some(limit), ..self.recorded() }
     }
 
-    /// Records the end of the run. A system in another process uses one that has already started, which is faster.
+    /// Records the run for a search, which needs all of it if possible. A system in another process uses one that has already
+    /// started, which is faster.
     pub fn recorded_in_any_process(self) -> Self {
-        self.recorded_within(RecordingLimit::END_ONLY).using(ProcessUse::Any)
+        self.recorded_within(RecordingLimit::END_ONLY.enlarged()).using(ProcessUse::Any)
     }
 
     pub(crate) fn using(self, process_use: ProcessUse) -> Self {
@@ -97,6 +98,8 @@ impl<'a> RunRequest<'a> {
     /// Adds what this request observes to the simulator's own settings.
     pub(super) fn settings(&self, own: Settings<'a>) -> Settings<'a> {
         let Self { process_use, limit, keeps_records, watcher, adjust, .. } = *self;
+        let limit =
+            limit.map(|limit| if own.declaration.server.is_some() { limit.enlarged() } else { limit });
         let mut settings = Settings { process_use, limit, keeps_records, watcher, ..own };
         adjust(&mut settings);
         settings

@@ -149,13 +149,14 @@ impl NodeSoFar {
 }
 
 impl Detail {
-    /// The bytes of its message or its list of entries, which can be as long as a log.
+    /// The bytes of its message, its followers or its list of entries, which can be as long as a log.
     pub(crate) fn entry_bytes(&self) -> usize {
         match self {
             Self::Booted { entries, .. }
             | Self::Wrote(_, Write::Entries { entries, .. })
             | Self::Durable(_, Write::Entries { entries, .. }) => size_of_val(&entries[..]),
             Self::Content(text) => text.len(),
+            Self::State(view) => size_of_val(&view.followers[..]),
             Self::Data(flow) => flow.bytes(),
             _ => 0,
         }

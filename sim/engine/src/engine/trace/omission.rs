@@ -17,6 +17,8 @@ const OPERATIONS_CARRIED: usize = 100;
 #[derive(Clone, Copy, Debug)]
 pub struct RecordingLimit {
     pub lines: usize,
+    /// The most bytes in values of any size, such as the log with which a node starts.
+    pub value_bytes: usize,
     pub pack_history: Option<Pack<RecordedEvent>>,
     pub pack_trace: Option<Pack<TraceLine>>,
     /// Whether the lines have each message, write and state in full.
@@ -27,12 +29,20 @@ pub struct RecordingLimit {
 type Pack<T> = fn(&[T], usize) -> Vec<u8>;
 
 impl RecordingLimit {
-    /// About 650 MB, with the explanation and the page.
-    pub const END_ONLY: Self =
-        Self { lines: 600_000, pack_history: None, pack_trace: None, has_whole_values: false };
+    /// Up to about 100 MB, with the explanation and the page.
+    pub const END_ONLY: Self = Self {
+        lines: 80_000,
+        value_bytes: 32 << 20,
+        pack_history: None,
+        pack_trace: None,
+        has_whole_values: false,
+    };
 
-    /// The most bytes in values of any size, such as the log with which a node starts.
-    pub(crate) const VALUE_BYTES: usize = 256 << 20;
+    /// Up to about 650 MB, for a recording that loses most of its use without its beginning. The explanation of a server follows
+    /// a value back to its write, and the shrinker turns a whole run into a timeline.
+    pub fn enlarged(self) -> Self {
+        Self { lines: 600_000, value_bytes: 256 << 20, ..self }
+    }
 }
 
 impl Recording {

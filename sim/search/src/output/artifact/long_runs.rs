@@ -1,10 +1,19 @@
 //! The history and the trace of a run that is too long to be recorded whole. Their older parts are compressed JSON lines.
 
 use super::{HistoryRecord, compressed_lines, platform, write_lines};
+use crate::engine::report::RunReport;
 use crate::engine::trace::{Recording, RecordingLimit};
 use std::io::{self, Write};
 
 const IN_MEMORY: &str = "plain data is compressed into memory";
+
+/// From so many steps on, a recording takes noticeable time and memory.
+pub const LONG_RUN_STEPS: u64 = 10_000;
+
+/// Whether a run is so long that its verdict must not wait for its recording, during which the process may run out of memory.
+pub fn is_long(report: &RunReport) -> bool {
+    LONG_RUN_STEPS <= report.steps
+}
 
 /// For a run that may be saved. A history without its beginning would not be linearizable.
 pub const WHOLE_HISTORY: RecordingLimit = RecordingLimit {
@@ -86,6 +95,17 @@ mod tests {
             };
             assert_eq!(summary(&whole), summary(&end), "{}", scenario.name);
         }
+    }
+
+    #[test]
+    fn the_recording_of_a_long_run_stays_small_and_says_what_it_lacks() {
+        let text = r#"{"name": "a", "claim": "It holds.", "duration": "20s", "cluster": {"nodes": 15}, "workload": {}}"#;
+        let scenario = parse("a.json", text).unwrap();
+        let request = RunRequest::new(&scenario, 0).recorded_within(RecordingLimit::END_ONLY);
+        let (_, end) = Simulator::default().execute(request);
+        let bytes = size_of_val(&end.trace[..]) + size_of_val(&end.details[..]);
+        assert!(bytes < 40 << 20, "{bytes} bytes");
+        assert!(crate::output::explanation::omission(&end).is_some());
     }
 
     #[test]

@@ -62,7 +62,9 @@ pub fn page(scenario: &Scenario, report: &RunReport, recording: &Recording) -> S
         end.omit_before(recording.start_of_step(line), None);
         end
     });
-    page_of(&PageData::new(scenario, report, end.as_ref().unwrap_or(recording)))
+    let data = PageData::new(scenario, report, end.as_ref().unwrap_or(recording));
+    drop(end);
+    page_of(data)
 }
 
 /// The data of that page, which `showRun` takes as JSON.
@@ -71,13 +73,16 @@ pub fn data(scenario: &Scenario, report: &RunReport, recording: &Recording) -> i
 }
 
 pub fn history_page(history: &BrokenHistory<'_>) -> String {
-    page_of(&PageData::of_history(history))
+    page_of(PageData::of_history(history))
 }
 
-fn page_of(data: &PageData) -> String {
-    let data = serde_json::to_string(data).expect("the keys of the data are strings");
+/// The data takes megabytes, so each form of it is freed as soon as the next one exists.
+fn page_of(data: PageData) -> String {
+    let mut json = serde_json::to_string(&data).expect("the keys of the data are strings");
+    drop(data);
+    json = escaped(&json);
     // The data is inserted last, so that a placeholder in it is not replaced.
-    PAGE.replacen("{style}", STYLE, 1).replacen("{script}", SCRIPT, 1).replacen("{data}", &escaped(&data), 1)
+    PAGE.replacen("{style}", STYLE, 1).replacen("{script}", SCRIPT, 1).replacen("{data}", &json, 1)
 }
 
 /// Escapes `<` in JSON, so that no text can end the element that contains it, or start a comment.

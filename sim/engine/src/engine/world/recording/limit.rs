@@ -5,13 +5,25 @@ use crate::engine::trace::{Recording, RecordingLimit};
 use crate::interface::replica::Replica;
 use std::mem::take;
 
+/// A recording with more lines gets room for the rest at once. Lists that keep doubling leave their old blocks in memory, which
+/// together are as large as the lists. Room that is never used costs nothing.
+const RESERVES_AFTER: usize = 4_000;
+const DETAILS_PER_LINE: usize = 2;
+
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Leaves out the older half of the recording if that is too large. Call it between two events.
     #[cold]
     pub fn keep_recording_within(&mut self, limit: RecordingLimit) {
         let observers = &mut self.observers;
         let lines = observers.trace.line_count() - observers.omitted.carried_lines;
-        if lines <= limit.lines && observers.trace.value_bytes <= RecordingLimit::VALUE_BYTES {
+        if RESERVES_AFTER < lines {
+            let most = limit.lines.min(RecordingLimit::END_ONLY.lines) + RESERVES_AFTER;
+            observers.trace.make_room_for(most);
+            if let Some(details) = &mut observers.details {
+                details.reserve((DETAILS_PER_LINE * most).saturating_sub(details.len()));
+            }
+        }
+        if lines <= limit.lines && observers.trace.value_bytes <= limit.value_bytes {
             return;
         }
         let mut rest = Recording {
