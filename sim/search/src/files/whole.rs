@@ -1,6 +1,7 @@
 //! Writes a file or a folder under a temporary name, and gives it its real name once it is complete.
 
 use super::Readers;
+use super::unfinished::temporary_folder;
 use std::fs::{self, File};
 use std::io::{self, BufWriter, ErrorKind, Write};
 use std::path::{Path, PathBuf};
@@ -93,26 +94,4 @@ fn rename_unless_taken(draft: &Path, path: &Path) -> io::Result<()> {
 fn with_draft(path: &Path, write: impl FnOnce(&Path) -> io::Result<()>) -> io::Result<()> {
     let parent = path.parent().filter(|parent| *parent != "").unwrap_or(Path::new("."));
     write(&temporary_folder(parent)?.as_ref().join("draft"))
-}
-
-/// How the name of a process's [`temporary_folder`] begins.
-pub fn unfinished_prefix(process: u32) -> String {
-    format!(".unfinished-{process}-")
-}
-
-/// A new folder in `parent` that only the user can enter. It is removed when it is dropped.
-#[cfg(not(target_family = "wasm"))]
-pub fn temporary_folder(parent: &Path) -> io::Result<impl AsRef<Path> + use<>> {
-    let mut builder = tempfile::Builder::new();
-    let prefix = unfinished_prefix(std::process::id());
-    #[cfg(unix)]
-    builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o700));
-    // The library's error names the temporary folder, which means nothing to the user.
-    builder.prefix(&prefix).tempdir_in(parent).map_err(|error| error.kind().into())
-}
-
-/// A browser has no files, so this fails as the functions of `std::fs` do.
-#[cfg(target_family = "wasm")]
-pub fn temporary_folder(_: &Path) -> io::Result<Box<Path>> {
-    Err(ErrorKind::Unsupported.into())
 }
