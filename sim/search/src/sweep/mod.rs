@@ -79,7 +79,7 @@ pub use mix::Mix;
 pub use not_tested::{Lists, MARK_OF_HOST, fault_name_for};
 pub use observed::{Observed, ObservedRecord};
 pub use parallel::run_parallel_ordered;
-pub(crate) use parallel::spawn_for_runs;
+pub(crate) use parallel::{spawn_for_runs, spawn_job};
 pub use plan::{Plan, PlannedBatch};
 pub use planned_runs::PlannedRuns;
 pub use run_difference::difference;

@@ -63,7 +63,7 @@ pub(super) fn run_parallel_while<T: Send>(
         for job in 0..jobs {
             let sender = sender.clone();
             let (queue, results) = (&queue, &results);
-            spawn_for_runs(scope, move || {
+            let has_started = spawn_job(scope, job, move || {
                 // A thread ends only if no number is left for the others either.
                 let _closing = CloseOnDrop(queue);
                 queue.wait_while_open(if job == 0 { Duration::ZERO } else { delay });
@@ -73,6 +73,9 @@ pub(super) fn run_parallel_while<T: Send>(
                     sender.send(()).expect("the receiver lasts as long as the threads");
                 });
             });
+            if !has_started {
+                break;
+            }
         }
         drop(sender);
         in_order(&receiver, pause, &mut |index| {
@@ -86,9 +89,22 @@ pub(super) fn run_parallel_while<T: Send>(
 
 /// Starts a thread with the usual stack of a main thread, so that a run overflows it only if its replay does.
 pub(crate) fn spawn_for_runs<'scope>(scope: &'scope Scope<'scope, '_>, work: impl FnOnce() + Send + 'scope) {
+    spawn_job(scope, 0, work);
+}
+
+/// Like [`spawn_for_runs`], for one of several threads that share some work. Returns whether it has started. If the operating system
+/// refuses any but the first, the others do its part, which changes no result.
+pub(crate) fn spawn_job<'scope>(
+    scope: &'scope Scope<'scope, '_>,
+    job: u64,
+    work: impl FnOnce() + Send + 'scope,
+) -> bool {
     let is_chosen = std::env::var_os("RUST_MIN_STACK").is_some();
     let builder = if is_chosen { Builder::new() } else { Builder::new().stack_size(8 << 20) };
-    builder.spawn_scoped(scope, work).expect("the operating system starts a thread");
+    match builder.spawn_scoped(scope, work) {
+        Err(error) if job == 0 => panic!("cannot start a thread: {error}; raise `ulimit -v` or `ulimit -u`"),
+        started => started.is_ok(),
+    }
 }
 
 /// Calls `consume` with each index in turn. While it returns `None`, that result has not come yet.

@@ -8,6 +8,7 @@
 mod terminal;
 mod exit_code;
 mod arguments;
+mod jobs;
 mod output_file;
 mod formats;
 mod reporter;
@@ -35,10 +36,9 @@ use advice::TypedCommand;
 use arguments::definition::{definition, parse, with_examples, with_short_help};
 use clap::ArgMatches;
 use exit_code::Exit;
+use jobs::threads;
 use std::io;
-use std::num::NonZeroUsize;
 use std::process::ExitCode;
-use std::thread::available_parallelism;
 use terminal::output::{self, Output};
 
 /// Why a command failed.
@@ -80,11 +80,6 @@ impl From<ShrinkError> for Error {
             _ => Self::Input(error.to_string()),
         }
     }
-}
-
-/// Number of threads: `jobs`, or one per core.
-fn threads(jobs: Option<NonZeroUsize>) -> NonZeroUsize {
-    jobs.or_else(|| available_parallelism().ok()).unwrap_or(NonZeroUsize::MIN)
 }
 
 /// Runs the complete command line for the system `S`, including `run`, `sweep`, `replay`, `shrink` and `keep`. To add
