@@ -53,7 +53,10 @@ impl Summary {
                 .push(Gap::new("the sweep was interrupted", "Run it again, with --resume to keep its runs."));
         }
         if self.tally.runs == 0 {
-            findings.unexercised.push(Gap::new("nothing was run", "Give the sweep at least one seed."));
+            findings.unexercised.push(Gap::new(
+                "nothing was run",
+                "Give the sweep at least one seed, and time for a whole run.",
+            ));
         }
         // What one shard leaves out, another may exercise, so only `merge` can tell.
         if self.shard.is_none() {

@@ -5,6 +5,7 @@ mod counted_runs;
 mod progress;
 mod live_output;
 mod length_notice;
+mod overtime;
 mod further_processes;
 #[cfg_attr(not(feature = "process"), path = "../without_programs/observation.rs")]
 mod observation;

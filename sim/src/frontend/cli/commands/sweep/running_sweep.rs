@@ -125,6 +125,7 @@ impl<'a> RunningSweep<'a> {
         let stored =
             |counted: &CountedRuns<'a>| counted.to_stored(self.branching.as_ref(), started.elapsed());
         let mut written = Ok(());
+        let _overtime = super::overtime::watch(self.simulator, arguments.time_limit);
         limits.sweep(self, self.planned_runs - self.earlier_runs, threads(arguments.jobs), &mut |run| {
             self.blame_files_for(&run.outcome);
             // The run has ended, so it has read the same files as all earlier ones unless they differ now.

@@ -1,0 +1,29 @@
+//! Keeps one endless run from holding a sweep long after its time limit.
+
+use crate::base::interruption::end_started_runs;
+use crate::base::time::Span;
+use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
+use crate::simulator::Simulator;
+use std::sync::mpsc::{self, RecvTimeoutError, Sender};
+use std::thread;
+use std::time::Duration;
+
+/// How long the runs in progress may go on. An ordinary run takes milliseconds.
+const OVERTIME: Duration = Duration::from_secs(3);
+
+/// Ends the runs that are still in progress well after `limit`, unless the result is dropped before. For a server or a system in
+/// another process, even an ordinary run may take longer, so the sweep waits for it.
+pub(super) fn watch(simulator: &Simulator, limit: Option<Span>) -> Option<Sender<()>> {
+    let declaration = &simulator.system().declaration;
+    let limit = limit.filter(|_| declaration.is_linked && declaration.server.is_none())?;
+    let (guard, dropped) = mpsc::channel();
+    let wait = move || {
+        if dropped.recv_timeout(OVERTIME + limit.into()) == Err(RecvTimeoutError::Timeout) {
+            stderr_line!(
+                "{UNSURE}warning:{UNSURE:#} --for {limit} is over, so the runs in progress are stopped without a verdict"
+            );
+            end_started_runs();
+        }
+    };
+    thread::Builder::new().spawn(wait).ok().map(|_| guard)
+}
