@@ -198,7 +198,7 @@ impl Draw {
             clients,
             think_time: self.distribution(),
             attempt_timeout,
-            operation_timeout: Span(attempt_timeout.0 + self.span().0),
+            operation_timeout: Span(attempt_timeout.0 + self.span().0.min(5_000 * attempt_timeout.0)),
             keys: 1 + self.below(1000) as u32,
             commands: [(CommandName::HGetAll, 1), (CommandName::Set, self.below(u64::from(u32::MAX)) as u32)]
                 .into(),

@@ -2,12 +2,29 @@
 
 use super::{Validator, longest};
 use crate::base::property::Property;
+use crate::base::short_text::grouped;
 use crate::base::time::Span;
 use crate::base::workloads::{Command, without_size};
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::shown;
-use crate::scenarios::model::{Action, ReadModeName, Workload};
+use crate::scenarios::model::{Action, Distribution, ReadModeName, Workload};
 use seaworthy_history::workloads::OPERATIONS;
+
+/// The most attempts of an operation, if none of them can succeed.
+const HOPELESS_ATTEMPTS_MAX: u64 = 10_000;
+
+/// Whether clients give up each attempt at once, and make so many that the run would end at its limit of steps. A short timeout
+/// is fine on a network that is as fast, and so is a network that is too slow for an ordinary timeout.
+fn is_flood(workload: &Workload, client_latency: &Distribution) -> bool {
+    let attempt = workload.attempt_timeout;
+    attempt < Span::millis(1)
+        && attempt < longest(client_latency)
+        && workload
+            .operation_timeout
+            .0
+            .checked_div(attempt.0)
+            .is_some_and(|count| HOPELESS_ATTEMPTS_MAX < count)
+}
 
 /// A valid command of this type.
 fn example(name: &str) -> Option<String> {
@@ -135,6 +152,15 @@ impl Validator<'_> {
                 format!("`attempt_timeout` ({attempt}) is longer than `operation_timeout` ({operation})");
             let help = "an operation consists of one or more attempts";
             self.report("E0209", &root.key(field), message, help);
+        }
+        if is_flood(workload, &self.scenario.network.client_latency) {
+            let message = format!(
+                "with an `attempt_timeout` of {attempt}, clients would repeat each request {} times while time hardly advances",
+                grouped(operation.0 / attempt.0)
+            );
+            let help =
+                "check the unit: an attempt needs time for the request and its answer, such as `300ms`";
+            self.report("E0218", &root.key("attempt_timeout"), message, help);
         }
         // Clients without any delay would use all steps of the run without advancing the time.
         if longest(&workload.think_time) == Span::ZERO
