@@ -17,7 +17,7 @@
 pub(crate) mod bundle;
 pub(crate) mod diagnostic;
 mod reading;
-mod validation;
+pub(crate) mod validation;
 mod template;
 mod system_description;
 pub mod surveyor;

@@ -3,7 +3,9 @@
 use super::{Size, steps_of_wait};
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
+use crate::engine::world::Options;
 use crate::scenarios::model::Scenario;
+use crate::simulator::{RunRequest, Simulator};
 use std::sync::Arc;
 
 /// The most faults and operations of a small scenario.
@@ -12,21 +14,30 @@ const FEW_ACTIONS: u64 = 5;
 /// The most events of a short explanation.
 const FEW_EVENTS: u64 = 16;
 
+/// The most steps of a run that is recorded as soon as it is accepted.
+const RECORDED_STEPS: u64 = 20_000;
+
+/// With more steps, a run has more lines than a recording keeps.
+const RECORDABLE_STEPS: u64 = 300_000;
+
 /// A candidate that has failed, with its run. The search can return to it.
 #[derive(Clone, Debug)]
 pub struct Candidate {
     pub(super) scenario: Scenario,
     /// Whether the candidate fails with every seed.
     pub any_seed: bool,
-    pub(super) run: RecordedRun,
+    pub(super) run: MeasuredRun,
 }
 
 /// The run of a scenario at a seed at which it fails.
 #[derive(Clone, Debug)]
-pub(super) struct RecordedRun {
+pub(super) struct MeasuredRun {
     pub(super) report: RunReport,
-    pub(super) recording: Arc<Recording>,
+    /// `None` for a long run, which is only recorded for a pass that reads it.
+    pub(super) recording: Option<Arc<Recording>>,
     pub(super) size: Size,
+    /// The steps after the faults have ended.
+    steps_of_wait: u64,
     /// The scenario that was run, if it was then cut off at the failure without another run.
     pub(super) uncut: Option<Arc<Scenario>>,
 }
@@ -39,15 +50,49 @@ pub(super) struct StepLimit {
 }
 
 impl StepLimit {
-    pub(super) fn allows(self, run: &RecordedRun) -> bool {
+    pub(super) fn allows(self, run: &MeasuredRun) -> bool {
         run.steps_with_longer_wait(self.wait_factor) <= self.steps
     }
 }
 
-impl RecordedRun {
+impl MeasuredRun {
+    /// Repeats a run that is known to take about so many `steps`.
+    pub(super) fn repeat(simulator: &Simulator, (scenario, seed): (&Scenario, u64), steps: u64) -> Self {
+        if is_worth_recording(steps) {
+            Self::new(scenario, record(simulator, scenario, seed))
+        } else {
+            Self::unrecorded(scenario, simulator.execute(RunRequest::new(scenario, seed)).0)
+        }
+    }
+
     pub(super) fn new(scenario: &Scenario, (report, recording): (RunReport, Recording)) -> Self {
         let size = Size::of(scenario, &report, &recording);
-        Self { report, recording: Arc::new(recording), size, uncut: None }
+        let steps_of_wait = steps_of_wait(&report, &recording);
+        Self { report, recording: Some(Arc::new(recording)), size, steps_of_wait, uncut: None }
+    }
+
+    pub(super) fn unrecorded(scenario: &Scenario, report: RunReport) -> Self {
+        let size = Size::of_unrecorded(scenario, &report);
+        let wait = report.virtual_time.0.saturating_sub(scenario.duration.0);
+        let steps_of_wait = wait / (report.virtual_time.0 / report.steps.max(1)).max(1);
+        Self { report, recording: None, size, steps_of_wait, uncut: None }
+    }
+
+    /// The recording of the run of `scenario`; `None` if the run is too long to be recorded whole.
+    pub(super) fn whole_recording(
+        &self,
+        simulator: &Simulator,
+        scenario: &Scenario,
+    ) -> Option<Arc<Recording>> {
+        let record_now = || {
+            // The details take more memory than the lines, and only tell kinds of messages apart for the shrinker.
+            let options = Options { details: false, ..Options::default() };
+            let request = RunRequest::new(scenario, self.report.seed).with_options(options);
+            Arc::new(simulator.execute(request.recorded_in_any_process()).1)
+        };
+        let recording =
+            self.recording.clone().or_else(|| (self.report.steps <= RECORDABLE_STEPS).then(record_now));
+        recording.filter(|recording| recording.omitted.until.is_none())
     }
 
     /// The run also stands for the scenario without all that follows the failure.
@@ -58,8 +103,17 @@ impl RecordedRun {
 
     /// An estimate of its steps if the wait after the last fault were `factor` times as long.
     pub(super) fn steps_with_longer_wait(&self, factor: u64) -> u64 {
-        self.size.steps + (factor - 1) * steps_of_wait(&self.report, &self.recording)
+        self.size.steps + (factor - 1) * self.steps_of_wait
     }
+}
+
+/// Whether each accepted run of this length is recorded, which gives it an exact [`Size`].
+pub(super) fn is_worth_recording(steps: u64) -> bool {
+    steps <= RECORDED_STEPS
+}
+
+pub(super) fn record(simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
+    simulator.execute(RunRequest::new(scenario, seed).recorded_in_any_process())
 }
 
 impl Candidate {

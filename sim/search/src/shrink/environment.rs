@@ -66,11 +66,20 @@ fn harms_more_messages(new: &[Rule], old: &[Rule]) -> bool {
                 .filter(|other| meet(other.from, rule.from) && meet(other.to, rule.to))
                 .count()
         };
-        let has_same_messages =
-            |other: &Rule| *other == Rule { verdict: other.verdict.clone(), ..rule.clone() };
+        let has_same_messages = |other: &Rule| {
+            let moved = Rule { after: other.after, before: other.before, ..rule.clone() };
+            *other == Rule { verdict: other.verdict.clone(), ..moved } && lasts_no_longer(rule, other)
+        };
         let former = old.iter().position(has_same_messages);
         former.is_none_or(|former| exceptions(&new[..position]) < exceptions(&old[..former]))
     })
+}
+
+/// Whether a rule has the limits in time that `former` has, and at most as much time between them. Cuts move these limits.
+fn lasts_no_longer(rule: &Rule, former: &Rule) -> bool {
+    let length = |rule: &Rule| rule.before.map(|end| end.0.saturating_sub(rule.after.unwrap_or_default().0));
+    let limits = |rule: &Rule| (rule.after.is_some(), rule.before.is_some());
+    limits(rule) == limits(former) && length(rule) <= length(former)
 }
 
 fn is_slower(new: &Distribution, old: &Distribution) -> bool {

@@ -16,9 +16,13 @@ use crate::base::shared_sort::SharedSort;
 use crate::base::time::Span;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
-use crate::scenarios::model::{Action, Disk, Distribution, Liveness, Scenario, Workload};
+use crate::scenarios::model::{
+    Action, Disk, Distribution, Liveness, Rule, Scenario, TimelineEvent, Workload,
+};
 use crate::scenarios::scalar::Ppm;
+use crate::scenarios::validation::MAX_TIMELINE_EVENTS;
 use seaworthy_core::types::NodeId;
+use std::cell::OnceCell;
 
 /// Election timeouts that never elapse in a run that is short enough to read.
 const NEVER: (Span, Span) = (Span::seconds(60), Span::seconds(120));
@@ -94,8 +98,32 @@ pub(super) fn write_out(search: &mut Search<'_>) {
 
 fn write(search: &mut Search<'_>) {
     let Some((report, recording)) = search.recorded() else { return };
+    let run = ReadRun::new(&search.best, &recording, &report);
+    let operations = run.operations();
+    // Most of a candidate may be its operations, so it only gets them for its trial.
+    let mut drafts: Vec<(Scenario, bool)> = Vec::new();
+    for writing in ways_to_write(search, &report) {
+        let has_operations = writing.clients && !operations.is_empty();
+        if search.is_over() {
+            return;
+        } else if has_operations && MAX_TIMELINE_EVENTS < operations.len() {
+            continue;
+        }
+        let draft = run.draft(writing).map(|draft| (draft, has_operations));
+        drafts.extend(draft.filter(|draft| !drafts.contains(draft)));
+    }
+    let build = |_: &Scenario, number: usize| {
+        let (draft, has_operations) = &drafts[number];
+        Some(completed(draft.clone(), if *has_operations { &operations } else { &[] }))
+    };
+    if search.take_for_any_seed(drafts.len(), &build).is_none() {
+        search.take(drafts.len(), &build);
+    }
+}
+
+/// Those that leave the least to chance come first.
+fn ways_to_write(search: &Search<'_>, report: &RunReport) -> Vec<TimelineOptions> {
     let violating_node = report.violation.as_ref().and_then(|found| found.node);
-    let mut candidates: Vec<Scenario> = Vec::new();
     let healed = search.best.liveness.check
         && report.violated().is_some_and(|property| property != Property::Liveness);
     let ends: &[bool] = if healed { &[true, false] } else { &[false] };
@@ -104,6 +132,7 @@ fn write(search: &mut Search<'_>) {
     let system = search.system();
     let keeps_timeouts = !search.can_judge_liveness()
         || system.declaration.design.timeouts.is_some() && !system.shows_raft_state();
+    let mut ways = Vec::new();
     for (end, clients) in ends.iter().flat_map(|end| [(*end, true), (*end, false)]) {
         for campaigns in [Campaigns::Plain, Campaigns::Written, Campaigns::ByTimeout] {
             if campaigns != Campaigns::ByTimeout && keeps_timeouts {
@@ -113,17 +142,12 @@ fn write(search: &mut Search<'_>) {
             let slow = violating_node.map(Messages::Uneven);
             for messages in alike.chain(slow).chain([Messages::ByRule, Messages::Unchanged]) {
                 for instructions in [true, false] {
-                    let writing = TimelineOptions { clients, campaigns, instructions, end, messages };
-                    let candidate = written(&search.best, &recording, &report, writing);
-                    candidates.extend(candidate.filter(|scenario| !candidates.contains(scenario)));
+                    ways.push(TimelineOptions { clients, campaigns, instructions, end, messages });
                 }
             }
         }
     }
-    let build = |_: &Scenario, number: usize| Some(candidates[number].clone());
-    if search.take_for_any_seed(candidates.len(), &build).is_none() {
-        search.take(candidates.len(), &build);
-    }
+    ways
 }
 
 /// Removes all events of one kind at a time: the operations of one client, all operations with one command, or all
@@ -167,87 +191,154 @@ pub fn written_unchanged(
 ) -> Scenario {
     let (campaigns, messages) = (Campaigns::ByTimeout, Messages::Unchanged);
     let writing = TimelineOptions { clients, campaigns, instructions: false, end, messages };
-    written(scenario, recording, report, writing).expect("it gets no rules")
+    let run = ReadRun::new(scenario, recording, report);
+    let operations = if clients { run.operations() } else { Vec::new() };
+    completed(run.draft(writing).expect("it gets no rules"), &operations)
 }
 
-/// `scenario` with the chosen events of its run on the timeline; `None` if it would have more than [`MAX_RULES`] rules.
-fn written(
-    scenario: &Scenario,
-    recording: &Recording,
-    report: &RunReport,
-    writing: TimelineOptions,
-) -> Option<Scenario> {
-    let mut written = Scenario { nemesis: Vec::new(), ..scenario.clone() };
-    let mut events = timeline_of(&recording.applied, writing.end);
-    if writing.end {
-        written.duration = report.virtual_time;
-        written.liveness = Liveness { check: false, ..Liveness::default() };
-        events.extend(healing(recording));
-    }
-    if writing.instructions {
-        write_instructions(&mut events, recording);
-    }
-    if let Some(workload) = scenario.workload.as_ref().filter(|_| writing.clients) {
-        events.extend(operations(recording, workload.clients));
-        // Operations at the end that are never answered show that the cluster makes no progress.
-        let last = Workload { clients: workload.clients, start: scenario.duration, ..Workload::default() };
-        written.workload = (report.violated() == Some(Property::Liveness)).then_some(last);
-        if written.workload.is_some() {
-            let offset = workload.clients;
-            events.iter_mut().for_each(|event| renumber(&mut event.action, |client| client + offset));
+/// The run of a scenario. Each list of events takes a pass over the recording, so the ways to write the run share them.
+struct ReadRun<'a> {
+    scenario: &'a Scenario,
+    recording: &'a Recording,
+    report: &'a RunReport,
+    /// By `end`, and then by `instructions`.
+    actions: [[OnceCell<Vec<TimelineEvent>>; 2]; 2],
+    /// By whether they are plain.
+    campaigns: [OnceCell<Vec<TimelineEvent>>; 2],
+    rules: OnceCell<Vec<Rule>>,
+}
+
+impl<'a> ReadRun<'a> {
+    fn new(scenario: &'a Scenario, recording: &'a Recording, report: &'a RunReport) -> Self {
+        Self {
+            scenario,
+            recording,
+            report,
+            actions: Default::default(),
+            campaigns: Default::default(),
+            rules: OnceCell::new(),
         }
     }
-    if writing.campaigns != Campaigns::ByTimeout {
-        let plain = writing.campaigns == Campaigns::Plain;
+
+    /// The scenario with the chosen events on the timeline, except for the operations. `None` if it would have more than
+    /// [`MAX_RULES`] rules.
+    fn draft(&self, writing: TimelineOptions) -> Option<Scenario> {
+        let Self { scenario, recording, report, .. } = *self;
+        let mut written =
+            Scenario { nemesis: Vec::new(), timeline: self.actions(writing), ..scenario.clone() };
+        if writing.end {
+            written.duration = report.virtual_time;
+            written.liveness = Liveness { check: false, ..Liveness::default() };
+        }
+        if writing.clients {
+            written.workload = self.last_clients();
+            self.make_room_for_last_clients(&mut written.timeline);
+        }
+        if writing.campaigns != Campaigns::ByTimeout {
+            self.write_campaigns(&mut written, writing.campaigns == Campaigns::Plain);
+        }
+        match writing.messages {
+            Messages::Alike(timing) => make_delays_constant(&mut written, DELAYS[timing]),
+            Messages::ByRule | Messages::Uneven(_) => make_delays_constant(&mut written, DELAYS[0]),
+            Messages::Unchanged => {}
+        }
+        if let Messages::Uneven(slow) = writing.messages {
+            let sync = |node| if node == slow.get() { SLOW } else { Span::millis(10 * node) };
+            let disk = |node| Disk {
+                node,
+                sync: Distribution::Constant(constant_at_most(sync(node), sync_of(scenario, node))),
+            };
+            written.disk.nodes = (1..=written.cluster.servers()).map(disk).collect();
+        }
+        if let (Messages::ByRule, &Distribution::Constant(usual)) =
+            (writing.messages, &written.network.latency)
+        {
+            let rules = self.rules.get_or_init(|| message_rules(recording, usual));
+            written.rules = (rules.len() <= MAX_RULES).then(|| rules.clone())?;
+        }
+        order_timeline(&mut written);
+        Some(written)
+    }
+
+    /// The faults and the requests of operators.
+    fn actions(&self, TimelineOptions { end, instructions, .. }: TimelineOptions) -> Vec<TimelineEvent> {
+        let read = || {
+            let mut events = timeline_of(&self.recording.applied, end);
+            if end {
+                events.extend(healing(self.recording));
+            }
+            if instructions {
+                write_instructions(&mut events, self.recording);
+            }
+            events
+        };
+        self.actions[usize::from(end)][usize::from(instructions)].get_or_init(read).clone()
+    }
+
+    /// The operations of the workload's clients.
+    fn operations(&self) -> Vec<TimelineEvent> {
+        let Some(workload) = &self.scenario.workload else { return Vec::new() };
+        let mut events = operations(self.recording, workload.clients);
+        self.make_room_for_last_clients(&mut events);
+        events
+    }
+
+    /// The workload that stays beside those operations. Operations at the end that are never answered show that the cluster
+    /// makes no progress.
+    fn last_clients(&self) -> Option<Workload> {
+        let clients = self.scenario.workload.as_ref()?.clients;
+        let last = || Workload { clients, start: self.scenario.duration, ..Workload::default() };
+        (self.report.violated() == Some(Property::Liveness)).then(last)
+    }
+
+    fn make_room_for_last_clients(&self, events: &mut [TimelineEvent]) {
+        if let Some(last) = self.last_clients() {
+            events.iter_mut().for_each(|event| renumber(&mut event.action, |client| client + last.clients));
+        }
+    }
+
+    fn write_campaigns(&self, written: &mut Scenario, plain: bool) {
         let cluster = &mut written.cluster;
         (cluster.election_timeout_min, cluster.election_timeout_max) = NEVER;
         if plain {
-            (cluster.pre_vote, cluster.check_quorum, cluster.lease_drift) = (false, false, None);
+            cluster.pre_vote = false;
+            cluster.check_quorum = false;
+            cluster.lease_drift = None;
             // `campaigns` adds only those campaigns that went beyond PreVote.
-            events.retain(|event| !matches!(event.action, Action::Campaign(_)));
+            written.timeline.retain(|event| !matches!(event.action, Action::Campaign(_)));
         }
-        events.extend(campaigns(recording, plain));
+        let events = self.campaigns[usize::from(plain)].get_or_init(|| campaigns(self.recording, plain));
+        written.timeline.extend_from_slice(events);
         // The first campaign comes before any answer.
         written.faults_after_first_answer = false;
     }
-    let timing = match writing.messages {
-        Messages::Alike(timing) => Some(timing),
-        Messages::ByRule | Messages::Uneven(_) => Some(0),
-        Messages::Unchanged => None,
-    };
-    if let Some((latency, sync)) = timing.map(|timing| DELAYS[timing]) {
-        let network = &mut written.network;
-        (network.loss, network.duplicate, network.client_loss) = (Ppm::ZERO, Ppm::ZERO, Ppm::ZERO);
-        make_constant(&mut network.client_latency, CLIENT_LATENCY);
-        let exceptions = network.links.drain(..).filter_map(|link| link.latency);
-        make_constant(
-            &mut network.latency,
-            exceptions.fold(latency, |least, own| constant_at_most(least, &own)),
-        );
-        network.capacity = None;
-        let sync = written.disk.nodes.drain(..).fold(sync, |least, own| constant_at_most(least, &own.sync));
-        make_constant(&mut written.disk.sync, sync);
-        events.retain(|event| {
-            !matches!(event.action, Action::Loss(_) | Action::Duplicate(_) | Action::Latency(_))
-        });
-    }
-    if let Messages::Uneven(slow) = writing.messages {
-        let sync = |node| if node == slow.get() { SLOW } else { Span::millis(10 * node) };
-        let disk = |node| Disk {
-            node,
-            sync: Distribution::Constant(constant_at_most(sync(node), sync_of(scenario, node))),
-        };
-        written.disk.nodes = (1..=written.cluster.servers()).map(disk).collect();
-    }
-    if let (Messages::ByRule, &Distribution::Constant(usual)) = (writing.messages, &written.network.latency) {
-        written.rules = message_rules(recording, usual);
-        if MAX_RULES < written.rules.len() {
-            return None;
-        }
-    }
-    // At the same time, actions come before operations.
-    events.sort_shared_by_key(|event| (event.at, matches!(event.action, Action::Invoke { .. })));
-    events.retain(|event| event.at <= written.duration);
-    written.timeline = events;
-    Some(without_cuts_of_absent_clients(written))
+}
+
+fn make_delays_constant(written: &mut Scenario, (latency, sync): (Span, Span)) {
+    let network = &mut written.network;
+    network.loss = Ppm::ZERO;
+    network.duplicate = Ppm::ZERO;
+    network.client_loss = Ppm::ZERO;
+    make_constant(&mut network.client_latency, CLIENT_LATENCY);
+    let exceptions = network.links.drain(..).filter_map(|link| link.latency);
+    make_constant(&mut network.latency, exceptions.fold(latency, |least, own| constant_at_most(least, &own)));
+    network.capacity = None;
+    let sync = written.disk.nodes.drain(..).fold(sync, |least, own| constant_at_most(least, &own.sync));
+    make_constant(&mut written.disk.sync, sync);
+    written
+        .timeline
+        .retain(|event| !matches!(event.action, Action::Loss(_) | Action::Duplicate(_) | Action::Latency(_)));
+}
+
+/// A [draft](ReadRun::draft) with its operations.
+fn completed(mut draft: Scenario, operations: &[TimelineEvent]) -> Scenario {
+    draft.timeline.extend_from_slice(operations);
+    order_timeline(&mut draft);
+    without_cuts_of_absent_clients(draft)
+}
+
+/// At the same time, actions come before operations.
+fn order_timeline(written: &mut Scenario) {
+    written.timeline.sort_shared_by_key(|event| (event.at, matches!(event.action, Action::Invoke { .. })));
+    written.timeline.retain(|event| event.at <= written.duration);
 }

@@ -7,12 +7,13 @@
 //!
 //! The steps, in the order in which to read them:
 //!
-//! 1. `simplify_scenario` removes faults, settings, clients and nodes while faults still happen at random.
-//! 2. `explicit_timeline` writes the faults, operations and campaigns of the run on the timeline. Delays and losses of
+//! 1. `tail` and `stretches` cut time out of a long run, before it is recorded.
+//! 2. `simplify_scenario` removes faults, settings, clients and nodes while faults still happen at random.
+//! 3. `explicit_timeline` writes the faults, operations and campaigns of the run on the timeline. Delays and losses of
 //!    single messages become rules.
-//! 3. `search` removes events by delta debugging (Zeller and Hildebrandt 2002). `simplify_rules` removes those that only
+//! 4. `search` removes events by delta debugging (Zeller and Hildebrandt 2002). `simplify_rules` removes those that only
 //!    keep the count of a rule right. `firings` names the single firings of fault points that matter.
-//! 4. `simplify_values` replaces the remaining values by round times, short names and defaults. `timing` chooses between
+//! 5. `simplify_values` replaces the remaining values by round times, short names and defaults. `timing` chooses between
 //!    default timeouts and rare heartbeats, whichever gives the shorter explanation.
 //!
 //! The first attempt stays with the given seed. Further attempts try other seeds, as long as `effort` allows.
@@ -21,7 +22,7 @@
 //! on randomness, and [`ShrunkScenario::any_seed`] is true. Bugs that depend on a random outcome of a disk may never
 //! get there.
 //!
-//! A missed expectation takes the first three steps only, see `missed_expectation`. The violation of a server has other steps, which
+//! A missed expectation keeps its times and values, see `missed_expectation`. The violation of a server has other steps, which
 //! need far fewer runs: its [`Subject`](crate::subject::Subject) supplies them.
 //!
 //! The result is a function of the scenario, the seed and the number of candidates. It does not depend on the number of
@@ -35,6 +36,8 @@ pub mod explicit_timeline;
 pub mod versions;
 pub mod recording_to_scenario;
 pub mod firings;
+mod tail;
+mod stretches;
 mod timing;
 mod ignored_campaigns;
 mod simplify_rules;
@@ -67,6 +70,7 @@ pub use size::Size;
 pub use size::steps_of_wait;
 use std::fmt;
 use std::num::{NonZeroU64, NonZeroUsize};
+pub use tail::without_long_tail;
 use timing::Timing;
 
 /// The default number of candidates to try. Trying more has rarely produced a smaller run.
@@ -242,6 +246,11 @@ pub fn shrink_with_premise(
     if let Some(resolved) = &resolved {
         search.given_fingerprint = resolved.given_fingerprint;
     }
+    // This comes first, because the run without the injected bugs is as long as the given one.
+    if !shrinker.has_slow_runs && search.failure().property().is_some() {
+        stretches::cut(&mut search);
+    }
+    search.check_need_of_bugs()?;
     if let Failure::Misses(_) = search.failure() {
         search.effort.set_optional(true);
         simplify_scenario::drop_features(&mut search);
@@ -269,6 +278,8 @@ pub(crate) fn reduce(search: &mut Search<'_>) {
     search.effort.limit_candidates(CANDIDATES_PER_ATTEMPT);
     simplify_scenario::take_large_steps(search);
     explicit_timeline::write_out(search);
+    // The events that are gone may have left new stretches.
+    stretches::cut(search);
     simplify_values::simplify(search, Timing::Rare);
     let first = search.best_candidate();
     let is_enough = first.is_short() && !search.system().declaration.has_cheap_steps();

@@ -73,9 +73,9 @@ pub(super) fn write_instructions(events: &mut Vec<TimelineEvent>, recording: &Re
         }
         _ => None,
     });
-    let mut learnt: Vec<usize> = Vec::new();
+    let mut previous = None;
     for (at, node) in requests {
-        let change = changes.iter().rposition(|change| change.at <= at);
+        let change = changes.partition_point(|change| change.at <= at).checked_sub(1);
         let Some((number, Action::ChangeMembership { add, learn, remove, .. })) =
             change.map(|number| (number, &changes[number].action))
         else {
@@ -83,8 +83,8 @@ pub(super) fn write_instructions(events: &mut Vec<TimelineEvent>, recording: &Re
         };
         let node = Some(node.into());
         // The first request adds new voters as learners.
-        let first = !add.is_empty() && !learnt.contains(&number);
-        learnt.push(number);
+        let first = !add.is_empty() && previous != Some(number);
+        previous = Some(number);
         let action = if first {
             Action::ChangeMembership { add: Vec::new(), learn: add.clone(), remove: Vec::new(), node }
         } else {
@@ -124,8 +124,10 @@ pub(super) fn operations(recording: &Recording, clients: u32) -> Vec<TimelineEve
     let to_timeline = |event: &RecordedEvent| {
         let HistoryEvent::Invoked { operation, client, command, mode, at } = event else { return None };
         let until = ends.get(operation).copied().unwrap_or(Time(u64::MAX));
-        let asked = asked.get(client).into_iter().flatten().rev();
-        let mut last = asked.filter(|(when, _)| at <= when && *when <= until).peekable();
+        let of_client = asked.get(client).map(Vec::as_slice).unwrap_or_default();
+        let first = of_client.partition_point(|(when, _)| when < at);
+        let end = of_client.partition_point(|(when, _)| *when <= until);
+        let mut last = of_client[first..end].iter().rev().peekable();
         let node = last.peek().map(|(_, node)| *node);
         let at = if recording.is_of_server {
             *at - Time::ZERO
@@ -263,7 +265,10 @@ pub(super) fn sent_messages(recording: &Recording) -> Vec<SentMessage> {
                     verdict: is_dropped.then_some(Verdict::Drop),
                 });
             }
-            Some(Record::Delivered { message }) => in_flight.retain(|way| *way != (at, message)),
+            // A message that was held back is never delivered at its time of arrival.
+            Some(Record::Delivered { message }) => {
+                in_flight.retain(|way| at <= way.0 && *way != (at, message))
+            }
             _ => {}
         }
     }

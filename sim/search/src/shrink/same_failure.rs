@@ -52,24 +52,27 @@ impl<'a> SameFailure<'a> {
         report.cause() == self.cause && (self.cause.is_some() || report.verdict == Verdict::Expectation)
     }
 
-    /// The latest time at which `candidate` fails, if it does at all seeds, and violates nothing without the injected bugs.
-    /// It was made from `best`.
-    pub(super) fn time_in(
+    /// The latest time and step at which `candidate` fails, if it does at all seeds, and violates nothing without the injected
+    /// bugs. It was made from `best`.
+    pub(super) fn moment_in(
         &self,
         runs: &mut CandidateRuns<'_>,
         [best, candidate]: [&Scenario; 2],
         seeds: &[u64],
         max_steps: u64,
-    ) -> Option<Time> {
-        let (mut latest, simulator): (Time, &Simulator) = (Time::ZERO, runs.simulator);
+    ) -> Option<(Time, u64)> {
+        let simulator: &Simulator = runs.simulator;
+        let mut latest = Time::ZERO;
+        let mut steps = 0;
         let run = |scenario: &Scenario, seed| simulator.run(scenario, seed);
         let fails = runs.at_all(candidate, seeds, max_steps, &mut |report| {
             latest = latest.max(Time::ZERO + report.virtual_time);
+            steps = steps.max(report.steps);
             self.shows_in(report)
                 && (self.cause.is_some() || misses_alike(best, candidate, report, self.control, &run))
         });
         let counts = || seeds.iter().all(|seed| (self.premise)(candidate, *seed));
-        (fails && counts() && self.needs_its_bugs(runs, candidate, seeds)).then_some(latest)
+        (fails && counts() && self.needs_its_bugs(runs, candidate, seeds)).then_some((latest, steps))
     }
 
     /// Whether a scenario that violates the property passes without its injected bugs, and without each needed one.

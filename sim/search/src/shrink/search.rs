@@ -2,7 +2,7 @@
 
 mod result;
 
-use super::candidate::{Candidate, RecordedRun, StepLimit};
+use super::candidate::{Candidate, MeasuredRun, StepLimit, is_worth_recording, record};
 use super::candidate_runs::{
     CandidateRuns, KnownRuns, NewRuns, ending, ending_at_first_violation, has_last_phase,
 };
@@ -10,6 +10,7 @@ use super::effort::{Effort, cost_of_run};
 use super::environment::is_worse;
 use super::missed_expectation::is_same_cluster;
 use super::same_failure::{SameFailure, last_answer_of_workload};
+use super::tail::without_long_tail;
 use super::test_setup::keeps_setup;
 use super::trials::{Failing, Outcome, Trial, outcomes};
 use super::{Failure, Options, Premise, Progress, ShrinkError};
@@ -20,7 +21,7 @@ use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::interface::custom_property::When;
 use crate::scenarios::{Scenario, SystemDescription};
-use crate::simulator::{RunRequest, Simulator};
+use crate::simulator::RunRequest;
 use crate::sweep::catch_panic;
 use std::ops::Range;
 use std::sync::{Arc, Mutex};
@@ -46,7 +47,7 @@ pub struct Search<'a> {
     pub effort: Effort,
     /// Whether each candidate must be fit for a result, because no attempt follows that could shorten it.
     pub is_last_attempt: bool,
-    run: RecordedRun,
+    run: MeasuredRun,
     /// The search may pass through larger scenarios. This is the smallest whose run is no longer than the given one.
     smallest: Candidate,
     pub(super) given_fingerprint: u64,
@@ -92,22 +93,29 @@ impl<'a> Search<'a> {
         let nothing = || if has_ended_a_run() { ShrinkError::Stopped } else { ShrinkError::Holds { seed } };
         let failure = first.violated().map(Failure::Violates).or(missed).ok_or_else(nothing)?;
         let whole = failure.alone_in(scenario);
+        let short = if has_slow_runs { whole.clone() } else { without_long_tail(simulator, &whole, &first) };
         let same = catch_panic(|| {
-            SameFailure::new(failure, premise, &whole, &first, &|other, seed| run(other, seed).0)
+            SameFailure::new(failure, premise, &short, &first, &|other, seed| run(other, seed).0)
         });
         let same = same.map_err(panics)?;
-        let cut = ending(simulator, whole.clone(), Time::ZERO + first.virtual_time);
+        let cut = ending(simulator, short.clone(), Time::ZERO + first.virtual_time);
         let (run, best) = if has_slow_runs && first.violation.is_some() {
-            (RecordedRun::uncut(whole, (first.clone(), recording)), cut)
+            (MeasuredRun::uncut(whole, (first.clone(), recording)), cut)
         } else {
             // What follows the failure should not matter, but there must be a result even if it does.
-            let mut runs = [cut, whole].into_iter().filter_map(|scenario| {
-                let run = catch_panic(|| record(simulator, &scenario, seed)).ok()?;
-                Some((RecordedRun::new(&scenario, run), scenario))
+            let mut runs = [cut, short, whole.clone()].into_iter().filter_map(|scenario| {
+                let run = if has_slow_runs {
+                    catch_panic(|| MeasuredRun::new(&scenario, record(simulator, &scenario, seed))).ok()?
+                } else if scenario == whole && !is_worth_recording(first.steps) {
+                    MeasuredRun::unrecorded(&scenario, first.clone())
+                } else {
+                    catch_panic(|| MeasuredRun::repeat(simulator, (&scenario, seed), first.steps)).ok()?
+                };
+                Some((run, scenario))
             });
             runs.find(|(run, _)| same.shows_in(&run.report)).ok_or_else(nothing)?
         };
-        let mut search = Self {
+        let search = Self {
             smallest: Candidate { scenario: best.clone(), any_seed: false, run: run.clone() },
             best,
             any_seed: false,
@@ -130,13 +138,12 @@ impl<'a> Search<'a> {
             has_slow_runs,
             stage: "begin",
         };
-        search.check_need_of_bugs()?;
         search.report_progress();
         Ok(search)
     }
 
     /// If the given run fails without its injected bugs too, takes one that does not.
-    fn check_need_of_bugs(&mut self) -> Result<(), ShrinkError> {
+    pub(super) fn check_need_of_bugs(&mut self) -> Result<(), ShrinkError> {
         let Failure::Violates(property) = self.same.failure else { return Ok(()) };
         let needs_bugs = || self.same.needs_its_bugs(&mut self.runs(), &self.best, &[self.seed()]);
         if catch_panic(needs_bugs) == Ok(true) {
@@ -220,9 +227,15 @@ impl<'a> Search<'a> {
 
     /// The run of the best scenario; `None` if the search is over, or the run is too long to be recorded whole.
     pub fn recorded(&self) -> Option<(RunReport, Arc<Recording>)> {
-        let RecordedRun { report, recording, .. } = &self.run;
-        (!self.is_over() && recording.omitted.until.is_none())
-            .then(|| (report.clone(), Arc::clone(recording)))
+        if self.is_over() {
+            return None;
+        }
+        Some((self.run.report.clone(), self.run.whole_recording(self.options.simulator, &self.best)?))
+    }
+
+    /// The report of the best scenario's run.
+    pub(super) fn report(&self) -> &RunReport {
+        &self.run.report
     }
 
     /// Tries `count` candidates in order, each at the seed of the best scenario and [perhaps at others](Effort::other_seeds),
@@ -420,8 +433,12 @@ impl<'a> Search<'a> {
         let records_next = self.has_slow_runs && self.same.failure.property().is_some() && seeds.len() == 1;
         let mut runs = CandidateRuns { records_next, ..self.runs() };
         // A panic is another bug than the one that is shrunk.
-        let at = catch_panic(|| self.same.time_in(&mut runs, [&self.best, &scenario], seeds, max_steps));
-        let failing = at.ok().flatten().map(|at| Box::new(Failing { scenario, at, run: runs.recorded }));
+        let moment =
+            catch_panic(|| self.same.moment_in(&mut runs, [&self.best, &scenario], seeds, max_steps));
+        let failing = moment
+            .ok()
+            .flatten()
+            .map(|(at, steps)| Box::new(Failing { scenario, at, steps, run: runs.recorded }));
         Outcome { runs: runs.new, failing }
     }
 
@@ -438,7 +455,7 @@ impl<'a> Search<'a> {
     }
 
     /// Makes a candidate the best scenario. It fails at each of `seeds`.
-    fn accept(&mut self, Failing { scenario: uncut, at, run }: Failing, seeds: &[u64]) -> bool {
+    fn accept(&mut self, Failing { scenario: uncut, at, steps, run }: Failing, seeds: &[u64]) -> bool {
         let (simulator, any_seed) = (self.options.simulator, 1 < seeds.len());
         let at = run
             .as_ref()
@@ -447,8 +464,9 @@ impl<'a> Search<'a> {
         let (scenario, seed) =
             (ending(simulator, uncut.clone(), at), if any_seed { SEEDS[0] } else { seeds[0] });
         let run = match run {
-            Some(run) => RecordedRun::uncut(uncut, run),
-            None => RecordedRun::new(&scenario, record(simulator, &scenario, seed)),
+            Some(run) => MeasuredRun::uncut(uncut, run),
+            None if self.has_slow_runs => MeasuredRun::new(&scenario, record(simulator, &scenario, seed)),
+            None => MeasuredRun::repeat(simulator, (&scenario, seed), steps),
         };
         if !self.same.shows_in(&run.report) || self.short_wait.is_some_and(|limit| !limit.allows(&run)) {
             return false;
@@ -469,8 +487,4 @@ impl<'a> Search<'a> {
         let (candidates, size) = (self.effort.candidates, self.smallest.run.size);
         (self.options.progress)(&Progress { candidates, stage: self.stage, size });
     }
-}
-
-fn record(simulator: &Simulator, scenario: &Scenario, seed: u64) -> (RunReport, Recording) {
-    simulator.execute(RunRequest::new(scenario, seed).recorded_in_any_process())
 }

@@ -4,6 +4,7 @@ use super::environment::{make_constant, median};
 use super::firings::{drop_firings, drop_points};
 use super::recording_to_scenario::without_cuts_of_absent_clients;
 use super::search::Search;
+use super::tail::truncated;
 use crate::base::property::Property;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
@@ -143,14 +144,7 @@ fn shorten_run(search: &mut Search<'_>) {
     const PARTS: [u64; 4] = [16, 8, 4, 2];
     search.take(PARTS.len(), &|scenario, number| {
         let duration = Span::millis((scenario.duration.0 / 1_000_000 / PARTS[number]).max(1));
-        let mut shorter = Scenario { duration, ..scenario.clone() };
-        shorter.timeline.retain(|event| event.at <= duration);
-        shorter.rules.retain(|rule| rule.after.is_none_or(|after| after <= duration));
-        shorter.fault_points.retain(|rule| rule.after.is_none_or(|after| after <= duration));
-        change_workload(&mut shorter, |workload| {
-            workload.start = workload.start.min(duration);
-            workload.stop = workload.stop.filter(|stop| *stop <= duration);
-        });
+        let shorter = truncated(scenario, duration);
         (shorter != *scenario).then_some(shorter)
     });
 }

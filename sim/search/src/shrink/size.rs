@@ -1,8 +1,9 @@
 //! The size of a failing run.
 
+use crate::base::counted_faults::injected_faults;
 use crate::base::history::HistoryEvent;
 use crate::engine::network::Owner;
-use crate::engine::report::RunReport;
+use crate::engine::report::{OperationCounts, RunReport};
 use crate::engine::trace::{AppliedAction, Record, Recording};
 use crate::output::explanation::causal_depth;
 use crate::scenarios::Scenario;
@@ -58,6 +59,18 @@ impl Size {
                 + tests.count()
                 + recording.omitted.operations) as u64,
             events: causal_depth(report, recording),
+            steps: report.steps,
+        }
+    }
+
+    /// The size of a long run according to its report. All steps count as events, and repairs don't count.
+    pub(super) fn of_unrecorded(scenario: &Scenario, report: &RunReport) -> Self {
+        let OperationCounts { ok, fail, info } = report.operations;
+        Self {
+            nodes: scenario.cluster.servers(),
+            faults: injected_faults(&report.faults),
+            operations: ok + fail + info,
+            events: report.steps,
             steps: report.steps,
         }
     }

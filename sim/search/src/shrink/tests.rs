@@ -109,3 +109,52 @@ fn the_kind_of_a_fact_stays() {
     );
     assert!(shrunk.size.nodes == 5 && shrunk.size.steps < runs[0].2.steps, "{}", shrunk.scenario);
 }
+
+/// Sticky readers get a stale answer soon after the leader is isolated.
+const STALE_READS: &str = r#""injected": ["read_unconfirmed"], "cluster": {"check_quorum": false},
+    "workload": {"clients": 6, "sticky_readers": 3}"#;
+
+/// Shrinks the run at seed 0 for a few candidates. Returns the steps of each run, and whether it was recorded.
+fn shrunk_briefly(fields: &str, candidates: u64) -> (ShrunkScenario, Vec<(u64, bool)>) {
+    let raft = Simulator::default().harms_only();
+    let runs = Arc::new(Mutex::new(Vec::new()));
+    let noted = Arc::clone(&runs);
+    let simulator = &Simulator::new(raft.system().clone(), move |scenario, random, settings| {
+        let (report, recording) = raft.run_once(scenario, random, settings);
+        noted.lock().unwrap().push((report.steps, settings.options.record));
+        (report, recording)
+    });
+    let text = format!(r#"{{"name": "a", "claim": "It holds.", {STALE_READS}, {fields}}}"#);
+    let options =
+        Options { simulator, jobs: NonZeroUsize::MIN, candidates, stop: &|| false, progress: &|_| {} };
+    let shrunk = shrink(&parse("a.json", &text).unwrap(), 0, &options).unwrap();
+    let runs = runs.lock().unwrap().clone();
+    (shrunk, runs)
+}
+
+#[test]
+fn a_late_failure_takes_one_long_run_and_no_long_recording() {
+    let lost = |end| format!(r#"{{"{end}": 1, "after": "30s", "verdict": "drop"}}"#);
+    let noise = String::from_iter(
+        (1..300).map(|tenth| format!(r#"{{"at": "{tenth}00ms", "do": {{"heal": {{}}}}}}, "#)),
+    );
+    let isolation = r#"{"at": "30s", "do": {"isolate": "leader"}}"#;
+    for fields in [
+        format!(r#""timeline": [{isolation}]"#),
+        format!(r#""timeline": [{noise}{isolation}]"#),
+        format!(r#""timeline": [{{"at": "0s", "do": {{"campaign": 1}}}}], "rules": [{}, {}]"#, lost("from"), lost("to")),
+        r#""nemesis": [{"fault": "isolate_leader", "every": {"constant": "30s"}, "for": {"constant": "2s"}}]"#.into(),
+    ] {
+        let (shrunk, runs) = shrunk_briefly(&format!(r#""duration": "33s", {fields}"#), 20);
+        let long = Vec::from_iter(runs.iter().filter(|(steps, _)| 10_000 < *steps));
+        assert!(matches!(long[..], [(_, false)]), "{fields}: {long:?}");
+        assert!(shrunk.size.steps < 5_000, "{fields}: {}", shrunk.scenario);
+    }
+}
+
+#[test]
+fn no_run_goes_through_a_long_tail() {
+    let fields = r#""duration": "1h", "timeline": [{"at": "1s", "do": {"isolate": "leader"}}]"#;
+    let (_, runs) = shrunk_briefly(fields, 3);
+    assert!(runs.iter().all(|(steps, _)| *steps < 5_000), "{runs:?}");
+}

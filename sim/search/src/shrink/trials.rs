@@ -6,7 +6,7 @@ use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::scenarios::model::Scenario;
-use crate::sweep::spawn_for_runs;
+use crate::sweep::spawn_job;
 use std::sync::Mutex;
 use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 
@@ -32,6 +32,8 @@ pub(super) struct Failing {
     pub(super) scenario: Scenario,
     /// The time by which it fails at each seed.
     pub(super) at: Time,
+    /// The steps of its longest run.
+    pub(super) steps: u64,
     /// The candidate's run, if it was recorded.
     pub(super) run: Option<(RunReport, Recording)>,
 }
@@ -66,7 +68,7 @@ pub(super) fn outcomes(
     if jobs <= 1 {
         work();
     } else {
-        std::thread::scope(|scope| (0..jobs).for_each(|_| spawn_for_runs(scope, work)));
+        std::thread::scope(|scope| (0..jobs as u64).all(|job| spawn_job(scope, job, work)));
     }
     // Later trials of other threads do not count.
     let (mut counted, mut steps, mut candidates) = (Vec::<Outcome>::new(), 0, 0);

@@ -1,8 +1,8 @@
 //! Turns the state of a search into its result.
 
-use super::{Search, record};
+use super::Search;
 use crate::scenarios::Scenario;
-use crate::shrink::candidate::RecordedRun;
+use crate::shrink::candidate::{MeasuredRun, record};
 use crate::shrink::name_and_claim::labelled;
 use crate::shrink::raft_settings::without_raft_settings;
 use crate::shrink::size::repairs_of_run;
@@ -16,7 +16,7 @@ impl Search<'_> {
         let Some(uncut) = self.run.uncut.take().filter(|uncut| **uncut != self.best) else { return };
         let run = || catch_panic(|| record(self.options.simulator, &self.best, self.seed())).ok();
         match (!(self.options.stop)()).then(run).flatten().filter(|(report, _)| self.same.shows_in(report)) {
-            Some(run) => self.run = RecordedRun::new(&self.best, run),
+            Some(run) => self.run = MeasuredRun::new(&self.best, run),
             None => self.best = Arc::unwrap_or_clone(uncut),
         }
     }
@@ -26,8 +26,9 @@ impl Search<'_> {
         self.take_smallest();
         self.check_cut();
         let (simulator, failure) = (self.options.simulator, self.same.failure);
-        let RecordedRun { report, size, recording, .. } = self.run;
-        let injected_faults = size.faults - repairs_of_run(&self.best, &recording);
+        let MeasuredRun { report, size, recording, .. } = self.run;
+        let injected_faults =
+            size.faults - recording.map_or(0, |recording| repairs_of_run(&self.best, &recording));
         // For a missed expectation latencies stay random, so that a few seeds say little about the others.
         let any_seed = self.any_seed && failure.property().is_some();
         let seeds = if any_seed { Vec::new() } else { vec![report.seed] };

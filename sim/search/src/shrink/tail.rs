@@ -1,0 +1,35 @@
+//! Ends a scenario soon after its failure. The failing run stops there anyway, but each run that passes would go on to the end.
+
+use crate::base::time::Span;
+use crate::engine::report::RunReport;
+use crate::scenarios::Scenario;
+use crate::simulator::Simulator;
+
+/// The most time between the failure and the end of the `duration` that is left as it is.
+const TAIL_MAX: Span = Span::seconds(10);
+
+/// The time that stays of a longer tail.
+const TAIL: Span = Span::seconds(1);
+
+/// `scenario` without most of the time after the failure in `report`. Unlike the tail, the liveness phase stays.
+pub fn without_long_tail(simulator: &Simulator, scenario: &Scenario, report: &RunReport) -> Scenario {
+    let failure = report.virtual_time;
+    let is_long = failure.0 + TAIL_MAX.0 < scenario.duration.0;
+    let shorter = is_long.then(|| truncated(scenario, Span(failure.0 + TAIL.0)));
+    shorter.filter(|shorter| simulator.system().validate(shorter).is_ok()).unwrap_or_else(|| scenario.clone())
+}
+
+/// The scenario with a shorter `duration`, and without everything that is scheduled after it.
+pub(super) fn truncated(scenario: &Scenario, duration: Span) -> Scenario {
+    let is_in_time = |at: Option<Span>| at.is_none_or(|at| at <= duration);
+    let mut shorter = Scenario { duration, ..scenario.clone() };
+    shorter.timeline.retain(|event| event.at <= duration);
+    shorter.rules.retain(|rule| is_in_time(rule.after));
+    shorter.fault_points.retain(|rule| is_in_time(rule.after));
+    shorter.expect.retain(|expectation| is_in_time(expectation.at));
+    if let Some(workload) = &mut shorter.workload {
+        workload.start = workload.start.min(duration);
+        workload.stop = workload.stop.filter(|stop| *stop <= duration);
+    }
+    shorter
+}
