@@ -119,6 +119,26 @@ fn a_failed_write_leaves_nothing_that_blocks_the_retry() {
 }
 
 #[test]
+fn a_shrunk_scenario_that_cannot_be_written_goes_to_stdout() {
+    require!(bash);
+    let shrink =
+        "trap '' XFSZ; ulimit -f 0; seaworthy shrink failing.json --seed 0 --candidates 3 -o small.json";
+    let result = TestDirectory::new().shell(shrink).expect(2, "cannot write small.json");
+    assert_eq!(crate::test_directory::json(&result.stdout)["name"], "failing");
+}
+
+#[test]
+fn the_next_save_removes_what_a_killed_one_has_left() {
+    require!(bash);
+    let directory = TestDirectory::new();
+    let leftovers = || directory.shell("ls -a seaworthy.out").stdout.matches(".unfinished-").count();
+    directory.shell("ulimit -c 0 -f 0; seaworthy run failing.json || true");
+    assert_eq!(leftovers(), 1);
+    directory.run("sweep failing.json --seeds 1").expect(1, "Replay:");
+    assert_eq!(leftovers(), 0);
+}
+
+#[test]
 fn a_link_to_an_output_stays_a_link() {
     require!(bash);
     let write = "seaworthy run calm.json --html link";

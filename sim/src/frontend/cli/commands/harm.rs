@@ -2,7 +2,7 @@
 
 use super::run::write_page;
 use super::shrink::{
-    ShrunkRun, next_commands, save_in, shrink_within, without_needless_bugs, without_result,
+    ShrunkRun, next_commands, save_in, shrink_within, without_needless_bugs, without_result, write_result,
 };
 use crate::base::interruption::sparing_runs;
 use crate::base::program::program;
@@ -15,7 +15,6 @@ use crate::frontend::cli::formats::json_output::{self, HarmObject};
 use crate::frontend::cli::formats::progress::Spinner;
 use crate::frontend::cli::formats::rows::paragraph;
 use crate::frontend::cli::inputs::{NamedRun, find_failure};
-use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, UNSURE};
 use crate::frontend::cli::{Error, Exit, Output, threads};
@@ -169,7 +168,7 @@ fn write_harm(
     output: &mut Output,
 ) -> Result<(), Error> {
     if let Some(path) = &arguments.output {
-        OutputKind::ShrunkScenario.write(path, &shrunk.scenario.to_short_json())?;
+        write_result(path, &shrunk.scenario, output)?;
     }
     let file = arguments.output.clone().or_else(|| save_in(&arguments.failure.out, &shrunk.scenario));
     let file = file.as_deref().map(Path::to_string_lossy);

@@ -23,7 +23,9 @@ use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, threads};
 use crate::output::explanation::Explanation;
 use crate::scenarios::Scenario;
-use crate::search::shrink::{Options, Premise, Progress, ShrinkError, ShrunkScenario, shrink_with_premise};
+use crate::search::shrink::{
+    Options, Premise, Progress, ShrinkError, ShrunkScenario, shrink_with_premise, without_long_tail,
+};
 use crate::search::sweep::{compare_with_controls, has_slow_runs};
 use crate::simulator::{RunRequest, Simulator};
 use std::io;
@@ -32,6 +34,9 @@ use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use xxhash_rust::xxh3::xxh3_64;
+
+/// Recording a longer run takes seconds, which a search that was stopped doesn't have.
+const EXPLAINED_STEPS_MAX: u64 = 100_000;
 
 /// Shrinks a saved failure, or the run of a scenario with a seed.
 pub(crate) fn shrink(
@@ -123,9 +128,17 @@ pub(super) fn without_needless_bugs(
     simulator: &Simulator,
     NamedRun { scenario, seed }: &NamedRun,
 ) -> Option<Scenario> {
-    let cause = |scenario| catch_panic(|| simulator.run(scenario, *seed)).ok()?.cause();
-    let without = (!scenario.injected.is_empty()).then(|| scenario.without_bugs())?;
-    (cause(&without)? == cause(scenario)?).then_some(without)
+    if scenario.injected.is_empty() {
+        return None;
+    }
+    let run = |scenario: &Scenario| catch_panic(|| simulator.run(scenario, *seed)).ok();
+    let given = run(scenario)?;
+    let cause = given.cause()?;
+    let without = scenario.without_bugs();
+    let short = without_long_tail(simulator, &without, &given);
+    let other = run(&short)?;
+    let is_same_run = short == without || other.virtual_time <= short.duration;
+    (is_same_run && other.cause()? == cause).then_some(without)
 }
 
 /// The error for a run that has another failure without its injected bugs. It offers that scenario.
@@ -163,26 +176,38 @@ fn write(
     let is_json = arguments.format == HumanOrJson::Json;
     let named = arguments.output.as_ref().filter(|path| *path != "-");
     match named {
-        Some(path) => OutputKind::ShrunkScenario.write(path, &scenario.to_short_json())?,
+        Some(path) => write_result(path, scenario, output)?,
         None if is_json => {}
         None => output.text(scenario.to_short_json().as_bytes())?,
     }
     output.flush()?;
     let file = named.cloned().or(saved).or_else(|| save_in(&arguments.failure.out, scenario));
     let file = file.as_deref().map(Path::to_string_lossy);
-    let (run, stderr) = (ShrunkRun::of(simulator, shrunk), &mut Output::stderr());
-    run.print_size(stderr)?;
-    if is_json {
-        json_output::shrink(output, &run.object(&run.as_failure(), file.as_deref()))?;
+    let stderr = &mut Output::stderr();
+    let needs_recording = is_json || arguments.html.is_some();
+    let is_explained = needs_recording || !shrunk.stopped || shrunk.size.steps <= EXPLAINED_STEPS_MAX;
+    let run = is_explained.then(|| ShrunkRun::of(simulator, shrunk));
+    if let Some(run) = &run {
+        run.print_size(stderr)?;
+        if is_json {
+            json_output::shrink(output, &run.object(&run.as_failure(), file.as_deref()))?;
+        } else {
+            run.print_report(stderr)?;
+        }
+        stderr.flush()?;
+        write_page(arguments.html.as_deref(), scenario, &run.report, &run.recording)?;
     } else {
-        run.print_report(stderr)?;
+        stderr.line(summary(shrunk))?;
+        stderr.line(format_args!(
+            "{UNSURE}note:{UNSURE:#} the run is still long; replay it to see its report, or raise --budget"
+        ))?;
+        stderr.flush()?;
     }
-    stderr.flush()?;
-    write_page(arguments.html.as_deref(), scenario, &run.report, &run.recording)?;
     let Some(file) = file.as_deref().map(path_argument) else { return Ok(()) };
     let commands = if named.is_some() && !is_json { output } else { &mut *stderr };
     next_commands(program(), &file, *seed).into_iter().try_for_each(|line| commands.line(line))?;
     commands.flush()?;
+    let Some(run) = run else { return Ok(()) };
     if run.report.evidence().can_be_followed() {
         stderr.line(format_args!("Harm:    {} harm {file} --seed {seed}", program()))?;
     }
@@ -190,6 +215,16 @@ fn write(
         stderr.line(line)?;
     }
     Ok(stderr.flush()?)
+}
+
+/// Writes the file of `-o`. If that fails, for example on a full disk, the scenario goes to stdout, because it may have taken minutes.
+pub(super) fn write_result(path: &Path, scenario: &Scenario, output: &mut Output) -> Result<(), Error> {
+    let text = scenario.to_short_json();
+    let Err(error) = OutputKind::ShrunkScenario.write(path, &text) else { return Ok(()) };
+    match output.text(text.as_bytes()).and_then(|()| output.flush()) {
+        Ok(()) => Err(Error::Input(format!("{error}; the scenario is on standard output instead"))),
+        Err(_) => Err(error),
+    }
 }
 
 /// The commands for a shrunk scenario in a `file`.
