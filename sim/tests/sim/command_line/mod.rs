@@ -4,6 +4,7 @@ mod usage;
 mod runs;
 mod output_formats;
 mod replays;
+mod long_runs;
 pub(crate) mod resume;
 mod resume_after_upgrade;
 mod sweeps;

@@ -32,7 +32,6 @@ pub use read::read;
 pub use read::{program_of, system_of};
 pub(crate) use record::{HistoryKind, ResultRecord};
 pub use record::{HistoryRecord, TraceRecord};
-pub use replay_comparison::compare;
 pub use replay_comparison::{Difference, ReplayOutcome, compare_traces};
 
 use crate::base::program::{program, test_command};

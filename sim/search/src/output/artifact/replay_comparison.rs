@@ -6,15 +6,6 @@ use crate::engine::report::{RunRecord, RunReport, Verdict};
 use crate::engine::trace::TraceLine;
 use std::convert::Infallible;
 
-/// How a replay compares with the saved run.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Comparison {
-    /// Whether the failure is still the same.
-    pub outcome: ReplayOutcome,
-    /// The first difference between the traces; `None` if the runs are equal, or if no trace was saved.
-    pub difference: Option<Difference>,
-}
-
 /// How a replay's verdict compares with the saved one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplayOutcome {
@@ -47,29 +38,33 @@ pub struct Difference {
     pub now: Option<TraceRecord>,
 }
 
-/// Compares `artifact` with a repetition of its run.
-///
-/// # Errors
-/// If the saved trace is needed and cannot be read.
-pub fn compare(
-    artifact: &Artifact,
-    report: &RunReport,
-    trace: &[TraceLine],
-) -> Result<Comparison, ArtifactError> {
-    let outcome = match outcome(&artifact.result.run, report, artifact.misses_the_same_as(report)) {
-        ReplayOutcome::Fixed if artifact.is_of_another_version() => ReplayOutcome::NotRepeated,
-        ReplayOutcome::SameFailure if artifact.has_other_end_than(report) => ReplayOutcome::OtherFailure,
-        outcome => outcome,
-    };
-    let same_run = artifact.result.run.fingerprint.0 == report.fingerprint;
-    let difference = match artifact.trace()? {
-        Some(saved) if !same_run => first_difference(saved, trace)?,
-        _ => None,
-    };
-    Ok(Comparison { outcome, difference })
-}
-
 impl Artifact {
+    /// Compares the saved verdict with that of a repetition.
+    pub fn outcome_of(&self, report: &RunReport) -> ReplayOutcome {
+        match outcome(&self.result.run, report, self.misses_the_same_as(report)) {
+            ReplayOutcome::Fixed if self.is_of_another_version() => ReplayOutcome::NotRepeated,
+            ReplayOutcome::SameFailure if self.has_other_end_than(report) => ReplayOutcome::OtherFailure,
+            outcome => outcome,
+        }
+    }
+
+    /// The first difference between the saved trace and that of a repetition; `None` if the runs are equal, or if no trace was saved.
+    ///
+    /// # Errors
+    /// If the saved trace cannot be read.
+    pub fn difference_from(
+        &self,
+        report: &RunReport,
+        trace: &[TraceLine],
+    ) -> Result<Option<Difference>, ArtifactError> {
+        match self.trace()? {
+            Some(saved) if self.result.run.fingerprint.0 != report.fingerprint => {
+                first_difference(saved, trace)
+            }
+            _ => Ok(None),
+        }
+    }
+
     /// Whether both runs miss the same expectation, whatever they have found instead, or neither misses one.
     pub fn misses_the_same_as(&self, report: &RunReport) -> bool {
         // Releases differ in whether they write a term of 0.

@@ -1,30 +1,26 @@
 //! `seaworthy replay`: repeats a run, and compares it with the saved one.
 
 use super::replay_similar::{Likeness, SimilarRuns};
-use super::replayed_run::{panicked, repeat, show};
-use super::run::{recording_limit, sources_to_run, write_page};
+use super::replayed_run::{ReplayedRun, compare_versions, panicked, record, show};
+use super::run::{sources_to_run, write_page};
 use crate::base::program::program;
 use crate::base::property::Property;
 use crate::base::safe_text::path_argument;
 use crate::base::short_text::printable;
 use crate::engine::report::{Conclusion, Gap, RunReport, Verdict};
-use crate::engine::trace::Recording;
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
-use crate::frontend::cli::formats::failure::announce_controls;
 use crate::frontend::cli::formats::human_output;
 use crate::frontend::cli::formats::json_output::RunObject;
 use crate::frontend::cli::formats::kept_tests::note_single_run;
 use crate::frontend::cli::inputs::fuzz_input;
 use crate::frontend::cli::inputs::saved_failures::full_target;
 use crate::frontend::cli::terminal::interrupt::is_interrupted;
-use crate::frontend::cli::terminal::output::{BAD, GOOD, UNSURE, stderr_line};
+use crate::frontend::cli::terminal::output::{BAD, GOOD, UNSURE, is_quiet, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, no_failure};
-use crate::output::artifact::{
-    Artifact, Difference, ReplayOutcome, SCENARIO, compare, find_artifact, read, write,
-};
+use crate::output::artifact::{Artifact, Difference, ReplayOutcome, SCENARIO, find_artifact, read, write};
 use crate::output::explanation::explanation_text;
 use crate::scenarios::{Scenario, journal};
-use crate::search::sweep::{KnownFile, Source, Summary, catch_panic, compare_with_controls};
+use crate::search::sweep::{KnownFile, Source, Summary, catch_panic};
 use crate::simulator::{RunRequest, Simulator};
 use std::ops::ControlFlow::{Break, Continue};
 use std::path::{Path, PathBuf};
@@ -97,23 +93,25 @@ fn by_seed(
 ) -> Result<Exit, Error> {
     let known = arguments.known.read().map_err(Error::Input)?;
     let noted = journal::begin_named(source.argument(), seed);
-    let (mut report, mut recording) =
-        match catch_panic(|| repeat(simulator, arguments, (&source.scenario(seed), seed), None)) {
-            Ok(Continue(run)) => run,
-            Ok(Break(end)) => return end,
-            Err(panic) => return panicked(arguments, source, seed, panic, output),
-        };
+    let scenario = match catch_panic(|| source.scenario(seed)) {
+        Ok(scenario) => scenario,
+        Err(panic) => return panicked(arguments, source, seed, panic, output),
+    };
+    let mut run = match catch_panic(|| ReplayedRun::repeat(simulator, arguments, (&scenario, seed), None)) {
+        Ok(Continue(run)) => run,
+        Ok(Break(end)) => return end,
+        Err(panic) => return panicked(arguments, source, seed, panic, output),
+    };
     drop(noted);
-    compare_versions(simulator, arguments, &source.scenario(seed), (&report, &mut recording));
-    Summary::of_system(simulator.system(), &[], &known).conclude(source, &mut report);
-    show(arguments, Some(source), (&report, &recording), output)?;
+    Summary::of_system(simulator.system(), &[], &known).conclude(source, &mut run.report);
+    run.show(Some(source), false, output)?;
     if arguments.format == HumanOrJson::Json {
-        RunObject::new(&report, explanation_text(&report, &recording), None).print(output)?;
+        RunObject::new(&run.report, run.explanation(), None).print(output)?;
     }
-    write_page(arguments.trace.html.as_deref(), &source.scenario(seed), &report, &recording)?;
+    run.write_page()?;
     output.flush()?;
-    note_single_run(source, &report);
-    Ok(Exit::from(&report))
+    note_single_run(source, &run.report);
+    Ok(Exit::from(&run.report))
 }
 
 /// Reads a saved failure that this simulator can judge.
@@ -146,61 +144,71 @@ fn by_artifact(
     let known = arguments.known.read().map_err(Error::Input)?;
     let artifact = open(simulator, dir)?;
     let seed = artifact.result.run.seed;
-    let limit = recording_limit(&arguments.trace);
-    let saved = Some(artifact.result.run.fingerprint.0);
-    let (mut report, mut recording) =
-        match catch_panic(|| repeat(simulator, arguments, (&artifact.scenario, seed), saved)) {
-            Ok(Continue(run)) => run,
-            Ok(Break(end)) => return end,
-            Err(panic) => {
-                let source = Source::fixed(&dir.join("scenario.json").to_string_lossy(), artifact.scenario);
-                return panicked(arguments, &source, seed, panic, output);
-            }
-        };
-    let changed_inputs =
-        super::programs::changed_inputs(&artifact, report.fingerprint, pack.is_none().then_some(&recording))?;
+    let saved = artifact.result.run.fingerprint.0;
+    let repeat = || ReplayedRun::repeat(simulator, arguments, (&artifact.scenario, seed), Some(saved));
+    let mut run = match catch_panic(repeat) {
+        Ok(Continue(run)) => run,
+        Ok(Break(end)) => return end,
+        Err(panic) => {
+            let source = Source::fixed(&dir.join(SCENARIO).to_string_lossy(), artifact.scenario.clone());
+            return panicked(arguments, &source, seed, panic, output);
+        }
+    };
+    let own_inputs = run.recording.as_ref().filter(|_| pack.is_none());
+    let changed_inputs = super::programs::changed_inputs(&artifact, run.report.fingerprint, own_inputs)?;
     let warn_of_changes =
         || changed_inputs.iter().for_each(|text| stderr_line!("{UNSURE}warning:{UNSURE:#} {text}"));
-    let mut comparison = compare(&artifact, &report, &recording.trace)?;
-    let searches =
-        0 < arguments.similar && !arguments.stops() && is_lost(&artifact, comparison.outcome, &report);
+    let mut outcome = artifact.outcome_of(&run.report);
+    let mut difference = first_difference(&artifact, arguments, &run)?;
+    let searches = 0 < arguments.similar && !arguments.stops() && is_lost(&artifact, outcome, &run.report);
     let similar =
         searches.then(|| SimilarRuns::search(simulator, &artifact, &known, arguments)).transpose()?;
     if is_interrupted() {
         return Ok(Exit::Interrupted);
     } else if let Some(similar @ SimilarRuns { found: Some(run), .. }) = &similar {
         return show_similar(simulator, arguments, (similar, run), output).inspect(|_| warn_of_changes());
-    } else if comparison.outcome == ReplayOutcome::Fixed
+    } else if outcome == ReplayOutcome::Fixed
         && let Some(runs) = &similar
     {
-        comparison.outcome = runs.outcome();
+        outcome = runs.outcome();
     }
-    compare_versions(simulator, arguments, &artifact.scenario, (&report, &mut recording));
-    conclude(simulator, &artifact, &known, (comparison.outcome, similar.as_ref()), &mut report);
+    conclude(simulator, &artifact, &known, (outcome, similar.as_ref()), &mut run.report);
     let source = Source::find(&dir.join(SCENARIO).to_string_lossy(), simulator.system()).ok();
-    show(arguments, source.as_ref(), (&report, &recording), output)?;
-    // The first difference of a long run may be in the part that is left out. The saved values are shortened.
-    let is_first = |found: &&Difference| {
-        let begins_late = found.event == 1 && found.before.as_ref().is_some_and(|line| 0 < line.at.0);
-        recording.omitted.until.is_none() && !begins_late && !limit.has_whole_values
-    };
+    let awaits_comparison = run.recording.is_none() && run.report.fingerprint != saved && !is_quiet();
+    run.show(source.as_ref(), awaits_comparison, output)?;
+    if awaits_comparison {
+        difference = first_difference(&artifact, arguments, &run)?;
+    }
     if arguments.format == HumanOrJson::Json {
         let dir = pack.filter(|pack| pack.folder == dir).map_or(dir, |pack| Path::new(&pack.argument));
-        let mut object = RunObject::new(&report, explanation_text(&report, &recording), Some(dir));
+        let mut object = RunObject::new(&run.report, run.explanation(), Some(dir));
         object.similar_runs = similar.map(|similar| serde_json::json!(similar));
-        object.replay = Some(outcome_name(comparison.outcome));
+        object.replay = Some(outcome_name(outcome));
         object.print(output)?;
     } else {
-        if let Some(difference) = comparison.difference.as_ref().filter(is_first) {
-            human_output::difference(output, difference)?;
-        }
+        difference.map_or(Ok(()), |difference| human_output::difference(output, &difference))?;
         similar.map_or(Ok(()), |similar| similar.print(output))?;
-        output.line(replay_summary(&artifact, comparison.outcome, &report))?;
+        output.line(replay_summary(&artifact, outcome, &run.report))?;
     }
     output.flush()?;
     warn_of_changes();
-    write_page(arguments.trace.html.as_deref(), &artifact.scenario, &report, &recording)?;
-    Ok(Exit::from(&report))
+    run.write_page()?;
+    Ok(Exit::from(&run.report))
+}
+
+/// Where the run first differs from the saved one, if both traces can show that.
+fn first_difference(
+    artifact: &Artifact,
+    arguments: &ReplayArguments,
+    run: &ReplayedRun<'_>,
+) -> Result<Option<Difference>, Error> {
+    let Some(recording) = &run.recording else { return Ok(None) };
+    // The first difference of a long run may be in the part that is left out. The saved values are shortened.
+    let is_first = |found: &Difference| {
+        let begins_late = found.event == 1 && found.before.as_ref().is_some_and(|line| 0 < line.at.0);
+        recording.omitted.until.is_none() && !begins_late && !arguments.trace.whole_values
+    };
+    Ok(artifact.difference_from(&run.report, &recording.trace)?.filter(is_first))
 }
 
 /// Stores in `report` what the whole replay has found: in the saved run, in the similar runs, and by comparing them with the saved failure.
@@ -246,8 +254,7 @@ fn show_similar(
     (similar, (scenario, seed)): (&SimilarRuns, &(Scenario, u64)),
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    let limit = recording_limit(&arguments.trace);
-    let (report, mut recording) = simulator.execute(RunRequest::new(scenario, *seed).recorded_within(limit));
+    let (report, mut recording) = record(simulator, arguments, RunRequest::new(scenario, *seed));
     if is_interrupted() {
         return Ok(Exit::Interrupted);
     }
@@ -278,21 +285,6 @@ fn show_similar(
 
 fn kind_of_failure(verdict: Verdict) -> &'static str {
     if verdict == Verdict::Expectation { "missed expectation" } else { "violation" }
-}
-
-/// Further runs would stop at a breakpoint too. And they only add to the explanation, which a trace replaces.
-fn compare_versions(
-    simulator: &Simulator,
-    arguments: &ReplayArguments,
-    scenario: &Scenario,
-    (report, recording): (&RunReport, &mut Recording),
-) {
-    let trace = &arguments.trace;
-    let shows_only_trace = trace.trace && trace.html.is_none() && arguments.format == HumanOrJson::Human;
-    if !arguments.stops() && !shows_only_trace {
-        announce_controls(simulator, scenario, report);
-        compare_with_controls(simulator, scenario, report, recording);
-    }
 }
 
 fn outcome_name(outcome: ReplayOutcome) -> &'static str {

@@ -1,41 +1,166 @@
 //! Repeats and prints a run for `replay`, whatever has named it.
 
-use super::run::{print_trace, recording_limit};
+use super::run::{print_trace, recording_limit, warn_of_missing_page, write_page};
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::Recording;
+use crate::engine::world::Options;
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::{failure, human_output, json_output, suspects_output};
+use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
-use crate::output::explanation::Explanation;
+use crate::output::artifact::long_runs::{LONG_RUN_STEPS, is_long};
+use crate::output::explanation::{Explanation, explanation_text};
 use crate::scenarios::Scenario;
-use crate::search::sweep::{Failure, Outcome, Panic, Source};
+use crate::scenarios::model::Expectation;
+use crate::search::sweep::{Failure, Outcome, Panic, Source, catch_panic, compare_with_controls};
 use crate::simulator::{RunRequest, Simulator};
 use std::ops::ControlFlow;
 
-/// Makes the run, unless a tool ends the command without a report. `saved` is the fingerprint of a saved failure.
-#[cfg_attr(
-    not(all(unix, feature = "process")),
-    allow(unused_variables, reason = "only a tool needs `saved`")
-)]
-pub(super) fn repeat(
-    simulator: &Simulator,
-    arguments: &ReplayArguments,
-    (scenario, seed): (&Scenario, u64),
-    saved: Option<u64>,
-) -> ControlFlow<Result<Exit, Error>, (RunReport, Recording)> {
-    let run = || {
-        simulator.execute(RunRequest::new(scenario, seed).recorded_within(recording_limit(&arguments.trace)))
-    };
-    #[cfg(all(unix, feature = "process"))]
-    if arguments.inspection.has_tool() {
-        let roles = (simulator.system().declaration.roles, scenario.cluster.servers());
-        let result = crate::frontend::cli::inspection::inspect(&arguments.inspection, roles, saved, &run);
-        return result.map_or_else(|error| ControlFlow::Break(Err(error)), |flow| flow.map_break(Ok));
-    }
-    ControlFlow::Continue(run())
+/// A run that `replay` has made.
+pub(super) struct ReplayedRun<'a> {
+    simulator: &'a Simulator,
+    arguments: &'a ReplayArguments,
+    scenario: &'a Scenario,
+    pub(super) report: RunReport,
+    /// A long run is only recorded after its verdict, and only if something shows the recording.
+    pub(super) recording: Option<Recording>,
 }
 
-/// Prints the trace if it is wanted, and the report if the output is for people.
+impl<'a> ReplayedRun<'a> {
+    /// Makes the run, unless a tool ends the command without a report. `saved` is the fingerprint of a saved failure.
+    #[cfg_attr(
+        not(all(unix, feature = "process")),
+        allow(unused_variables, reason = "only a tool needs `saved`")
+    )]
+    pub(super) fn repeat(
+        simulator: &'a Simulator,
+        arguments: &'a ReplayArguments,
+        (scenario, seed): (&'a Scenario, u64),
+        saved: Option<u64>,
+    ) -> ControlFlow<Result<Exit, Error>, Self> {
+        let record =
+            |options| record(simulator, arguments, RunRequest::new(scenario, seed).with_options(options));
+        let replayed = |report, recording| Self { simulator, arguments, scenario, report, recording };
+        #[cfg(all(unix, feature = "process"))]
+        if arguments.inspection.has_tool() {
+            let roles = (simulator.system().declaration.roles, scenario.cluster.servers());
+            let run = || record(Options::default());
+            return match crate::frontend::cli::inspection::inspect(&arguments.inspection, roles, saved, &run)
+            {
+                Ok(flow) => {
+                    flow.map_break(Ok).map_continue(|(report, recording)| replayed(report, Some(recording)))
+                }
+                Err(error) => ControlFlow::Break(Err(error)),
+            };
+        }
+        // A second run would stop at a breakpoint again, and for a server it costs more than the recording.
+        let must_run_once = arguments.stops() || simulator.system().declaration.server.is_some();
+        let options = Options::default();
+        // Only a long run is made twice, so a user's own debug output usually appears once.
+        let (report, recording) =
+            record(if must_run_once { options } else { Options { max_steps: LONG_RUN_STEPS, ..options } });
+        // The limit may also have ended the search for an expected violation behind this one.
+        let may_hide_expected =
+            report.verdict == Verdict::Violation && scenario.expect.iter().any(Expectation::is_violation);
+        if must_run_once || !(is_long(&report) || may_hide_expected) {
+            return ControlFlow::Continue(replayed(report, Some(recording)));
+        }
+        drop(recording);
+        ControlFlow::Continue(replayed(simulator.execute(RunRequest::new(scenario, seed)).0, None))
+    }
+
+    /// Prints the trace if it is wanted, and the report if the output is for people. `is_compared` says that the caller reads the trace.
+    pub(super) fn show(
+        &mut self,
+        source: Option<&Source>,
+        is_compared: bool,
+        output: &mut Output,
+    ) -> Result<(), Error> {
+        let arguments = self.arguments;
+        let is_verdict_first =
+            self.recording.is_none() && arguments.format == HumanOrJson::Human && !arguments.trace.trace;
+        if is_verdict_first {
+            print_verdict(&self.report, output)?;
+        } else if self.recording.is_none() {
+            failure::announce_failure(&self.report)?;
+        }
+        if self.recording.is_none() && (is_compared || self.shows_recording()) {
+            self.record_again();
+        }
+        if let Some(recording) = &mut self.recording {
+            compare_versions(self.simulator, arguments, self.scenario, (&self.report, recording));
+        }
+        match &self.recording {
+            Some(recording) if is_verdict_first => {
+                print_explanation(source, (&self.report, recording), output)
+            }
+            Some(recording) => show(arguments, source, (&self.report, recording), output),
+            None if is_verdict_first || arguments.format == HumanOrJson::Json => Ok(()),
+            None => print_verdict(&self.report, output),
+        }
+    }
+
+    /// See [`explanation_text`].
+    pub(super) fn explanation(&self) -> Option<String> {
+        explanation_text(&self.report, self.recording.as_ref()?)
+    }
+
+    /// Writes the HTML page, if `--html` is given.
+    pub(super) fn write_page(&self) -> Result<(), Error> {
+        let trace = &self.arguments.trace;
+        let Some(recording) = &self.recording else {
+            warn_of_missing_page(trace);
+            return Ok(());
+        };
+        write_page(trace.html.as_deref(), self.scenario, &self.report, recording)
+    }
+
+    fn shows_recording(&self) -> bool {
+        let ReplayArguments { trace, format, .. } = self.arguments;
+        trace.trace
+            || trace.html.is_some()
+            || is_explained(&self.report) && (*format == HumanOrJson::Json || !is_quiet())
+    }
+
+    fn record_again(&mut self) {
+        let request = || RunRequest::new(self.scenario, self.report.seed);
+        let problem = match catch_panic(|| record(self.simulator, self.arguments, request())) {
+            Ok((report, recording)) if report.fingerprint == self.report.fingerprint => {
+                self.recording = Some(recording);
+                return;
+            }
+            Ok(_) => "it took another course; check the system with `run --verify-determinism`".to_owned(),
+            Err(panic) => format!("it panicked: {panic}"),
+        };
+        stderr_line!("{UNSURE}warning:{UNSURE:#} the run was repeated to record it, but {problem}");
+    }
+}
+
+/// Further runs would stop at a breakpoint too. And they only add to the explanation, which a trace replaces.
+pub(super) fn compare_versions(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    scenario: &Scenario,
+    (report, recording): (&RunReport, &mut Recording),
+) {
+    let trace = &arguments.trace;
+    let shows_only_trace = trace.trace && trace.html.is_none() && arguments.format == HumanOrJson::Human;
+    if !arguments.stops() && !shows_only_trace {
+        failure::announce_controls(simulator, scenario, report);
+        compare_with_controls(simulator, scenario, report, recording);
+    }
+}
+
+/// Makes a run with the recording that the options need.
+pub(super) fn record(
+    simulator: &Simulator,
+    arguments: &ReplayArguments,
+    request: RunRequest<'_>,
+) -> (RunReport, Recording) {
+    simulator.execute(request.recorded_within(recording_limit(&arguments.trace)))
+}
+
+/// Like [`ReplayedRun::show`], for a run whose recording is complete.
 pub(super) fn show(
     arguments: &ReplayArguments,
     source: Option<&Source>,
@@ -46,12 +171,32 @@ pub(super) fn show(
         print_trace(&arguments.trace, arguments.format.into(), recording, output)?;
     }
     if arguments.format == HumanOrJson::Human {
-        human_output::run(output, report)?;
-        suspects_output::print_run(output, report)?;
-        // Also a violation that the scenario expects, as a shrunk one does: it is the reason for the replay.
-        if (report.violation.is_some() || report.verdict != Verdict::Ok) && !arguments.trace.trace {
-            failure::print_explanation(output, source, &Explanation::new(report, recording), recording)?;
+        print_verdict(report, output)?;
+        if !arguments.trace.trace {
+            print_explanation(source, (report, recording), output)?;
         }
+    }
+    Ok(())
+}
+
+fn print_verdict(report: &RunReport, output: &mut Output) -> Result<(), Error> {
+    human_output::run(output, report)?;
+    suspects_output::print_run(output, report)?;
+    Ok(output.flush()?)
+}
+
+/// Also a violation that the scenario expects, as a shrunk one does: it is the reason for the replay.
+fn is_explained(report: &RunReport) -> bool {
+    report.violation.is_some() || report.verdict != Verdict::Ok
+}
+
+fn print_explanation(
+    source: Option<&Source>,
+    (report, recording): (&RunReport, &Recording),
+    output: &mut Output,
+) -> Result<(), Error> {
+    if is_explained(report) && !is_quiet() {
+        failure::print_explanation(output, source, &Explanation::new(report, recording), recording)?;
     }
     Ok(())
 }

@@ -5,7 +5,9 @@ use crate::base::time::Time;
 use crate::engine::report::RunReport;
 use crate::engine::trace::{Recording, RecordingLimit, TraceLine};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
-use crate::frontend::cli::formats::failure::{announce_controls, complete, print, save, save_first};
+use crate::frontend::cli::formats::failure::{
+    announce_controls, announce_failure, complete, print, save, save_first,
+};
 use crate::frontend::cli::formats::kept_tests::note_single_run;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::output_file::{OutputFile, OutputKind};
@@ -13,7 +15,7 @@ use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
-use crate::output::artifact::long_runs::{WHOLE_HISTORY, WHOLE_TRACE, for_each_line};
+use crate::output::artifact::long_runs::{WHOLE_HISTORY, WHOLE_TRACE, for_each_line, is_long};
 use crate::output::viewer;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, run_seed};
@@ -121,10 +123,11 @@ fn run_one(
         &mut ExaminedRun::unrecorded(simulator, (Cow::Borrowed(source), seed), outcome.clone()),
         &arguments.outcome.out,
     );
+    let has_shown_verdict = show_verdict_first(arguments, source, &outcome, summary, output)?;
     let mut run = ExaminedRun::without_controls(simulator, (source, seed), outcome.clone(), record);
     // SIGTERM may have ended the process of the repetition too.
     if run.recording.is_none() && interrupt::is_terminated() {
-        run = ExaminedRun::unrecorded(simulator, (Cow::Borrowed(source), seed), outcome);
+        run = ExaminedRun::unrecorded(simulator, (Cow::Borrowed(source), seed), outcome.clone());
     }
     let whole = (is_shown && limit.has_whole_values && run.recording.is_some()).then(|| {
         sparing_runs(|| {
@@ -138,22 +141,21 @@ fn run_one(
     if !run.awaits_slow_controls() {
         run.add_controls();
     }
+    let is_verdict_new = !has_shown_verdict || run.outcome != outcome;
     if let Outcome::Finished(report) = &mut run.outcome {
         summary.conclude(source, report);
-        format.reporter().verdict_of_single_run(output, report)?;
+        if is_verdict_new {
+            format.reporter().verdict_of_single_run(output, report)?;
+        }
     }
     save(&mut run, &arguments.outcome.out);
     summary.count(position, seed, &run.outcome);
     report_with_controls(&mut run, arguments, SingleRun { is_traced, wall }, output)?;
-    if let (Outcome::Finished(report), Some(recording)) =
-        (&run.outcome, whole.as_ref().or(run.recording.as_ref()))
-    {
-        write_page(arguments.trace.html.as_deref(), &source.scenario(seed), report, recording)?;
-    } else if let Some(path) = &arguments.trace.html {
-        stderr_line!(
-            "{UNSURE}warning:{UNSURE:#} {} was not written, because the run was not recorded",
-            path.display()
-        );
+    match (&run.outcome, whole.as_ref().or(run.recording.as_ref())) {
+        (Outcome::Finished(report), Some(recording)) => {
+            write_page(arguments.trace.html.as_deref(), &source.scenario(seed), report, recording)?;
+        }
+        _ => warn_of_missing_page(&arguments.trace),
     }
     if let Outcome::Finished(report) = &run.outcome {
         output.flush()?;
@@ -161,6 +163,29 @@ fn run_one(
     }
     summary.failures.extend(run.failure().cloned());
     Ok(())
+}
+
+/// Gives the verdict of a long run before its recording. Returns whether the reporter has printed it.
+fn show_verdict_first(
+    arguments: &RunArguments,
+    source: &Source,
+    outcome: &Outcome,
+    summary: &Summary,
+    output: &mut Output,
+) -> Result<bool, Error> {
+    let mut report = match outcome {
+        Outcome::Finished(report) if is_long(report) => report.clone(),
+        _ => return Ok(false),
+    };
+    summary.conclude(source, &mut report);
+    // People look for the verdict below the trace.
+    if arguments.trace.trace && arguments.outcome.format == Format::Human {
+        announce_failure(&report)?;
+        return Ok(false);
+    }
+    arguments.outcome.format.reporter().verdict_of_single_run(output, &report)?;
+    output.flush()?;
+    Ok(true)
 }
 
 /// Only text for people can be continued, so any other format waits for the controls.
@@ -207,6 +232,15 @@ pub(crate) fn write_page(
     OutputKind::Page.write(path, &viewer::page(scenario, report, recording))?;
     note(format_args!("wrote {}; open it in a browser", path.display()));
     Ok(())
+}
+
+pub(super) fn warn_of_missing_page(arguments: &TraceArguments) {
+    if let Some(path) = &arguments.html {
+        stderr_line!(
+            "{UNSURE}warning:{UNSURE:#} {} was not written, because the run was not recorded",
+            path.display()
+        );
+    }
 }
 
 /// Prints the selected part of a trace, as text or as JSON.

@@ -1,14 +1,16 @@
 //! Prints the lines about a failure in colour.
 
-use crate::engine::report::RunReport;
+use super::human_output::verdict_and_identity;
+use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::Recording;
 use crate::frontend::cli::terminal::interrupt::is_interrupted;
 use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE, is_quiet, note, stderr_line};
+use crate::output::artifact::long_runs::is_long;
 use crate::output::explanation::Explanation;
 use crate::scenarios::{Scenario, journal};
 use crate::search::sweep::{
-    ExaminedRun, Failure, KnownFile, Panic, Source, Summary, SuspectSources, explanation, has_slow_controls,
-    has_slow_runs, panic_report,
+    ExaminedRun, Failure, KnownFile, Outcome, Panic, Source, Summary, SuspectSources, explanation,
+    has_slow_controls, has_slow_runs, panic_report,
 };
 use crate::simulator::Simulator;
 use std::io;
@@ -53,11 +55,19 @@ pub(crate) fn warn_of_known(known: &KnownFile, summary: &Summary) {
     }
 }
 
-/// Saves the failure of a server before its repetition, which is slow enough for a user to give up. [`save`] completes the folder,
-/// and says if that is not possible.
+/// Saves the failure of a server or of a long run before its repetition, during which a user may give up or the memory may run out.
+/// [`save`] completes the folder, and says if that is not possible.
 pub(crate) fn save_first(run: &mut ExaminedRun<'_>, out: &Path) {
-    if has_slow_runs(run.simulator) {
+    if has_slow_runs(run.simulator) || matches!(&run.outcome, Outcome::Finished(report) if is_long(report)) {
         run.save(out);
+    }
+}
+
+/// Prints the verdict of a failing run to stderr, for when it is not the next thing on stdout.
+pub(crate) fn announce_failure(report: &RunReport) -> io::Result<()> {
+    match report.verdict {
+        Verdict::Violation | Verdict::Expectation => verdict_and_identity(&mut Output::stderr(), report),
+        Verdict::Ok | Verdict::Cutoff => Ok(()),
     }
 }
 

@@ -1,10 +1,10 @@
 //! The reporters whose output a program reads. What a person needs to examine a failure of `run` goes to stderr.
 
 use super::{Reporter, SingleRun, TracePrinter};
-use crate::engine::report::{RunReport, Verdict};
+use crate::engine::report::RunReport;
 use crate::frontend::cli::Output;
-use crate::frontend::cli::formats::failure::advise;
-use crate::frontend::cli::formats::{github_output, human_output, json_output, junit_output};
+use crate::frontend::cli::formats::failure::{advise, announce_failure};
+use crate::frontend::cli::formats::{github_output, json_output, junit_output};
 use crate::search::sweep::{ExaminedRun, Failure, Plan, Shard, ShardResult, Summary};
 use std::io;
 
@@ -28,12 +28,7 @@ impl Reporter for Json {
 
     /// The object names the folder, so it has to wait. The failure must be known even if saving it takes all memory.
     fn verdict_of_single_run(&self, _: &mut Output, report: &RunReport) -> io::Result<()> {
-        match report.verdict {
-            Verdict::Violation | Verdict::Expectation => {
-                human_output::verdict_and_identity(&mut Output::stderr(), report)
-            }
-            Verdict::Ok | Verdict::Cutoff => Ok(()),
-        }
+        announce_failure(report)
     }
 
     fn single_run(&self, output: &mut Output, run: &ExaminedRun<'_>, how: SingleRun) -> io::Result<()> {
