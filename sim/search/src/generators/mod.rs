@@ -21,6 +21,7 @@ mod handovers;
 mod message_orders;
 mod transitions;
 mod swarm;
+pub(crate) mod mutants;
 mod single_windows;
 pub mod upgrades;
 pub mod sample_systems;
@@ -175,6 +176,13 @@ generators! {
         applies_to: |_| true,
         write: late_messages::write,
     }
+    MUTANTS {
+        name: "mutants",
+        description: "Scenarios of the other generators, with small limits, slow messages and dozens of overlapping faults added.",
+        shares: Shares::NONE,
+        applies_to: |_| true,
+        write: mutants::write_parent,
+    }
     SERVERS {
         name: "servers",
         description: "Random scenarios for a real server: busy clients, and a few kinds of faults once it answers.",
@@ -325,7 +333,8 @@ impl Generator {
 
     /// Whether a file of its name is meant instead. Such a file could be named before the generator existed.
     pub(crate) fn yields_to_file(&self) -> bool {
-        [WALK.name, EACH_EXCHANGE.name, LATE_MESSAGES.name, SITUATIONS.name].contains(&self.name)
+        [WALK.name, EACH_EXCHANGE.name, LATE_MESSAGES.name, SITUATIONS.name, MUTANTS.name]
+            .contains(&self.name)
             || self.is_window()
     }
 
@@ -381,6 +390,7 @@ impl Generator {
                 || self.is_for_servers()
                 || self.name == UPGRADES.name)
             && (declaration.design.upgrades || self.name != UPGRADES.name)
+            && (declaration.server.is_none() || self.name != MUTANTS.name)
             && system.subject.share(self, system).is_some()
     }
 
@@ -398,6 +408,9 @@ impl Generator {
     pub fn branch(&self, seed: u64, system: &SystemDescription, points: &[BranchPoint]) -> Scenario {
         let mut scenario = self.script(seed, system, points).finish(self.short_name());
         scenario.name.extend(points.last().map(|point| format!("-branch-{}", point.number)));
+        if self.name == MUTANTS.name {
+            mutants::mutate(&mut scenario, seed, system);
+        }
         system.declaration.rule_out_defaults(&mut scenario);
         scenario
     }

@@ -2,35 +2,15 @@
 
 use crate::base::capabilities::Feature;
 use crate::base::time::Span;
+use crate::generators::language::amendments::AT_ONCE;
 use crate::generators::language::draw::Draw;
-use crate::generators::language::episodes::Episode;
-use crate::generators::language::late_arrivals::LateMessages;
 use crate::generators::language::moves::Act;
-use crate::generators::language::schedule::{Impairment, Messages, SYNC, Schedule};
-use crate::generators::language::script::{LATENCY, ROUNDS, Script};
+use crate::generators::language::schedule::{Impairment, Messages};
+use crate::generators::language::script::{ROUNDS, Script};
 use crate::generators::leader_changes::BY_CAMPAIGN;
-use crate::scenarios::model::{Action, CRASH_POINTS, Distribution, Rule, TimelineEvent};
-use crate::scenarios::scalar::{Ppm, Target};
+use crate::scenarios::model::{Action, CRASH_POINTS};
+use crate::scenarios::scalar::Target;
 use crate::scenarios::{Scenario, SystemDescription};
-
-/// An action comes before a step at the same time, so it follows a step only after this.
-pub(super) const AT_ONCE: Span = Span::micros(1);
-
-/// Where moves begin.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Aim {
-    pub(crate) at: Span,
-    pub(crate) leader: u64,
-    /// The node that takes a step at this time.
-    pub(crate) node: u64,
-}
-
-/// Actions and rules between [`Aim::at`] and `end`. Each fault among them has ended by then.
-pub(crate) struct Moves {
-    pub(crate) timeline: Vec<TimelineEvent>,
-    pub(crate) rules: Vec<Rule>,
-    pub(crate) end: Span,
-}
 
 /// The commands of the key-value store, each with the number of arguments after its key.
 const COMMANDS: [(&str, usize); 14] = [
@@ -50,69 +30,6 @@ const COMMANDS: [(&str, usize); 14] = [
     ("SMEMBERS s", 0),
 ];
 
-/// One move, a few, or a whole plot, for a run of `scenario`. Its commands are those of the key-value store.
-pub(crate) fn moves(seed: u64, system: &SystemDescription, scenario: &Scenario, aim: Aim) -> Moves {
-    let mut script = script_at(seed, system, scenario, aim);
-    script.plot_or_moves(aim.node, scenario.disk.files);
-    script.into_moves()
-}
-
-/// A node, or all of them, crash once or twice soon after a step, and restart. Then a client writes.
-pub(super) fn crashes(seed: u64, system: &SystemDescription, scenario: &Scenario, aim: Aim) -> Moves {
-    let mut script = script_at(seed, system, scenario, aim);
-    let node = script.mostly(aim.node);
-    for _ in 0..script.draw.of(&[(1, 3), (2, 1)]) {
-        script.crash_soon(node);
-    }
-    script.write();
-    script.wait_one_of(&[ROUNDS, script.heartbeat()]);
-    script.into_moves()
-}
-
-/// After a step, a minority fails for as long as it takes to notice that the cluster stands still.
-pub(super) fn lasting_fault(seed: u64, system: &SystemDescription, scenario: &Scenario, aim: Aim) -> Moves {
-    let mut script = script_at(seed, system, scenario, aim);
-    script.variations = Some(Draw::seeded(!seed));
-    script.begin_after(aim.node, false);
-    script.lasting_fault_of_leader();
-    script.write();
-    script.schedule.wait(script.time_to_notice(4));
-    script.into_moves()
-}
-
-/// After a step, the cluster changes, the `late` messages arrive, and clients look for their effect.
-pub(super) fn late_across_change(
-    seed: u64,
-    system: &SystemDescription,
-    scenario: &Scenario,
-    aim: Aim,
-    late: LateMessages,
-) -> Moves {
-    let mut script = script_at(seed, system, scenario, aim);
-    script.begin_after(aim.node, false);
-    let change = script.draw.any_of(&Episode::all_for(system));
-    script.late_across(change, late, &[]);
-    script.into_moves()
-}
-
-/// A script without moves, in the middle of a run of `scenario`.
-pub(super) fn script_at<'a>(
-    seed: u64,
-    system: &'a SystemDescription,
-    scenario: &Scenario,
-    aim: Aim,
-) -> Script<'a> {
-    let mut script = Script::new(seed, system);
-    let nodes = scenario.cluster.nodes;
-    let other = (aim.leader + script.draw.below(nodes.max(2) - 1)) % nodes + 1;
-    script.scenario.cluster = scenario.cluster.clone();
-    script.schedule = Schedule::within(&system.declaration, &scenario.timeline, aim.at);
-    script.leader = aim.leader;
-    script.victim = if aim.node == aim.leader { other } else { aim.node };
-    script.voters = voters_at(scenario, aim.at);
-    script
-}
-
 /// A cluster that elects a leader and takes a write, without any fault.
 pub(crate) fn calm(seed: u64, system: &SystemDescription) -> Scenario {
     let mut script = Script::new(seed, system);
@@ -123,20 +40,6 @@ pub(crate) fn calm(seed: u64, system: &SystemDescription) -> Scenario {
     script.start();
     script.settle();
     script.finish("calm")
-}
-
-/// The voters at a time, if all changes on the timeline have succeeded by then.
-fn voters_at(Scenario { cluster, timeline, .. }: &Scenario, at: Span) -> Vec<u64> {
-    let mut voters = Vec::from_iter((1..=cluster.nodes).filter(|node| !cluster.learners.contains(node)));
-    for event in timeline.iter().filter(|event| event.at <= at) {
-        if let Action::ChangeMembership { add, learn, remove, .. } = &event.action {
-            voters.retain(|node| {
-                ![add, learn, remove].iter().any(|nodes| nodes.contains(&Target::Node(*node)))
-            });
-            voters.extend((1..=cluster.servers()).filter(|node| add.contains(&Target::Node(*node))));
-        }
-    }
-    voters
 }
 
 /// A command of the key-value store, for one of so many `keys` of its type.
@@ -151,11 +54,6 @@ pub(super) fn any_command(draw: &mut Draw, keys: u64) -> String {
 }
 
 impl Script<'_> {
-    pub(super) fn into_moves(self) -> Moves {
-        let (timeline, rules, end) = self.schedule.finish();
-        Moves { timeline, rules, end }
-    }
-
     /// Mostly `node`; else the leader, or any node.
     fn mostly(&mut self, node: u64) -> u64 {
         let any = self.any_node();
@@ -179,47 +77,9 @@ impl Script<'_> {
             2 if !stalls => self.restart(Target::All),
             _ => {}
         }
-        if self.draw.one_in(8) {
-            return;
+        if !self.draw.one_in(8) {
+            self.repair_earlier_faults(stalls.then_some(node));
         }
-        let repairs = [
-            Action::Heal {},
-            Action::Unclog {},
-            Action::Resume(Target::All),
-            Action::Restart(vec![Target::All]),
-            Action::Loss(Ppm::ZERO),
-            Action::Latency(Distribution::Constant(LATENCY)),
-        ];
-        repairs.into_iter().for_each(|repair| self.schedule.act(repair));
-        for other in (1..=self.scenario.cluster.servers()).filter(|other| !stalls || *other != node) {
-            self.schedule
-                .act(Action::SlowDisk { node: Target::Node(other), sync: Distribution::Constant(SYNC) });
-        }
-    }
-
-    /// The `node` crashes before or after its writes are durable, or all nodes do.
-    fn crash_soon(&mut self, node: u64) {
-        let stalls = self.draw.one_in(3);
-        self.pass_step_of(node, stalls);
-        match self.draw.below(4) {
-            0 if !stalls => {}
-            0..3 => self.wait_up_to(3),
-            _ => self.wait_one_of(&[ROUNDS, self.heartbeat()]),
-        }
-        if stalls {
-            self.release(100);
-        }
-        match self.draw.below(4) {
-            0 => self.restart(Target::All),
-            1 => {
-                self.schedule.impair(&[Impairment::Down(node)]);
-                self.wait_one_of(&[ROUNDS, self.timeouts(3)]);
-                self.release(100);
-            }
-            _ if stalls => {}
-            _ => self.restart(Target::Node(node)),
-        }
-        self.wait_one_of(&[Span::ZERO, ROUNDS]);
     }
 
     /// A plot, or a few moves that mostly aim at `node`.

@@ -1,10 +1,10 @@
 //! The state of a cluster at the moment from which mutants begin, as far as the records of its run show it.
 
-use super::continuation::Aim;
 use crate::base::shared_sort::SharedSort;
 use crate::base::time::Time;
 use crate::engine::host::position;
 use crate::engine::trace::Record;
+use crate::generators::language::amendments::Aim;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, NodeId};
 

@@ -4,7 +4,6 @@
 //! mostly with a bare quorum on one side. Its members may restart, one of them campaigns, and clients ask both sides. The
 //! first split comes at once, before any message or sync can repair what the node has done.
 
-use super::continuation::{Moves, script_at};
 use super::danger::Danger;
 use crate::base::capabilities::Feature;
 use crate::base::quorums::Quorum;
@@ -62,8 +61,13 @@ struct Splits<'a> {
 }
 
 /// Moves for a run of `scenario`, from the moment of the `danger` on.
-pub(super) fn splits(seed: u64, system: &SystemDescription, scenario: &Scenario, danger: &Danger) -> Moves {
-    let mut script = script_at(seed, system, scenario, danger.aim);
+pub(super) fn splits<'a>(
+    seed: u64,
+    system: &'a SystemDescription,
+    scenario: &Scenario,
+    danger: &Danger,
+) -> Script<'a> {
+    let mut script = Script::within(seed, system, scenario, danger.aim);
     let stalls = script.draw.one_in(4);
     script.begin_after(danger.aim.node, stalls);
     if script.draw.one_in(6) {
@@ -86,7 +90,7 @@ pub(super) fn splits(seed: u64, system: &SystemDescription, scenario: &Scenario,
         }
     }
     script.reunite();
-    script.into_moves()
+    script
 }
 
 impl Script<'_> {

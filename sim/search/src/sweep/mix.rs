@@ -2,7 +2,7 @@
 
 use super::scenario_source::Source;
 use super::turns::Turns;
-use crate::generators::{GENERATORS, Generator, RUNS_PER_SEED, SERVERS, SWARM};
+use crate::generators::{GENERATORS, Generator, MUTANTS, RUNS_PER_SEED, SERVERS, SWARM};
 use crate::scenarios::{MAX_NODES, Scenario, SystemDescription};
 use std::ops::Range;
 
@@ -28,6 +28,15 @@ impl Mix {
         let generators = if MAX_NODES < system.min_voters() { &[SWARM, SERVERS] } else { GENERATORS };
         let is_part = |generator: &&Generator| 0 < generator.share(system) && generator.suits(system);
         Self::new(generators.iter().filter(is_part).map(|part| Source::of_generator(part, system)).collect())
+    }
+
+    /// The random scenarios of a long search: those of [`Mix::random`], and their mutants if the system can have any.
+    pub fn with_mutants(system: &SystemDescription) -> Self {
+        let mut parts = Self::random(system).parts;
+        if MUTANTS.suits(system) && system.min_voters() <= MAX_NODES {
+            parts.push(Source::of_generator(&MUTANTS, system));
+        }
+        Self::new(parts)
     }
 
     /// Keeps only the sources that one of these arguments selects. Returns `None` if there are none.

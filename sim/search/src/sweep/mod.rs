@@ -85,7 +85,7 @@ pub use planned_runs::PlannedRuns;
 pub use run_difference::difference;
 pub use scenario_names::built_in_names;
 pub use scenario_source::SWARM;
-pub use scenario_source::Source;
+pub use scenario_source::{Origin, Source};
 pub use seeds_and_shards::{Seeds, Shard, ShardError};
 pub use shard_result::ShardResult;
 pub use source_lookup::bundled_sources;

@@ -37,7 +37,26 @@ pub enum Source {
     Generated(RandomSelection),
 }
 
+/// How a search came by a scenario.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Origin {
+    Fresh,
+    /// A mutant that depends only on its seed.
+    Mutant,
+    /// A mutant of a run that the search has chosen for what it reached.
+    Guided,
+}
+
 impl Source {
+    pub fn origin(&self) -> Origin {
+        match self.branch_point() {
+            Some(_) => Origin::Guided,
+            None if self.is_of_generator(&generators::MUTANTS) => Origin::Mutant,
+            None => Origin::Fresh,
+        }
+    }
+
     pub fn of_generator(generator: &'static Generator, system: &SystemDescription) -> Self {
         Self::Generated(RandomSelection {
             argument: generator.name.into(),

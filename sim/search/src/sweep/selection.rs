@@ -1,6 +1,6 @@
 //! The random scenarios that an argument selects.
 
-use crate::generators::{BranchPoint, Generator};
+use crate::generators::{BranchPoint, Generator, MUTANTS, mutants};
 use crate::scenarios::{Scenario, SystemDescription};
 use std::borrow::Cow;
 
@@ -23,8 +23,11 @@ impl RandomSelection {
         scenario
     }
 
-    /// How many runs the selection gets for each seed of the mix, or 1 if it isn't part of the mix.
+    /// How many runs the selection gets for each seed of the mix, or 1 if it isn't part of any mix.
     pub(super) fn share(&self) -> u64 {
+        if self.generator.name == MUTANTS.name {
+            return mutants::RUNS_PER_SEED;
+        }
         self.generator.share(&self.system).max(1)
     }
 

@@ -280,8 +280,8 @@ mod tests {
     fn our_raft_must_pass_every_bundled_scenario_and_gets_random_ones_as_they_are_drawn() {
         let system = SystemDescription::default();
         assert_eq!(built_in_names(&system).count(), generators().count() + bundled().len());
-        // `late-messages` first observes the system, which `generate` does not do.
-        for name in generators().filter(|name| *name != "late-messages") {
+        // `late-messages` first observes the system, which `generate` does not do. It is a parent of `mutants`.
+        for name in generators().filter(|name| !["late-messages", "mutants"].contains(name)) {
             let source = Source::find(name, &system).unwrap();
             for seed in 0..200 {
                 let mut ours = source.scenario(seed).into_owned();

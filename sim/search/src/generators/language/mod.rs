@@ -17,6 +17,8 @@ pub(crate) mod episodes;
 pub(crate) mod late_arrivals;
 pub(crate) mod lasting_faults;
 pub(crate) mod timed_runs;
+pub(crate) mod amendments;
+mod commotion;
 mod contested_election;
 mod operators;
 mod variations;

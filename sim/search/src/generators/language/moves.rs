@@ -184,6 +184,11 @@ impl Script<'_> {
 
     /// Gives a vote to a node that has none, or takes one away: with one request to the leader, or with retries.
     pub(crate) fn change_membership(&mut self, once: bool) {
+        self.change_one_vote(once.then_some(Target::Node(self.leader)));
+    }
+
+    /// The same with one request to the `asked` node, or with retries if there is none.
+    pub(crate) fn change_one_vote(&mut self, asked: Option<Target>) {
         let cluster = &self.scenario.cluster;
         let newcomers = cluster.learners.iter().copied().chain(cluster.nodes + 1..=cluster.servers());
         let (declaration, voters) = (&self.system.declaration, self.voters.len() as u64);
@@ -211,8 +216,7 @@ impl Script<'_> {
             }
             _ => return,
         }
-        let node = once.then_some(Target::Node(self.leader));
-        self.schedule.act(Action::ChangeMembership { add, learn, remove, node });
+        self.schedule.act(Action::ChangeMembership { add, learn, remove, node: asked });
     }
 
     /// Tries to make `next` the leader, with or without the knowledge of the old one.

@@ -2,10 +2,10 @@
 
 use super::super::ATTEMPTS;
 use super::super::danger::{Danger, DangerReader};
-use super::super::mutation::{Change, Mutant, Start, mutate};
+use super::super::mutation::{Change, Start};
 use crate::base::property::broken_rules::BrokenRule;
 use crate::base::shared_sort::SharedSort;
-use crate::base::time::{Span, Time};
+use crate::base::time::Time;
 use crate::engine::report::FoundViolation;
 use crate::engine::trace::Record;
 use crate::generators::language::draw::Draw;
@@ -15,14 +15,6 @@ use std::sync::Arc;
 
 /// The most records by which a lead is later than the first. Each continuation has to repeat them.
 const FURTHER_RECORDS_MAX: usize = 4_000;
-
-const CHANGES: [(Change, u32); 5] = [
-    (Change::Splits, 56),
-    (Change::Moves, 2),
-    (Change::Messages, 1),
-    (Change::OldMessages, 1),
-    (Change::Events, 1),
-];
 
 /// Stands for the rule of a lead at which none is broken. Most harms need a few elections first, each in the right state.
 const ELECTION: &str = "an election";
@@ -52,24 +44,15 @@ impl Lead {
     ) -> Self {
         let at = broken.at.min(Time::ZERO + scenario.duration);
         let danger = DangerReader::new(records, scenario.cluster.servers()).danger(at, broken.node);
-        let start = Start::new(scenario.clone(), danger.clone(), records);
+        let start = Start::new(scenario.clone(), danger.clone());
         Self { rule, start: Some(Arc::new(start)), danger }
     }
 
-    /// A scenario whose run is the same until `kept`, or until this lead. `None` if no valid one is drawn.
-    pub(super) fn continuation(&self, system: &SystemDescription, kept: Span, seed: u64) -> Option<Scenario> {
-        let (start, mut draw) = (self.start.as_deref()?, Draw::seeded(seed));
-        (0..ATTEMPTS).find_map(|_| {
-            let change = draw.of(&CHANGES);
-            let Mutant { scenario, differs_from } = mutate(start, change, system, draw.below(u64::MAX))?;
-            // The first split comes before anything can repair what the node has done.
-            let fits = if change == Change::Splits {
-                differs_from == self.danger.aim.at
-            } else {
-                kept < differs_from
-            };
-            fits.then_some(scenario)
-        })
+    /// A scenario whose run is the same until this lead. `None` if no valid one is drawn.
+    pub(super) fn continuation(&self, system: &SystemDescription, seed: u64) -> Option<Scenario> {
+        let start = self.start.as_deref()?;
+        let mut draw = Draw::seeded(seed);
+        (0..ATTEMPTS).find_map(|_| start.mutant(Change::Splits, system, draw.below(u64::MAX)))
     }
 
     fn is_like(&self, other: &Self) -> bool {
@@ -111,7 +94,7 @@ impl Leads {
             if !found.iter().any(|other| other.is_like(&lead)) {
                 let mut known = self.by_rule.iter().flatten().filter(|(known, _)| known.is_like(&lead));
                 if known.next().is_none_or(|(known, _)| lead.danger.records < known.danger.records) {
-                    lead.start = Some(Arc::new(Start::new(scenario.clone(), lead.danger.clone(), records)));
+                    lead.start = Some(Arc::new(Start::new(scenario.clone(), lead.danger.clone())));
                 }
                 found.push(lead);
             }

@@ -183,7 +183,7 @@ impl<'a> HarmSearch<'a> {
     }
 
     fn continuation(&self, lead: &Lead, seed: u64, has_harm: bool) -> Option<Scenario> {
-        let mut scenario = lead.continuation(self.simulator.system(), self.broken.at.since_start(), seed)?;
+        let mut scenario = lead.continuation(self.simulator.system(), seed)?;
         // The phase takes long.
         scenario.liveness.check &= !has_harm && seed.is_multiple_of(8);
         Some(scenario)

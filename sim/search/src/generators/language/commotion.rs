@@ -1,0 +1,223 @@
+//! A commotion: dozens of small faults and requests that overlap, while messages are late enough to race with the timers.
+//!
+//! A plot makes a few events happen in one order, and waits for each to take effect. A commotion plans nothing. Its events come so
+//! quickly that each finds the earlier ones unfinished, so one run tries many combinations that no plot has. All its times are
+//! shares of the election timeout.
+
+use super::draw::whole_micros;
+use super::episodes::KEYS;
+use super::schedule::{Impairment, Messages};
+use super::script::Script;
+use crate::base::capabilities::Feature;
+use crate::base::time::Span;
+use crate::interface::replica::MessageKind;
+use crate::scenarios::model::{Action, Distribution, ReadModeName};
+use crate::scenarios::scalar::Target;
+
+/// The usual longest latency, in percent of the election timeout.
+const LATENCIES: [u64; 4] = [15, 40, 100, 250];
+
+/// The mean time between two events, in percent of that latency.
+const PAUSES: [u64; 3] = [20, 50, 120];
+
+const EVENT_COUNTS: [u64; 3] = [10, 30, 60];
+
+/// The shortest fault, in percent of the election timeout. The longest is 32 times as long.
+const SHORTEST_FAULTS: [u64; 2] = [4, 12];
+
+const FASTEST: Span = Span::micros(100);
+
+/// The kinds that a fault of messages may single out in a Raft.
+const KINDS: [MessageKind; 8] = [
+    MessageKind::AppendEntries,
+    MessageKind::AppendReply,
+    MessageKind::InstallSnapshot,
+    MessageKind::SnapshotReply,
+    MessageKind::RequestVote,
+    MessageKind::VoteReply,
+    MessageKind::TimeoutNow,
+    MessageKind::ReadIndexReply,
+];
+
+#[derive(Clone, Copy)]
+enum Event {
+    Write,
+    Read,
+    Restart,
+    Outage,
+    StalledDisk,
+    DroppedMessages,
+    HeldMessages,
+    RepeatedMessages,
+    CutOffNode,
+    CutOffLeader,
+    Campaign,
+    Transfer,
+    MembershipChange,
+    Snapshot,
+    Episode,
+}
+
+impl Script<'_> {
+    pub(crate) fn commotion(&mut self) {
+        let latency = percent(self.timeouts(1), self.draw.any_of(&LATENCIES));
+        let pause = percent(latency, self.draw.any_of(&PAUSES));
+        let shortest_fault = percent(self.timeouts(1), self.draw.any_of(&SHORTEST_FAULTS));
+        let events = self.weighted_events();
+        self.slow_down(latency);
+        for _ in 0..self.draw.any_of(&EVENT_COUNTS) {
+            let event = self.draw.of(&events);
+            let length = Span(shortest_fault.0 * self.draw.any_magnitude(5));
+            self.cause(event, length);
+            let wait = percent(pause, self.draw.below(200));
+            self.schedule.wait(wait);
+        }
+        self.schedule.wait(latency);
+    }
+
+    /// Each commotion leaves out some kinds of events and has many of others, so that some repeat one kind often enough to reach a
+    /// limit.
+    fn weighted_events(&mut self) -> Vec<(Event, u32)> {
+        let if_has = |feature, weight| if self.system.has(feature) { weight } else { 0 };
+        let usual = [
+            (Event::Write, 6),
+            (Event::Read, 5),
+            (Event::Restart, 2),
+            (Event::Outage, 2),
+            (Event::StalledDisk, 1),
+            (Event::DroppedMessages, 4),
+            (Event::HeldMessages, 5),
+            (Event::RepeatedMessages, 4),
+            (Event::CutOffNode, 2),
+            (Event::CutOffLeader, 1),
+            (Event::Campaign, 3),
+            (Event::Transfer, if_has(Feature::LeadershipTransfer, 3)),
+            (Event::MembershipChange, if_has(Feature::MembershipChanges, 4)),
+            (Event::Snapshot, if_has(Feature::Snapshots, 3)),
+            (Event::Episode, 2),
+        ];
+        let drawn = usual.map(|(event, weight)| (event, weight * self.draw.any_of(&[0, 1, 3])));
+        // Without clients, few faults have any effect.
+        [(Event::Write, 2), (Event::Read, 1)].into_iter().chain(drawn).collect()
+    }
+
+    /// Messages take up to about `latency` and overtake each other. Syncs are often slow too.
+    fn slow_down(&mut self, latency: Span) {
+        let even = Distribution::Uniform { min: FASTEST, max: latency.max(FASTEST) };
+        let skewed = Distribution::LogNormal { median: percent(latency, 25), p99: percent(latency, 300) };
+        self.schedule.act(Action::Latency(if self.draw.one_in(2) { even } else { skewed }));
+        if self.draw.one_in(2) {
+            let max = percent(latency, self.draw.any_of(&[30, 100])).max(FASTEST);
+            let sync = Distribution::Uniform { min: FASTEST, max };
+            self.schedule.act(Action::SlowDisk { node: Target::All, sync });
+        }
+    }
+
+    /// Makes one event happen, mostly to the victim. A fault that lasts ends after `length`.
+    fn cause(&mut self, event: Event, length: Span) {
+        let servers = self.scenario.cluster.servers();
+        if self.draw.one_in(10) {
+            self.victim = self.draw.between(1, servers);
+        }
+        let any = self.draw.between(1, servers);
+        let node = self.draw.of(&[(self.victim, 3), (self.leader, 1), (any, 1)]);
+        // After a few events the script can only guess who leads, but the run knows.
+        let target = self.draw.of(&[(Target::Node(node), 3), (Target::Leader, 1)]);
+        match event {
+            Event::Write => self.write_any_key(),
+            Event::Read => self.read_in_any_mode(target),
+            Event::Restart => {
+                self.schedule.act(Action::Crash(vec![target]));
+                self.schedule.act(Action::Restart(vec![Target::All]));
+            }
+            Event::Outage => {
+                let outage = self.draw.any_of(&[Impairment::Down(node), Impairment::Pause(node)]);
+                self.schedule.impair_for(&[outage], length);
+            }
+            Event::StalledDisk => {
+                let stall = self.draw.any_of(&[Impairment::LoseWrites(node), Impairment::StallDisk(node)]);
+                self.schedule.impair_for(&[stall], length);
+            }
+            Event::DroppedMessages => {
+                let messages = self.any_messages_of(node);
+                self.schedule.impair_for(&[Impairment::Drop(messages)], length);
+            }
+            Event::HeldMessages => {
+                let within = self.draw.any_of(&[None, Some(percent(length, 25))]);
+                let messages = Messages { within, ..self.any_messages_of(node) };
+                self.schedule.impair_for(&[Impairment::Hold(messages)], length);
+            }
+            Event::RepeatedMessages => {
+                let within = Some(percent(self.timeouts(1), 25).min(length));
+                let messages = Messages { within, ..self.any_messages_of(node) };
+                self.schedule.impair_for(&[Impairment::Repeat(messages)], percent(length, 200));
+            }
+            Event::CutOffNode => {
+                for messages in [Messages::to(node), Messages::from(node)] {
+                    self.schedule.impair_for(&[Impairment::Drop(messages)], length);
+                }
+            }
+            Event::CutOffLeader => {
+                self.schedule.act(Action::Heal {});
+                if !self.draw.one_in(3) {
+                    self.schedule.act(Action::Isolate(Target::Leader));
+                }
+            }
+            Event::Campaign => {
+                self.schedule.act(Action::Campaign(Target::Node(node)));
+                self.make_leader(node);
+            }
+            Event::Transfer => self.schedule.act(Action::TransferLeadership(Target::Node(node))),
+            Event::MembershipChange if self.draw.one_in(2) => self.change_one_vote(Some(Target::Leader)),
+            Event::MembershipChange => self.change_roles(Target::Leader),
+            Event::Snapshot => {
+                let node = self.draw.any_of(&[target, Target::Leader, Target::All]);
+                self.schedule.act(Action::TakeSnapshot(node));
+            }
+            Event::Episode => self.any_episode(&[]),
+        }
+    }
+
+    /// A client that has written before already has a session, so its write costs only one entry.
+    fn write_any_key(&mut self) {
+        let new = self.schedule.next_client();
+        let client = if self.draw.one_in(2) { new } else { self.draw.below(3) as u32 };
+        let command = format!("SET a{} v{new}", self.draw.below(KEYS));
+        self.schedule.ask_as(client, command, Target::Leader);
+    }
+
+    fn read_in_any_mode(&mut self, node: Target) {
+        let mode = self.draw.of(&[
+            (ReadModeName::Leader, 1),
+            (ReadModeName::Follower, 2),
+            (ReadModeName::Lease, 3 * u32::from(self.scenario.cluster.lease_drift.is_some())),
+        ]);
+        self.schedule.read(node, mode);
+        if self.draw.one_in(2) {
+            self.schedule.insist();
+        }
+    }
+
+    /// The messages of one or all links of `node`, or those of one kind.
+    fn any_messages_of(&mut self, node: u64) -> Messages {
+        let servers = self.scenario.cluster.servers();
+        let other = (node + self.draw.below(servers.max(2) - 1)) % servers + 1;
+        let links = self.draw.any_of(&[
+            Messages::to(node),
+            Messages::from(node),
+            Messages::of_link(node, other),
+            Messages::of_link(other, node),
+        ]);
+        let kind = Some(self.draw.any_of(&KINDS));
+        match self.draw.below(5) {
+            0 if self.system.shows_raft_state() => Messages { kind, ..links },
+            1 if self.system.shows_raft_state() => Messages { from: None, to: None, kind, within: None },
+            _ => links,
+        }
+    }
+}
+
+/// A share of `span` in whole microseconds, and at least one.
+fn percent(span: Span, percent: u64) -> Span {
+    whole_micros(Span(span.0 / 100 * percent))
+}
