@@ -3,6 +3,7 @@
 pub mod run;
 pub mod system;
 pub mod cargo_test;
+mod counted_failure;
 pub(crate) mod fuzz;
 #[cfg(feature = "system-cli")]
 pub(crate) mod cli;

@@ -29,6 +29,47 @@ fn a_time_limit_replaces_the_default_number_of_seeds() {
 }
 
 #[test]
+fn only_a_long_sweep_with_a_time_limit_has_mutants() {
+    let directory = TestDirectory::new();
+    let has_mutants = |options: &str| {
+        let summary = summary(&directory.run(&format!("sweep --seeds 0 --format json {options}")));
+        summary["scenarios"].as_array().unwrap().iter().any(|row| row["argument"] == "mutants")
+    };
+    assert!(has_mutants("--for 0s") && has_mutants("--for 0s --swarm-seeds 5000..6001"));
+    for options in ["--for 0s --swarm-seeds 5000..6000", "--for 0s --runs 100000", "--runs 30"] {
+        assert!(!has_mutants(options), "{options}");
+    }
+}
+
+#[test]
+fn a_failure_of_a_mutant_is_the_same_for_any_number_of_jobs_and_can_be_replayed() {
+    let directory = TestDirectory::new();
+    let sweep = "sweep mutants --inject vote_not_persisted --for 1h --max-failures 2 --format json";
+    let [one, three] = [1, 3].map(|jobs| summary(&directory.run(&format!("{sweep} --jobs {jobs}"))));
+    assert_eq!((&one["fingerprint"], &one["failures"]), (&three["fingerprint"], &three["failures"]));
+    let Value::Object(failure) = &one["failures"][0] else { panic!("{one}") };
+    let (argument, seed) = (failure["argument"].as_str().unwrap(), &failure["seed"]);
+    directory
+        .run(&format!("run {argument} --seed {seed}"))
+        .expect(1, failure["fingerprint"].as_str().unwrap());
+    directory.run(&format!("run mutants --seed {seed}")).expect(0, "ok");
+}
+
+#[test]
+fn counted_failures_name_their_bug_and_are_not_saved() {
+    let directory = TestDirectory::new();
+    let bugs = "--inject vote_not_persisted --inject lost_acknowledgement_ignored";
+    let result =
+        directory.run(&format!("sweep mutants --seeds 15 {bugs} --count-failures --format json --out out"));
+    let counted =
+        Vec::from_iter(result.stdout.lines().map(json).filter(|line| line["type"] == "counted_failure"));
+    assert!(10 < counted.len(), "more than --max-failures: {}", result.stdout);
+    assert!(counted.iter().all(|line| line["bug"] == "vote_not_persisted" && line["origin"] == "mutant"));
+    assert_eq!(summary(&result)["violations"], counted.len());
+    assert!(!directory.path("out").exists());
+}
+
+#[test]
 fn with_a_time_limit_scenarios_take_turns_and_the_summary_is_the_same() {
     let directory = TestDirectory::new();
     let sweep = "sweep failing.json ./failing.json --seeds 2 --swarm-seeds 1 --format jsonl";

@@ -18,6 +18,8 @@ skips the bundled scenarios. Server runs are slow, so pass --runs or --for.
 
 --runs and --for remove the default limits on seeds, but keep any that you set.
 To limit the seeds of the random scenarios, use --swarm-seeds, not --seeds.
+For a protocol, --for also adds the generator `mutants`, unless you set --runs
+or limit --swarm-seeds to 1000 seeds or fewer.
 
 Failing runs are saved under --out, with everything that `replay` needs.
 
@@ -120,6 +122,9 @@ pub(crate) struct SweepArguments {
     /// Show tables and lists in full, and include the counts of marks and fault points
     #[arg(long, help_heading = OUTPUT)]
     pub(crate) all_rows: bool,
+    /// Print one line for each failure and go on, without saving it; `examples/yardstick/measure` counts these lines
+    #[arg(long, hide = true, conflicts_with_all = ["resume", "shard", "max_failures"])]
+    pub(crate) count_failures: bool,
 }
 
 impl SweepArguments {

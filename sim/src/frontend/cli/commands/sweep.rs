@@ -237,7 +237,10 @@ fn requested(
         sources.into_iter().inspect(print_warnings).map(|source| (source, seeds.clone())).collect();
     let swarm = (by_default && !arguments.no_swarm).then_some(default(defaults.mix));
     if let Some(seeds) = arguments.swarm_seeds.clone().or(swarm) {
-        all.extend(Mix::random(simulator.system()).into_parts(seeds));
+        let is_long =
+            budget.time_limit.is_some() && arguments.runs.is_none() && SEEDS.mix < seeds.end - seeds.start;
+        let mix = if is_long { Mix::with_mutants } else { Mix::random };
+        all.extend(mix(simulator.system()).into_parts(seeds));
     }
     all.retain(|(source, seeds)| !seeds.is_empty() || !source.listed_seeds().is_empty());
     let inject = |(source, seeds)| Ok((arguments.inject.apply(simulator, source)?, seeds));

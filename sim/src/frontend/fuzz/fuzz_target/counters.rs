@@ -1,6 +1,6 @@
-//! The adapter to libFuzzer's counters: those of branches, and the extra ones by which it treats a new situation like a new branch.
+//! The adapter to libFuzzer's counters: those of branches, and the extra ones by which it treats a new count of a mark like a new branch.
 
-use crate::search::guided::FACETS;
+use crate::search::guided::OTHER_GOALS;
 use std::sync::atomic::{AtomicU8, Ordering};
 
 /// Declares the static [`Counters`] `$name`. On Linux, libFuzzer finds them by the name of their section, and resets them before
@@ -47,19 +47,19 @@ macro_rules! libfuzzer_branch_counters {
     }};
 }
 
-/// How often a run has reached each situation.
+/// How often a run has reached each count of a mark.
 #[repr(transparent)]
-pub struct Counters([AtomicU8; FACETS]);
+pub struct Counters([AtomicU8; OTHER_GOALS]);
 
 impl Counters {
     /// Counters of which none has been reached.
     pub const fn zeros() -> Self {
-        Self([const { AtomicU8::new(0) }; FACETS])
+        Self([const { AtomicU8::new(0) }; OTHER_GOALS])
     }
 
-    /// Counts a situation, given as its hash.
+    /// Notes a count of a mark, given as its hash.
     pub fn add(&self, hash: usize) {
-        let counter = &self.0[hash % FACETS];
+        let counter = &self.0[hash % OTHER_GOALS];
         counter.store(counter.load(Ordering::Relaxed).saturating_add(1), Ordering::Relaxed);
     }
 }

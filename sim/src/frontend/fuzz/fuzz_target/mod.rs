@@ -1,11 +1,11 @@
 //! The fuzz target for any system, in which an input is a scenario and a seed:
 //! see [`fuzz_message_orders!`](crate::fuzz_message_orders).
-#![allow(clippy::disallowed_methods, reason = "the environment selects runs, but does not influence them")]
 
 mod counters;
 mod undecided_runs;
 mod known_inputs;
 mod flags;
+mod environment;
 pub(crate) mod corpus;
 
 pub use counters::Counters;
@@ -14,13 +14,16 @@ pub use flags::restart_with_flags;
 use crate::base::program::{program, set_program};
 use crate::base::safe_text::safe_text;
 use crate::engine::report::{RunReport, Verdict, headline, run_identity};
+use crate::frontend::counted_failure;
 use crate::frontend::run::Simulator as UsersSimulator;
 use crate::output::artifact::{FuzzInput, out_of_environment};
-use crate::scenarios::SystemDescription;
-use crate::search::guided::{GuidedSearch, Options};
-use crate::search::sweep::{ExaminedRun, KnownFile, Outcome, Source, difference, shares_state};
+use crate::scenarios::{Scenario, SystemDescription};
+use crate::search::guided::GuidedSearch;
+use crate::search::injected_bug_search::run_within_limit;
+use crate::search::sweep::{ExaminedRun, Mix, Origin, Outcome, Source, difference, shares_state};
 use crate::simulator::Simulator;
 use arbitrary::{Arbitrary, Unstructured};
+use environment::{Counted, Environment};
 use known_inputs::KnownInputs;
 use std::fmt;
 use std::path::Path;
@@ -35,9 +38,9 @@ use undecided_runs::UndecidedRuns;
 /// seaworthy_sim::fuzz_message_orders!(seaworthy_sim::System::<my_protocol::Node>::new());
 /// ```
 ///
-/// The argument is a [`System`](crate::System) or a [`Simulator`](crate::run::Simulator). The fuzzer decides the order,
-/// loss and duplication of individual messages, and the faults between them. It is guided by the branches and marks in
-/// your code, and by the situations that the cluster reaches. See the repository's `docs/fuzzing.md` for a guide.
+/// The argument is a [`System`](crate::System) or a [`Simulator`](crate::run::Simulator). The fuzzer mutates random
+/// scenarios: it reorders, drops and duplicates their messages, and adds faults between them. It is guided by the
+/// branches and marks in your code. See the repository's `docs/fuzzing.md` for a guide.
 #[macro_export]
 macro_rules! fuzz_message_orders {
     ($system:expr) => {
@@ -59,7 +62,7 @@ macro_rules! fuzz_message_orders {
                 // On macOS, libFuzzer finds these two by their names, and the linker removes what no code refers to.
                 ::std::hint::black_box([rust_fuzzer_custom_mutator as *const (), LLVMFuzzerInitialize as *const ()]);
                 let mut fuzzer = SEAWORTHY_FUZZER.lock().expect("a panic ends the fuzzer");
-                match fuzzer.run_or_abort(&input, &mut |facet| SEAWORTHY_COUNTERS.add(facet)) {
+                match fuzzer.run_or_abort(&input, &mut |mark| SEAWORTHY_COUNTERS.add(mark)) {
                     true => ::libfuzzer_sys::Corpus::Keep,
                     false => ::libfuzzer_sys::Corpus::Reject,
                 }
@@ -88,6 +91,8 @@ pub struct MessageOrders {
     passed: Option<u64>,
     undecided: UndecidedRuns,
     known: KnownInputs,
+    /// Whether a failure is only counted, and the search goes on.
+    only_counts: bool,
 }
 
 /// The bytes of an input. `cargo fuzz` ends its report with their `Debug` form, which says what to do with them.
@@ -103,21 +108,19 @@ impl MessageOrders {
     pub fn with_counters(simulator: UsersSimulator, counters: &'static [AtomicU64]) -> Self {
         let simulator = simulator.0;
         set_program(program_of(simulator.system()).to_owned());
-        let variable = |name| std::env::var_os(name).map(|value| value.to_string_lossy().into_owned());
-        let repeats = variable("SEAWORTHY_FUZZ_NO_REPETITION").is_none() && !shares_state(&simulator);
-        let known = std::env::var_os("SEAWORTHY_KNOWN").filter(|path| !path.is_empty());
-        let known = KnownFile::read(known.as_deref().map(Path::new));
-        let options = options(&simulator, variable("SEAWORTHY_INJECT"), variable("SEAWORTHY_FUZZ_START"));
-        match options.and_then(|options| Ok((options, known?))) {
-            Ok((options, known)) => Self {
-                passed: repeats.then_some(0),
-                known: KnownInputs::new(known),
-                ..Self::of(GuidedSearch::new(simulator, options, counters))
-            },
-            Err(error) => {
+        let Environment { options, known, repeats, counts } =
+            Environment::read(&simulator).unwrap_or_else(|error| {
                 eprintln!("error: {error}");
-                std::process::exit(2);
-            }
+                std::process::exit(2)
+            });
+        if let Some(Counted::Sweep { first_seed }) = counts {
+            count_failures_of_sweep(&simulator, &options.injected, first_seed);
+        }
+        Self {
+            passed: (repeats && !shares_state(&simulator)).then_some(0),
+            known: KnownInputs::new(known),
+            only_counts: counts.is_some(),
+            ..Self::of(GuidedSearch::new(simulator, options, counters))
         }
     }
 
@@ -129,10 +132,11 @@ impl MessageOrders {
             passed: None,
             undecided: UndecidedRuns::default(),
             known: KnownInputs::default(),
+            only_counts: false,
         }
     }
 
-    /// Runs an input, and returns whether it may enter the corpus. `reach` gets the number of each of its facets.
+    /// Runs an input, and returns whether it may enter the corpus. `reach` gets a number for each of its marks.
     ///
     /// # Panics
     /// If a property is violated, unless `SEAWORTHY_KNOWN` lists the cause. The failure is saved first.
@@ -178,6 +182,11 @@ impl MessageOrders {
             return Ok(false);
         }
         match report.verdict {
+            Verdict::Violation if self.only_counts => {
+                let GuidedSearch { simulator, origin, .. } = &self.search;
+                counted_failure::print(simulator, &input.scenario, input.seed, *origin);
+                Ok(false)
+            }
             Verdict::Violation => {
                 let failure =
                     save(&self.search.simulator, FuzzInput::clone(&input), report, &out_of_environment());
@@ -225,23 +234,15 @@ pub(super) fn program_of(system: &SystemDescription) -> &'static str {
     system.program.unwrap_or("cargo run --")
 }
 
-fn options(
-    simulator: &Simulator,
-    injected: Option<String>,
-    start: Option<String>,
-) -> Result<Options, String> {
-    let injected = injected.filter(|name| !name.is_empty());
-    if let Some(name) = &injected {
-        simulator.system().find_bug(name).map_err(|error| format!("SEAWORTHY_INJECT: {error}"))?;
-    }
-    let starts_calm = match start.as_deref() {
-        None | Some("" | "random") => false,
-        Some("calm") => true,
-        Some(other) => {
-            return Err(format!("SEAWORTHY_FUZZ_START must be \"random\" or \"calm\", not {other:?}"));
+/// Makes the runs of a plain sweep until the process is killed, so that the search can be compared with one in the same build.
+fn count_failures_of_sweep(simulator: &Simulator, bugs: &[String], first_seed: u64) {
+    let mix = Mix::random(simulator.system());
+    for (source, seed) in (0..u64::MAX).map(|number| mix.locate(first_seed, number)) {
+        let scenario = Scenario { injected: bugs.to_vec(), ..source.scenario(seed).into_owned() };
+        if run_within_limit(simulator, &scenario, seed).verdict == Verdict::Violation {
+            counted_failure::print(simulator, &scenario, seed, Origin::Fresh);
         }
-    };
-    Ok(Options { injected, starts_calm })
+    }
 }
 
 /// Saves a failure below `out`. Returns the violation in words, and the commands that examine it.
@@ -277,12 +278,14 @@ impl fmt::Debug for InputBytes {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::search::guided::Options;
+    use crate::search::sweep::KnownFile;
     use seaworthy_engine::testing::sample;
     use std::sync::atomic::Ordering;
 
     fn run_invalid_inputs(is_mutated: bool) -> bool {
         let search =
-            GuidedSearch::new(Simulator::default(), Options { injected: None, starts_calm: true }, &[]);
+            GuidedSearch::new(Simulator::default(), Options { starts_calm: true, ..Options::default() }, &[]);
         let mut target = MessageOrders::of(search);
         if is_mutated {
             target.mutate(&mut [0; 4096], 0, 4096, 1);

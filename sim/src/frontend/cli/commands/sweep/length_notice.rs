@@ -38,9 +38,22 @@ pub(super) fn by_pace(done: u64, total: u64, elapsed: Duration) -> Option<String
     })
 }
 
+/// For a sweep that has turned out to be long. `profile` is cargo's name for the kind of build: `debug` or `release`.
+pub(super) fn about_profile(profile: &str, elapsed: Duration) -> Option<&'static str> {
+    (profile == "debug" && LOG_INTERVAL <= elapsed)
+        .then_some("this is a `dev` build; with `cargo run --release`, a sweep is up to twice as fast")
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_a_long_sweep_in_the_dev_profile_advises_release() {
+        let notice = |profile, seconds| about_profile(profile, Duration::from_secs(seconds));
+        assert!(notice("debug", 60).unwrap().contains("--release"));
+        assert_eq!([notice("debug", 1), notice("release", 60)], [None, None]);
+    }
 
     #[test]
     fn the_pace_is_reported_once_it_is_known_and_leaves_a_day() {

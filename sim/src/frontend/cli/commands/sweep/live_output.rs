@@ -1,6 +1,7 @@
 //! What a sweep prints to stderr as its runs end, in any order: the progress, and the first failure of each cause.
 
 use super::length_notice;
+use crate::base::declaration::Declaration;
 use crate::base::safe_text::path_argument;
 use crate::base::sorted_map::SortedMap;
 use crate::engine::report::headline;
@@ -23,12 +24,15 @@ pub(super) struct LiveOutput {
     has_announced_wait: bool,
     /// The number of runs that this process must make; `None` with a time limit, and once a line has said how long they take.
     runs_to_estimate: Option<u64>,
+    /// Whether a line may still advise `--release`. It would not speed up a system in another process.
+    may_advise_release: bool,
     jobs: u64,
 }
 
 impl LiveOutput {
     /// `done` is the number of runs from before the sweep was resumed.
-    pub(super) fn new(arguments: &SweepArguments, done: u64, total: u64, is_server: bool) -> Self {
+    pub(super) fn new(arguments: &SweepArguments, done: u64, total: u64, system: &Declaration) -> Self {
+        let is_server = system.server.is_some();
         if let Some(line) =
             length_notice::before_first_run(total - done).filter(|_| is_server && !arguments.has_budget())
         {
@@ -49,6 +53,7 @@ impl LiveOutput {
             is_watched: !arguments.test_defaults,
             has_announced_wait: false,
             runs_to_estimate: total.map(|total| total - done),
+            may_advise_release: system.is_linked && !arguments.test_defaults,
             jobs: threads(arguments.jobs).get() as u64,
         }
     }
@@ -63,6 +68,12 @@ impl LiveOutput {
         {
             self.progress.print(&line);
             self.runs_to_estimate = None;
+        }
+        if self.may_advise_release
+            && let Some(line) = length_notice::about_profile(env!("SEAWORTHY_PROFILE"), elapsed)
+        {
+            self.progress.print(line);
+            self.may_advise_release = false;
         }
     }
 

@@ -15,6 +15,7 @@ use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::terminal::interrupt::{self, is_interrupted};
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Output, threads};
+use crate::frontend::counted_failure;
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::scenarios::Scenario;
 use crate::search::protocol_coverage::Coverage;
@@ -82,7 +83,6 @@ impl<'a> RunningSweep<'a> {
     ) -> Self {
         let earlier_runs = counted.summary.tally.runs;
         let planned_runs = counted.summary.planned;
-        let is_server = simulator.system().declaration.server.is_some();
         Self {
             simulator,
             arguments,
@@ -95,7 +95,12 @@ impl<'a> RunningSweep<'a> {
             earlier_failures: counted.failed,
             started: Instant::now(),
             branching: branching.map(Mutex::new),
-            live: Mutex::new(LiveOutput::new(arguments, earlier_runs, planned_runs, is_server)),
+            live: Mutex::new(LiveOutput::new(
+                arguments,
+                earlier_runs,
+                planned_runs,
+                &simulator.system().declaration,
+            )),
             known_examples: Mutex::default(),
         }
     }
@@ -303,8 +308,11 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
         if outcome.is_interrupted() || failure.is_some() && interrupt::is_terminated() {
             return None;
         }
-        let failure =
+        let mut failure =
             failure.filter(|_| !matches!(&outcome, Outcome::Finished(report) if self.known.covers(report)));
+        if failure.take_if(|_| self.arguments.count_failures).is_some() {
+            counted_failure::print(self.simulator, &source.scenario(seed), seed, source.origin());
+        }
         let behind =
             behind_assertion(self.simulator, source, &outcome).filter(|_| !interrupt::is_terminated());
         let (coverage, features, until) = covered.into_inner().unwrap_or_default();
@@ -386,6 +394,10 @@ impl<'a> RunningSweep<'a> {
             summary.count_known_run(position, &run.source, report);
             self.arguments.outcome.format.reporter().known_run(output, &run)?;
             self.known_examples.lock().expect(NEVER_POISONED).add(run, summary);
+            return Ok(());
+        }
+        if self.arguments.count_failures {
+            summary.count_run(position, (run.source.argument(), seed), &run.outcome);
             return Ok(());
         }
         save_first(&mut run, &self.arguments.outcome.out);

@@ -70,6 +70,7 @@ impl SweepCommand {
             html: _,
             lcov: _,
             all_rows: _,
+            count_failures: _,
         } = arguments;
         let flag =
             |name: &'static str, is_set: bool| (name, if is_set { name.to_owned() } else { String::new() });
