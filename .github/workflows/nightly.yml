@@ -147,8 +147,7 @@ jobs:
           cache: false
       - run: apt-get update -q && apt-get install -qy --no-install-recommends openjdk-17-jdk-headless maven
       - run: findings/scripts/run --install --check
-      - run: cargo build --locked --release -p seaworthy-examples
-      - run: findings/scripts/search_benchmark.py
+      - run: findings/scripts/time_defects.py
       - run: target/release/seaworthy bugs
       - run: findings/scripts/run etcd etcd-async hashicorp --only sweeps
 
@@ -164,7 +163,10 @@ jobs:
           persist-credentials: false
       - run: rustup default 1.95
       - run: bash .ci/install-cargo-fuzz.sh
-      - run: fuzz/benchmark.py catalogue calm state-transfer rare-branches
+      - run: cargo fuzz build -O --sanitizer none --no-trace-compares --fuzz-dir examples/fuzz yardstick_raft
+      - run: |
+          target=examples/fuzz/target/x86_64-unknown-linux-gnu/release/yardstick_raft
+          examples/yardstick/measure $target "sweep-in $target" --bugs mistake_{13..33..2} --together 11 --rounds 5
       - run: cargo fuzz run -O --sanitizer none --no-trace-compares message_orders -- -max_total_time=1800
       - uses: actions/upload-artifact@v6
         if: failure()
