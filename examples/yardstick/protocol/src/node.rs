@@ -41,6 +41,10 @@ impl Replica for Node {
         Mistake::ALL.iter().map(|(name, _)| InjectedBug::named(name)).collect()
     }
 
+    fn design() -> Design {
+        Design::new().learners_campaign()
+    }
+
     fn founding_disk(initial: &InitialState) -> Disk {
         Disk::founding(initial)
     }

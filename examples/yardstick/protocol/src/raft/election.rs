@@ -20,7 +20,9 @@ impl Raft {
         }
         self.leader = None;
         self.restart_election_timer();
-        if !self.may_campaign() {
+        // A candidate with a replaced configuration may need the vote of a learner, whose log is then the only one that can win.
+        let is_needed = std::mem::take(&mut self.blocks_candidate) && self.may_be_learner();
+        if !self.may_campaign() && !is_needed {
             self.state = State::Follower;
         } else if self.settings.pre_vote {
             self.state = State::Polling { approvals: BTreeSet::new() };
@@ -37,6 +39,7 @@ impl Raft {
         if term < self.term && self.makes(Mistake::OutdatedPollIgnored) {
             return;
         }
+        self.blocks_candidate |= last < self.log.last();
         let distrusts = self.makes(Mistake::StrangersPollRefused) && !self.members().contains(from);
         let granted = self.term < term && self.log.last() <= last && !distrusts && !self.hears_leader();
         self.send_in_term(from, if granted { term } else { self.term }, Body::PollReply { granted });
@@ -76,6 +79,7 @@ impl Raft {
 
     /// A node votes even if it is not a voter in its own configuration, because it may have missed its promotion.
     pub(super) fn on_vote_request(&mut self, from: NodeId, last: EntryId, cause: Cause) {
+        self.blocks_candidate |= last < self.log.last();
         let is_repeated = self.vote == Some(from);
         let is_free = self.vote.is_none_or(|vote| vote == from);
         let trusts_log = cause == Cause::Transfer && self.makes(Mistake::TransferSkipsLogCheck);
@@ -147,6 +151,7 @@ impl Raft {
         self.state = State::Follower;
         self.leader = Some(leader);
         self.leader_heard_at = self.now;
+        self.blocks_candidate = false;
         self.restart_election_timer();
     }
 

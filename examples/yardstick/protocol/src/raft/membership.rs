@@ -142,8 +142,17 @@ impl Raft {
         if self.partial_snapshot.is_some() && self.makes(Mistake::PartialSnapshotBlocksCampaign) {
             return false;
         }
+        self.may_be_in_force(|configuration| configuration.has_voter(self.id))
+    }
+
+    pub(super) fn may_be_learner(&self) -> bool {
+        self.may_be_in_force(|configuration| configuration.members.learners.contains(&self.id))
+    }
+
+    /// Whether the latest configuration is such a one, or the previous one while that may still come back.
+    fn may_be_in_force(&self, is_wanted: impl Fn(&Configuration) -> bool) -> bool {
         let Configurations { latest, previous } = &self.configurations;
-        latest.has_voter(self.id) || (self.commit < latest.index && previous.has_voter(self.id))
+        is_wanted(latest) || (self.commit < latest.index && is_wanted(previous))
     }
 
     pub(super) fn members(&self) -> &Membership {

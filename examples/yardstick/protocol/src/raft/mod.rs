@@ -40,6 +40,8 @@ pub(crate) struct Raft {
     state: State,
     leader: Option<NodeId>,
     leader_heard_at: Instant,
+    /// Whether a candidate with an older log has asked for a vote, since this node last campaigned or heard a leader.
+    blocks_candidate: bool,
     /// The next heartbeat of a leader, or the election timeout of any other node.
     deadline: Instant,
     last_write: WriteSeq,
@@ -106,6 +108,7 @@ impl Raft {
             state: State::Follower,
             leader: None,
             leader_heard_at: now,
+            blocks_candidate: false,
             deadline: now,
             last_write,
             durable_write: WriteSeq::ZERO,

@@ -92,13 +92,15 @@ impl Raft {
     }
 
     /// Releases the reads whose round a quorum has answered. The reads that arrive during a round share the next one.
+    ///
+    /// A read also waits until its index is committed. The next leader's log may be shorter, so a follower could wait for it forever.
     pub(super) fn confirm_reads(&mut self) {
         while let State::Leader(leadership) = &self.state
             && let Some(oldest) = leadership.reads.front()
         {
             if leadership.round < oldest.round {
                 self.send_heartbeats();
-            } else if self.is_round_confirmed(leadership, oldest.round) {
+            } else if oldest.index <= self.commit && self.is_round_confirmed(leadership, oldest.round) {
                 self.release_oldest_read();
             } else {
                 return;

@@ -84,6 +84,7 @@ impl Raft {
         }));
         if self.commit < stored && leadership.term_start <= stored {
             self.commit = stored;
+            self.confirm_reads();
             self.continue_membership_change();
         }
     }
