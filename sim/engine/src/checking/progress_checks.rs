@@ -18,8 +18,9 @@ use seaworthy_core::types::{NodeId, Token};
 impl Checkers {
     /// Also checks availability.
     #[must_use]
-    pub fn with_availability_checks(mut self, patience: Patience) -> Self {
-        self.progress.availability = Some(Availability::new(self.observed.nodes().count(), patience));
+    pub fn with_availability_checks(mut self, patience: Patience, pre_vote: bool) -> Self {
+        self.progress.availability =
+            Some(Availability::new(self.observed.nodes().count(), patience, pre_vote));
         self
     }
 

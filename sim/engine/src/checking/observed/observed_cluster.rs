@@ -354,6 +354,12 @@ impl ObservedCluster {
         }
     }
 
+    /// Whether the committed configuration lacks `node`, or that of the latest leader, which need not wait for the commit.
+    fn is_left_out(&self, node: NodeId) -> bool {
+        !self.committed_log.configurations.latest().1.contains(node)
+            || self.leaders.latest().is_some_and(|(_, leader)| !self.node(leader).membership.contains(node))
+    }
+
     /// Records a step. All indices in `view` were checked against the log before.
     pub(crate) fn step(&mut self, view: &View, at: Time) {
         self.environment.now = at;
@@ -362,7 +368,7 @@ impl ObservedCluster {
             self.environment.on_append(view.node);
         }
         if view.role == Role::Candidate
-            && !self.committed_log.configurations.latest().1.contains(view.node)
+            && self.is_left_out(view.node)
             && !self.node(view.node).knows_of_its_removal()
         {
             self.environment.removed_campaigned_at = at;

@@ -1,7 +1,7 @@
 //! The health of the hosts and links, and when the nodes last did what gives a cluster time again.
 
 use crate::base::health::{Health, HostGrade};
-use crate::base::node_sets::{NodeSet, only};
+use crate::base::node_sets::{NodeSet, only, position};
 use crate::base::time::Time;
 use seaworthy_core::types::{NodeId, Term};
 
@@ -15,7 +15,9 @@ pub(crate) struct ObservedEnvironment {
     pub(crate) reconfigured_at: Time,
     /// The time of the latest step of a leader.
     pub(crate) led_at: Time,
-    /// When a server last campaigned that cannot know of its committed removal.
+    /// For each node, when it last appended entries.
+    pub(crate) appended_at: Vec<Time>,
+    /// When a server last campaigned that cannot know of its removal, because no leader sends it anything.
     pub(crate) removed_campaigned_at: Time,
     /// The last node that was told to transfer its leadership, with its term at that time.
     pub(crate) told_to_transfer: Option<(Term, NodeId)>,
@@ -32,6 +34,7 @@ impl ObservedEnvironment {
             health: Health::new(nodes),
             reconfigured_at: Time::ZERO,
             led_at: Time::ZERO,
+            appended_at: vec![Time::ZERO; nodes],
             removed_campaigned_at: Time::ZERO,
             told_to_transfer: None,
             stalled: 0,
@@ -46,6 +49,7 @@ impl ObservedEnvironment {
 
     /// A node has appended entries in its latest step.
     pub(super) fn on_append(&mut self, node: NodeId) {
+        self.appended_at[position(node)] = self.now;
         if !self.has_working_disk(node) && self.stalled & only(node) == 0 {
             (self.stalled, self.stalled_at) = (self.stalled | only(node), self.now);
         }

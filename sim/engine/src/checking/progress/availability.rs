@@ -13,13 +13,16 @@
 //! - A quorum of the committed configuration, and of every one in use, **works**: its nodes run, their disks are fast
 //!   enough, each lacks at most a few committed entries, and every message between two of them arrives in time. So the
 //!   one with the newest log can be elected, and can commit. This was also true when the requests arrived: a node may
-//!   still have been catching up.
+//!   still have been catching up. A node that is still taking a new leader's backlog does not work yet either, because the
+//!   leader commits nothing before a quorum has all of it (Raft §5.4.2).
+//! - Without PreVote, that quorum has a leader, or its voters know the one with the newest log as a voter. One that does not
+//!   raises its term without telling it.
 //! - Each node that hears a quorum also reaches a quorum with disks that work. Otherwise a leader may stay that commits
 //!   nothing: those who answer it protect it (thesis §6.2), although their disks hang.
 //! - A leader that hears a quorum also hears one in time. CheckQuorum counts late answers too, so that such a leader
 //!   stays, and each request takes as long as these answers.
 //!
-//! The last three are the limits of Raft itself. The scenarios in `limits` show what happens beyond them.
+//! The last four are the limits of Raft itself. The scenarios in `limits` show what happens beyond them.
 
 use crate::base::excuse::{Attempts, Excuse};
 use crate::base::health::{HostGrade, LastFault, LinkGrade};
@@ -35,10 +38,15 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{LogIndex, NodeId};
 
+/// The most entries that a node of a working quorum may lack. Each may take a message of its own, and a message up to a quarter of
+/// an election timeout.
+const MISSING_ENTRIES_MAX: u64 = 8;
+
 /// The requests that the cluster has answered, and those that it has not.
 #[derive(Clone, Debug)]
 pub(crate) struct Availability {
     patience: Patience,
+    pre_vote: bool,
     reads: Progress,
     writes: Progress,
     pub(super) attempts: Attempts,
@@ -72,7 +80,7 @@ struct Progress {
 const NEW_LEADERS: u32 = 2;
 
 impl Availability {
-    pub(crate) fn new(nodes: usize, patience: Patience) -> Self {
+    pub(crate) fn new(nodes: usize, patience: Patience, pre_vote: bool) -> Self {
         let progress = Progress {
             answered_at: Time::ZERO,
             asked_at: vec![Time::ZERO; nodes],
@@ -82,6 +90,7 @@ impl Availability {
         };
         Self {
             patience,
+            pre_vote,
             reads: progress.clone(),
             writes: progress,
             attempts: Attempts::default(),
@@ -130,16 +139,16 @@ impl Availability {
         asks: RequestKind,
     ) -> Result<(), Violation> {
         let (now, patience) = (observed.environment.now, self.patience);
+        let pre_vote = self.pre_vote;
+        let working_quorum = || working_quorum(observed, patience, pre_vote);
         let unchanged_since =
             observed.environment.health.changed_at.max(observed.environment.reconfigured_at);
         if self.next_attempt <= now && self.attempts.are_needed() && self.progress(asks).is_some() {
             self.next_attempt = now + Span(patience.answer.0 / 4);
             let had_time = LastFault::change(unchanged_since)
                 .is_over_for(Span(patience.election.0 + patience.answer.0), now);
-            self.attempts.count(
-                now,
-                had_time.and_then(|()| working_quorum(observed).map(drop).ok_or(Excuse::NoQuorum)),
-            );
+            self.attempts
+                .count(now, had_time.and_then(|()| working_quorum().map(drop).ok_or(Excuse::NoQuorum)));
         }
         let Some(progress) = self.progress(asks) else { return Ok(()) };
         let led_from = unchanged_since.max(progress.answered_at) + patience.election;
@@ -152,7 +161,7 @@ impl Availability {
         let asked_at = &mut progress.asked_at[position(node)];
         if *asked_at < led_from {
             *asked_at = now;
-            if working_quorum(observed).is_none() {
+            if working_quorum().is_none() {
                 progress.asked_without_quorum_at = Some(now);
             }
         }
@@ -164,7 +173,7 @@ impl Availability {
             return Ok(());
         }
         let has_worked_since_asked = progress.asked_without_quorum_at.is_none_or(|at| at < led_from);
-        let Some(working) = working_quorum(observed).filter(|_| has_worked_since_asked) else {
+        let Some(working) = working_quorum().filter(|_| has_worked_since_asked) else {
             // To ask again at each request would cost time, and the answer changes only with the logs.
             progress.answered_at = now;
             return Ok(());
@@ -202,7 +211,7 @@ fn responding_voters(observed: &ObservedCluster) -> impl Iterator<Item = &Observ
 
 /// Nodes that work, reach each other, and are a quorum of every configuration in use. `None` if there are none, or if
 /// a leader may stay that cannot commit in time.
-fn working_quorum(observed: &ObservedCluster) -> Option<Vec<NodeId>> {
+fn working_quorum(observed: &ObservedCluster, patience: Patience, pre_vote: bool) -> Option<Vec<NodeId>> {
     let health = &observed.environment.health;
     let committed = observed.committed_log.end();
     let quorums = &observed.design.quorums;
@@ -231,20 +240,43 @@ fn working_quorum(observed: &ObservedCluster) -> Option<Vec<NodeId>> {
     // No voter may respond at all, and a blank node has no configuration.
     let configurations: Vec<&Membership> =
         in_use.chain([observed.committed_log.configurations.latest().1]).collect();
-    let quorum = (1..=persists).filter(|set| set & !persists == 0).find(|set| {
+    let ready = those_of(persists, |node| !takes_backlog(observed, observed.node(node), patience));
+    let quorum = (1..=ready).filter(|set| set & !ready == 0).find(|set| {
         members(*set).all(|member| set & !connected[position(member)] == 0 && catches_up_soon(member, *set))
             && configurations.iter().all(|membership| suffices(membership, *set))
             // A leader that has appended its own removal is no voter by it, but its log may be the newest.
             && members(*set).all(|member| suffices(&observed.node(member).membership, *set))
+            && (pre_vote || !has_unknown_candidate(observed, *set))
     })?;
     Some(members(quorum).collect())
+}
+
+/// Whether `node` is far behind a leader, has no entry of that leader's term yet, and is still appending.
+fn takes_backlog(observed: &ObservedCluster, node: &ObservedNode, patience: Patience) -> bool {
+    let last = node.last_view.last;
+    let is_far_ahead = |leader: &ObservedNode| {
+        last.term < leader.last_view.term
+            && last.index.0 + MISSING_ENTRIES_MAX < leader.last_view.last.index.0
+    };
+    observed.environment.now < observed.environment.appended_at[position(node.id)] + patience.answer
+        && observed.nodes().any(|leader| leader.leads() && is_far_ahead(leader))
+}
+
+/// Whether none of `set` leads, and each of its voters with the newest log is unknown to another voter.
+fn has_unknown_candidate(observed: &ObservedCluster, set: NodeSet) -> bool {
+    let nodes = || members(set).map(|node| observed.node(node));
+    let voters = || nodes().filter(|node| !node.is_blank() && node.membership.voters.contains(node.id));
+    let newest = voters().map(|node| node.last_view.last).max();
+    let is_unknown =
+        |candidate: &ObservedNode| voters().any(|rival| !rival.membership.voters.contains(candidate.id));
+    newest.is_some()
+        && !nodes().any(ObservedNode::leads)
+        && voters().filter(|node| Some(node.last_view.last) == newest).all(is_unknown)
 }
 
 /// Whether a leader with the log of `leader` can soon bring `node` up to the index `committed`: few entries are
 /// missing, and `leader` still has them, so that no snapshot is needed.
 fn catches_up_soon(node: &ObservedNode, leader: &ObservedNode, committed: LogIndex) -> bool {
-    /// Each entry may take a message of its own, and a message up to a quarter of an election timeout.
-    const ENTRIES: u64 = 8;
     let last = node.last_view.last.index;
-    committed.0 <= last.0 + ENTRIES && (committed <= last || leader.disk_base <= last)
+    committed.0 <= last.0 + MISSING_ENTRIES_MAX && (committed <= last || leader.disk_base <= last)
 }

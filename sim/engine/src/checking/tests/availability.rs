@@ -1,5 +1,6 @@
 //! Requests are answered while faults last, if a majority works and its members reach each other.
 
+use super::membership::voters;
 use super::scripted_cluster::ScriptedCluster;
 use crate::base::health::{Grades, HostGrade, LinkGrade};
 use crate::base::node_sets::NodeSet;
@@ -11,14 +12,15 @@ use seaworthy_core::raft::ReadMode;
 
 const READ: RequestKind = RequestKind::Read(ReadMode::Leader);
 
+const PATIENCE: Patience = Patience { election: Span(100), answer: Span(10) };
+
 /// Links in both directions: those of a leader that reaches only n2, and of a majority that is connected.
 const OLD_LEADER_KEEPS_ONE_LINK: &[(usize, usize)] = &[(1, 2), (2, 3), (2, 4), (3, 4)];
 
 /// Five nodes of which n1 leads. Since 1,000 ns there are only these `links`, and the disks of `hanging` do not work.
 fn disturbed(links: &[(usize, usize)], hanging: &[usize]) -> ScriptedCluster {
-    let patience = Patience { election: Span(100), answer: Span(10) };
     let mut cluster =
-        ScriptedCluster::new(5).map_checkers(|checkers| checkers.with_availability_checks(patience));
+        ScriptedCluster::new(5).map_checkers(|checkers| checkers.with_availability_checks(PATIENCE, true));
     cluster.elect(1, &[2, 3]);
     cluster.now = Time(1_000);
     change_environment(&mut cluster, links, hanging);
@@ -176,4 +178,49 @@ fn a_leader_that_is_elected_too_late_is_no_excuse() {
     cluster.elect(3, &[2, 4]);
     ask(&mut cluster, 1_111, &[1], READ);
     cluster.assert_violation(Availability, "no node has answered a read");
+}
+
+#[test]
+fn a_quorum_may_take_the_backlog_of_a_new_leader_for_as_long_as_it_keeps_appending() {
+    let mut cluster = disturbed(&[(1, 2), (1, 3), (2, 3)], &[]);
+    (0..30).for_each(|_| cluster.propose(1));
+    cluster.elect(1, &[2, 3]);
+    for round in 0..10 {
+        cluster.now = Time(1_100 + 10 * round);
+        cluster.replicate(1, 2, round + 1);
+        ask(&mut cluster, 1_100 + 10 * round, &[1, 2, 3, 4, 5], READ);
+    }
+    cluster.assert_no_violation();
+    ask(&mut cluster, 1_400, &[1, 2, 3, 4, 5], READ);
+    ask(&mut cluster, 1_410, &[1], READ);
+    cluster.assert_violation(Availability, "no node has answered a read");
+}
+
+#[test]
+fn without_pre_vote_a_candidate_that_a_voter_does_not_know_need_not_win() {
+    let is_accused_with = |pre_vote| {
+        let mut cluster = ScriptedCluster::with_spares(3, 2)
+            .map_checkers(|checkers| checkers.with_availability_checks(PATIENCE, pre_vote));
+        cluster.elect(1, &[2]);
+        cluster.sync(1);
+        cluster.catch_up(1, 2);
+        cluster.catch_up(1, 3);
+        cluster.commit(1, 1);
+        cluster.take_snapshot(1);
+        cluster.sync(1);
+        cluster.reconfigure(1, &voters([1, 2, 3, 4]));
+        cluster.install(1, 4);
+        cluster.catch_up(1, 4);
+        cluster.crash(1, 0);
+        cluster.now = Time(1_000);
+        let mut grades = grades(&[(2, 3), (2, 4), (3, 4)], &[]);
+        grades.hosts[0].0 = HostGrade::Stopped;
+        cluster.observe(&Observation::Graded { at: cluster.now, grades: &grades });
+        cluster.assert_no_violation();
+        ask(&mut cluster, 1_100, &[2, 3, 4], READ);
+        ask(&mut cluster, 1_110, &[2], READ);
+        cluster.found().is_some()
+    };
+    assert!(is_accused_with(true));
+    assert!(!is_accused_with(false));
 }

@@ -1,5 +1,6 @@
 //! A leader that nothing disturbs keeps its leadership.
 
+use super::membership::voters;
 use super::scripted_cluster::ScriptedCluster;
 use crate::base::excuse::Excuse;
 use crate::base::health::Grades;
@@ -61,4 +62,22 @@ fn a_change_of_leader_during_or_after_a_disturbance_is_correct() {
     cluster.now = Time(1_500);
     cluster.adopt(1, 2, None);
     cluster.assert_no_violation();
+}
+
+#[test]
+fn a_server_whose_removal_is_not_committed_yet_may_depose_the_leader() {
+    let is_accused_after_campaign_of = |candidate| {
+        let mut cluster = led(true);
+        cluster.sync(1);
+        cluster.catch_up(1, 2);
+        cluster.commit(1, 1);
+        cluster.reconfigure(1, &voters([1, 2]));
+        cluster.now = Time(2_000);
+        cluster.campaign(candidate);
+        cluster.assert_no_violation();
+        cluster.adopt(1, 2, None);
+        cluster.found().is_some()
+    };
+    assert!(!is_accused_after_campaign_of(3));
+    assert!(is_accused_after_campaign_of(2));
 }

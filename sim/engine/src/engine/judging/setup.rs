@@ -67,7 +67,8 @@ pub(super) fn checkers(
     if scenario.cluster.uses_check_quorum(&declaration.capabilities)
         || scenario.expects_violation_of(Property::Availability)
     {
-        checkers = checkers.with_availability_checks(patience);
+        checkers = checkers
+            .with_availability_checks(patience, scenario.cluster.uses_pre_vote(&declaration.capabilities));
     }
     if declaration.capabilities.shows_raft_state() {
         let reads = declaration.checks(Property::Linearizability).then(|| leases(scenario, declaration));
