@@ -21,7 +21,7 @@ impl RaftLibrary for Raft {
     type Message = Message;
 
     fn design() -> Design {
-        Design::new().blocking_sync()
+        Design::new().blocking_sync().learners_campaign()
     }
 
     fn start(boot: &Boot<'_>, io: &mut Io<'_, Self>) -> Self {

@@ -72,6 +72,15 @@ mod your_protocol {
 }
 
 #[expect(dead_code, reason = "it only has to compile")]
+mod your_raft {
+    use super::*;
+
+    fn design() -> Design {
+        Design::new().blocking_sync()
+    }
+}
+
+#[expect(dead_code, reason = "it only has to compile")]
 mod operations {
     use super::*;
 

@@ -26,9 +26,14 @@ fn the_glue_needs_only_the_dependency_of_the_starter() {
 
 #[test]
 fn without_its_bugs_it_passes_written_and_random_scenarios() {
-    for name in
-        ["every-feature", "read-at-a-new-leader", "late-read-round", "lost-timeout-now", "entry-is-replaced"]
-    {
+    for name in [
+        "every-feature",
+        "read-at-a-new-leader",
+        "late-read-round",
+        "lost-timeout-now",
+        "entry-is-replaced",
+        "learner-has-the-newest-log",
+    ] {
         Sweep::<Node>::file(format!("scenarios/full_raft/{name}.json")).seeds(0..3).assert_holds();
     }
     Sweep::<Node>::random().seeds(0..2).assert_holds();

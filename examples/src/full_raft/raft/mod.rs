@@ -99,6 +99,8 @@ pub struct Raft {
     pub deadline: Instant,
     pub outputs: Vec<Output>,
     votes: BTreeSet<NodeId>,
+    /// Whether it has refused a candidate with an older log, since it last campaigned or heard a leader.
+    blocks_candidate: bool,
     /// The index of the no-op with which this leader began its term.
     term_start: LogIndex,
     /// The number of the last round of probes in this term.
@@ -123,6 +125,7 @@ impl Raft {
             deadline: now,
             outputs: Vec::new(),
             votes: BTreeSet::new(),
+            blocks_candidate: false,
             term_start: LogIndex::ZERO,
             round: 0,
             reads: VecDeque::new(),
@@ -156,6 +159,7 @@ impl Raft {
         let is_old = term < self.term();
         if !is_old && matches!(body, Body::Append { .. } | Body::Snapshot(_) | Body::Probe { .. }) {
             self.follow(Some(from));
+            self.blocks_candidate = false;
             self.restart_election_timer();
         }
         match body {
@@ -194,6 +198,7 @@ impl Raft {
         }
         self.store_vote(Term(self.term().0 + 1), Some(self.config.id));
         self.role = Role::Candidate;
+        self.blocks_candidate = false;
         self.leader = None;
         self.votes.clear();
         for voter in self.voters().to_vec() {
@@ -205,6 +210,7 @@ impl Raft {
     }
 
     fn on_request_vote(&mut self, candidate: NodeId, last: EntryId) {
+        self.blocks_candidate |= last < self.disk.last();
         let granted =
             self.disk.last() <= last && self.disk.hard_state().vote.is_none_or(|vote| vote == candidate);
         if granted {

@@ -40,15 +40,21 @@ impl Raft {
         }
     }
 
-    /// A node that is being removed may be the only one that can commit its removal (thesis §4.2.2).
+    /// A node that is being removed may be the only one that can commit its removal (thesis §4.2.2). A learner may have the
+    /// only log that can win, if a candidate counts it as a voter because of a promotion that no other node knows.
     pub(super) fn may_campaign(&self) -> bool {
-        let is_voter = |members: &Membership| members.voters.contains(self.config.id);
-        is_voter(&self.members)
-            || self.commit < self.members_index && is_voter(self.configuration_before(self.members_index))
+        let id = self.config.id;
+        let allows = |members: &Membership| {
+            members.voters.contains(id) || self.blocks_candidate && members.contains(id)
+        };
+        allows(&self.members)
+            || self.commit < self.members_index && allows(self.configuration_before(self.members_index))
     }
 
+    /// A leader without a vote first commits an entry, so that a voter has its whole log and can win.
     pub(super) fn step_down_if_removed(&mut self) {
-        if self.members_index <= self.commit && !self.voters().contains(&self.config.id) {
+        if self.members_index.max(self.term_start) <= self.commit && !self.voters().contains(&self.config.id)
+        {
             self.follow(None);
         }
     }
