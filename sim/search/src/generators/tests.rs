@@ -165,3 +165,21 @@ fn every_generator_of_the_mix_has_learners_even_clusters_and_demotions() {
         );
     }
 }
+
+#[test]
+fn our_raft_passes_its_mutants() {
+    for seed in 0..40 {
+        assert_eq!(run(&MUTANTS.scenario(seed, &FULL_RAFT), seed).verdict, Verdict::Ok, "seed {seed}");
+    }
+}
+
+#[test]
+fn a_mutant_keeps_the_actions_of_its_parent_in_their_order_and_adds_more() {
+    for seed in 0..40 {
+        let parent = MUTANTS.script(seed, &FULL_RAFT, &[]).finish("parent");
+        let mutant = MUTANTS.scenario(seed, &FULL_RAFT);
+        let mut events = mutant.timeline.iter();
+        assert!(parent.timeline.iter().all(|kept| events.any(|event| event == kept)), "seed {seed}");
+        assert!(parent.timeline.len() < mutant.timeline.len(), "seed {seed}");
+    }
+}
