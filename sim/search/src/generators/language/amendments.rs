@@ -6,7 +6,7 @@ use super::script::{LATENCY, Script};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::scenarios::model::{Action, Distribution, Rule, TimelineEvent, Verdict, Workload};
-use crate::scenarios::scalar::{Ppm, Target};
+use crate::scenarios::scalar::{MAX_SPAN, Ppm, Target};
 use crate::scenarios::{Scenario, SystemDescription};
 
 /// An action comes before a step at the same time, so it follows a step only after this.
@@ -56,9 +56,12 @@ impl<'a> Script<'a> {
     }
 
     /// Adds the moves, which begin `at` a time, to `scenario`, and leaves out those that don't suit it. Its faults then last at
-    /// least until the moves have ended.
+    /// least until the moves have ended. No moves suit it if that would be longer than a run may be.
     pub(crate) fn add_to(self, scenario: &mut Scenario, at: Span) {
         let (mut timeline, rules, end) = self.schedule.finish();
+        if MAX_SPAN < end {
+            return;
+        }
         fit_to(scenario, at, &mut timeline);
         self.system.adapt_commands(&mut timeline, &scenario.operations, self.seed);
         add_rules(scenario, rules);
@@ -123,7 +126,7 @@ fn fit_to(scenario: &Scenario, at: Span, added: &mut Vec<TimelineEvent>) {
 fn add_rules(scenario: &mut Scenario, rules: Vec<Rule>) {
     for rule in &rules {
         if let Verdict::Delay(delay) = rule.verdict {
-            scenario.liveness.within.0 += delay.0;
+            extend_recovery(scenario, delay);
         }
     }
     // The first rule that matches decides.
@@ -139,7 +142,7 @@ fn add_events(scenario: &mut Scenario, events: Vec<TimelineEvent>) {
         if client_of(&event).is_some()
             && scenario.timeline.iter().any(|other| client_of(other) == client_of(&event))
         {
-            scenario.liveness.within.0 += attempt.0 * scenario.cluster.servers();
+            extend_recovery(scenario, Span(attempt.0 * scenario.cluster.servers()));
         }
         let position =
             scenario.timeline.iter().rposition(|other| other.at <= event.at).map_or(0, |last| last + 1);
@@ -151,12 +154,16 @@ fn add_events(scenario: &mut Scenario, events: Vec<TimelineEvent>) {
 /// behind.
 fn set_duration(scenario: &mut Scenario, duration: Span) {
     let before = std::mem::replace(&mut scenario.duration, duration);
-    scenario.liveness.within.0 += duration.0.saturating_sub(before.0);
+    extend_recovery(scenario, Span(duration.0.saturating_sub(before.0)));
     if let Some(workload) = &mut scenario.workload {
         for time in [Some(&mut workload.start), workload.stop.as_mut()].into_iter().flatten() {
             *time = if *time == before { duration } else { duration.min(*time) };
         }
     }
+}
+
+fn extend_recovery(Scenario { liveness, .. }: &mut Scenario, extra: Span) {
+    liveness.within = Span(liveness.within.0 + extra.0).min(MAX_SPAN);
 }
 
 fn client_of(event: &TimelineEvent) -> Option<u32> {
