@@ -25,7 +25,8 @@ fn main() -> io::Result<()> {
     println!("cargo::rerun-if-changed=build.rs");
     println!("cargo::rustc-env=SEAWORTHY_ORIGIN={}", origin(&manifest));
     println!("cargo::rustc-env=SEAWORTHY_INCLUDED={}", included.display());
-    println!("cargo::rustc-env=SEAWORTHY_PROFILE={}", env::var("PROFILE").expect("cargo sets it"));
+    let profile = env::var_os("PROFILE").expect("cargo sets it");
+    println!("cargo::rustc-env=SEAWORTHY_PROFILE={}", profile.display());
     let out = PathBuf::from(env::var_os("OUT_DIR").expect("cargo sets it"));
     for list in ["python/files", "typescript/files", "java/files", "go/files", "go/tool-files"] {
         let code = sdk_files(&included.join(format!("sdk/{list}.txt")))?;

@@ -39,7 +39,7 @@ Counts = dict[str, Count]
 
 
 def pooled_ratio(counts: Counts, baseline: Counts, bugs: list[str] | None = None) -> float | None:
-    """The Mantel-Haenszel ratio of the rates, which allows for different times. `None` if there is no failure at all."""
+    """The Mantel-Haenszel ratio of the rates, which allows for different times. `None` if nothing has failed."""
     above = below = 0.0
     for bug in counts if bugs is None else bugs:
         one, other = counts[bug], baseline[bug]
@@ -53,7 +53,7 @@ def pooled_ratio(counts: Counts, baseline: Counts, bugs: list[str] | None = None
 def ratio_interval(counts: Counts, baseline: Counts) -> tuple[float, float]:
     """A 95 % interval from resampling the bugs, so that it says what to expect of other bugs of their kind.
 
-    It is never narrower than the chance of the counts alone allows. Resampling would show no doubt at all about a single bug.
+    It is never narrower than the chance of the counts alone allows, because resampling shows no doubt about one bug.
     """
     draw = random.Random(0)
     samples = (pooled_ratio(counts, baseline, draw.choices(list(counts), k=len(counts))) for _ in range(RESAMPLES))
@@ -68,7 +68,7 @@ def ratio_interval(counts: Counts, baseline: Counts) -> tuple[float, float]:
 
 
 def hardest_third(counts: Counts, baseline: Counts) -> list[str]:
-    """Of the bugs that either search has found, those with the lowest rates. Ranking by one search would favour the other."""
+    """Of the bugs that were found, those with the lowest joint rates. Ranking by one search would favour the other."""
     both = {bug: count + baseline[bug] for bug, count in counts.items()}
     found = sorted((bug for bug, count in both.items() if count.failures), key=lambda bug: both[bug].rate())
     return found[: math.ceil(len(found) / 3)]

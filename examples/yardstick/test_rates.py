@@ -30,7 +30,8 @@ class Rates(unittest.TestCase):
         rates = [0.02 * 1.3**number for number in range(12)]
 
         def gains(factor):
-            pairs = ([simulated(draw, [times * rate for rate in rates], 120) for times in (factor, 1)] for _ in range(20))
+            better = [factor * rate for rate in rates]
+            pairs = ((simulated(draw, better, 120), simulated(draw, rates, 120)) for _ in range(20))
             return sum(1 < ratio_interval(*pair)[0] for pair in pairs)
 
         self.assertGreaterEqual(gains(2), 18)

@@ -1,5 +1,5 @@
 //! The line that a search prints for each failure while `examples/yardstick/measure` counts them.
-#![allow(clippy::disallowed_methods, reason = "the time is only printed")]
+#![allow(clippy::disallowed_types, reason = "the time is only printed")]
 
 use crate::scenarios::Scenario;
 use crate::search::sweep::Origin;
