@@ -1,26 +1,28 @@
 //! Processes or threads by their ids.
 
 use super::Pid;
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 use std::ops::Index;
 
 /// Like a `BTreeMap`, but a lookup takes constant time. Each system call needs many.
 pub(crate) struct Table<T> {
-    slots: Vec<Option<Box<T>>>,
+    /// By the distance from `first`. The ids of a node may begin in the thousands.
+    slots: VecDeque<Option<Box<T>>>,
+    first: Pid,
     ids: BTreeSet<Pid>,
 }
 
 impl<T> Table<T> {
     pub(crate) fn new() -> Self {
-        Self { slots: Vec::new(), ids: BTreeSet::new() }
+        Self { slots: VecDeque::new(), first: 0, ids: BTreeSet::new() }
     }
 
     pub(crate) fn get(&self, id: &Pid) -> Option<&T> {
-        self.slots.get(*id as usize)?.as_deref()
+        self.slots.get(id.wrapping_sub(self.first) as usize)?.as_deref()
     }
 
     pub(crate) fn get_mut(&mut self, id: &Pid) -> Option<&mut T> {
-        self.slots.get_mut(*id as usize)?.as_deref_mut()
+        self.slots.get_mut(id.wrapping_sub(self.first) as usize)?.as_deref_mut()
     }
 
     pub(crate) fn contains_key(&self, id: &Pid) -> bool {
@@ -28,14 +30,22 @@ impl<T> Table<T> {
     }
 
     pub(super) fn insert(&mut self, id: Pid, item: Box<T>) {
-        self.slots.resize_with(self.slots.len().max(id as usize + 1), || None);
-        self.slots[id as usize] = Some(item);
+        if self.slots.is_empty() {
+            self.first = id;
+        }
+        while id < self.first {
+            self.slots.push_front(None);
+            self.first -= 1;
+        }
+        let position = (id - self.first) as usize;
+        self.slots.resize_with(self.slots.len().max(position + 1), || None);
+        self.slots[position] = Some(item);
         self.ids.insert(id);
     }
 
     pub(super) fn remove(&mut self, id: &Pid) -> Option<Box<T>> {
         self.ids.remove(id);
-        self.slots.get_mut(*id as usize)?.take()
+        self.slots.get_mut(id.wrapping_sub(self.first) as usize)?.take()
     }
 
     pub(crate) fn len(&self) -> usize {

@@ -96,8 +96,8 @@ impl Model {
                 0,
                 0,
             ],
-            // Its one descriptor refers to leaf 4.
-            (2, _) => [0xff01, 0, 0, 0],
+            // The codes of `CACHES`. A reference to leaf 4 would take glibc four times as many traps at each start.
+            (2, _) => [0x2130_2c01, 0x29, 0, 0],
             (4, 0..4) => {
                 let (kind, level, size) = CACHES[subleaf as usize];
                 let users = if level == 3 { cores } else { 1 };

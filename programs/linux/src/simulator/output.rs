@@ -35,7 +35,7 @@ pub(crate) struct Output {
     pub(crate) real_folder: PathBuf,
     /// The items of each field that is a list, as JSON with a comma before each.
     lists: BTreeMap<&'static str, Vec<u8>>,
-    fields: BTreeMap<String, Value>,
+    fields: BTreeMap<&'static str, Value>,
     ending: Option<Ending>,
     pub(crate) keeps_log: bool,
     max_log: u64,
@@ -105,8 +105,8 @@ impl Output {
     }
 
     /// Sets a field of this output only.
-    pub(crate) fn set(&mut self, field: &str, value: Value) {
-        self.fields.insert(field.to_owned(), value);
+    pub(crate) fn set(&mut self, field: &'static str, value: Value) {
+        self.fields.insert(field, value);
     }
 
     /// Makes this output the last one. The first reason counts.
@@ -253,7 +253,7 @@ impl Output {
             line.push(b',');
             append(line, &field);
             line.push(b':');
-            append_value(line, &field, value.to_string().as_bytes());
+            append_value(line, field, value.to_string().as_bytes());
         }
         line.extend_from_slice(b"}\n");
         self.size = 0;

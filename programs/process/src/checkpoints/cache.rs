@@ -1,10 +1,10 @@
 //! The outputs and the checkpoints of one program, which all runs share. It forgets what the last runs have not used.
 
 use crate::child::Child;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, btree_map};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard};
 use std::time::Duration;
-use xxhash_rust::xxh3::Xxh3;
+use xxhash_rust::xxh3::xxh3_128;
 
 /// An entry is dropped when so many runs have ended since its last use.
 const RUNS_UNUSED_MAX: u64 = 16;
@@ -71,10 +71,7 @@ impl Position {
     pub(super) const START: Self = Self(0);
 
     pub(super) fn after(self, input: &str) -> Self {
-        let mut hash = Xxh3::new();
-        hash.update(&self.0.to_le_bytes());
-        hash.update(input.as_bytes());
-        Self(hash.digest128())
+        Self(xxh3_128([self.0, xxh3_128(input.as_bytes())].map(u128::to_le_bytes).as_flattened()))
     }
 }
 
@@ -103,8 +100,10 @@ impl Cache {
         let Entries { steps, output_bytes, ended_runs, .. } = &mut *self.entries();
         let bytes = *output_bytes + STEP_BYTES + step.output.len();
         let most = if is_shared { OUTPUT_BYTES_MAX } else { UNSHARED_OUTPUT_BYTES_MAX };
-        if bytes <= most && !steps.contains_key(&position) {
-            steps.insert(position, Entry { value: Arc::new(step), used: *ended_runs });
+        if bytes <= most
+            && let btree_map::Entry::Vacant(place) = steps.entry(position)
+        {
+            place.insert(Entry { value: Arc::new(step), used: *ended_runs });
             *output_bytes = bytes;
         }
     }

@@ -105,7 +105,7 @@ impl LogLine {
 
 /// Whether a list with spaces between its words has this one, in any case.
 pub fn is_among(word: &str, list: &str) -> bool {
-    list.split(' ').any(|listed| listed.eq_ignore_ascii_case(word))
+    list.as_bytes().split(|byte| *byte == b' ').any(|listed| listed.eq_ignore_ascii_case(word.as_bytes()))
 }
 
 #[cfg(test)]
