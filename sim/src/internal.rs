@@ -51,5 +51,5 @@ pub mod injected_bug_search {
 
 #[cfg(feature = "process")]
 pub mod process {
-    pub use seaworthy_systems::process::{HOST_ARGUMENT, ProcessSystem, use_this_program_as_host};
+    pub use seaworthy_systems::process::{HOST_ARGUMENT, HostTraps, ProcessSystem, use_this_program_as_host};
 }

@@ -16,5 +16,11 @@ fn main() -> std::process::ExitCode {
         return seaworthy_linux::main();
     }
     use_this_program_as_host();
+    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    seaworthy_sim::internal::process::HostTraps {
+        set: seaworthy_linux::set_traps,
+        clock: seaworthy_linux::monotonic_time,
+    }
+    .install();
     seaworthy_sim::run::Simulator::default().main()
 }

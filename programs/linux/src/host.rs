@@ -7,9 +7,10 @@ use crate::io;
 use crate::kernel::Kernel;
 use crate::outcome::Stop;
 use crate::real::{confinement, heap, turns, vdso};
+use crate::simulator::checkpoints;
 use crate::simulator::connection::Connection;
 use crate::simulator::output::Ending;
-use crate::simulator::protocol::{Input, InputKind, Inspect, Start};
+use crate::simulator::protocol::{CheckpointRequest, Input, InputKind, Inspect, Start};
 use seaworthy_wire::inspection::Order;
 use seaworthy_wire::platform::{EXPLAINED_FAILURE, rejection};
 use serde_json::json;
@@ -43,7 +44,7 @@ pub fn main() -> ExitCode {
         turns::abandon(format!("{}\n", json!({"internal_error": text})).as_bytes());
     }));
     let mut connection = Connection::default();
-    let (mut orders, mut script) = (Vec::new(), None);
+    let (mut orders, mut script, mut simulator_traps) = (Vec::new(), None, false);
     let mut start: Start = loop {
         connection.receive();
         match connection.parse::<Input>().kind {
@@ -60,9 +61,13 @@ pub fn main() -> ExitCode {
                 Ok(()) => json!({}),
                 Err(error) => json!({"error": error.to_string()}),
             }),
-            InputKind::Request | InputKind::Checkpoint | InputKind::Other => {
-                connection.send_value(&json!({}))
+            InputKind::Checkpoint => {
+                let request: CheckpointRequest = connection.parse();
+                simulator_traps = request.simulator_traps;
+                let result = checkpoints::launch(&request);
+                checkpoints::answer(&mut connection, result);
             }
+            InputKind::Request | InputKind::Other => connection.send_value(&json!({})),
         }
     };
     // The simulator names a role for a client too.
@@ -73,6 +78,9 @@ pub fn main() -> ExitCode {
     let (machine, stall_points) =
         (launch.machine(&start), launch.commands.stall_points(launch.commands.role_of_host(start.node)));
     let mut kernel = Box::new(Kernel::new(&start, machine, stall_points, driver, clock, connection));
+    if simulator_traps {
+        kernel.processor.trap_cpuid();
+    }
     orders.into_iter().for_each(|order| kernel.on_inspect(order));
     kernel.meet_faults_of_start(&start);
     match io::locate_inputs(&mut kernel, &launch.commands)

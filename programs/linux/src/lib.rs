@@ -34,7 +34,7 @@ cfg_if::cfg_if! {
         mod real;
 
         #[doc(hidden)]
-        pub use {host::main, real::heap::{Heap, heap}};
+        pub use {host::main, real::heap::{Heap, heap}, real::simulator_traps::{monotonic_time, set_traps}};
     } else {
         #[doc(hidden)]
         pub type Heap<Usual> = Usual;

@@ -1,11 +1,12 @@
 //! One process that has answered `hello`. Turns a missing output into a violation.
 
+use super::group::Group;
 use super::hello::{Hello, ReadHello};
 use super::input::{HELLO, RESET};
 use super::line::{QUOTED_MAX, invalid, quote, quote_line};
-use super::pipes::{Allowance, NoLine, Pipes};
+use super::pipes::{Allowance, NewPipes, NoLine, Pipes};
 use super::stopwatch::{Stopwatch, TimeLimit, Timeout};
-use super::{debugger, own_core};
+use super::{debugger, host_traps, own_core};
 use seaworthy_engine::base::property::{About, Property, Quoted, Violation};
 use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::engine::breakpoint::NextStep;
@@ -50,6 +51,8 @@ pub struct Child {
     field_of_nodes: &'static str,
     /// `None` unless it is the host of a server.
     limits: Option<ServerLimits>,
+    /// See [`ServerJson::launches`](super::design::ServerJson::launches).
+    pub(super) launches: bool,
     /// The limit of ours for which an output is missing, as the end of a sentence about the process.
     pub overrun: Option<String>,
 }
@@ -69,32 +72,41 @@ impl Child {
     /// The process for one start of a server's host. It gets no `hello`, which the group `launcher` has answered.
     pub(super) fn start_for_host(
         command: &str,
+        launches: bool,
         seed: u32,
         timeout: Duration,
         launcher: u32,
     ) -> Result<Self, Violation> {
         let limits = ServerLimits::in_force();
-        let allowance = Allowance {
-            // Base64 and JSON make the data longer.
-            line: LINE_BYTES_MAX + (limits.data.bytes + limits.log.bytes) / 2 * 3,
-            memory: Some(limits.memory.bytes),
-            launcher: Some(launcher),
-        };
         let mut variables = vec![(START_SEED, seed.to_string())];
         variables.extend(extent_store::path().map(|path| (STORE_VARIABLE, path)));
-        let child = Self::spawn(command, variables, timeout, allowance)?;
-        Ok(Self { limits: Some(limits), ..child })
+        let child = Self::spawn(command, variables, timeout, allowance_of_host(limits, Some(launcher)))?;
+        Ok(Self { limits: Some(limits), launches, ..child })
+    }
+
+    /// A copy of this host, which has had no `start`. It gets the limits that are in force now.
+    pub(super) fn launch(&mut self) -> Option<Self> {
+        let limits = ServerLimits::in_force();
+        self.limits = Some(limits);
+        self.pipes.allowance = allowance_of_host(limits, self.pipes.allowance.launcher);
+        self.copy().map(|(copy, _)| copy)
     }
 
     /// A second process in the state of this host, with the bytes that it may take. `None` if the host refuses or fails.
     pub(super) fn copy(&mut self) -> Option<(Self, u64)> {
-        let (pipes, ends) = Pipes::for_copy(self.pipes.allowance).ok()?;
-        let [stdin, stdout, stderr] = ends.paths();
-        let input = json!({"type": "copy", "stdin": stdin, "stdout": stdout, "stderr": stderr, "group": pipes.group(), "cores": own_core::allowed()});
+        let new = NewPipes::create().ok()?;
+        let [stdin, stdout, stderr] = new.paths();
+        let mut input = json!({"type": "copy", "stdin": stdin, "stdout": stdout, "stderr": stderr, "cores": own_core::allowed()});
+        let group = (!self.launches).then(Group::with_watchdog).transpose().ok()?;
+        match &group {
+            Some(group) => input["group"] = group.id().into(),
+            None => input["simulator_traps"] = host_traps::are_installed().into(),
+        }
         let line = self.exchange_outside_steps(&input.to_string());
-        let output: Value = serde_json::from_str(&line.ok()?).ok()?;
-        let copy = Self { pipes, overrun: None, ..*self };
-        (output["copied"] == true).then(|| (copy, output["memory"].as_u64().unwrap_or(0)))
+        let output = serde_json::from_str::<Value>(&line.ok()?).ok().filter(|it| it["copied"] == true)?;
+        let group = group.or_else(|| Group::led_by(output["process"].as_u64()?.try_into().ok()?))?;
+        let copy = Self { pipes: new.connected_to(group, self.pipes.allowance), overrun: None, ..*self };
+        Some((copy, output["memory"].as_u64().unwrap_or(0)))
     }
 
     fn spawn(
@@ -112,6 +124,7 @@ impl Child {
             slow_outputs_left: SLOW_OUTPUTS,
             field_of_nodes: "role",
             limits: None,
+            launches: false,
             overrun: None,
         })
     }
@@ -180,6 +193,7 @@ impl Child {
 
     /// Like `exchange`, but stops at a breakpoint so that the user can debug the step.
     pub(super) fn debug(&mut self, step: NextStep, input: &str, hello: &Hello) -> Result<String, Violation> {
+        host_traps::turn_off();
         if !hello.has_debugger {
             debugger::wait_for_user(step, self.pipes.group());
             return self.exchange(input);
@@ -266,6 +280,12 @@ impl Child {
         violation.detail.extend(last.iter().map(|line| quote("stderr", line)));
         violation
     }
+}
+
+fn allowance_of_host(limits: ServerLimits, launcher: Option<u32>) -> Allowance {
+    // Base64 and JSON make the data longer.
+    let line = LINE_BYTES_MAX + (limits.data.bytes + limits.log.bytes) / 2 * 3;
+    Allowance { line, memory: Some(limits.memory.bytes), launcher }
 }
 
 /// A shell reports the signal that killed its command as 128 plus the signal's number.

@@ -4,6 +4,7 @@ use super::batch::BatchedRun;
 use super::checkpoints::CachedRun;
 use super::child::Child;
 use super::hello::Hello;
+use super::host_traps;
 use super::input::InputLine;
 use super::kept_outputs::OutputLog;
 use super::line::internal_error_in;
@@ -96,7 +97,7 @@ pub struct Connection {
     transcribed: Version,
     transcript_bytes_left: usize,
     /// Only for hosts that can be copied. A fork keeps one thread, so they have no use for a second core.
-    _core: Option<OwnCore>,
+    core: Option<OwnCore>,
 }
 
 impl Program {
@@ -157,7 +158,7 @@ impl Connection {
             transcript: Vec::new(),
             transcribed: Version::New,
             transcript_bytes_left: 0,
-            _core: hello
+            core: hello
                 .server
                 .as_ref()
                 .filter(|server| server.copies == Some(true))
@@ -236,7 +237,7 @@ impl Connection {
             children.remove(&Some(host));
             run.start_host(host, seed);
         } else {
-            children.insert(Some(host), pool.start_for_host(hello, seed)?);
+            children.insert(Some(host), pool.process_for_host(hello, seed)?);
         }
         for order in inspection::current().iter().flat_map(|inspector| inspector.before_start(host.into())) {
             self.order(host, &order);
@@ -315,7 +316,7 @@ impl Connection {
                 if let Some(step) = run.recall(node, input) {
                     return parse(input, &step.output);
                 }
-                children.insert(key, run.resume(node, |seed| pool.start_for_host(hello, seed))?);
+                children.insert(key, run.resume(node, |seed| pool.process_for_host(hello, seed))?);
             }
             run.begin_step(node);
         }
@@ -328,6 +329,10 @@ impl Connection {
             children.insert(key, if is_new { pool.start_child()? } else { pool.take()? });
         }
         let child = children.get_mut(&key).expect("it was inserted");
+        // An inspector may start a debugger at any step.
+        if self.core.is_some() && child.launches && inspection::current().is_none() {
+            host_traps::turn_on();
+        }
         let line = match breakpoint::take_due() {
             Some(step) => child.debug(step, input, hello),
             None => child.exchange(input),

@@ -85,6 +85,9 @@ pub struct ServerJson {
     idle_checks: Option<BTreeMap<String, Excuse>>,
     /// The shell command for the process of a start.
     pub(super) command: Option<String>,
+    /// Only the host of a system file sends it. A process of `command` can be copied before its `start`, and a copy needs no
+    /// watchdog: if `copy` names no group, it leads its own.
+    pub(super) launches: Option<bool>,
 }
 
 impl ServerJson {

@@ -34,6 +34,7 @@ mod system {
 
     impl Drop for OwnCore {
         fn drop(&mut self) {
+            crate::host_traps::turn_off();
             // It fails only if the thread may no longer use any of them.
             let _ = sched_setaffinity(None, &self.before);
         }

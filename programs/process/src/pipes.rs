@@ -1,17 +1,13 @@
 //! The three pipes of a child process. No call blocks beyond its deadline, and no buffer grows without a limit.
 
-#![allow(
-    clippy::disallowed_types,
-    clippy::disallowed_methods,
-    reason = "only real time can tell that a process hangs"
-)]
-
 use super::debugger;
+use super::group::Group;
+use super::host_traps::Moment;
 use super::stopwatch::{Stopwatch, TimeLimit, Timeout};
 use super::usage::Usage;
 use std::io::{self, ErrorKind, Read, Write};
 use std::process::{Child, ChildStderr, ChildStdin, ChildStdout, Command, ExitStatus, Stdio};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// The most bytes of stderr that are taken at once. Older ones are dropped.
 const STDERR_BYTES_MAX: usize = 16 << 10;
@@ -45,8 +41,7 @@ pub(super) struct Allowance {
 pub struct Pipes {
     /// `None` for the copy of a host, which that host has started.
     child: Option<Child>,
-    /// Kills the child and its children if the simulator is killed, which closes its stdin.
-    watchdog: Child,
+    group: Group,
     /// Each pipe is `None` once it is closed.
     stdin: Option<ChildStdin>,
     stdout: Option<ChildStdout>,
@@ -62,12 +57,24 @@ pub struct Pipes {
     pub(super) shows_stderr: bool,
 }
 
-/// The other ends of stdin, stdout and stderr, which the simulator holds until a copy has opened them.
-pub(super) struct PipeEnds(system::Ends);
+/// The pipes for the copy of a host. The simulator holds both ends until the copy has opened its own.
+pub(super) struct NewPipes {
+    streams: Streams,
+    ends: system::Ends,
+}
 
-impl PipeEnds {
+impl NewPipes {
+    pub(super) fn create() -> io::Result<Self> {
+        system::prepare_copy().map(|(streams, ends)| Self { streams, ends })
+    }
+
+    /// Where the copy opens its stdin, stdout and stderr.
     pub(super) fn paths(&self) -> [String; 3] {
-        system::paths(&self.0)
+        system::paths(&self.ends)
+    }
+
+    pub(super) fn connected_to(self, group: Group, allowance: Allowance) -> Pipes {
+        Pipes::new(None, group, self.streams, allowance)
     }
 }
 
@@ -91,26 +98,21 @@ impl Pipes {
         shell.envs(variables);
         shell.args(["-c", command]).stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         shell.envs(debugger::is_enabled().then_some((debugger::VARIABLE, "1")));
-        let (mut child, watchdog) = system::spawn(&mut shell)?;
+        let group = Group::with_watchdog()?;
+        let mut child = system::spawn(&mut shell, &group)?;
         let streams = (child.stdin.take(), child.stdout.take(), child.stderr.take());
-        Ok(Self::new(Some(child), watchdog, streams, allowance))
-    }
-
-    /// Pipes and a group that have no process yet.
-    pub(super) fn for_copy(allowance: Allowance) -> io::Result<(Self, PipeEnds)> {
-        let (watchdog, streams, ends) = system::prepare_copy()?;
-        Ok((Self::new(None, watchdog, streams, allowance), PipeEnds(ends)))
+        Ok(Self::new(Some(child), group, streams, allowance))
     }
 
     fn new(
         child: Option<Child>,
-        watchdog: Child,
+        group: Group,
         (stdin, stdout, stderr): Streams,
         allowance: Allowance,
     ) -> Self {
         Self {
             child,
-            watchdog,
+            group,
             stdin,
             stdout,
             stderr,
@@ -124,12 +126,12 @@ impl Pipes {
     }
 
     fn try_wait(&mut self) -> io::Result<Option<ExitStatus>> {
-        self.child.as_mut().map_or(Ok(None), Child::try_wait)
+        self.child.as_mut().map_or_else(|| self.group.status(), Child::try_wait)
     }
 
     /// The id of the process group.
     pub(super) fn group(&self) -> u32 {
-        self.watchdog.id()
+        self.group.id()
     }
 
     /// Writes `lines`, and reads `count` lines. Returns them without the last line break.
@@ -139,7 +141,7 @@ impl Pipes {
         count: usize,
         stopwatch: &mut Stopwatch,
     ) -> Result<String, NoLine> {
-        let mut sampled = Instant::now();
+        let mut sampled = Moment::now();
         let (mut unwritten, mut searched, mut missing, mut timeout) = (lines, 0, count, None);
         loop {
             self.write(&mut unwritten);
@@ -170,7 +172,7 @@ impl Pipes {
             let time_left = stopwatch.period().saturating_sub(sampled.elapsed());
             if time_left.is_zero() {
                 timeout = stopwatch.add(sampled.elapsed(), self.sample()?);
-                sampled = Instant::now();
+                sampled = Moment::now();
             }
             // After a timeout, the pipes are read once more: the output may have come during the sample.
             self.read(!unwritten.is_empty(), time_left).map_err(NoLine::Io)?;
@@ -188,7 +190,7 @@ impl Pipes {
     }
 
     /// Finds memory that grows in steps which are too fast for a sample of their own.
-    fn watch_memory(&mut self, sampled: Instant) -> Result<(), NoLine> {
+    fn watch_memory(&mut self, sampled: Moment) -> Result<(), NoLine> {
         if self.allowance.memory.is_some() {
             self.unsampled += sampled.elapsed();
         }
@@ -207,8 +209,8 @@ impl Pipes {
 
     /// Asks the process where it is in the code of the system. It gets no further input.
     pub(super) fn ask_for_place(&mut self) -> Option<String> {
-        system::ask_group(&self.watchdog);
-        let (mut stopwatch, mut sampled) = (Stopwatch::new(PLACE_TIME), Instant::now());
+        self.group.ask();
+        let (mut stopwatch, mut sampled) = (Stopwatch::new(PLACE_TIME), Moment::now());
         while self.stderr.is_some() {
             self.unread = Vec::new();
             self.read(false, stopwatch.period().saturating_sub(sampled.elapsed())).ok()?;
@@ -244,7 +246,7 @@ impl Pipes {
     /// Closes stdin, and gives the process a moment to exit, so that it can write a profile or its coverage.
     pub(super) fn wait_for_exit(&mut self) -> Option<ExitStatus> {
         self.stdin = None;
-        let (mut stopwatch, mut sampled) = (Stopwatch::new(EXIT_TIME), Instant::now());
+        let (mut stopwatch, mut sampled) = (Stopwatch::new(EXIT_TIME), Moment::now());
         loop {
             let status = self.poll_exit().ok()?;
             if status.is_some() || self.is_over(&mut stopwatch, &mut sampled) {
@@ -257,7 +259,7 @@ impl Pipes {
     /// in time.
     pub(super) fn wait_for_all(all: &mut [Self]) {
         all.iter_mut().for_each(|pipes| pipes.stdin = None);
-        let started = Instant::now();
+        let started = Moment::now();
         for pipes in all {
             while matches!(pipes.poll_exit(), Ok(None)) && started.elapsed() < EXIT_TIME.time {}
         }
@@ -271,12 +273,12 @@ impl Pipes {
     }
 
     /// Takes a sample if one is due, and says whether the time has run out.
-    fn is_over(&self, stopwatch: &mut Stopwatch, sampled: &mut Instant) -> bool {
+    fn is_over(&self, stopwatch: &mut Stopwatch, sampled: &mut Moment) -> bool {
         let elapsed = sampled.elapsed();
         if elapsed < stopwatch.period() {
             return false;
         }
-        *sampled = Instant::now();
+        *sampled = Moment::now();
         stopwatch.add(elapsed, Usage::of_group(self.group(), self.allowance.launcher)).is_some()
     }
 
@@ -310,11 +312,9 @@ impl Pipes {
 
 impl Drop for Pipes {
     fn drop(&mut self) {
-        system::kill_group(&self.watchdog);
-        let _ = self.watchdog.wait();
+        self.group.kill();
         // An error means that it has ended already.
         let _ = self.child.as_mut().map(|child| child.kill().and_then(|()| child.wait()));
-        system::wait_for_group(&self.watchdog);
     }
 }
 
@@ -327,22 +327,12 @@ fn read_some<'a>(pipe: &mut Option<impl Read>, buffer: &'a mut [u8]) -> io::Resu
 
 #[cfg(unix)]
 mod system {
-    use super::{Child, Command, Duration, Pipes, Stdio, Streams, io};
+    use super::{Child, Command, Duration, Group, Pipes, Streams, io};
     use rustix::event::{PollFd, PollFlags};
-    use rustix::process::{Pid, Signal, WaitOptions, kill_process_group, waitpgid};
     use std::os::fd::{AsRawFd, OwnedFd};
     use std::os::unix::process::CommandExt;
 
     pub(super) type Ends = [OwnedFd; 3];
-
-    /// The watchdog leads its own process group, so it doesn't receive the terminal's Ctrl-C.
-    fn spawn_watchdog() -> io::Result<Child> {
-        Command::new("sh")
-            .args(["-c", "read -r line; kill -s KILL 0"])
-            .stdin(Stdio::piped())
-            .process_group(0)
-            .spawn()
-    }
 
     /// So [`Usage`](super::Usage) finds them, and their ids become free also where the first process of a container waits for
     /// no child. Each copy of a host is an orphan.
@@ -352,32 +342,26 @@ mod system {
         Ok(())
     }
 
-    /// The process and its watchdog.
-    pub(super) fn spawn(command: &mut Command) -> io::Result<(Child, Child)> {
+    pub(super) fn spawn(command: &mut Command, group: &Group) -> io::Result<Child> {
         // An emulator may refuse. Then an orphan only escapes the limits.
         let _ = adopt_orphans();
-        let watchdog = spawn_watchdog()?;
-        let child = command.process_group(watchdog.id().cast_signed()).spawn()?;
+        crate::host_traps::turn_off();
+        let child = command.process_group(group.id().cast_signed()).spawn()?;
         rustix::io::ioctl_fionbio(child.stdin.as_ref().expect("it is a pipe"), true)?;
-        Ok((child, watchdog))
+        Ok(child)
     }
 
-    pub(super) fn prepare_copy() -> io::Result<(Child, Streams, Ends)> {
+    pub(super) fn prepare_copy() -> io::Result<(Streams, Ends)> {
         adopt_orphans()?;
         let ((input, stdin), (stdout, output), (stderr, errors)) = (io::pipe()?, io::pipe()?, io::pipe()?);
         let [stdin, stdout, stderr]: [OwnedFd; 3] = [stdin.into(), stdout.into(), stderr.into()];
         rustix::io::ioctl_fionbio(&stdin, true)?;
         let streams = (Some(stdin.into()), Some(stdout.into()), Some(stderr.into()));
-        Ok((spawn_watchdog()?, streams, [input.into(), output.into(), errors.into()]))
+        Ok((streams, [input.into(), output.into(), errors.into()]))
     }
 
     pub(super) fn paths(ends: &Ends) -> [String; 3] {
         ends.each_ref().map(|end| format!("/proc/{}/fd/{}", std::process::id(), end.as_raw_fd()))
-    }
-
-    /// Waits for the killed processes that the simulator has adopted.
-    pub(super) fn wait_for_group(watchdog: &Child) {
-        while waitpgid(Pid::from_child(watchdog), WaitOptions::empty()).is_ok() {}
     }
 
     /// Whether stdout and stderr can be read. Stdout is polled first, so that stderr has all that was printed before it.
@@ -395,43 +379,27 @@ mod system {
         Ok([pipes.stdout.is_some(), pipes.stderr.is_some()]
             .map(|is_open| is_open && ready.next() == Some(true)))
     }
-
-    /// A process ignores this signal unless it has a handler.
-    pub(super) fn ask_group(child: &Child) {
-        let _ = kill_process_group(Pid::from_child(child), Signal::WINCH);
-    }
-
-    pub(super) fn kill_group(child: &Child) {
-        // An error means that the group is empty.
-        let _ = kill_process_group(Pid::from_child(child), Signal::KILL);
-    }
 }
 
 #[cfg(not(unix))]
 mod system {
-    use super::{Child, Command, Duration, Pipes, Streams, io};
+    use super::{Child, Command, Duration, Group, Pipes, Streams, io};
 
     pub(super) type Ends = std::convert::Infallible;
 
-    pub(super) fn spawn(_: &mut Command) -> io::Result<(Child, Child)> {
-        Err(io::Error::other("systems in another process need Unix; on Windows, use WSL"))
+    pub(super) fn spawn(_: &mut Command, _: &Group) -> io::Result<Child> {
+        unreachable!("there is no group")
     }
 
     pub(super) fn poll(_: &Pipes, _: bool, _: Duration) -> io::Result<[bool; 2]> {
         unreachable!("no process was started")
     }
 
-    pub(super) fn prepare_copy() -> io::Result<(Child, Streams, Ends)> {
+    pub(super) fn prepare_copy() -> io::Result<(Streams, Ends)> {
         unreachable!("no process was started")
     }
 
     pub(super) fn paths(ends: &Ends) -> [String; 3] {
         match *ends {}
     }
-
-    pub(super) fn wait_for_group(_: &Child) {}
-
-    pub(super) fn ask_group(_: &Child) {}
-
-    pub(super) fn kill_group(_: &Child) {}
 }

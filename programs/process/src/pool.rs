@@ -5,10 +5,13 @@ use super::child::Child;
 use super::hello::{Hello, ReadHello};
 use super::kept_outputs::KeptOutputs;
 use super::known_errors::KnownErrors;
+use super::own_core;
 use super::pipes::Pipes;
 use seaworthy_engine::base::property::Violation;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
+
+const NEVER_POISONED: &str = "nothing panics while it holds the lock";
 
 /// A new process is started only if there is none.
 pub struct Pool {
@@ -20,6 +23,8 @@ pub struct Pool {
     /// The group of the process that has answered `hello` first. That of a server may launch its hosts.
     first_group: u32,
     idle: Mutex<Vec<Child>>,
+    /// Hosts that only get `copy`, each with the cores on which it runs.
+    launchers: Mutex<Vec<(Vec<usize>, Child)>>,
     pub(super) known_errors: KnownErrors,
     pub kept_outputs: KeptOutputs,
     pub(super) checkpoints: Arc<Cache>,
@@ -34,6 +39,7 @@ impl Pool {
             read_hello,
             first_group: first.pipes.group(),
             idle: Mutex::new(vec![first]),
+            launchers: Mutex::default(),
             known_errors: KnownErrors::default(),
             kept_outputs: KeptOutputs::default(),
             checkpoints: Arc::default(),
@@ -45,10 +51,24 @@ impl Pool {
         Child::start(&self.command, self.timeout, self.read_hello).map(|(child, _)| child)
     }
 
-    /// The process for one start of a server's host.
+    /// The process for one start of a server's host. If possible it is a copy, which takes a fraction of the time of a new program.
+    pub(super) fn process_for_host(&self, hello: &Hello, seed: u32) -> Result<Child, Violation> {
+        if !launches(hello) {
+            return self.start_for_host(hello, seed);
+        }
+        let (cores, launchers) = (own_core::allowed(), || self.launchers.lock().expect(NEVER_POISONED));
+        let parked = launchers().extract_if(.., |(own, _)| *own == cores).next();
+        let mut launcher = parked.map_or_else(|| self.start_for_host(hello, seed), |(_, it)| Ok(it))?;
+        let Some(copy) = launcher.launch() else { return self.start_for_host(hello, seed) };
+        launchers().push((cores, launcher));
+        Ok(copy)
+    }
+
+    /// Starts the program anew for one start of a server's host.
     pub fn start_for_host(&self, hello: &Hello, seed: u32) -> Result<Child, Violation> {
         let own = hello.server.as_ref().and_then(|server| server.command.as_ref());
-        Child::start_for_host(own.unwrap_or(&self.command), seed, self.timeout, self.first_group)
+        let command = own.unwrap_or(&self.command);
+        Child::start_for_host(command, launches(hello), seed, self.timeout, self.first_group)
     }
 
     pub(super) fn take(&self) -> Result<Child, Violation> {
@@ -65,8 +85,12 @@ impl Pool {
     }
 
     fn idle(&self) -> MutexGuard<'_, Vec<Child>> {
-        self.idle.lock().expect("nothing panics while it holds the lock")
+        self.idle.lock().expect(NEVER_POISONED)
     }
+}
+
+fn launches(hello: &Hello) -> bool {
+    hello.server.as_ref().is_some_and(|server| server.launches == Some(true))
 }
 
 impl Drop for Pool {

@@ -1,11 +1,11 @@
 //! Divides the real time of a server's run among the purposes of its steps. It reads the clock once per step.
-#![allow(clippy::disallowed_types, clippy::disallowed_methods, reason = "no run sees these times")]
 
-use seaworthy_core::types::{self, NodeId};
+use super::host_traps::Moment;
+use seaworthy_core::types::{Instant, NodeId};
 use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::Call;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// A node that serves nobody counts as started after so many virtual nanoseconds.
 const START_MAX: u64 = 3_000_000_000;
@@ -24,7 +24,7 @@ pub struct StepTimes {
 
 pub struct TimeMeter {
     pub times: StepTimes,
-    last_step: Instant,
+    last_step: Moment,
     /// The last one of each host.
     starts: SortedMap<NodeId, Start>,
 }
@@ -37,16 +37,16 @@ struct Start {
 
 impl TimeMeter {
     pub fn begin() -> Self {
-        Self { times: StepTimes::default(), last_step: Instant::now(), starts: SortedMap::new() }
+        Self { times: StepTimes::default(), last_step: Moment::now(), starts: SortedMap::new() }
     }
 
-    pub(super) fn on_start(&mut self, host: NodeId, now: types::Instant) {
+    pub(super) fn on_start(&mut self, host: NodeId, now: Instant) {
         let is_first = !self.starts.contains_key(&host);
         self.starts.insert(host, Start { is_first, until: Some(now.0.saturating_add(START_MAX)) });
     }
 
     /// A start ends when its node first sends something on a connection that it has accepted.
-    pub(super) fn on_step(&mut self, host: NodeId, now: types::Instant, calls: &[Call], has_probed: bool) {
+    pub(super) fn on_step(&mut self, host: NodeId, now: Instant, calls: &[Call], has_probed: bool) {
         let start = self.starts.get_mut(&host).expect("the first input of a host is `start`");
         start.until.take_if(|until| *until < now.0);
         let part = match start.until {
@@ -56,8 +56,9 @@ impl TimeMeter {
             Some(_) if start.is_first => &mut self.times.starts,
             Some(_) => &mut self.times.restarts,
         };
-        let before = std::mem::replace(&mut self.last_step, Instant::now());
-        *part += self.last_step - before;
+        let before = std::mem::replace(&mut self.last_step, Moment::now());
+        // The clock may not have advanced, and the summary lists only the parts that have taken time.
+        *part += self.last_step.since(before).max(Duration::from_micros(1));
         start.until.take_if(|_| {
             calls.iter().any(|call| matches!(call, Call::Send { stream, .. } if stream % 2 == 0))
         });

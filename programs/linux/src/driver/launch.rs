@@ -26,6 +26,7 @@ impl Launch {
         let mut hello: Value = read_variable(HELLO_VARIABLE)?.unwrap_or_default();
         if let Some(Value::Object(server)) = hello.get_mut("server") {
             server.insert("command".into(), host_command(&arguments).into());
+            server.insert("launches".into(), true.into());
         }
         Ok(Self { hello, commands })
     }

@@ -29,7 +29,8 @@ impl Processor {
         Self { model: Model::new(cores), traps_cpuid: None, replaced_sites: Sites::new() }
     }
 
-    /// Must come before the first program. A host without any saves what the trap adds to each switch between real processes.
+    /// Must come before the first program. A switch between real processes costs more if only one of them traps, so a host
+    /// without any program calls this only if the simulator traps too.
     ///
     /// Returns whether `cpuid` traps. Otherwise it must be replaced.
     pub(crate) fn trap_cpuid(&mut self) -> bool {

@@ -5,12 +5,13 @@
 use super::{call, heap, turns, vdso};
 use rustix::fs::{MemfdFlags, OFlags, SeekFrom};
 use rustix::io::Errno;
+use std::io::{Read, Write};
 use std::os::fd::{AsFd, AsRawFd, BorrowedFd, OwnedFd, RawFd};
 
 /// Which of the two hosts a process belongs to after a checkpoint.
 pub(crate) enum Side {
-    /// With the bytes of the files that were copied.
-    Original(u64),
+    /// With the real id of the new host's process, and the bytes of the files that were copied.
+    Original { copy: u32, bytes: u64 },
     /// The new host, whose mappings of in-memory files still refer to the original's files.
     Checkpoint,
 }
@@ -21,36 +22,47 @@ fn is_in_memory(file: BorrowedFd<'_>) -> bool {
         && rustix::fs::fcntl_get_seals(file).is_ok()
 }
 
-/// The checkpoint has these as its stdin, stdout and stderr, and joins this process group. It is no child of the original.
+/// The checkpoint has these as its stdin, stdout and stderr, and joins this process group or leads a new one.
+/// It is no child of the original.
 ///
 /// # Safety
 /// No mutable reference into the heap may be in use: the compiler could keep its changes from memory until after the checkpoint.
-pub(super) unsafe fn checkpoint_host(streams: &[OwnedFd; 3], group: u32) -> Result<Side, Errno> {
+pub(super) unsafe fn checkpoint_host(streams: &[OwnedFd; 3], group: Option<u32>) -> Result<Side, Errno> {
     let mut files = Vec::new();
     for number in open_descriptors()?.into_iter().filter(|number| is_in_memory(borrow(*number))) {
         files.push((number, rustix::fs::memfd_create(c"copy", MemfdFlags::CLOEXEC)?));
     }
+    let (mut from_copy, mut to_original) = std::io::pipe().map_err(|_| Errno::MFILE)?;
     // From here to the forks, the heap must not change.
     let bytes =
         files.iter().map(|(number, new)| copy_file(borrow(*number), new.as_fd())).sum::<Result<_, _>>()?;
-    let middle = fork()?;
-    if middle != 0 {
-        let mut status = 0_i32;
-        // SAFETY: The status is valid during the call.
-        unsafe { call(libc::SYS_wait4, [middle, &raw mut status as u64, 0]) }?;
-        return if status == 0 { Ok(Side::Original(bytes)) } else { Err(Errno::AGAIN) };
+    // The first process can give the copy its own parent. Any other needs a second fork, so that the copy is adopted.
+    let is_first = turns::is_first();
+    let child = fork(if is_first { libc::CLONE_PARENT } else { 0 })?;
+    if child != 0 {
+        drop(to_original);
+        let mut id = [0; 4];
+        let answer = from_copy.read_exact(&mut id);
+        if !is_first {
+            // SAFETY: It changes no memory.
+            unsafe { call(libc::SYS_wait4, [child]) }?;
+        }
+        return answer.map(|()| Side::Original { copy: u32::from_ne_bytes(id), bytes }).or(Err(Errno::AGAIN));
     }
-    // The original waits meanwhile, so the heap that this process still shares with it stays as it is.
-    let new_files = files.iter().map(|(number, new)| (*number, new));
-    match separate(new_files.chain((0..).zip(streams)), group).and_then(|()| fork()) {
-        Ok(0) => turns::become_first(),
-        result => turns::exit(result.is_err().into()),
+    // The original waits for the id, so the heap that this process still shares with it stays as it is.
+    let new_files = files.iter().map(|(number, new)| (*number, new)).chain((0..).zip(streams));
+    let is_ready = (is_first || fork(0) == Ok(0))
+        && separate(new_files, group).is_ok()
+        && to_original.write_all(&std::process::id().to_ne_bytes()).is_ok();
+    if !is_ready {
+        turns::exit(0);
     }
+    turns::become_first();
     Ok(Side::Checkpoint)
 }
 
 /// Gives each descriptor its new file, and leaves the original's memory and group.
-fn separate<'a>(files: impl Iterator<Item = (RawFd, &'a OwnedFd)>, group: u32) -> Result<(), Errno> {
+fn separate<'a>(files: impl Iterator<Item = (RawFd, &'a OwnedFd)>, group: Option<u32>) -> Result<(), Errno> {
     for (number, new) in files {
         // SAFETY: The descriptor stays open, for a file with the same bytes or for a stream of the same use.
         unsafe { call(libc::SYS_dup2, [new.as_raw_fd() as u64, number as u64]) }?;
@@ -59,13 +71,13 @@ fn separate<'a>(files: impl Iterator<Item = (RawFd, &'a OwnedFd)>, group: u32) -
     unsafe { heap::map_again() }?;
     vdso::unshare_clock()?;
     // SAFETY: It changes no memory.
-    unsafe { call(libc::SYS_setpgid, [0, group.into()]) }.map(drop)
+    unsafe { call(libc::SYS_setpgid, [0, group.unwrap_or(0).into()]) }.map(drop)
 }
 
 /// Returns 0 in the child, which has a table of descriptors of its own.
-fn fork() -> Result<u64, Errno> {
+fn fork(flags: i32) -> Result<u64, Errno> {
     // SAFETY: The process has one thread, and the callers keep the two from using one heap at once.
-    unsafe { call(libc::SYS_clone, [libc::SIGCHLD as u64]) }
+    unsafe { call(libc::SYS_clone, [(flags | libc::SIGCHLD) as u64]) }
 }
 
 /// Without the standard streams.

@@ -28,8 +28,8 @@ pub(crate) fn confine() -> Result<(), String> {
              run it outside of the sandbox or emulator, or allow the call `seccomp` there"
         )
     })?;
-    // SAFETY: The kernel reads no real clock.
-    unsafe { call(libc::SYS_prctl, [libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64]) }
+    // The kernel reads no real clock.
+    set_counter_trap(true)
         .map_err(|error| format!("this machine forbids trapping `rdtsc`, which the host needs ({error})"))?;
     set_limit(libc::RLIMIT_NOFILE as u64, |[_, most]| most);
     set_limit(libc::RLIMIT_CORE as u64, |_| 0);
@@ -105,6 +105,16 @@ fn install_filter() -> Result<u64, Errno> {
 pub(crate) fn trap_cpuid() -> bool {
     // This crate has its own cache of features, which its first hash fills with `cpuid`.
     std::hint::black_box(<sha2::Sha256 as sha2::Digest>::digest([]));
+    set_cpuid_trap(true).is_ok()
+}
+
+pub(super) fn set_cpuid_trap(is_on: bool) -> Result<u64, Errno> {
     // SAFETY: It changes no memory.
-    unsafe { call(libc::SYS_arch_prctl, [ARCH_SET_CPUID, 0]) }.is_ok()
+    unsafe { call(libc::SYS_arch_prctl, [ARCH_SET_CPUID, (!is_on).into()]) }
+}
+
+pub(super) fn set_counter_trap(is_on: bool) -> Result<u64, Errno> {
+    let mode = if is_on { libc::PR_TSC_SIGSEGV } else { libc::PR_TSC_ENABLE };
+    // SAFETY: It changes no memory.
+    unsafe { call(libc::SYS_prctl, [libc::PR_SET_TSC as u64, mode as u64]) }
 }

@@ -14,6 +14,7 @@ pub(crate) mod vdso;
 pub(crate) mod voidstar;
 pub(crate) mod confinement;
 pub(crate) mod heap;
+pub(crate) mod simulator_traps;
 
 use rustix::io::Errno;
 

@@ -24,12 +24,12 @@ pub(crate) enum Handover {
     /// Like `Fork`, but without the program's memory, whose pages a fork would have to protect one by one.
     ForkEmpty(Turn),
     /// Makes a second host, with these standard streams and in this process group. Both go on.
-    Checkpoint { streams: [OwnedFd; 3], group: u32 },
+    Checkpoint { streams: [OwnedFd; 3], group: Option<u32> },
 }
 
 /// The real id of the first process, which never ends. Forks inherit it.
 static FIRST: AtomicU64 = AtomicU64::new(0);
-static IS_FIRST: AtomicBool = AtomicBool::new(false);
+static IS_FIRST: AtomicBool = AtomicBool::new(true);
 
 impl Turn {
     /// A turn is never freed, because a process may still be waking it when its owner exits.
@@ -45,7 +45,7 @@ impl Turn {
 
     fn wait(self) {
         let second: [u64; 2] = [1, 0];
-        let timeout = if IS_FIRST.load(Ordering::Relaxed) { &raw const second as u64 } else { 0 };
+        let timeout = if is_first() { &raw const second as u64 } else { 0 };
         while self.0.swap(0, Ordering::SeqCst) == 0 {
             let arguments = [self.0.as_ptr() as u64, libc::FUTEX_WAIT as u64, 0, timeout];
             // SAFETY: The word lives forever, and the timeout during the call.
@@ -100,6 +100,17 @@ pub(crate) fn take_turns<State>(
     }
 }
 
+/// Makes a second host before [`take_turns`]. Both go on.
+pub(crate) fn copy_unstarted(streams: &[OwnedFd; 3], group: Option<u32>) -> Result<Side, Errno> {
+    // SAFETY: There is no state yet, and `main` borrows nothing in the heap during this call.
+    unsafe { checkpointing::checkpoint_host(streams, group) }
+}
+
+/// Whether the parent of this process is outside of the host.
+pub(super) fn is_first() -> bool {
+    IS_FIRST.load(Ordering::Relaxed)
+}
+
 pub(super) fn become_first() {
     FIRST.store(std::process::id().into(), Ordering::Relaxed);
     IS_FIRST.store(true, Ordering::Relaxed);
@@ -108,7 +119,7 @@ pub(super) fn become_first() {
 
 /// Returns whether this is the child.
 fn fork() -> bool {
-    let is_first = IS_FIRST.load(Ordering::Relaxed);
+    let is_first = is_first();
     if is_first {
         reap();
     }

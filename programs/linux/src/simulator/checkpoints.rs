@@ -1,10 +1,11 @@
 //! Makes a checkpoint: a second host in the same state, between two steps. The simulator asks for one with the input `copy`.
 
+use super::connection::Connection;
 use super::protocol::CheckpointRequest;
 use crate::kernel::Kernel;
 use crate::memory::{Image, PAGE, SpaceId};
 use crate::real::checkpointing::Side;
-use crate::real::turns::Handover;
+use crate::real::turns::{self, Handover};
 use crate::trace::Trace;
 use rustix::fs::{Mode, OFlags};
 use rustix::io::Errno;
@@ -28,7 +29,7 @@ impl Kernel {
                 self.checkpoint =
                     Some(PendingCheckpoint { request, spaces_left: spaces.into(), images: BTreeMap::new() });
             }
-            None => self.connection.send_value(&json!({"copied": false})),
+            None => answer(&mut self.connection, Err(Errno::NOTSUP)),
         }
     }
 
@@ -45,10 +46,9 @@ impl Kernel {
             self.checkpoint = Some(checkpoint);
             return None;
         }
-        move_to(&checkpoint.request.cores);
         self.connection.free_buffers();
         self.output.free_buffers();
-        let streams = imaged.and_then(|_| open_streams(&checkpoint.request));
+        let streams = imaged.and_then(|_| prepare(&checkpoint.request));
         let group = checkpoint.request.group;
         self.checkpoint = Some(checkpoint);
         let streams = streams.map_err(|error| self.finish_checkpoint(Err(error))).ok()?;
@@ -57,27 +57,38 @@ impl Kernel {
 
     pub(crate) fn finish_checkpoint(&mut self, result: Result<Side, Errno>) {
         let checkpoint = self.checkpoint.take().expect("a checkpoint is under way");
-        match result {
-            Ok(Side::Checkpoint) => self.memory.begin_checkpoint(checkpoint.images),
-            Ok(Side::Original(of_files)) => {
-                self.connection.send_value(&json!({"copied": true, "memory": of_files + private_bytes()}));
-            }
-            Err(_) => self.connection.send_value(&json!({"copied": false})),
+        if let Ok(Side::Checkpoint) = result {
+            self.memory.begin_checkpoint(checkpoint.images);
         }
+        answer(&mut self.connection, result);
     }
 }
 
-/// A checkpoint inherits the cores of the real process that makes it.
-fn move_to(cores: &[usize]) {
+/// Copies a host that has had no `start`. The simulator starts all further hosts in this way.
+pub(crate) fn launch(request: &CheckpointRequest) -> Result<Side, Errno> {
+    turns::copy_unstarted(&prepare(request)?, request.group)
+}
+
+/// Only the original answers.
+pub(crate) fn answer(connection: &mut Connection, result: Result<Side, Errno>) {
+    match result {
+        Ok(Side::Checkpoint) => {}
+        Ok(Side::Original { copy, bytes }) => {
+            connection
+                .send_value(&json!({"copied": true, "process": copy, "memory": bytes + private_bytes()}));
+        }
+        Err(_) => connection.send_value(&json!({"copied": false})),
+    }
+}
+
+/// Moves to the cores that the checkpoint should inherit, and opens its streams.
+fn prepare(
+    CheckpointRequest { stdin, stdout, stderr, cores, .. }: &CheckpointRequest,
+) -> Result<[OwnedFd; 3], Errno> {
     let mut set = CpuSet::new();
     cores.iter().for_each(|core| set.set(*core));
     // On other cores, the host is only slower.
     let _ = sched_setaffinity(None, &set);
-}
-
-fn open_streams(
-    CheckpointRequest { stdin, stdout, stderr, .. }: &CheckpointRequest,
-) -> Result<[OwnedFd; 3], Errno> {
     let open = |path, flags| rustix::fs::open(path, flags, Mode::empty());
     Ok([open(stdin, OFlags::RDONLY)?, open(stdout, OFlags::WRONLY)?, open(stderr, OFlags::WRONLY)?])
 }

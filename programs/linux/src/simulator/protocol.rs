@@ -88,7 +88,11 @@ pub(crate) struct CheckpointRequest {
     pub(crate) stdin: String,
     pub(crate) stdout: String,
     pub(crate) stderr: String,
-    pub(crate) group: u32,
+    /// Without one, it leads a new group.
+    pub(crate) group: Option<u32>,
+    /// Whether the simulator's thread traps `rdtsc` and `cpuid`.
+    #[serde(default)]
+    pub(crate) simulator_traps: bool,
     /// The real cores on which it should run.
     #[serde(default)]
     pub(crate) cores: Vec<usize>,

@@ -3,15 +3,11 @@
 //! The process of a host is a function of its inputs. While these are the same as in an earlier run, the outputs come from a
 //! [`Cache`], and the host has no process. At the first new input, it gets a copy of the last process that was parked on its way,
 //! or else a new one, and that gets the inputs since. So the cache changes no run.
-#![allow(
-    clippy::disallowed_types,
-    clippy::disallowed_methods,
-    reason = "real time only decides where checkpoints are parked"
-)]
 
 mod cache;
 
 use super::child::Child;
+use super::host_traps::Moment;
 pub(super) use cache::Cache;
 use cache::{Position, Step};
 use seaworthy_core::types::NodeId;
@@ -19,7 +15,7 @@ use seaworthy_engine::base::property::{Property, Violation};
 use seaworthy_engine::base::sorted_map::SortedMap;
 use seaworthy_wire::blocks::without_blocks;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 /// Steps that take less time are cheaper to repeat than to save.
 const SAVED_TIME_MIN: Duration = Duration::from_millis(20);
@@ -44,7 +40,7 @@ struct CachedHost {
     position: Position,
     /// The steps that were taken without a process, each with the position after it.
     skipped: Vec<(String, Arc<Step>, Position)>,
-    step_began: Instant,
+    step_began: Moment,
 }
 
 impl CachedRun {
@@ -65,7 +61,7 @@ impl CachedRun {
     }
 
     pub(super) fn start_host(&mut self, host: NodeId, seed: u32) {
-        let (position, skipped, step_began) = (Position::START, Vec::new(), Instant::now());
+        let (position, skipped, step_began) = (Position::START, Vec::new(), Moment::now());
         self.hosts.insert(host, CachedHost { seed, position, skipped, step_began });
     }
 
@@ -119,7 +115,7 @@ impl CachedRun {
 
     /// Must come right before the process of a host gets an input.
     pub(super) fn begin_step(&mut self, host: NodeId) {
-        self.hosts.get_mut(&host).expect("it has a process").step_began = Instant::now();
+        self.hosts.get_mut(&host).expect("it has a process").step_began = Moment::now();
     }
 
     pub(super) fn end_step(&mut self, host: NodeId, input: &str, output: &str) {

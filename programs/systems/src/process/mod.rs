@@ -39,6 +39,7 @@ use seaworthy_engine::engine::trace::Recording;
 use seaworthy_engine::engine::world::{ProcessUse, Settings};
 use seaworthy_engine::interface::replica::InjectedBug;
 use seaworthy_engine::scenarios::Scenario;
+pub use seaworthy_process::host_traps::HostTraps;
 pub use seaworthy_process::input::HELLO;
 use seaworthy_process::time_meter::TimeMeter;
 use seaworthy_process::{

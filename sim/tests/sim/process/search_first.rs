@@ -10,8 +10,13 @@ const SHARED: &str = r#""shared_start": {"seed": 1, "until": "500ms"}"#;
 /// The program, set up so that its hosts first run a command each time that they start from nothing.
 fn with_hook(directory: &TestDirectory, command: &str) -> &'static str {
     fs::write(directory.path("hook"), command).unwrap();
-    // The simulator starts each host through `sh`. Only the first process, which runs no node, is not started from `/proc`.
-    let shell = "#!/bin/sh\ncase $2 in *' exec /proc/'*) . ./hook;; esac\nexec /bin/sh \"$@\"\n";
+    // Unless the first process declares `launches`, the simulator starts each host through `sh`, and from `/proc`.
+    let shell = r#"#!/bin/sh
+        case $2 in
+            *' exec /proc/'*) . ./hook;;
+            *' linux-host '*) /bin/sh "$@" | sed -u 's/"launches":true/"launches":false/'; exit;;
+        esac
+        exec /bin/sh "$@""#;
     fs::write(directory.path("shell"), shell).unwrap();
     // A program that this process wrote could still be open in the child of another test, and would not start.
     "mkdir -p bin && cp shell bin/sh && chmod +x bin/sh && PATH=$PWD/bin:$PATH seaworthy"
