@@ -12,7 +12,7 @@ pub(crate) trait Hooks {
     /// An operation for the host of a client.
     fn on_request(&self, kernel: &mut Kernel, request: Request);
 
-    /// An event that asks to stop the node, or to run a command of the operator.
+    /// An event that asks to stop the node, or to run one of the commands.
     fn on_order(&self, kernel: &mut Kernel, order: HostEvent);
 
     /// The user wants to run a shell script on this node.

@@ -1,20 +1,26 @@
 //! Starts a host. It answers `hello`, and connects a kernel to a driver when it receives `start`.
+//! After `reset`, it awaits the next one.
 
 use crate::blocks::describe_code;
 use crate::driver::{Driver, Launch};
 use crate::emulator;
 use crate::io;
-use crate::kernel::Kernel;
+use crate::kernel::{Kernel, Lasting};
 use crate::outcome::Stop;
+use crate::real::checkpointing::Side;
+use crate::real::turns::Handover;
 use crate::real::{confinement, heap, turns, vdso};
 use crate::simulator::checkpoints;
 use crate::simulator::connection::Connection;
 use crate::simulator::output::Ending;
 use crate::simulator::protocol::{CheckpointRequest, Input, InputKind, Inspect, Start};
+use rustix::io::Errno;
 use seaworthy_wire::inspection::Order;
 use seaworthy_wire::platform::{EXPLAINED_FAILURE, rejection};
 use serde_json::json;
 use std::process::ExitCode;
+
+const STARTED: &str = "the turns begin after `start`";
 
 /// Runs the host until the simulator closes its input. It refuses a process with threads, or with another allocator.
 ///
@@ -27,7 +33,7 @@ pub fn main() -> ExitCode {
         };
     }
     confinement::leave_addresses_of_programs();
-    let launch = match Launch::of(std::env::args_os().skip(1).collect()) {
+    let launch = match Launch::of_this_process() {
         Ok(launch) => launch,
         Err(error) => return fail(&error),
     };
@@ -43,12 +49,76 @@ pub fn main() -> ExitCode {
         let text = format!("the Linux host has {panic}\n{}", std::backtrace::Backtrace::capture());
         turns::abandon(format!("{}\n", json!({"internal_error": text})).as_bytes());
     }));
-    let mut connection = Connection::default();
+    let mut lasting = Lasting::new(clock);
+    let preparation = await_start(&launch, &mut lasting.connection, true);
+    let mut host = Box::new(Host { driver: Box::leak(Box::default()), kernel: None });
+    host.start(launch, preparation, lasting);
+    turns::take_turns(host, Host::run)
+}
+
+struct Host {
+    driver: &'static Driver,
+    /// `None` until `start`.
+    kernel: Option<Kernel>,
+}
+
+/// What the simulator sends up to `start`.
+struct Preparation {
+    start: Start,
+    orders: Vec<Order>,
+    script: Option<String>,
+    simulator_traps: bool,
+}
+
+impl Host {
+    fn run(&mut self, mut checkpointed: Option<Result<Side, Errno>>) -> Handover {
+        loop {
+            if let Some(handover) = self.kernel.as_mut().expect(STARTED).run(checkpointed.take()) {
+                return handover;
+            }
+            let mut lasting = self.kernel.take().expect(STARTED).end();
+            self.driver.reset();
+            lasting.connection.send_value(&json!({}));
+            let launch = Launch::of_this_process().expect("it has been read before");
+            let preparation = await_start(&launch, &mut lasting.connection, false);
+            self.start(launch, preparation, lasting);
+        }
+    }
+
+    fn start(&mut self, launch: Launch, preparation: Preparation, lasting: Lasting) {
+        let Preparation { mut start, orders, script, simulator_traps } = preparation;
+        // The simulator names a role for a client too.
+        if crate::machine::OPERATOR <= start.node {
+            start.role.clear();
+        }
+        let (machine, stall_points) =
+            (launch.machine(&start), launch.commands.stall_points(launch.commands.role_of_host(start.node)));
+        let kernel = self.kernel.insert(Kernel::new(&start, machine, stall_points, self.driver, lasting));
+        if simulator_traps {
+            kernel.processor.trap_cpuid();
+        }
+        orders.into_iter().for_each(|order| kernel.on_inspect(order));
+        kernel.meet_faults_of_start(&start);
+        match io::locate_inputs(kernel, &launch.commands)
+            .and_then(|()| io::start(kernel, &start, &launch.commands))
+        {
+            Ok(()) => self.driver.start(kernel, &start, launch.commands, script),
+            Err(_) if kernel.output.has_ended() => {}
+            Err(Stop::Unsupported(text)) => kernel.output.end(Ending::Unsupported(text)),
+            Err(stop) => kernel.output.end(Ending::Unsupported(format!("the host cannot start: {stop:?}"))),
+        }
+    }
+}
+
+/// Only a host that has never started `is_blank`, and can be copied without a kernel.
+fn await_start(launch: &Launch, connection: &mut Connection, is_blank: bool) -> Preparation {
     let (mut orders, mut script, mut simulator_traps) = (Vec::new(), None, false);
-    let mut start: Start = loop {
+    loop {
         connection.receive();
         match connection.parse::<Input>().kind {
-            InputKind::Start => break connection.parse(),
+            InputKind::Start => {
+                return Preparation { start: connection.parse(), orders, script, simulator_traps };
+            }
             InputKind::Hello => connection.send_value(&launch.hello),
             InputKind::Inspect => {
                 match connection.parse::<Inspect>().order {
@@ -61,38 +131,16 @@ pub fn main() -> ExitCode {
                 Ok(()) => json!({}),
                 Err(error) => json!({"error": error.to_string()}),
             }),
-            InputKind::Checkpoint => {
+            InputKind::Checkpoint if is_blank => {
                 let request: CheckpointRequest = connection.parse();
                 simulator_traps = request.simulator_traps;
                 let result = checkpoints::launch(&request);
-                checkpoints::answer(&mut connection, result);
+                checkpoints::answer(connection, result);
             }
-            InputKind::Request | InputKind::Other => connection.send_value(&json!({})),
+            InputKind::Checkpoint => checkpoints::answer(connection, Err(Errno::NOTSUP)),
+            InputKind::Request | InputKind::Reset | InputKind::Other => connection.send_value(&json!({})),
         }
-    };
-    // The simulator names a role for a client too.
-    if crate::machine::OPERATOR <= start.node {
-        start.role.clear();
     }
-    let driver: &Driver = Box::leak(Box::default());
-    let (machine, stall_points) =
-        (launch.machine(&start), launch.commands.stall_points(launch.commands.role_of_host(start.node)));
-    let mut kernel = Box::new(Kernel::new(&start, machine, stall_points, driver, clock, connection));
-    if simulator_traps {
-        kernel.processor.trap_cpuid();
-    }
-    orders.into_iter().for_each(|order| kernel.on_inspect(order));
-    kernel.meet_faults_of_start(&start);
-    match io::locate_inputs(&mut kernel, &launch.commands)
-        .and_then(|()| io::start(&mut kernel, &start, &launch.commands))
-    {
-        Ok(()) => driver.start(&mut kernel, &start, launch.commands, script),
-        Err(_) if kernel.output.has_ended() => {}
-        Err(Stop::Unsupported(text)) => kernel.output.end(Ending::Unsupported(text)),
-        Err(stop) => kernel.output.end(Ending::Unsupported(format!("the host cannot start: {stop:?}"))),
-    }
-    drop(start);
-    turns::take_turns(kernel, Kernel::run)
 }
 
 /// Under an emulator, whichever check fails first is only a symptom, so the user is told about the emulator instead.

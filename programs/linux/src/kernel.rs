@@ -83,6 +83,8 @@ pub(crate) struct Kernel {
     /// Whether the host is between two steps.
     pub(crate) awaits_input: bool,
     pub(crate) checkpoint: Option<PendingCheckpoint>,
+    /// Whether the simulator has sent `reset`, so that all programs are ending.
+    pub(crate) is_reset: bool,
     /// The simulator's time in this step. The clock runs ahead of it while threads work.
     pub(crate) step_began: u64,
     /// Whether overdue timers wait for the next step.
@@ -94,19 +96,35 @@ pub(crate) struct Kernel {
     lacked: BTreeSet<String>,
 }
 
+/// What a host has before a start. All but the connection and the clock's page is empty before the first one.
+pub(crate) struct Lasting {
+    pub(crate) connection: Connection,
+    clock: &'static ClockPage,
+    memory: Memory,
+    linked: LinkedPrograms,
+    processor: Option<Processor>,
+    io: Io,
+}
+
+impl Lasting {
+    pub(crate) fn new(clock: &'static ClockPage) -> Self {
+        let (connection, linked, io) = Default::default();
+        Self { connection, clock, memory: Memory::new(), linked, processor: None, io }
+    }
+}
+
 impl Kernel {
     pub(crate) fn new(
         start: &Start,
         machine: Machine,
         stall_points: &'static [&'static str],
         hooks: &'static dyn Hooks,
-        clock: &'static ClockPage,
-        connection: Connection,
+        Lasting { connection, clock, memory, linked, processor, io }: Lasting,
     ) -> Self {
         let boot = Boot::new(start);
         Self {
             clock: Clock::new(clock, start, machine.date, boot.monotonic_base),
-            processor: Processor::new(machine.processors),
+            processor: processor.unwrap_or_else(|| Processor::new(machine.processors)),
             machine,
             random: Random::new(start.seed, PROGRAMS_STREAM),
             scheduler: Scheduler::new(start.seed),
@@ -116,8 +134,8 @@ impl Kernel {
             last_pid: boot.last_pid,
             boot,
             job_exits: BTreeMap::new(),
-            memory: Memory::new(),
-            linked: LinkedPrograms::default(),
+            memory,
+            linked,
             futexes: Futexes::default(),
             spin_search: SpinSearch::default(),
             stalls: Stalls::new(start, stall_points),
@@ -126,19 +144,28 @@ impl Kernel {
             awaited_call: start.host.machine.as_ref().and_then(|machine| machine.awaited_call),
             has_made_awaited_call: false,
             inspection: Inspection::default(),
-            io: Io::default(),
+            io,
             hooks,
             output: Output::new(&start.host),
             trace: Trace::new(start),
             connection,
             awaits_input: false,
             checkpoint: None,
+            is_reset: false,
             step_began: start.now * 1_000,
             holds_timers: false,
             failures: Failures::default(),
             stacks: BTreeMap::new(),
             lacked: BTreeSet::new(),
         }
+    }
+
+    /// Once [`run`](Self::run) has returned `None`.
+    pub(crate) fn end(self) -> Lasting {
+        let Self { connection, clock, memory, linked, mut processor, io, .. } = self;
+        // The next start may give their inodes to other files.
+        processor.replaced_sites.clear();
+        Lasting { connection, clock: clock.page, memory, linked, processor: Some(processor), io: io.end() }
     }
 
     /// Replaces all random numbers that the seed of the start has chosen.
@@ -149,23 +176,28 @@ impl Kernel {
     }
 
     /// Runs threads until another real process is needed. `checkpointed` is the result of a [`Handover::Checkpoint`].
-    pub(crate) fn run(&mut self, checkpointed: Option<Result<Side, Errno>>) -> Handover {
+    ///
+    /// Returns `None` once a `reset` has ended all programs.
+    pub(crate) fn run(&mut self, checkpointed: Option<Result<Side, Errno>>) -> Option<Handover> {
         if let Some(result) = checkpointed {
             self.finish_checkpoint(result);
         }
         self.memory.begin_turn();
         loop {
             if let Some(fork) = self.memory.take_fork() {
-                return fork;
+                return Some(fork);
+            }
+            if self.is_reset {
+                return self.memory.end_programs(&self.linked.families());
             }
             if self.awaits_input {
                 if self.inspection.owes_output
                     && let Some(handover) = self.finish_order()
                 {
-                    return handover;
+                    return Some(handover);
                 }
                 match self.checkpoint.take().map(|checkpoint| self.continue_checkpoint(checkpoint)) {
-                    Some(Some(handover)) => return handover,
+                    Some(Some(handover)) => return Some(handover),
                     Some(None) => {}
                     None => self.take_input(),
                 }
@@ -176,7 +208,7 @@ impl Kernel {
                 continue;
             }
             if let Some(handover) = self.memory.pass_to(self.process().space) {
-                return handover;
+                return Some(handover);
             }
             self.run_thread();
         }

@@ -180,6 +180,10 @@ impl Child {
 
     /// The output for an input.
     pub fn exchange(&mut self, input: &str) -> Result<String, Violation> {
+        // The host is about to start again.
+        if self.launches && input == RESET {
+            self.slow_outputs_left = 1 + SLOW_OUTPUTS;
+        }
         self.exchange_lines(&[input.as_bytes(), b"\n"].concat(), 1)
     }
 

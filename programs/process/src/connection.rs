@@ -5,7 +5,7 @@ use super::checkpoints::CachedRun;
 use super::child::Child;
 use super::hello::Hello;
 use super::host_traps;
-use super::input::InputLine;
+use super::input::{InputLine, RESET};
 use super::kept_outputs::OutputLog;
 use super::line::internal_error_in;
 use super::own_core::OwnCore;
@@ -83,6 +83,10 @@ pub struct Connection {
     /// The folder of the programs' marked copies, or `None` unless the nodes report their blocks.
     pub marked_copies: Option<PathBuf>,
     placement: Placement,
+    /// Whether a host that starts again keeps its process, if that can be reset.
+    pub reuses_hosts: bool,
+    /// The version as which each host of a server has last started.
+    started_hosts: SortedMap<NodeId, Version>,
     has_failed_in_batch: bool,
     /// A mistake that an SDK has reported of itself. It has stopped the run like a violation.
     pub internal_error: Option<String>,
@@ -150,6 +154,8 @@ impl Connection {
             meter: None,
             marked_copies: None,
             placement: if hello.server.is_some() { Placement::ProcessPerStart } else { placement },
+            reuses_hosts: false,
+            started_hosts: SortedMap::new(),
             has_failed_in_batch: false,
             internal_error: None,
             overrun: None,
@@ -220,7 +226,7 @@ impl Connection {
 
     /// Leads the inputs of a host to the program of this version from now on. Returns the `hello` of that program.
     pub(super) fn choose_program(&mut self, host: NodeId, version: Version) -> Arc<Hello> {
-        if self.placement == Placement::ProcessPerStart {
+        if self.placement == Placement::ProcessPerStart && !self.can_reuse(host, version) {
             self.program_of(host).children.remove(&Some(host));
         }
         match version {
@@ -230,15 +236,25 @@ impl Connection {
         Arc::clone(&self.program_of(host).hello)
     }
 
-    /// Starts a process for the host of a server.
+    fn can_reuse(&mut self, host: NodeId, version: Version) -> bool {
+        self.reuses_hosts
+            && self.started_hosts.get(&host) == Some(&version)
+            && self.program_of(host).hello.launches()
+    }
+
+    /// Gives the host of a server a process that awaits `start`.
     pub(super) fn start_process(&mut self, host: NodeId, seed: u32) -> Result<(), Violation> {
-        let Program { pool, hello, children, cached, .. } = self.program_of(host);
-        if let Some(run) = cached {
-            children.remove(&Some(host));
-            run.start_host(host, seed);
+        let version = self.version_of(host);
+        if self.can_reuse(host, version) {
+            self.exchange_alone(host, RESET, |_, _| Ok(()))?;
         } else {
-            children.insert(Some(host), pool.process_for_host(hello, seed)?);
+            let Program { pool, hello, children, cached, .. } = self.program_of(host);
+            match cached {
+                Some(run) => run.start_host(host, seed),
+                None => _ = children.insert(Some(host), pool.process_for_host(hello, seed)?),
+            }
         }
+        self.started_hosts.insert(host, version);
         for order in inspection::current().iter().flat_map(|inspector| inspector.before_start(host.into())) {
             self.order(host, &order);
         }

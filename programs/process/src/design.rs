@@ -78,15 +78,16 @@ pub struct ServerJson {
     shared_extents: Option<bool>,
     costly_operations: Option<bool>,
     mount: Option<String>,
-    /// Only the host of a system file sends this field and the next three.
+    /// Only the host of a system file sends this field and the next four.
+    leads_command: Option<bool>,
     varied_variables: Option<BTreeMap<String, Vec<String>>>,
     overridden_variables: Option<BTreeMap<String, Vec<String>>>,
     forbidden_lines: Option<Vec<String>>,
     idle_checks: Option<BTreeMap<String, Excuse>>,
     /// The shell command for the process of a start.
     pub(super) command: Option<String>,
-    /// Only the host of a system file sends it. A process of `command` can be copied before its `start`, and a copy needs no
-    /// watchdog: if `copy` names no group, it leads its own.
+    /// Only the host of a system file sends it. A process of `command` can be copied before its `start`, and takes another
+    /// `start` after `reset`. A copy needs no watchdog: if `copy` names no group, it leads its own.
     pub(super) launches: Option<bool>,
 }
 
@@ -107,6 +108,7 @@ impl ServerJson {
             client_timeout: self.client_timeout.map(|micros| Span(micros.saturating_mul(1_000))),
             stop_grace_period: self.stop_grace_period.map(|micros| Span(micros.saturating_mul(1_000))),
             has_checkpoints: self.copies.unwrap_or(false),
+            has_leads_command: self.leads_command.unwrap_or(false),
             has_shared_extents: self.shared_extents.unwrap_or(false),
             has_costly_operations: self.costly_operations.unwrap_or(false),
             mount: self.mount.as_deref().unwrap_or_default().trim_end_matches('/').to_owned(),

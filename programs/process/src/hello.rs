@@ -107,6 +107,11 @@ enum Assumption {
 }
 
 impl Hello {
+    /// See [`ServerJson::launches`].
+    pub(super) fn launches(&self) -> bool {
+        self.server.as_ref().is_some_and(|server| server.launches == Some(true))
+    }
+
     /// Reads a line, and checks it. See [`ReadHello`] before you call it in this crate.
     #[inline]
     pub fn parse(line: &str) -> Result<Self, String> {

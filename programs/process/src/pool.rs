@@ -53,7 +53,7 @@ impl Pool {
 
     /// The process for one start of a server's host. If possible it is a copy, which takes a fraction of the time of a new program.
     pub(super) fn process_for_host(&self, hello: &Hello, seed: u32) -> Result<Child, Violation> {
-        if !launches(hello) {
+        if !hello.launches() {
             return self.start_for_host(hello, seed);
         }
         let (cores, launchers) = (own_core::allowed(), || self.launchers.lock().expect(NEVER_POISONED));
@@ -68,7 +68,7 @@ impl Pool {
     pub fn start_for_host(&self, hello: &Hello, seed: u32) -> Result<Child, Violation> {
         let own = hello.server.as_ref().and_then(|server| server.command.as_ref());
         let command = own.unwrap_or(&self.command);
-        Child::start_for_host(command, launches(hello), seed, self.timeout, self.first_group)
+        Child::start_for_host(command, hello.launches(), seed, self.timeout, self.first_group)
     }
 
     pub(super) fn take(&self) -> Result<Child, Violation> {
@@ -87,10 +87,6 @@ impl Pool {
     fn idle(&self) -> MutexGuard<'_, Vec<Child>> {
         self.idle.lock().expect(NEVER_POISONED)
     }
-}
-
-fn launches(hello: &Hello) -> bool {
-    hello.server.as_ref().is_some_and(|server| server.launches == Some(true))
 }
 
 impl Drop for Pool {

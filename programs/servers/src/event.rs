@@ -29,6 +29,8 @@ pub enum ServerEvent<C> {
     SyncDue(usize),
     /// The time of the shared start is over.
     SharedStartDue,
+    /// An action will soon need the leader.
+    LeaderNeeded,
     /// A node has come further, so others may start for the first time.
     FirstStarts,
     /// The setup or the test commands may go on.

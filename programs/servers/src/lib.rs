@@ -57,6 +57,7 @@ use inspection::Inspector;
 use logs::RecentLogs;
 use machine::Machine;
 use machine::files::SharedVolume;
+use machine::files::extent_store::KeptExtents;
 use machine::limits::ServerLimits;
 use machine::process::Interruption;
 use operators::command_after_faults::CommandAfterFaults;
@@ -105,6 +106,9 @@ pub struct Servers<R: Replica> {
     clogged: Vec<Packet>,
     /// With the host fault `container_dns`, the nodes whose names do not resolve.
     absent: NodeSet,
+    /// Whether the nodes have been told to run `leads` rarely.
+    polls_leader_rarely: bool,
+    kept_extents: KeptExtents,
     /// The faults that wait for the next start of a node.
     interruptions: SortedMap<NodeId, Interruption>,
     exchanges: Exchanges,

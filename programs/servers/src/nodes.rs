@@ -11,6 +11,7 @@ use seaworthy_engine::engine::world::{Admission, Nodes, Occasion, Step, Stop, Wo
 use seaworthy_engine::interface::replica::{InputOf, Replica};
 use seaworthy_engine::scenarios::UnusedPart;
 use seaworthy_engine::scenarios::model::Action;
+use seaworthy_wire::host::HostEvent;
 
 impl<R: Replica> Nodes for Servers<R> {
     type Replica = R;
@@ -95,6 +96,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             ServerEvent::ClientTimeout { host, timer_id } => self.on_client_timer(host, timer_id),
             ServerEvent::SharedStartDue => {
                 self.end_shared_start_if_due();
+                Ok(())
+            }
+            ServerEvent::LeaderNeeded => {
+                self.tell_nodes(&HostEvent::PollLeader);
                 Ok(())
             }
             ServerEvent::FirstStarts => self.make_first_starts(),

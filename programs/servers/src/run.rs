@@ -121,6 +121,8 @@ impl<R: Replica> Servers<R> {
             client_cuts: Vec::new(),
             clogged: Vec::new(),
             absent: NodeSet::MAX,
+            polls_leader_rarely: false,
+            kept_extents: Default::default(),
             interruptions: SortedMap::new(),
             exchanges: Exchanges::default(),
             requests: Requests::default(),

@@ -424,6 +424,12 @@ pub enum HostEvent {
     /// The name server puts each of these nodes first in one of its next answers, in this order. It replaces the last such list.
     #[doc(hidden)]
     Preferred { nodes: Vec<HostId> },
+    /// From now on, the `leads` command of a system file runs rarely, unless [`HostEvent::PollLeader`] asks for it.
+    #[doc(hidden)]
+    PollLeaderRarely,
+    /// An action will soon need to know whether the node leads.
+    #[doc(hidden)]
+    PollLeader,
     /// A call of another node about a [shared volume](shared_volumes). It comes before any further step.
     #[doc(hidden)]
     Volume { node: u64, call: Box<Call> },

@@ -9,7 +9,6 @@ use seaworthy_wire::commands::{COMMANDS_VARIABLE, Commands, HELLO_VARIABLE, TRAC
 use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::env;
-use std::ffi::OsString;
 
 pub(crate) struct Launch {
     /// `null` in the process of a start.
@@ -18,14 +17,13 @@ pub(crate) struct Launch {
 }
 
 impl Launch {
-    /// The arguments only show in the list of processes.
-    pub(crate) fn of(arguments: Vec<OsString>) -> Result<Self, String> {
+    pub(crate) fn of_this_process() -> Result<Self, String> {
         let commands = read_variable(COMMANDS_VARIABLE)?.ok_or(
             "the host needs the commands of a system file; `seaworthy --system FILE.toml` starts it",
         )?;
         let mut hello: Value = read_variable(HELLO_VARIABLE)?.unwrap_or_default();
         if let Some(Value::Object(server)) = hello.get_mut("server") {
-            server.insert("command".into(), host_command(&arguments).into());
+            server.insert("command".into(), host_command().into());
             server.insert("launches".into(), true.into());
         }
         Ok(Self { hello, commands })
@@ -57,11 +55,12 @@ fn read_variable<T: DeserializeOwned>(name: &str) -> Result<Option<T>, String> {
 }
 
 /// The shell command that runs this very program, even if a later build replaces its file. The simulator keeps this process alive.
-fn host_command(arguments: &[OsString]) -> String {
+fn host_command() -> String {
     let assignment = |name| Some(format!("{name}={} ", quoted(&env::var(name).ok()?)));
     let variables = String::from_iter([TRACE_VARIABLE, COMMANDS_VARIABLE].into_iter().filter_map(assignment));
+    // They only show in the list of processes.
     let arguments = String::from_iter(
-        arguments.iter().map(|argument| format!(" {}", quoted(&argument.to_string_lossy()))),
+        env::args_os().skip(1).map(|argument| format!(" {}", quoted(&argument.to_string_lossy()))),
     );
     let cache = format!("{}={}", search_cache::VARIABLE, search_cache::create().unwrap_or_default());
     format!("{variables}{cache} exec /proc/{}/exe{arguments}", std::process::id())

@@ -96,6 +96,12 @@ impl Driver {
         self.user.set(Some(user));
     }
 
+    /// Forgets all about the last start.
+    pub(crate) fn reset(&self) {
+        let Self { user, forbidden_lines, new_lines, excerpts, sdk_messages } = self;
+        drop((user.take(), forbidden_lines.take(), new_lines.take(), excerpts.take(), sdk_messages.take()));
+    }
+
     /// `None` if the host has ended.
     fn act<T>(&self, kernel: &mut Kernel, action: impl FnOnce(&mut User, &mut Kernel) -> T) -> Option<T> {
         let mut user = (!kernel.output.has_ended()).then(|| self.user.take())??;
@@ -135,6 +141,8 @@ impl Hooks for Driver {
         self.act(kernel, |user, kernel| match (user, order) {
             (User::Node(node), HostEvent::Terminate) => node.terminate(kernel),
             (User::Node(node), HostEvent::Test { order }) => node.take_test_order(kernel, order),
+            (User::Node(node), HostEvent::PollLeaderRarely) => node.watches.poll_leader_rarely(),
+            (User::Node(node), HostEvent::PollLeader) => node.watches.poll_leader(kernel),
             (User::Operator(operator), HostEvent::Operate { command, to }) => {
                 operator.operate(kernel, &command, to.number())
             }
@@ -145,7 +153,13 @@ impl Hooks for Driver {
             (User::Operator(operator), HostEvent::AfterFaults { to }) => {
                 operator.after_faults(kernel, to.number())
             }
-            (User::Command(_), HostEvent::Terminate | HostEvent::Test { .. }) => {}
+            (
+                User::Command(_),
+                HostEvent::Terminate
+                | HostEvent::Test { .. }
+                | HostEvent::PollLeaderRarely
+                | HostEvent::PollLeader,
+            ) => {}
             _ => unreachable!("only a node is stopped, and only the operator gets commands"),
         });
     }

@@ -23,7 +23,7 @@ const PASSING_TIME: u64 = 10_000_000;
 pub(super) struct Node {
     pub(super) shell: Shell,
     tests: TestCommands,
-    watches: Watches,
+    pub(super) watches: Watches,
     post_start: PostStart,
     /// `None` if the node only runs a test suite.
     start: Option<CommandLine>,

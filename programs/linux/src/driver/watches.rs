@@ -17,6 +17,9 @@ use serde_json::{Value, json};
 /// Each look starts processes, which costs more than most servers need in this time.
 const PERIOD_MIN: u64 = SECOND / 4;
 
+/// `leads` waits this many periods while it is polled rarely. The trace then still shows who leads, if late.
+const RARE_PERIODS: u64 = 8;
+
 /// The end of the output of `ready` that the simulator gets.
 const OUTPUT_BYTES_MAX: usize = 4 << 10;
 
@@ -26,6 +29,8 @@ pub(super) struct Watches {
     resting: Option<Watch>,
     links: Links,
     period: u64,
+    /// The period of `leads`.
+    leads_period: u64,
 }
 
 struct Watch {
@@ -36,6 +41,8 @@ struct Watch {
     exchange: Option<Exchange>,
     /// The time of the next look, or at which the current one is given up. `None` before the server has started.
     due: Option<u64>,
+    /// When the last look has ended.
+    ended_at: Option<u64>,
     timeout: u64,
     /// What that may grow to. The first looks of `ready` get less, because one that began too early may hang.
     timeout_max: u64,
@@ -103,6 +110,7 @@ impl Watches {
                 subject,
                 look: None,
                 due: None,
+                ended_at: None,
                 timeout,
                 timeout_max,
                 last_complaint,
@@ -110,11 +118,23 @@ impl Watches {
             }
         };
         let all = leads.into_iter().chain(value).chain(properties).chain(ready).map(watch).collect();
-        Self {
-            all,
-            resting: None,
-            links: Links::new(&commands.connection),
-            period: election_timeout.max(PERIOD_MIN),
+        let period = election_timeout.max(PERIOD_MIN);
+        Self { all, resting: None, links: Links::new(&commands.connection), period, leads_period: period }
+    }
+
+    pub(super) fn poll_leader_rarely(&mut self) {
+        self.leads_period = RARE_PERIODS * self.period;
+    }
+
+    /// Begins a look of `leads` at once, unless one is under way or has just ended. The first one keeps its time.
+    pub(super) fn poll_leader(&mut self, kernel: &Kernel) {
+        let now = kernel.clock.now();
+        if let Some(watch) = self.all.iter_mut().find(|watch| matches!(watch.subject, Subject::Leads(_)))
+            && watch.look.is_none()
+            && watch.exchange.is_none()
+            && watch.ended_at.is_some_and(|time| time + self.period / 2 <= now)
+        {
+            watch.due = Some(now);
         }
     }
 
@@ -137,6 +157,7 @@ impl Watches {
     pub(super) fn advance(&mut self, kernel: &mut Kernel, shell: &Shell) -> Option<u64> {
         let now = kernel.clock.now();
         for watch in &mut self.all {
+            let period = if let Subject::Leads(_) = watch.subject { self.leads_period } else { self.period };
             let is_due = *watch.due.get_or_insert(now + self.period) <= now;
             // For the summary of a sweep. A command that only waits takes no time.
             if watch.look.as_mut().is_some_and(|look| look.has_worked(kernel)) || is_due {
@@ -145,7 +166,7 @@ impl Watches {
             let exit = watch.look.as_mut().and_then(|look| look.job.exit(kernel));
             if let Some(look) = watch.look.take_if(|_| is_due || exit.is_some()) {
                 watch.finish(kernel, shell, &look, exit);
-                watch.due = Some(now + self.period);
+                (watch.ended_at, watch.due) = (Some(now), Some(now + period));
             } else if is_due && watch.exchange.is_none() {
                 watch.begin(kernel, shell);
                 watch.due = Some(now + watch.timeout);
@@ -155,7 +176,7 @@ impl Watches {
                     exchange.advance(kernel, &mut self.links, shell, watch.due <= Some(now))
             {
                 watch.finish_request(kernel, outcome);
-                (watch.exchange, watch.due) = (None, Some(now + self.period));
+                (watch.exchange, watch.ended_at, watch.due) = (None, Some(now), Some(now + period));
             }
         }
         let has_succeeded = |watch: &mut Watch| matches!(watch.subject, Subject::Ready(Readiness::Succeeded));

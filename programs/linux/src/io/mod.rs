@@ -29,6 +29,7 @@ pub(crate) mod leftovers;
 pub(crate) use container::account_of;
 pub(crate) use description::unlock_unmapped;
 pub(crate) use descriptors::{exec, exit, fork};
+pub(crate) use files::linker_names::LinkerPath;
 pub(crate) use files::sdk_files::SDK_FOLDER;
 pub(crate) use folder_listing::{EntryKind, list_folder};
 pub(crate) use processes::{DriverPipe, Stdio, file_to_map, is_program, open_program, spawn};
@@ -111,6 +112,13 @@ struct Fixed {
 }
 
 impl Io {
+    /// Frees all files, and returns the empty state for the next start. The mappings of a snapshot still have ids of descriptions.
+    pub(crate) fn end(self) -> Self {
+        let fixed = self.fixed.iter().flat_map(|fixed| [&fixed.root, &fixed.data, &fixed.segments]);
+        fixed.chain(&self.mounts).chain(self.shared_volumes.tops()).cloned().for_each(Inode::dismantle);
+        Self { last_description: self.last_description, extent_store: self.extent_store, ..Self::default() }
+    }
+
     fn fixed(&self) -> &Fixed {
         self.fixed.as_ref().expect("the host has started")
     }

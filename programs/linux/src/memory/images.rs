@@ -41,7 +41,7 @@ impl Memory {
     /// map again.
     pub(crate) fn take_image(&self, is_forked: bool) -> Result<Image, Errno> {
         let parts = self.space().layout.map.parts();
-        self.image_of(parts.filter(|(_, mapping)| !is_forked || has_file_in_memory(mapping)), usize::MAX)
+        self.image_of(parts.filter(|(_, mapping)| !is_forked || mapping.has_file_in_memory()), usize::MAX)
     }
 
     /// Captures these parts of mappings. Fails if they contain more than `most` written pages.
@@ -88,7 +88,7 @@ impl Memory {
         for (id, space) in &mut self.spaces {
             let image = images.remove(id).unwrap_or_default();
             if *id == self.current {
-                for (range, mapping) in space.layout.map.parts().filter(|(_, it)| has_file_in_memory(it)) {
+                for (range, mapping) in space.layout.map.parts().filter(|(_, it)| it.has_file_in_memory()) {
                     space
                         .spare
                         .map_with(range.start, mapping, &image)
@@ -101,10 +101,6 @@ impl Memory {
             }
         }
     }
-}
-
-fn has_file_in_memory(mapping: &Mapping) -> bool {
-    mapping.file.as_ref().is_some_and(|file| !file.is_input)
 }
 
 /// A file with a word for each page of this real process.

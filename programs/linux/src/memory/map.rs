@@ -58,6 +58,10 @@ impl Mapping {
         !self.is_shared && self.protection & libc::PROT_WRITE != 0
     }
 
+    pub(super) fn has_file_in_memory(&self) -> bool {
+        self.file.as_ref().is_some_and(|file| !file.is_input)
+    }
+
     pub(crate) fn is_watched(&self) -> bool {
         self.is_shared && self.file.as_ref().is_some_and(|file| file.watches_writes)
     }

@@ -4,6 +4,7 @@ mod map;
 mod spaces;
 mod images;
 mod reuse;
+mod restarts;
 mod watching;
 mod breakpoints;
 mod marked_code;
@@ -13,7 +14,7 @@ pub(crate) mod segments;
 pub(crate) use breakpoints::{CodePage, INT3};
 pub(crate) use images::Image;
 pub(crate) use map::{MappedFile, Mapping, MarkedCopy};
-pub(crate) use reuse::Snapshot;
+pub(crate) use reuse::{Family, Snapshot};
 pub(crate) use spaces::{STACK_TOP, SpaceId};
 
 use crate::machine::random::Fingerprint;

@@ -39,6 +39,8 @@ pub(super) struct Remains {
     anonymous: RangeSet<Address>,
     /// The private, writable pages that may differ from their files, or from zeros.
     written: Vec<Address>,
+    /// The mappings of files that are no inputs. They keep those files in memory.
+    pub(super) of_node: Vec<Range<Address>>,
 }
 
 /// An address space that can be restored many times.
@@ -54,6 +56,13 @@ impl Snapshot {
 }
 
 impl Remains {
+    pub(super) fn unmap_files_of_node(&mut self) {
+        for range in self.of_node.drain(..) {
+            pages::unmap(&range).expect(ALLOWED);
+            self.changes.remove(range);
+        }
+    }
+
     /// The addresses at which the real process has the mappings of a layout already.
     fn in_common_with(&self, layout: &Layout) -> RangeSet<Address> {
         let mut common = RangeSet::new();
@@ -116,9 +125,13 @@ impl Memory {
         let family = layout.family.filter(|_| can_be_reused(layout))?;
         layout.breakpoints.release(&MAPPABLE[0]);
         let changes = std::mem::take(&mut layout.changes);
-        let mut remains = Remains { family, changes, anonymous: RangeSet::new(), written: Vec::new() };
+        let mut remains =
+            Remains { family, changes, anonymous: RangeSet::new(), written: Vec::new(), of_node: Vec::new() };
         let table = PageTable::open().ok()?;
         for (range, mapping) in layout.map.parts() {
+            if mapping.has_file_in_memory() {
+                remains.of_node.push(range.clone());
+            }
             if mapping.is_watched() {
                 remains.changes.remove(range);
             } else if mapping.is_own() {

@@ -28,7 +28,7 @@ pub(crate) struct SpaceId(u64);
 
 #[derive(Debug)]
 pub(super) struct Space {
-    turn: Turn,
+    pub(super) turn: Turn,
     pub(super) holder: Holder,
     /// The processes that run in it. After `vfork` there are two.
     pub(super) users: u32,
@@ -79,7 +79,7 @@ impl Layout {
 }
 
 impl Space {
-    fn empty(turn: Turn, users: u32) -> Self {
+    pub(super) fn empty(turn: Turn, users: u32) -> Self {
         Self {
             turn,
             holder: Holder::Process,

@@ -3,12 +3,15 @@
 //! At that moment no constructor has run. The memory depends only on the files that the linker has read, on its own variables, on the
 //! places of the tables on the stack, and on the id of the thread. The snapshot is kept only if none of those files can change.
 //! Each start gets its own arguments, variables and random bytes; only the stack's canary and the guard of pointers repeat.
+//!
+//! Snapshots outlast a restart of the node if the simulator keeps the host's process, which it does under `host_shortcuts`.
 
 use super::loader::{Facts, Program};
 use super::{Pid, attributes::Limit};
+use crate::io::LinkerPath;
 use crate::kernel::Kernel;
 use crate::machine::OPERATOR;
-use crate::memory::{Address, Snapshot, SpaceId};
+use crate::memory::{Address, Family, Snapshot, SpaceId};
 use crate::outcome::Result;
 use crate::real::cpu::Context;
 use std::collections::{BTreeMap, BTreeSet};
@@ -64,6 +67,24 @@ pub(crate) struct LinkedPrograms {
     /// The inodes of executables. Except on a client, most start only once, and need no snapshot.
     started: BTreeSet<u64>,
     snapshots: BTreeMap<Key, Rc<Linked>>,
+    /// Those from before a restart of the node that no program has used since. Their keys count no changes.
+    earlier: BTreeMap<Key, Rc<Linked>>,
+}
+
+impl LinkedPrograms {
+    /// The node is about to start again.
+    pub(crate) fn set_aside(&mut self) {
+        if MOST_SNAPSHOTS < self.earlier.len() + self.snapshots.len() {
+            self.earlier.clear();
+        }
+        let snapshots = std::mem::take(&mut self.snapshots).into_iter();
+        self.earlier.extend(snapshots.map(|(key, linked)| (key.without_changes(), linked)));
+    }
+
+    /// Those of the snapshots that are set aside.
+    pub(crate) fn families(&self) -> Vec<Family> {
+        self.earlier.values().filter_map(|linked| linked.memory.family()).collect()
+    }
 }
 
 /// Starts with equal keys can share a snapshot.
@@ -90,6 +111,7 @@ struct Linked {
     robust_list: Address,
     /// The virtual nanoseconds that linking has taken.
     time: u64,
+    paths: Vec<LinkerPath>,
 }
 
 /// A thread on its way to a snapshot.
@@ -98,9 +120,14 @@ pub(crate) struct Linking {
     key: Option<Key>,
     facts: Facts,
     resumes_at: Address,
+    paths: Vec<LinkerPath>,
 }
 
 impl Key {
+    fn without_changes(&self) -> Self {
+        Self { changes: 0, ..self.clone() }
+    }
+
     fn of(program: &Program, limits: &[Limit; 16], changes: u64) -> Option<Self> {
         let has_start = |text: &[u8], starts: &[&[u8]]| starts.iter().any(|start| text.starts_with(start));
         let variables = program.environment.iter().filter(|text| has_start(text, &LINKER_VARIABLES));
@@ -128,11 +155,22 @@ impl Kernel {
             OPERATOR < self.machine.host || !self.linked.started.insert(program.executable.file.inode);
         program.key = Key::of(program, limits, self.io.linker_names.changes)
             .filter(|_| will_repeat && !program.credentials.has_borrowed_ids());
-        self.memory.new_space(self.snapshot_of(program).and_then(|linked| linked.memory.family()))
+        let LinkedPrograms { snapshots, earlier, .. } = &self.linked;
+        let linked = program
+            .key
+            .as_ref()
+            .and_then(|key| snapshots.get(key).or_else(|| earlier.get(&key.without_changes())));
+        self.memory.new_space(linked.and_then(|linked| linked.memory.family()))
     }
 
-    fn snapshot_of(&self, program: &Program) -> Option<Rc<Linked>> {
-        self.linked.snapshots.get(program.key.as_ref()?).cloned()
+    fn snapshot_of(&mut self, program: &Program) -> Option<Rc<Linked>> {
+        let key = program.key.as_ref()?;
+        if let Some(earlier) = self.linked.earlier.remove(&key.without_changes())
+            && earlier.paths.iter().all(|path| path.is_unchanged(self))
+        {
+            self.linked.snapshots.insert(key.clone(), earlier);
+        }
+        self.linked.snapshots.get(key).cloned()
     }
 
     /// Returns whether there is a snapshot of the program, from which the current thread then goes on.
@@ -160,9 +198,10 @@ impl Kernel {
                 (registers.rdi, registers.rsp) = (registers.rsp, registers.rsp - 8);
                 self.memory.write(registers.rsp, &RETURN_TRAP)?;
                 self.thread_mut().context.registers = registers;
-                self.thread_mut().linking = Some(Box::new(Linking { key: Some(key), facts, resumes_at }));
+                self.thread_mut().linking =
+                    Some(Box::new(Linking { key: Some(key), facts, resumes_at, paths: Vec::new() }));
             }
-            _ => self.keep_linked(key, facts),
+            _ => self.keep_linked(key, facts, Vec::new()),
         }
         Ok(())
     }
@@ -170,6 +209,12 @@ impl Kernel {
     /// Whether the current thread is on its way to a snapshot.
     pub(crate) fn is_linking(&self) -> bool {
         self.threads.get(&self.tid()).is_some_and(|thread| thread.linking.is_some())
+    }
+
+    pub(crate) fn note_linker_paths(&mut self, paths: impl IntoIterator<Item = LinkerPath>) {
+        if let Some(linking) = &mut self.thread_mut().linking {
+            linking.paths.extend(paths);
+        }
     }
 
     /// Comes after each call of the current thread.
@@ -189,12 +234,12 @@ impl Kernel {
         let Some(linking) = thread.linking.take_if(|_| has_returned) else { return false };
         thread.context.registers.rip = linking.resumes_at;
         if let Some(key) = linking.key {
-            self.keep_linked(key, linking.facts);
+            self.keep_linked(key, linking.facts, linking.paths);
         }
         true
     }
 
-    fn keep_linked(&mut self, key: Key, facts: Facts) {
+    fn keep_linked(&mut self, key: Key, facts: Facts, paths: Vec<LinkerPath>) {
         let thread = self.thread();
         let (clear_tid, robust_list, time) = (thread.clear_tid, thread.robust_list, thread.cpu_time);
         // Otherwise the C library keeps the id in a place that the host does not know.
@@ -208,7 +253,7 @@ impl Kernel {
             let context = self.thread().context.clone();
             self.linked
                 .snapshots
-                .insert(key, Rc::new(Linked { memory, context, facts, clear_tid, robust_list, time }));
+                .insert(key, Rc::new(Linked { memory, context, facts, clear_tid, robust_list, time, paths }));
         }
     }
 }

@@ -102,7 +102,7 @@ pub(crate) fn take_turns<State>(
 
 /// Makes a second host before [`take_turns`]. Both go on.
 pub(crate) fn copy_unstarted(streams: &[OwnedFd; 3], group: Option<u32>) -> Result<Side, Errno> {
-    // SAFETY: There is no state yet, and `main` borrows nothing in the heap during this call.
+    // SAFETY: There is no state yet. The caller uses its connection only before and after this call.
     unsafe { checkpointing::checkpoint_host(streams, group) }
 }
 

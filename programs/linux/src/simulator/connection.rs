@@ -87,15 +87,16 @@ impl Kernel {
         self.awaits_input = true;
     }
 
-    /// Begins the next step, a checkpoint, or an order.
+    /// Begins the next step, a checkpoint, an order, or a reset.
     pub(crate) fn take_input(&mut self) {
         self.connection.receive();
-        while self.output.has_ended() {
-            self.connection.send_value(&json!({"deadline": null}));
-            self.connection.receive();
-        }
         let input: Input = self.connection.parse();
-        if input.kind == InputKind::Checkpoint {
+        if input.kind == InputKind::Reset {
+            self.is_reset = true;
+            return self.linked.set_aside();
+        } else if self.output.has_ended() {
+            return self.connection.send_value(&json!({"deadline": null}));
+        } else if input.kind == InputKind::Checkpoint {
             return self.on_checkpoint(self.connection.parse());
         } else if input.kind == InputKind::Inspect {
             self.inspection.owes_output = true;
@@ -128,6 +129,8 @@ impl Kernel {
             HostEvent::Terminate
             | HostEvent::Operate { .. }
             | HostEvent::Test { .. }
+            | HostEvent::PollLeaderRarely
+            | HostEvent::PollLeader
             | HostEvent::ChangeMembers { .. }
             | HostEvent::AfterFaults { .. } => self.hooks.on_order(self, event),
             HostEvent::Reseed { seed } => self.reseed(seed),

@@ -36,6 +36,7 @@ pub(crate) enum InputKind {
     #[serde(rename = "copy")]
     Checkpoint,
     Inspect,
+    Reset,
     DescribeCode,
     #[serde(other)]
     Other,

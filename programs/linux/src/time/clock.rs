@@ -16,7 +16,7 @@ const TICK: u64 = SECOND / 100;
 
 /// The clocks of a host. A program advances them too, whenever it reads one through the vDSO.
 pub(crate) struct Clock {
-    page: &'static ClockPage,
+    pub(crate) page: &'static ClockPage,
     /// The wall clock at the beginning of the run.
     date: u64,
 }
@@ -24,8 +24,9 @@ pub(crate) struct Clock {
 impl Clock {
     pub(crate) fn new(page: &'static ClockPage, start: &Start, date: u64, monotonic_base: u64) -> Self {
         page.monotonic_base.store(monotonic_base, Relaxed);
+        page.now.store(start.now * 1_000, Relaxed);
+        page.readings.store(0, Relaxed);
         let mut clock = Self { page, date };
-        clock.advance_to(start.now * 1_000);
         clock.set_wall_offset(start.host.wall_offset);
         clock
     }

@@ -7,6 +7,7 @@ mod like_linux;
 mod repeating;
 mod processor;
 mod copies;
+mod restarts;
 mod stalls;
 mod failing;
 mod own_files;

@@ -16,6 +16,8 @@ pub(crate) struct Host {
     /// The steps so far, if `stall` fires in every other one.
     pub(crate) steps: Option<u64>,
     pub(crate) run: Run,
+    /// The first input.
+    start: Value,
 }
 
 /// What a host has reported.
@@ -86,7 +88,6 @@ impl Host {
         program.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut process = program.spawn().expect("the host starts");
         let outputs = process.stdout.take().map(BufReader::new);
-        let mut host = Self { process, outputs, now: 0, steps, run: Run::default() };
         let size = 1 << 30;
         let root = json!({"file": 1, "kind": "directory", "mode": 0o755});
         let mut start = json!({"type": "start", "node": number, "seed": seed, "nodes": [1], "host": {
@@ -96,8 +97,17 @@ impl Host {
         for (name, value) in fields.as_object_mut().expect("they are an object") {
             start["host"][name] = value.take();
         }
+        let mut host = Self { process, outputs, now: 0, steps, run: Run::default(), start: start.clone() };
         host.send(start);
         host
+    }
+
+    /// After an output. The same process starts again, with a blank disk.
+    pub(crate) fn restart(&mut self) {
+        self.send(json!({"type": "reset"}));
+        self.receive();
+        assert_eq!(std::mem::take(&mut self.run).last, json!({}));
+        self.send(self.start.clone());
     }
 
     pub(crate) fn send(&mut self, mut input: Value) {
@@ -153,7 +163,14 @@ impl Host {
         self.send(json!({"type": "copy", "stdin": from, "stdout": to, "stderr": "/dev/null", "group": process.id()}));
         process.stdin = Some(OwnedFd::from(input).into());
         let outputs = Some(BufReader::new(OwnedFd::from(outputs).into()));
-        let copy = Self { process, outputs, now: self.now, steps: self.steps, run: self.run.clone() };
+        let copy = Self {
+            process,
+            outputs,
+            now: self.now,
+            steps: self.steps,
+            run: self.run.clone(),
+            start: self.start.clone(),
+        };
         self.receive();
         let answer = std::mem::replace(&mut self.run.last, copy.run.last.clone());
         (answer["copied"] == true).then_some(copy)

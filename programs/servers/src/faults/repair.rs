@@ -32,6 +32,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.nodes.counts.has_started_late = self.world.awaits_first_answer();
         self.world.end_faults();
         self.heal_connections()?;
+        self.poll_leader_rarely();
         // A server does not show its members, so its quorum is known only if they never change.
         let may_change = self.world.declaration.changes_members() && self.world.scenario.may_change_members();
         let leaves_minority_down =

@@ -36,5 +36,6 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 self.tell(host, HostEvent::Reseed { seed });
             }
         }
+        self.poll_leader_on_demand();
     }
 }

@@ -64,9 +64,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     fn tell_all(&mut self, event: &HostEvent) {
-        let nodes = Vec::from_iter(self.world.hosts.iter().map(|host| HostId::from(host.id)));
-        let clients = Vec::from_iter(self.servers().clients.keys().copied());
-        for host in nodes.into_iter().chain(clients) {
+        self.tell_nodes(event);
+        for host in Vec::from_iter(self.servers().clients.keys().copied()) {
             self.tell(host, event.clone());
         }
     }

@@ -7,6 +7,7 @@ pub(crate) mod client_hosts;
 mod clients;
 mod packets;
 mod container_dns;
+mod leader_polls;
 mod file_calls;
 mod mapped_stores;
 mod shared_volumes;

@@ -12,7 +12,7 @@ use seaworthy_engine::engine::world::{Start, Step};
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_terms::{HostId, Milestone};
 use seaworthy_wire::host::machine::{AwaitedCall, MachineStart};
-use seaworthy_wire::host::{HostStart, WINDOW, blank_start};
+use seaworthy_wire::host::{HostEvent, HostStart, WINDOW, blank_start};
 
 impl<R: Replica> ServerRun<'_, '_, R> {
     /// Begins the run.
@@ -21,6 +21,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.count_fault_if(FaultKind::ClockDrift, drifts);
         self.add_names_before_starts(|server, id| !server.is_late(id));
         self.world.boot_first_nodes()?;
+        if self.world.scenario.shared_start.is_none() {
+            self.poll_leader_on_demand();
+        }
         self.wake_tests();
         self.world.start_clients_and_faults()
     }
@@ -39,8 +42,14 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         machine.process.fault_times = FaultTimes::default();
         self.add_names_of(id);
         let host = self.host_start(id.into(), start.seed, start.local);
+        if self.world.scenario.host_shortcuts {
+            self.world.nodes.kept_extents.add(&host);
+        }
         self.show_step(self.world.observers.steps, id);
         self.world.bring_up(node, Start { attachment: Some(&host), ..start })?;
+        if self.world.nodes.polls_leader_rarely {
+            self.tell(id.into(), HostEvent::PollLeaderRarely);
+        }
         if !self.world.declaration.roles.deployment_of(id).has_post_start {
             self.reach(id, Milestone::Started);
         }

@@ -92,11 +92,13 @@ pub(super) fn choose_operations(run: &mut ServerRun<'_>) {
     };
 }
 
-/// Switches on the final reads and the limit of nodes that are down. Call it when it is known whether the run checks recovery.
+/// Switches on the final reads, the limit of nodes that are down and the shortcuts of hosts. Call it when it is known whether the run
+/// checks recovery.
 pub(super) fn choose_final_checks(run: &mut ServerRun<'_>) {
     let (system, scenario) = (&run.system.declaration, &mut run.scenario);
     let reads_back = system.allows_final_reads(scenario.liveness.check);
     scenario.read_back = reads_back.then_some(true);
     scenario.last_updates = (reads_back && scenario.liveness.check).then_some(true);
     scenario.limits_nodes_down = system.server.as_ref().is_some_and(|it| it.max_nodes_down.is_some());
+    scenario.host_shortcuts = system.server.as_ref().is_some_and(|it| it.has_checkpoints);
 }

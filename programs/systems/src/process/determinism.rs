@@ -121,11 +121,14 @@ impl ProcessSystem {
 
     /// Gives the inputs of each start of a server's host to a further process.
     fn compare_starts(&self, transcript: &[Exchange]) -> Result<(), DeterminismFailure> {
-        let mut children = SortedMap::new();
+        let (mut children, mut reset) = (SortedMap::new(), None);
         for (position, exchange) in transcript.iter().enumerate() {
             let failure = |violation| DeterminismFailure::no_output("a second process", position, &violation);
             let input: Value = serde_json::from_str(&exchange.input).unwrap_or_default();
-            if let Some(seed) = input["seed"].as_u64() {
+            // A `start` that follows `reset` goes to the same process.
+            let is_reused = reset == Some(exchange.node);
+            reset = (input["type"] == "reset").then_some(exchange.node);
+            if let Some(seed) = input["seed"].as_u64().filter(|_| !is_reused) {
                 children.insert(
                     exchange.node,
                     self.pool.start_for_host(&self.hello, seed as u32).map_err(failure)?,

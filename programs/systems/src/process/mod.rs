@@ -348,7 +348,8 @@ impl ProcessSystem {
     }
 
     fn connect(&self, scenario: &Scenario, placement: Placement) -> Connection {
-        let connection = Connection::new(&self.pool, &self.hello, scenario.cluster.servers(), placement);
+        let mut connection = Connection::new(&self.pool, &self.hello, scenario.cluster.servers(), placement);
+        connection.reuses_hosts = scenario.host_shortcuts;
         match self.old.as_ref().filter(|_| scenario.has_old_version()) {
             Some(old) => connection.with_old_program(&old.pool, &old.hello),
             None => connection,

@@ -41,7 +41,8 @@ pub(super) fn drop_settings(search: &mut Search<'_>) {
 
 /// The simplifications that would change this scenario.
 fn changes(scenario: &Scenario) -> Vec<Change> {
-    let mut changes: Vec<Change> = vec![Box::new(shorten_values)];
+    let mut changes: Vec<Change> =
+        vec![Box::new(shorten_values), Box::new(|scenario| scenario.host_shortcuts = false)];
     if scenario.workload.is_none() {
         changes.push(Box::new(|scenario| scenario.operations = Operations::default()));
     } else {

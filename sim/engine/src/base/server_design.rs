@@ -48,6 +48,8 @@ pub struct DeclaredServer {
     pub has_ready_command: bool,
     /// Whether the hosts are processes that support `copy` and `reseed`.
     pub has_checkpoints: bool,
+    /// Whether this is a system file whose nodes are asked from time to time whether they lead.
+    pub has_leads_command: bool,
     /// Whether the hosts accept file contents by reference.
     pub has_shared_extents: bool,
     /// Whether a client needs much more real time for an operation than the server does.
@@ -88,6 +90,7 @@ impl Default for DeclaredServer {
             operates_after_faults: false,
             has_ready_command: false,
             has_checkpoints: false,
+            has_leads_command: false,
             has_shared_extents: false,
             has_costly_operations: false,
             mount: String::new(),

@@ -52,6 +52,7 @@ mod system_files;
 mod services;
 mod settings;
 mod restart_policies;
+mod host_shortcuts;
 mod resume;
 mod tested_files;
 mod shared_volumes;

@@ -282,6 +282,17 @@ impl Inode {
         }
     }
 
+    /// Frees all files below this one. A directory and its entries refer to each other, so they would never be dropped.
+    pub(in crate::io) fn dismantle(self: Rc<Self>) {
+        let mut left = vec![self];
+        while let Some(inode) = left.pop() {
+            inode.place.take();
+            left.extend(
+                inode.directory().into_iter().flat_map(|directory| directory.entries.take().into_values()),
+            );
+        }
+    }
+
     pub(in crate::io) fn detach(&self, name: &[u8]) {
         if let Body::Directory(directory) = &self.body
             && let Some(child) = directory.entries.borrow_mut().remove(name)

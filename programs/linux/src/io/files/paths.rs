@@ -1,6 +1,7 @@
 //! Finds the file that a path names.
 
 use super::inode::{Body, Inode, Name};
+use super::linker_names::LinkerPath;
 use super::own_folder::on_real_path;
 use super::real_tmp::refuse_leftover;
 use super::sdk_files;
@@ -65,7 +66,11 @@ pub(in crate::io) fn resolve(
     lookup: Lookup,
 ) -> Result<Place> {
     kernel.io.has_used_changeable_path |= !path.starts_with(b"/");
-    let place = walk(kernel, start, path, lookup, &mut 0)?;
+    let place = walk(kernel, start, path, lookup, &mut 0);
+    if kernel.machine.has_writable_root && kernel.is_linking() {
+        kernel.note_linker_paths(LinkerPath::new(path, lookup, &place));
+    }
+    let place = place?;
     if lookup.creates {
         refuse_leftover(kernel, place.inode.as_ref().unwrap_or(&place.directory))?;
     }
@@ -119,7 +124,7 @@ fn step(
             on_real_path(kernel, &directory, name, found.as_ref()).or(found)
         }
     };
-    if is_of_layer && kernel.is_linking() {
+    if is_of_layer && (kernel.is_linking() || kernel.io.linker_names.is_repeating) {
         kernel.io.linker_names.add(&directory, name);
         kernel.io.has_used_changeable_path |= inode.as_ref().is_some_and(|inode| inode.content().is_ok());
     }

@@ -37,7 +37,11 @@ pub(super) struct Mounted {
 
 impl SharedVolumes {
     pub(in crate::io) fn volumes(&self) -> impl Iterator<Item = &Rc<Volume>> {
-        self.mounted.values().map(|mounted| &mounted.top.volume)
+        self.tops().map(|top| &top.volume)
+    }
+
+    pub(in crate::io) fn tops(&self) -> impl Iterator<Item = &Rc<Inode>> {
+        self.mounted.values().map(|mounted| &mounted.top)
     }
 
     pub(super) fn volume_with(&mut self, file: u64) -> Option<&mut Mounted> {

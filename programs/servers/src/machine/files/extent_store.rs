@@ -2,6 +2,7 @@
 //!
 //! The slot of an extent follows from the hash of its bytes. So equal disks give equal inputs in every run, and take memory once.
 
+use seaworthy_wire::host::HostStart;
 use seaworthy_wire::host::shared_extents::SLOT_SIZE;
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -14,6 +15,8 @@ pub const NAME: &str = "seaworthy-extents";
 
 /// The last slot still begins at a position that a file can have.
 const SLOT_BITS: u32 = 44;
+
+const KEPT_BYTES_MAX: u64 = 256 << 20;
 
 /// `None` on a machine that has no such files.
 static STORE: LazyLock<Option<Mutex<Store>>> = LazyLock::new(|| {
@@ -30,6 +33,27 @@ struct Store {
 /// The bytes stay in the store while this exists.
 #[derive(Debug)]
 pub(super) struct Slot(u64);
+
+/// The extents of a run's earlier starts. If a host keeps its process over restarts, then a process that catches up on cached steps
+/// reads them again. Beyond the limit it may fail to, and the run is repeated without the cache.
+#[derive(Default)]
+pub(crate) struct KeptExtents {
+    slots: BTreeMap<u64, Slot>,
+    bytes: u64,
+}
+
+impl KeptExtents {
+    pub(crate) fn add(&mut self, start: &HostStart) {
+        let volumes = start.machine.iter().flat_map(|machine| machine.volumes.values());
+        let files = start.files.iter().chain(volumes.flat_map(|volume| &volume.files));
+        for extent in files.flat_map(|file| &file.shared_extents) {
+            if self.bytes < KEPT_BYTES_MAX && !self.slots.contains_key(&extent.slot) {
+                self.slots.insert(extent.slot, Slot::with_further_user(extent.slot));
+                self.bytes += extent.length;
+            }
+        }
+    }
+}
 
 fn store() -> Option<MutexGuard<'static, Store>> {
     Some(STORE.as_ref()?.lock().expect("nothing panics while it holds the lock"))
@@ -52,6 +76,12 @@ impl Slot {
         }
         slots.entry(number).or_insert((hash, 0)).1 += 1;
         Some(Self(number))
+    }
+
+    fn with_further_user(number: u64) -> Self {
+        let mut store = store().expect("it has made the slot");
+        store.slots.get_mut(&number).expect("a slot stays while it has users").1 += 1;
+        Self(number)
     }
 
     pub(super) fn number(&self) -> u64 {

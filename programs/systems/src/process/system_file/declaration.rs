@@ -74,6 +74,9 @@ fn server(keys: &Keys) -> Value {
     server["mount"] = "/data".into();
     server["costly_operations"] = (!host.has_clients() || starts_processes(host)).into();
     server["operator_commands"] = host.operator_commands.keys().cloned().collect();
+    if host.leads.is_some() {
+        server["leads_command"] = true.into();
+    }
     if let Some(timeout) = host.client_timeout {
         server["client_timeout"] = timeout.into();
     }
