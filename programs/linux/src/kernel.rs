@@ -28,6 +28,7 @@ use crate::simulator::protocol::Start;
 use crate::spin::SpinSearch;
 use crate::stalls::Stalls;
 use crate::time::clock::Clock;
+use crate::time::long_timers::LongTimers;
 use crate::trace::Trace;
 use crate::users::Users;
 use seaworthy_wire::host::machine::AwaitedCall;
@@ -89,6 +90,7 @@ pub(crate) struct Kernel {
     pub(crate) step_began: u64,
     /// Whether overdue timers wait for the next step.
     pub(crate) holds_timers: bool,
+    pub(crate) long_timers: LongTimers,
     pub(crate) failures: Failures,
     /// The answers to [`Kernel::ask_for_stacks`], by thread.
     pub(crate) stacks: BTreeMap<Pid, String>,
@@ -154,6 +156,7 @@ impl Kernel {
             is_reset: false,
             step_began: start.now * 1_000,
             holds_timers: false,
+            long_timers: LongTimers::default(),
             failures: Failures::default(),
             stacks: BTreeMap::new(),
             lacked: BTreeSet::new(),
@@ -335,6 +338,7 @@ impl Kernel {
             Err(Stop::Unsupported(what)) => return self.give_up(&format!("{what} (`{}`)", call.name())),
             Err(Stop::Wait(wait)) if wait.on_signal == OnSignal::Finish || !self.is_interrupted() => {
                 self.attempt_mut().is_first = false;
+                wait.deadline.inspect(|deadline| self.note_timer(*deadline));
                 return self.scheduler.park(wait);
             }
             Err(Stop::Wait(wait)) if wait.on_signal == OnSignal::Restart && self.handler_restarts() => None,

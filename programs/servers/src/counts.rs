@@ -18,6 +18,8 @@ pub(crate) struct ServerCounts {
     pub(crate) has_asserted_in_time: Option<bool>,
     /// How long each Linux program took to start.
     pub(crate) start_times: SortedMap<NodeId, Span>,
+    /// In seconds.
+    pub(crate) longest_timer: u64,
     pub(crate) operator_commands: SortedMap<String, Tries>,
     /// The exit code of the latest `check` of each property on each node; `None` if it timed out.
     pub(crate) last_checks: SortedMap<(NodeId, String), Option<i32>>,

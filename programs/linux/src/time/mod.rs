@@ -2,3 +2,4 @@
 
 pub(crate) mod clock;
 pub(crate) mod timers;
+pub(crate) mod long_timers;

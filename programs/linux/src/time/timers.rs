@@ -115,7 +115,10 @@ impl Kernel {
         }
         match expiry {
             Some(_) if is_of_cpu => self.does_without("the time of its computing in a timer of CPU time"),
-            Some(time) => self.scheduler.set_alarm(time, alarm),
+            Some(time) => {
+                self.note_timer(time);
+                self.scheduler.set_alarm(time, alarm);
+            }
             None => {}
         }
         Ok(())

@@ -5,10 +5,12 @@ use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
 use seaworthy_engine::base::host_fault::HostFault;
 use seaworthy_engine::base::service::FinalAnswers;
 use seaworthy_engine::base::shared_sort::tree_of;
+use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::host::Host;
-use seaworthy_engine::engine::report::{Activity, TriedSettings};
+use seaworthy_engine::engine::report::{Activity, TriedSettings, Uptime};
 use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
+use seaworthy_engine::scenarios::model::Purpose;
 use seaworthy_terms::Milestone;
 use std::collections::BTreeMap;
 
@@ -51,6 +53,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             tests: self.test_counts(),
             late_answers: self.world.observers.judge.unjudged_late_answers(),
             exchanges: self.exchange_counts(),
+            uptime: self.uptime(),
             settings: self
                 .world
                 .declaration
@@ -77,6 +80,24 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
         activity.note_final_answers(final_answers);
         Box::new(activity)
+    }
+
+    /// Only the host of Linux programs reports timers.
+    fn uptime(&self) -> Uptime {
+        let scenario = &self.world.scenario;
+        let faults = scenario
+            .timeline
+            .iter()
+            .filter(|it| !matches!(it.action.facts().purpose, Purpose::Load | Purpose::Wait));
+        let first = faults.map(|event| event.at).min().or(scenario.shared_start.map(|start| start.until));
+        let reached = first
+            .filter(|_| self.world.declaration.has_machine())
+            .unwrap_or_default()
+            .min(self.world.now.since_start());
+        Uptime {
+            before_first_fault: reached.0.div_ceil(Span::seconds(1).0),
+            longest_timer: self.world.nodes.counts.longest_timer,
+        }
     }
 
     fn test_hosts(&self) -> BTreeMap<String, bool> {

@@ -13,6 +13,7 @@ use seaworthy_engine::engine::host::{Standing, position};
 use seaworthy_engine::engine::trace::{Detail, Ending, HostFaultEvent, Loss, TraceEvent, logged_text};
 use seaworthy_engine::engine::world::{Phase, Step, Stop};
 use seaworthy_engine::interface::replica::Replica;
+use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::HostEvent;
 use seaworthy_wire::process_end::ProcessEnd;
@@ -140,6 +141,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// A program has ended by itself.
     pub(crate) fn on_exit(&mut self, host: HostId, end: &ProcessEnd) -> Result<(), Stop> {
+        if let Some(node) = host.node().filter(|_| end.code == Some(0)) {
+            self.note_for_survey(node, |_| SurveyEventKind::EndedWithZero);
+        }
         let (mut judge, run) = self.judge();
         let exit = judge.on_exit(&run, host, end)?;
         let id = host.node().expect("no exit of a client is excused");

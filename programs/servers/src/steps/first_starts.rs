@@ -74,6 +74,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     fn note_end_with_0(&mut self, node: NodeId) {
+        self.note_for_survey(node, |_| SurveyEventKind::EndedWithZero);
         self.world.nodes.machines[position(node)].process.ended_after_fault =
             self.has_had_fault().then_some(self.world.now);
     }

@@ -2,9 +2,11 @@
 
 use super::calls::mistake;
 use crate::ServerRun;
+use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::host::position;
 use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
+use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
 use seaworthy_terms::{HostId, Milestone};
 use seaworthy_wire::host::Call;
 use seaworthy_wire::host::machine::MachineChange;
@@ -75,6 +77,14 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                     .ok_or_else(|| mistake(host, "no sync has failed".into()))?;
                 // The time in which the program may give up begins when it gets the error.
                 times.on_failed_sync(self.world.now);
+            }
+            MachineChange::LongTimer(seconds) => {
+                // The host may be any process, and the sum with a time must not overflow.
+                let seconds = seconds.min(u32::MAX.into());
+                let longest = &mut self.world.nodes.counts.longest_timer;
+                *longest = seconds.max(*longest);
+                let id = self.world.hosts[node()?].id;
+                self.note_for_survey(id, |_| SurveyEventKind::LongTimer(Span::seconds(seconds)));
             }
             // Its fault follows the whole step.
             MachineChange::MadeAwaitedCall => {}

@@ -17,6 +17,7 @@ mod drivers;
 pub(super) mod starts;
 mod audit;
 mod walk;
+mod old_age;
 pub(crate) mod situations;
 mod branches;
 pub(super) mod windows;

@@ -9,6 +9,7 @@ use super::clients::{
 };
 use super::cluster::{choose_cluster_of, cluster_sizes};
 use super::hosts::{choose_fault_points, choose_host_faults};
+use super::old_age::{self, OldWalk, grow_old};
 use super::parts::ServerRun;
 use super::self_tests::many_stalls_without_clients;
 use super::settings::{START_ORDER, start_for_early_run};
@@ -33,24 +34,31 @@ const STARTS_PER_ROUND: u64 = START_ORDER.len() as u64;
 /// The starts in each round that use a different cluster size, if the server supports one.
 const UNUSUAL_STARTS: [u64; 2] = [1, 4];
 
-/// The sizes of the clusters that a generator uses.
+/// The start in each round whose first walks grow old. It has the usual cluster, and a sweep reaches it after a third of the round.
+const OLD_START: u64 = 2;
+
+/// The starts that a generator uses.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Sizes {
-    Any,
+enum Starts {
+    Young,
+    YoungAndOld,
     /// For episodes, whose three named nodes should make up the whole cluster.
-    Usual,
+    OfUsualSize,
 }
 
 pub(crate) fn write_walk(script: &mut Script<'_>) {
-    write(script, Sizes::Any, |run| {
+    write(script, Starts::YoungAndOld, |run, old| {
         choose_leader_and_follower(run);
-        walk::write(run);
+        match old {
+            Some(old) => old_age::write(run, &old),
+            None => walk::write(run),
+        }
     });
 }
 
 pub(crate) fn write_situations(script: &mut Script<'_>) {
     let round = script.seed / script.runs_per_round;
-    write(script, Sizes::Usual, |run| {
+    write(script, Starts::OfUsualSize, |run, _| {
         run.survey.triggers = triggers_of_transfers(&calibrated_start(run.system, round));
         choose_leader_and_follower(run);
         situations::write(run);
@@ -71,7 +79,7 @@ pub(crate) fn write_any_window(script: &mut Script<'_>) {
 
 /// A start that lacks the `wanted` window, as one of a single node may, gets the window whose turn it is.
 pub(crate) fn write_window(script: &mut Script<'_>, wanted: Option<&'static Window>) {
-    write(script, Sizes::Any, |run| {
+    write(script, Starts::Young, |run, _| {
         let (window, turn) = match wanted {
             Some(window) if (window.needs)(run) => (window, run.seed),
             _ => window_in_turn(run),
@@ -101,25 +109,31 @@ fn window_in_turn(run: &ServerRun<'_>) -> (&'static Window, u64) {
     (window, passes * weight(window) + number)
 }
 
-fn write(script: &mut Script<'_>, sizes: Sizes, faults: impl FnOnce(&mut ServerRun<'_>)) {
+fn write(script: &mut Script<'_>, starts: Starts, faults: impl FnOnce(&mut ServerRun<'_>, Option<OldWalk>)) {
     let Script { branch_points: points, runs_per_round, .. } = *script;
     ServerRun::continuing(script, |run| {
-        let first_start = run.seed / runs_per_round * STARTS_PER_ROUND;
-        let place = run.seed % runs_per_round;
+        let (round, place) = (run.seed / runs_per_round, run.seed % runs_per_round);
+        let first_start = round * STARTS_PER_ROUND;
         let calibrated = start_of_short_runs(run.system, first_start);
         run.survey.calibration = calibrate(&calibrated);
         let step = if run.survey.calibration.starts_slowly() { 2 } else { 1 };
         let server = run.system.declaration.server.as_ref();
         let early = server.and_then(|server| start_for_early_run(&server.settings, place));
         let number = early.unwrap_or(place * STARTS_PER_ROUND / runs_per_round / step * step);
-        let is_avoided = sizes == Sizes::Usual && early.is_none() && UNUSUAL_STARTS.contains(&number);
-        let start = start_of_short_runs(run.system, first_start + number - if is_avoided { step } else { 0 });
+        let is_avoided = starts == Starts::OfUsualSize && early.is_none() && UNUSUAL_STARTS.contains(&number);
+        let mut start =
+            start_of_short_runs(run.system, first_start + number - if is_avoided { step } else { 0 });
+        let among_old = place.checked_sub((OLD_START * runs_per_round).div_ceil(STARTS_PER_ROUND));
+        let among_old = among_old.filter(|_| starts == Starts::YoungAndOld && number == OLD_START);
+        let old = among_old.and_then(|number| grow_old(&mut start, round, number));
         if let Some(update) = &mut run.survey.calibration.update {
             *update = (*update + time_in_transit(&start) - time_in_transit(&calibrated))
                 .max(time_in_transit(&start));
         }
         // One run just after the middle of a round has a fault during its first start.
-        after_start(run, &start, place != runs_per_round * 8 / 15, |run| short_run(run, faults));
+        after_start(run, &start, place != runs_per_round * 8 / 15, |run| {
+            short_run(run, |run| faults(run, old))
+        });
         points.iter().for_each(|point| branch(run, *point));
     });
 }
@@ -158,8 +172,9 @@ pub(super) fn short_run(run: &mut ServerRun<'_>, faults: impl FnOnce(&mut Server
     faults(run);
     // The writes of background clients take time, and can hide a loss.
     let has_own_load = run.window.is_none() || run.is_leaderless() || run.draw.one_in(2);
-    if run.is_idle || has_own_load && !has_holding_clients(run) {
-        run.scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(start));
+    let age = run.survey.start.age;
+    if run.is_idle || Span::ZERO < age || has_own_load && !has_holding_clients(run) {
+        run.scenario.workload.iter_mut().for_each(|workload| workload.stop = Some(start - age));
     }
     run.end_at(run.last_time() + run.updates(4));
     many_stalls_without_clients(run);

@@ -138,6 +138,8 @@ pub enum MachineChange {
     StartOfStores,
     /// See [`StartOfStores`](Self::StartOfStores).
     EndOfStores,
+    /// The server has set a timer or a timeout of so many seconds. Of those with similar lengths, only a longer one is reported again.
+    LongTimer(u64),
 }
 
 impl MachineChange {

@@ -9,9 +9,12 @@ use seaworthy_core::kv;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-/// Values have seven digits, so that they are easy to find in packets and files. The two ranges keep them unique.
+/// Values have seven digits, so that they are easy to find in packets and files. The ranges keep them unique.
 const VALUES_OF_TIMELINE: Range<u64> = 1_000_000..2_000_000;
 const VALUES_OF_CLIENTS: Range<u64> = 2_000_000..10_000_000;
+
+/// The timeline of a shared start is filled by itself, so the rest of the timeline leaves these few values to it.
+const VALUES_OF_START: Range<u64> = 1_000_000..1_000_500;
 
 /// The bytes of all large values of a workload. A server writes each several times, and its files have a limit.
 const BYTES_MAX: u64 = 24 << 20;
@@ -83,8 +86,24 @@ impl RandomOperations {
 
     /// Replaces each command of the key-value store on a timeline by an operation of the same sort.
     pub fn fill(timeline: &mut [TimelineEvent], declared: &[Workload], settings: &Operations, seed: u64) {
-        let (values, bytes_left) = (VALUES_OF_TIMELINE, BYTES_OF_TIMELINE_MAX);
-        let mut all = Self { values, bytes_left, ..Self::for_clients(declared, settings) };
+        let (values, used_values) = (VALUES_OF_TIMELINE, VALUES_OF_START.collect());
+        Self::fill_with(
+            Self { values, used_values, ..Self::for_clients(declared, settings) },
+            timeline,
+            seed,
+        );
+    }
+
+    /// Like `fill`, for the timeline of a shared start.
+    pub fn fill_start(timeline: &mut [TimelineEvent], declared: &[Workload], seed: u64) {
+        let settings = Operations { letter_keys: true, ..Operations::default() };
+        // A value that is taken gives way to the next one, so they are used from the bottom up.
+        let values = VALUES_OF_START.start..VALUES_OF_START.start + 1;
+        Self::fill_with(Self { values, ..Self::for_clients(declared, &settings) }, timeline, seed);
+    }
+
+    fn fill_with(mut all: Self, timeline: &mut [TimelineEvent], seed: u64) {
+        all.bytes_left = BYTES_OF_TIMELINE_MAX;
         let (mut random, mut subscribers) = (Randomness::seeded(!seed), BTreeSet::new());
         let dice = &mut Dice(&mut random, Stream::Timeline);
         // The reads of the keys that were updated, with the next one last.

@@ -1,6 +1,6 @@
 //! What the survey of a server learns from a run. It is no part of the fingerprint.
 
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::scenarios::exchange::Exchange;
 use crate::scenarios::model::CrashPoint;
 use seaworthy_core::types::NodeId;
@@ -42,4 +42,8 @@ pub enum SurveyEventKind {
     TestEnded,
     /// An operation on the file at this path gets to a point.
     FilePoint(CrashPoint, String),
+    /// The server has set a timer of this length.
+    LongTimer(Span),
+    /// The node's program has exited with 0.
+    EndedWithZero,
 }

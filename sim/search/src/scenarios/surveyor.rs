@@ -3,7 +3,7 @@
 use super::Scenario;
 use super::model::NodeSituation;
 use super::survey_event::SurveyEvent;
-use crate::base::time::Time;
+use crate::base::time::{Span, Time};
 use crate::interface::replica::MessageFacts;
 use std::any::Any;
 use std::collections::BTreeMap;
@@ -26,6 +26,9 @@ pub struct SurveyRun {
     pub reached_pairs: Vec<(NodeSituation, String)>,
     /// Whether the run reached its end, rather than being cut short by a server crash or a limit.
     pub is_whole: bool,
+    /// When it hit a limit, if it did.
+    pub cut_off_at: Option<Span>,
+    pub steps: u64,
 }
 
 impl Surveyor {

@@ -66,6 +66,13 @@ impl Simulator {
             let reached = moves.iter().filter(|(_, tries)| 0 < tries.succeeded);
             reached_pairs.extend(reached.map(|(label, _)| (*situation, label.clone())));
         }
-        SurveyRun { events, messages, reached_pairs, is_whole: scenario.duration <= report.virtual_time }
+        SurveyRun {
+            events,
+            messages,
+            reached_pairs,
+            is_whole: scenario.duration <= report.virtual_time,
+            cut_off_at: report.cutoff.map(|_| report.virtual_time),
+            steps: report.steps,
+        }
     }
 }

@@ -57,6 +57,7 @@ impl Summary {
         gaps.extend(self.without_faults());
         gaps.extend(self.spared_nodes());
         gaps.extend(self.untested_faults(lists));
+        gaps.extend(self.later_work());
         gaps.extend(self.unlearned_messages());
         gaps.extend(self.untried_late_messages());
         gaps.extend(self.unreached_situations(lists));
@@ -138,6 +139,13 @@ impl Summary {
         (is_server && injected_faults(&self.tally.faults) == 0 && !has_fired).then(|| {
             Gap::new("no run had a fault".to_owned(), "Sweep without naming a scenario to get random faults.")
         })
+    }
+
+    /// The author of a written scenario knows when its faults begin, and the walks that wait for timers may belong to another shard.
+    fn later_work(&self) -> Option<Gap> {
+        let is_whole_search = self.has_random_scenarios() && self.shard.is_none();
+        let activity = self.reached.activity.as_ref().filter(|_| is_whole_search)?;
+        activity.uptime.gap(self.tally.runs, !activity.operations.is_empty() || activity.tests.is_some())
     }
 
     fn unlearned_messages(&self) -> Option<Gap> {

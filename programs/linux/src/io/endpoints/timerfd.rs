@@ -68,6 +68,7 @@ pub(crate) fn timerfd_settime(
         Setting { clock: timer.clock, expiry: value, interval }
     };
     timer.setting.set((value > 0).then_some(setting));
+    kernel.note_timer(kernel.clock.deadline_at(setting.clock, setting.expiry).unwrap_or(0));
     timer.expirations.set(0);
     timer.is_canceled.set(false);
     let watches_clock = flags & libc::TFD_TIMER_CANCEL_ON_SET != 0 && setting.clock == libc::CLOCK_REALTIME;

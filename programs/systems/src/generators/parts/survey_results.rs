@@ -26,6 +26,8 @@ pub(crate) enum Trigger {
 pub(crate) struct ReadyCluster {
     /// How much longer than usual the start takes. All moves happen so much later.
     pub(crate) delay: Span,
+    /// How long the start goes on under light load once the cluster is ready. The schedule waits for that, so it is no part of `delay`.
+    pub(crate) age: Span,
     /// The leader, or else the busiest node. Then the others, from the one that has most to do with it.
     pub(crate) ranking: Vec<u64>,
     /// Whether a node has said that it leads.
@@ -38,6 +40,28 @@ pub(crate) struct ReadyCluster {
     /// Whether a node has test commands, or has said `ready`.
     pub(crate) shows_suite: bool,
     pub(crate) suite: Option<ReadySuite>,
+}
+
+/// How old a start can get.
+#[derive(Clone, Debug)]
+pub(crate) struct Aging {
+    /// See [`ReadyCluster::age`]. It is zero if the system ends too soon.
+    pub(crate) age: Span,
+    /// Whether reaching that age costs little more than an ordinary run.
+    pub(crate) is_cheap: bool,
+    pub(crate) chores: Vec<Chore>,
+}
+
+/// Work on files that nodes do by themselves, such as a periodic checkpoint.
+#[derive(Clone, Debug)]
+pub(crate) struct Chore {
+    /// The time since the run began.
+    pub(crate) at: Span,
+    pub(crate) length: Span,
+    pub(crate) nodes: Vec<Target>,
+    /// The most that a `file_fault` can count on one node.
+    pub(crate) operations: u32,
+    pub(crate) syncs: u32,
 }
 
 /// The system's own tests at the end of one start.

@@ -7,6 +7,7 @@ mod exchange_names;
 pub(super) mod suites;
 pub(super) mod calibration;
 pub(super) mod transfers;
+pub(super) mod aging;
 
 use super::parts::ServerRun;
 use crate::scenarios::suite::SuiteScenarios;

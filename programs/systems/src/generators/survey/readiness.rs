@@ -113,6 +113,7 @@ fn cluster_at(run: &ServerRun<'_>, ready: Span, events: &[SurveyEvent]) -> Ready
     let lacks = |is_wanted: fn(&SurveyEventKind) -> bool| !events.iter().any(|it| is_wanted(&it.kind));
     ReadyCluster {
         delay: ready - run.election_timeouts(START),
+        age: Span::ZERO,
         ranking: ranking.into_iter().map(NodeId::get).collect(),
         shows_suite: events.iter().any(shows_suite),
         suite: None,

@@ -2,24 +2,32 @@
 
 use crate::generators::parts::load::STARTED_CLIENTS;
 use crate::generators::parts::{START, ServerRun};
+use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::{Operations, SharedStart};
+use seaworthy_engine::scenarios::random_operations::RandomOperations;
 use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_search::generators::language::schedule::Schedule;
+use seaworthy_terms::TestKind;
 
 pub(crate) fn ready_time(run: &ServerRun<'_>) -> Span {
     let start = &run.survey.start;
-    start.suite.as_ref().map_or(run.election_timeouts(START) + start.delay, |suite| suite.end)
+    start.suite.as_ref().map_or(run.election_timeouts(START) + start.delay, |suite| suite.end) + start.age
 }
 
 /// The start alone, without faults and checks. Some clients read from each node once per stage, which also starts their programs.
 pub(crate) fn start_until(run: &ServerRun<'_>, until: Span) -> Scenario {
-    let (mut reads, nodes) = (Schedule::new(&run.system.declaration), run.scenario.cluster.nodes);
-    for end in stages(run).take_while(|end| *end <= until) {
-        reads.now = end - run.election_timeouts(1);
-        for number in 0..STARTED_CLIENTS.max(nodes as u32) {
-            reads.read_as(number % STARTED_CLIENTS, Target::Node(u64::from(number) % nodes + 1));
+    let (mut load, nodes) = (Schedule::new(&run.system.declaration), run.scenario.cluster.nodes);
+    let first = run.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.first);
+    for (stage, end) in stages(run).take_while(|end| *end <= until).enumerate() {
+        load.now = end - run.election_timeouts(1);
+        if Span::ZERO < run.survey.start.age && ready_time(run) - run.survey.start.age < load.now {
+            add_light_load(run, &mut load, stage);
+        } else if first.first().is_none_or(|first| load.now <= first.at) {
+            for number in 0..STARTED_CLIENTS.max(nodes as u32) {
+                load.read_as(number % STARTED_CLIENTS, Target::Node(u64::from(number) % nodes + 1));
+            }
         }
     }
     let Scenario { cluster, network, disk, clocks, workload, host_faults, settings, old_nodes, .. } =
@@ -27,7 +35,7 @@ pub(crate) fn start_until(run: &ServerRun<'_>, until: Span) -> Scenario {
     let mut start = Scenario {
         duration: until + Span::micros(1),
         shared_start: Some(SharedStart { seed: run.seed, until }),
-        timeline: reads.finish().0,
+        timeline: load.finish().0,
         cluster,
         network,
         disk,
@@ -40,15 +48,36 @@ pub(crate) fn start_until(run: &ServerRun<'_>, until: Span) -> Scenario {
     };
     (start.liveness.check, start.cluster.spares) = (false, 0);
     start.operations.skips_backlog = run.scenario.operations.skips_backlog;
-    run.system.adapt_commands(&mut start.timeline, &Operations::default(), run.seed);
-    if let Some(ready) = &run.survey.start.suite {
-        start.setup = Some(ready.suite.setup);
-        if let Some(first) = ready.first.first() {
-            start.timeline.retain(|event| event.at <= first.at);
-            start.timeline.extend(ready.first.iter().cloned());
-        }
+    match run.system.declaration.workloads() {
+        [] => run.system.adapt_commands(&mut start.timeline, &Operations::default(), run.seed),
+        workloads => RandomOperations::fill_start(&mut start.timeline, workloads, run.seed),
     }
+    start.setup = run.survey.start.suite.as_ref().map(|ready| ready.suite.setup);
+    let place = start.timeline.partition_point(|event| first.iter().all(|first| event.at <= first.at));
+    start.timeline.splice(place..place, first.iter().cloned());
     start
+}
+
+/// The load of one stage while a start grows old. Each stage is a third longer than the one before, so a timer of any length has updates
+/// before and after it, and an hour takes only twice as many as a minute.
+fn add_light_load(run: &ServerRun<'_>, load: &mut Schedule<'_>, stage: usize) {
+    let roles = run.system.declaration.roles;
+    let asked = Vec::from_iter(
+        (1..=run.scenario.cluster.nodes).filter(|node| roles.has_clients_at(NodeId::new(*node))),
+    );
+    if let Some(node) = asked.iter().cycle().nth(stage).copied().map(Target::Node) {
+        let client = stage as u32 % STARTED_CLIENTS;
+        load.write_cold_as(client, node);
+        load.write_as(client, node);
+        load.read_as(client, node);
+    }
+    let drivers = run.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.drivers);
+    // A singleton must be the only driver of its run, and an ordinary suite is no light load.
+    if drivers.iter().all(|(it, _)| ![TestKind::SingletonDriver, TestKind::Suite].contains(&it.kind))
+        && let Some((driver, _)) = drivers.iter().filter(|(_, pace)| pace.length.is_some()).cycle().nth(stage)
+    {
+        load.act(driver.start(load.now, None).action);
+    }
 }
 
 /// The times at which a start can end.

@@ -82,16 +82,14 @@ pub(super) fn survey_suite(run: &mut ServerRun<'_>, surveyor: &Surveyor, suite: 
 
 /// The time of the schedule at which the faults of a short run begin.
 pub(crate) fn time_of_first_fault(run: &ServerRun<'_>) -> Span {
-    let Some(ready) = &run.survey.start.suite else { return run.election_timeouts(START) };
+    let usual = run.election_timeouts(START) + run.survey.start.age;
+    let Some(ready) = &run.survey.start.suite else { return usual };
     let ordinary = ready.drivers.iter().find(|(it, _)| it.kind == TestKind::Suite);
     match ready.drivers.is_empty() {
         // A main process that is the test is at work already.
         true => end_of_setup(run),
         // A fault must be able to meet the last test of an ordinary suite too.
-        false => {
-            run.election_timeouts(START)
-                + whole_millis(ordinary.and_then(|(_, pace)| pace.length).unwrap_or_default())
-        }
+        false => usual + whole_millis(ordinary.and_then(|(_, pace)| pace.length).unwrap_or_default()),
     }
 }
 

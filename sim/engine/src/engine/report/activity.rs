@@ -7,6 +7,7 @@ use super::not_judged::Gap;
 use super::test_counts::TestCounts;
 use super::tried_settings::TriedSettings;
 use super::unclear_checks::UnclearChecks;
+use super::uptime::Uptime;
 use crate::base::service::{FinalAnswers, Tries};
 use crate::base::short_text::{grouped, listed, printable};
 use serde::{Deserialize, Serialize};
@@ -69,6 +70,8 @@ pub struct Activity {
     pub late_answers: LateAnswerCounts,
     #[serde(skip_serializing_if = "ExchangeCounts::is_empty")]
     pub exchanges: ExchangeCounts,
+    #[serde(skip_serializing_if = "Uptime::is_empty")]
+    pub uptime: Uptime,
     /// `None` unless the system file lists settings.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub settings: Option<TriedSettings>,
@@ -113,6 +116,7 @@ impl Activity {
         }
         self.late_answers.add(other.late_answers);
         self.exchanges.add(&other.exchanges);
+        self.uptime.add(other.uptime);
         if let Some(settings) = &other.settings {
             self.settings.get_or_insert_default().add(settings);
         }

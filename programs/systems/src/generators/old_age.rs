@@ -1,0 +1,108 @@
+//! The walks whose processes grow old before the first fault, so that their checkpoints, rotations and expiries have happened.
+//!
+//! Idle time costs CPU, so the old walks of a round follow each other and share one start. The first restart makes a process young again,
+//! so most of them spend it on something that would show a loss.
+
+use super::audit::audit_quorums;
+use super::parts::ServerRun;
+use super::parts::load::Load;
+use super::parts::load::Request::{Delete, Write, WriteNewKey};
+use super::parts::outages::*;
+use super::parts::survey_results::Chore;
+use super::starts::can_share_start;
+use super::survey::aging::{set_age, survey_aging};
+use super::survey::suites::time_of_first_fault;
+use super::walk;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, FileFault};
+use seaworthy_search::generators::language::schedule::millis;
+
+/// The old walks of a round, if growing old is cheap, and otherwise.
+const CHEAP_RUNS: u64 = 8;
+const COSTLY_RUNS: u64 = 3;
+
+/// What follows an old start.
+pub(super) enum OldWalk {
+    /// Updates, and then a restart of all nodes.
+    Restart,
+    /// Like `Restart`, but the updates or a fault meet work that a timer sets off. The number is the turn among such runs.
+    MeetChore(Chore, u64),
+    Ordinary,
+}
+
+/// Makes `start` old, if the walk with this `number` among those of the start is an old one.
+pub(super) fn grow_old(start: &mut ServerRun<'_>, round: u64, number: u64) -> Option<OldWalk> {
+    let system = start.system;
+    let surveyor = system.surveyor.as_ref().filter(|_| number < CHEAP_RUNS && can_share_start(start))?;
+    let aging = survey_aging(start, surveyor, round);
+    let runs = if aging.is_cheap { CHEAP_RUNS } else { COSTLY_RUNS };
+    if runs <= number || aging.age == Span::ZERO {
+        return None;
+    }
+    let turn = round.wrapping_mul(runs / 2).wrapping_add(number / 2);
+    let count = aging.chores.len().max(1) as u64;
+    if let Some(chore) = aging.chores.get((turn % count) as usize).filter(|_| number % 2 == 1) {
+        let first_fault = time_of_first_fault(start) + start.survey.start.delay;
+        let age = Span::millis(millis(chore.at - start.election_timeouts(1) - first_fault));
+        if Span::ZERO < age {
+            set_age(start, age);
+            return Some(OldWalk::MeetChore(chore.clone(), turn));
+        }
+    }
+    set_age(start, aging.age);
+    Some(if number.is_multiple_of(4) { OldWalk::Restart } else { OldWalk::Ordinary })
+}
+
+pub(super) fn write(run: &mut ServerRun<'_>, old: &OldWalk) {
+    match old {
+        OldWalk::Ordinary => return walk::write(run),
+        OldWalk::Restart => {
+            update_everything(run);
+            // Drivers start about once per election timeout, and some must have ended before the restart.
+            run.wait(run.election_timeouts(if run.survey.start.suite.is_some() { 3 } else { 0 }));
+        }
+        OldWalk::MeetChore(chore, turn) => meet_chore(run, chore, *turn),
+    }
+    if run.system.declaration.has_clients {
+        audit_quorums(run, usize::MAX);
+    } else if let Some(ending) = run.any_allowed(&[&POWER_LOSS, &POWER_LOSS, &KILL]) {
+        run.during(ending, &run.nodes_for(ending), |_| {});
+        run.wait(run.time_to_return());
+    }
+}
+
+/// Each workload may keep its data in another way.
+fn update_everything(run: &mut ServerRun<'_>) {
+    run.scenario.operations.workloads.clear();
+    run.load(Load::of(&[WriteNewKey, Write, WriteNewKey, Delete], 8).over(run.updates(4)));
+    run.wait(run.updates(4));
+}
+
+/// The chore begins one election timeout from now.
+fn meet_chore(run: &mut ServerRun<'_>, chore: &Chore, turn: u64) {
+    let begin = run.schedule.now + run.election_timeouts(1);
+    update_everything(run);
+    run.schedule.now = begin - run.updates(2);
+    let length = chore.length + run.updates(6);
+    let (fault, ending, operations) = run.draw.of(&[
+        ((FileFault::Crash, &POWER_LOSS, chore.operations), 4),
+        ((FileFault::Kill, &KILL, chore.operations), 1),
+        ((FileFault::FailSync, &POWER_LOSS, chore.syncs), 1),
+    ]);
+    let mut nodes = run.nodes_for(ending);
+    nodes.retain(|node| chore.nodes.contains(node) && !run.is_exempt(*node, fault.kind()));
+    let is_possible = run.system.supports(fault.kind()) && run.allows(ending) && 0 < operations;
+    if turn % 3 == 1 || !is_possible {
+        // An update may slip in between two steps of the chore.
+        run.begin_for(&SLOW_DISK, &chore.nodes, length);
+        run.load(Load::of(&[WriteNewKey], 16).over(length));
+        return run.wait(run.election_timeouts(1));
+    }
+    let nth = run.draw.between(1, operations.into()) as u32;
+    for node in &nodes {
+        run.act(Action::FileFault { node: *node, fault, nth, counts_all: false, after_growth: false });
+    }
+    run.wait(length + run.election_timeouts(1) / 4);
+    run.during(ending, &nodes, |_| {});
+    run.wait(run.time_to_return());
+}

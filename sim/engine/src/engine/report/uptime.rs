@@ -1,0 +1,58 @@
+//! How long a server's processes ran before the first fault, and the longest timer that they set. A restart sets timers back, so work
+//! that is due later is not tested under faults.
+
+use super::not_judged::Gap;
+use serde::{Deserialize, Serialize};
+
+/// In seconds. Beyond this uptime, only a timer that a program is known to have set is worth a mention.
+const LONG_ENOUGH: u64 = 3_600;
+
+/// A sweep with so many runs includes some that wait for timers.
+const RUNS_WITH_OLD_ONES: u64 = 100;
+
+/// Both figures are in seconds, and a sum has the greatest of each.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Uptime {
+    pub before_first_fault: u64,
+    pub longest_timer: u64,
+}
+
+impl Uptime {
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    pub(super) fn add(&mut self, other: Self) {
+        self.before_first_fault = self.before_first_fault.max(other.before_first_fault);
+        self.longest_timer = self.longest_timer.max(other.longest_timer);
+    }
+
+    /// For a sweep of so many random `runs`. Most runtimes show the kernel only their next timer, so a system that `serves` clients or
+    /// tests may have longer ones than we know of.
+    pub fn gap(self, runs: u64, serves: bool) -> Option<Gap> {
+        let (age, timer) = (self.before_first_fault, self.longest_timer);
+        let untested = match age {
+            0 => return None,
+            _ if age < timer => format!("a program set a timer of {}, but", in_words(timer)),
+            ..LONG_ENOUGH if serves => "work that is due after a long uptime:".to_owned(),
+            _ => return None,
+        };
+        let remedy = if serves && runs < RUNS_WITH_OLD_ONES {
+            "Sweep with at least 100 runs of the mix, or configure shorter periods for checkpoints, rotations and expiries."
+        } else {
+            "Configure shorter periods for checkpoints, rotations and expiries, or write a scenario with later faults."
+        };
+        Some(Gap::new(
+            format!("{untested} no run waited more than {} before its first fault", in_words(age)),
+            remedy,
+        ))
+    }
+}
+
+/// Such as `45s` or `1h 5m 20s`.
+fn in_words(seconds: u64) -> String {
+    let parts = [(seconds / 3_600, 'h'), (seconds / 60 % 60, 'm'), (seconds % 60, 's')];
+    let parts = parts.iter().filter(|(count, _)| 0 < *count).map(|(count, unit)| format!("{count}{unit}"));
+    Vec::from_iter(parts).join(" ")
+}
