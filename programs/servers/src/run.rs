@@ -133,7 +133,7 @@ impl<R: Replica> Servers<R> {
             survey_events: Vec::new(),
             values: KnownValues::default(),
             logs: RecentLogs::default(),
-            features: settings.features.map(RunFeatures::new),
+            features: settings.collects_features.then(RunFeatures::default),
             dropped_lines: DroppedLines::default(),
         }
     }

@@ -1,11 +1,11 @@
 //! Notes when and where each feature of a run first appears.
 
 use crate::ServerRun;
-use crate::features::{Appearance, RunFeature};
+use crate::features::Appearance;
 use crate::server::ServerEffects;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::counted_faults::CountedAs;
-use seaworthy_engine::interface::replica::{MarkOrFiring, Replica};
+use seaworthy_engine::interface::replica::Replica;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
     /// Takes those of the step that `node` has just made.
@@ -14,33 +14,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let (mut judge, run) = self.judge();
         shown.excerpts.drain(..).for_each(|excerpt| judge.on_excerpt(&run, node, excerpt));
         shown.dropped_lines.iter().for_each(|class| self.servers().dropped_lines.note(*class));
-        let appearance = self.appearance_on(node);
+        let appearance = Appearance { at: self.world.now, node, is_after_fault: self.is_after_fault() };
         if let Some(features) = &mut self.servers().features {
             features.add(*shown, appearance);
         }
-    }
-
-    /// Takes the marks of the last step, unless a client has made it.
-    pub(crate) fn note_marks(&mut self, node: NodeId) {
-        if !self.world.hosts.iter().any(|host| host.id == node) {
-            return;
-        }
-        let appearance = self.appearance_on(node);
-        let Some(features) = &mut self.world.nodes.features else {
-            return;
-        };
-        for event in &self.world.effects.marks_and_firings {
-            if let MarkOrFiring::Mark(position) = event {
-                features.note(
-                    || RunFeature::Mark(self.world.effects.marks.name(*position).to_owned()),
-                    appearance,
-                );
-            }
-        }
-    }
-
-    fn appearance_on(&self, node: NodeId) -> Appearance {
-        Appearance { at: self.world.now, node, is_after_fault: self.is_after_fault() }
     }
 
     /// A fault point that has fired counts too.

@@ -15,7 +15,6 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             return;
         }
         let node = self.world.effects.fault_points.node;
-        self.note_marks(node);
         if self.has_just_marked(READY) {
             self.reach(node, Milestone::Ready);
         }

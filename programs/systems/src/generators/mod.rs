@@ -19,7 +19,6 @@ mod audit;
 mod walk;
 mod old_age;
 pub(crate) mod situations;
-mod branches;
 pub(super) mod windows;
 pub(super) mod short_runs;
 pub(super) mod long_runs;

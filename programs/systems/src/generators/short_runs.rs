@@ -2,7 +2,6 @@
 //!
 //! The runs of one seed of the mix are a round. A round has one calibration and a few starts, which these generators share.
 
-use super::branches::branch;
 use super::clients::{
     add_background_clients, await_start_and_recovery, choose_final_checks, choose_operations,
     has_holding_clients, leave_only_a_quorum,
@@ -110,7 +109,7 @@ fn window_in_turn(run: &ServerRun<'_>) -> (&'static Window, u64) {
 }
 
 fn write(script: &mut Script<'_>, starts: Starts, faults: impl FnOnce(&mut ServerRun<'_>, Option<OldWalk>)) {
-    let Script { branch_points: points, runs_per_round, .. } = *script;
+    let runs_per_round = script.runs_per_round;
     ServerRun::continuing(script, |run| {
         let (round, place) = (run.seed / runs_per_round, run.seed % runs_per_round);
         let first_start = round * STARTS_PER_ROUND;
@@ -134,7 +133,6 @@ fn write(script: &mut Script<'_>, starts: Starts, faults: impl FnOnce(&mut Serve
         after_start(run, &start, place != runs_per_round * 8 / 15, |run| {
             short_run(run, |run| faults(run, old))
         });
-        points.iter().for_each(|point| branch(run, *point));
     });
 }
 

@@ -1,4 +1,3 @@
-mod branches;
 mod short_runs;
 mod situations;
 mod upgrades;

@@ -73,10 +73,6 @@ static UNSYNCED: [&Outage; 2] = [&HUNG_SYNC, &FAILED_SYNC];
 static MINORITIES: [&Outage; 10] =
     [&PARTITION, &PARTITION, &PARTITION, &PARTITION, &PARTITION, &BRIDGE, &BRIDGE, &KILL, &KILL, &PAUSE];
 
-/// The branches of one moment begin with one of each of these in turn. If there is none, they begin with any move.
-static INTERRUPTIONS: [&[&Outage]; 4] =
-    [&[&KILL, &KILL, &STOP], &[&POWER_LOSS], &[&MUTE, &DEAF, &ISOLATION, &LATE_PACKETS, &PAUSE], &[]];
-
 /// The updates of a run go through one of these in turn.
 const UPDATES: [&[Request]; 5] =
     [&[Write], &[Write], &[Write, WriteNewKey], &[WriteNewKey], &[WriteNewKey, WriteNewKey, Delete]];
@@ -184,49 +180,6 @@ pub(super) fn make_rounds(run: &mut ServerRun<'_>, rounds: u64) {
     periods.into_iter().chain(walk.minority).for_each(|period| run.end(period));
 }
 
-/// The moves of a branch. The first one comes soon, and mostly aims at `node` alone. The `outages` of its parent end after that.
-pub(super) fn go_on(run: &mut ServerRun<'_>, node: Target, outages: Vec<PeriodId>) {
-    // Further faults bring out what a node has lost. But they also free one that is stuck.
-    let (interruptions, has_further_faults) =
-        (run.draw.in_turn(&INTERRUPTIONS), run.draw.in_turn(&[false, true]));
-    let rounds = if has_further_faults { run.draw.of(&[(0, 1), (1, 3), (2, 2), (3, 1)]) } else { 0 };
-    let mut walk = Walk { awaits_long_outage: false, ..Walk::new(run, rounds) };
-    let odds = walk.odds;
-    let present = run.nodes_but(&run.nodes_with(&MINORITIES));
-    walk.quorum = if present.is_empty() { run.all_nodes() } else { present };
-    walk.focus =
-        if run.draw.happens(odds.branch_at_other_node) { run.draw.any_of(&walk.quorum) } else { node };
-    // A coverage point usually marks the start of some work that takes several steps.
-    if run.draw.happens(odds.branch_waits) {
-        let gap = run.moment();
-        run.wait(gap);
-    }
-    match run.any_allowed(interruptions) {
-        Some(outage) => {
-            let node = walk.node_for(run, outage);
-            walk.take_out(run, outage, &[node]);
-        }
-        None if walk.kinds.is_empty() => {}
-        None => {
-            let kind = run.draw.of(&walk.kinds);
-            walk.make_at_once(run, kind);
-        }
-    }
-    outages.into_iter().for_each(|period| run.end(period));
-    if 0 < rounds {
-        walk.change_quorum(run);
-    }
-    let length = run.failover() + run.survey.calibration.restart;
-    walk.update(run, &walk.quorum.clone(), 1, length);
-    Walk::read(run, &walk.quorum, 2);
-    (0..rounds).for_each(|_| walk.round(run));
-    walk.minority.into_iter().for_each(|period| run.end(period));
-    let can_audit = run.system.declaration.has_clients && !run.has_changed_members();
-    if can_audit && has_further_faults && run.draw.one_in(rounds + 1) {
-        audit_quorums(run, usize::MAX);
-    }
-}
-
 fn choose_kinds(run: &mut ServerRun<'_>) -> Vec<(Move, u32)> {
     let mut rest = Vec::from_iter(MOVES.into_iter().filter(|(kind, _)| allows(run, *kind)));
     let count = rest.len().min(run.draw.between(3, 7) as usize);
@@ -317,10 +270,6 @@ impl Walk {
         let nodes = run.draw.of(&[(&[self.focus][..], 2), (&self.quorum, 1), (&[], 2)]).to_vec();
         self.update(run, &nodes, count, moment / 4);
         run.wait(moment);
-        self.make_at_once(run, kind);
-    }
-
-    fn make_at_once(&mut self, run: &mut ServerRun<'_>, kind: Move) {
         let has_restarts = !self.endings.is_empty() && run.allows(&POWER_LOSS);
         match kind {
             Out(outage)

@@ -17,7 +17,6 @@ pub mod pack;
 #[cfg(unix)]
 pub mod export;
 pub mod features;
-pub mod branching;
 
 use crate::subject::subject_of;
 use crate::tested::{self, ProgramFiles, RealTime};
@@ -278,7 +277,7 @@ impl ProcessSystem {
         settings: Settings<'_>,
     ) -> (RunReport, Recording) {
         let copies = self.code_observer.as_ref().and_then(|observer| observer.folder());
-        if copies.is_none() || settings.features.is_none() {
+        if copies.is_none() || !settings.collects_features {
             return self.run_with_copies(copies, scenario, random, settings);
         }
         let unused_random = random.clone();
@@ -317,7 +316,7 @@ impl ProcessSystem {
             if is_new { None } else { self.run_with_checkpoints(copies.clone(), scenario, random, settings) };
         cached.unwrap_or_else(|| {
             let mut connection = self.connect(scenario, placement);
-            connection.marked_copies = copies.filter(|_| settings.features.is_some());
+            connection.marked_copies = copies.filter(|_| settings.collects_features);
             self.run(connection, scenario, random, settings)
         })
     }

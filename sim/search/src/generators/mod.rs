@@ -35,7 +35,6 @@ use crate::base::design::Design;
 use crate::base::fault::FaultKind;
 use crate::engine::specification::TestedApplication;
 use crate::scenarios::{Scenario, SystemDescription};
-pub use language::branch_point::BranchPoint;
 use language::draw::Draw;
 use language::script::Script;
 pub use language::situation_table::SituationTable;
@@ -396,18 +395,7 @@ impl Generator {
 
     /// The scenario of `seed`, which is valid for the system. It is named after the generator and the seed.
     pub fn scenario(&self, seed: u64, system: &SystemDescription) -> Scenario {
-        self.branch(seed, system, &[])
-    }
-
-    /// Whether it writes the short runs of a server.
-    pub(crate) fn can_branch(&self) -> bool {
-        self.is_window() || [WALK.name, WINDOWS.name].contains(&self.name)
-    }
-
-    /// The same up to the first of the `points`, from where another walk goes on, and so on for each. See [`Self::can_branch`].
-    pub fn branch(&self, seed: u64, system: &SystemDescription, points: &[BranchPoint]) -> Scenario {
-        let mut scenario = self.script(seed, system, points).finish(self.short_name());
-        scenario.name.extend(points.last().map(|point| format!("-branch-{}", point.number)));
+        let mut scenario = self.script(seed, system).finish(self.short_name());
         if self.name == MUTANTS.name {
             mutants::mutate(&mut scenario, seed, system);
         }
@@ -417,16 +405,16 @@ impl Generator {
 
     /// The name of the window in the scenario of `seed`, if it has one.
     pub fn window_of(&self, seed: u64, system: &SystemDescription) -> Option<&'static str> {
-        self.is_for_servers().then(|| self.script(seed, system, &[]).window).flatten()
+        self.is_for_servers().then(|| self.script(seed, system).window).flatten()
     }
 
     /// The situations and moves that the run of `seed` could choose from.
     pub fn situation_table(seed: u64, system: &SystemDescription) -> Option<SituationTable> {
-        SITUATIONS.script(seed, system, &[]).situations
+        SITUATIONS.script(seed, system).situations
     }
 
-    fn script<'a>(&self, seed: u64, system: &'a SystemDescription, points: &'a [BranchPoint]) -> Script<'a> {
-        let mut script = Script { branch_points: points, ..Script::new(seed, system) };
+    fn script<'a>(&self, seed: u64, system: &'a SystemDescription) -> Script<'a> {
+        let mut script = Script::new(seed, system);
         // The swarm draws all these dimensions itself, and a class of the crash test must keep to its faults.
         if 0 < self.shares.raft && self.name != SWARM.name {
             script.variations = Some(Draw::seeded(!seed));

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 pub(super) struct EarlierRuns {
     pub(super) version: String,
     pub(super) runs: u64,
-    /// A branch has the seed of its parent, so with `--branch` some of these were never run.
+    /// With the former `--branch`, a branch had the seed of its parent, so some of these may never have been run.
     pub(super) seeds: Seeds,
 }
 

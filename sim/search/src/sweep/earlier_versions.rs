@@ -1,9 +1,11 @@
 //! Tells which version of Seaworthy made the runs that a summary counts.
 
 use super::earlier_runs::EarlierRuns;
-use super::scenario_source::BRANCH;
 use super::{ScenarioFigures, Summary};
 use std::collections::BTreeMap;
+
+/// Up to 0.1.7, `--branch` counted runs whose argument was that of their parent, followed by this.
+const BRANCH: &str = "#branch=";
 
 impl Summary {
     /// The number of runs that each earlier version made.

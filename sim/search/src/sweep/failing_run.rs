@@ -16,14 +16,13 @@ use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next
 use crate::output::explanation::{Explanation, explanation_text};
 use crate::scenarios::journal;
 use crate::simulator::{RunRequest, Simulator};
-use std::borrow::Cow;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 /// The outcome of a run, with what its repetition has added.
 pub struct ExaminedRun<'a> {
     pub simulator: &'a Simulator,
-    pub source: Cow<'a, Source>,
+    pub source: &'a Source,
     pub seed: u64,
     /// If the repetition differed or panicked, that is the outcome, unless `has_differed` is set.
     pub outcome: Outcome,
@@ -59,7 +58,7 @@ impl<'a> ExaminedRun<'a> {
         outcome: Outcome,
         record: Option<RecordingLimit>,
     ) -> Self {
-        let mut run = Self::unrecorded(simulator, (Cow::Borrowed(source), seed), outcome);
+        let mut run = Self::unrecorded(simulator, (source, seed), outcome);
         if run.failure.is_some() || record.is_some() && !run.outcome.is_interrupted() {
             run.record(ProcessUse::NewToRecord, record.unwrap_or(WHOLE_HISTORY));
         }
@@ -67,12 +66,8 @@ impl<'a> ExaminedRun<'a> {
     }
 
     /// A run that has not been repeated.
-    pub fn unrecorded(
-        simulator: &'a Simulator,
-        (source, seed): (Cow<'a, Source>, u64),
-        outcome: Outcome,
-    ) -> Self {
-        let failure = Failure::of_run(&source, seed, &outcome);
+    pub fn unrecorded(simulator: &'a Simulator, (source, seed): (&'a Source, u64), outcome: Outcome) -> Self {
+        let failure = Failure::of_run(source, seed, &outcome);
         Self {
             simulator,
             source,
@@ -177,7 +172,7 @@ impl<'a> ExaminedRun<'a> {
     }
 
     fn replace_outcome(&mut self, outcome: Outcome) {
-        *self = Self::unrecorded(self.simulator, (self.source.clone(), self.seed), outcome);
+        *self = Self::unrecorded(self.simulator, (self.source, self.seed), outcome);
     }
 
     /// How the run failed; `None` if it did not.
@@ -201,7 +196,7 @@ impl<'a> ExaminedRun<'a> {
 
     /// The window of a generated run that has failed, if it has one.
     pub fn window(&self) -> Option<&'static str> {
-        match (&*self.source, &self.outcome) {
+        match (self.source, &self.outcome) {
             (Source::Generated(random), Outcome::Finished(report)) if report.fails() => {
                 random.window_of(self.seed)
             }
@@ -216,7 +211,7 @@ impl<'a> ExaminedRun<'a> {
 
     /// The commands with which to examine the failure. If the run panicked or was not deterministic, that comes first.
     pub fn advice(&self) -> Vec<String> {
-        let (simulator, source) = (self.simulator, &*self.source);
+        let (simulator, source) = (self.simulator, self.source);
         let mut lines = match (&self.outcome, self.folder()) {
             (Outcome::Finished(report), Some(folder)) => {
                 let commands = next_commands(folder, report).into_iter();
@@ -242,9 +237,6 @@ impl<'a> ExaminedRun<'a> {
                 0,
                 format!("This is a run of `{window}`. To run only these, pass that name to `sweep`."),
             );
-        }
-        if let Some(point) = source.branch_point() {
-            lines.insert(0, format!("This run is a branch: it repeats another run until {}.", point.at));
         }
         if self.has_differed {
             lines.insert(0, format!("This run does not repeat, so a replay may differ. {SHARED_STATE}"));

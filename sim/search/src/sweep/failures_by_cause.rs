@@ -5,7 +5,6 @@ use crate::base::property::Evidence;
 use crate::output::artifact::has_trace;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
-use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 #[derive(Default)]
@@ -20,7 +19,7 @@ enum FailedRun<'a> {
     /// A run from before the sweep was resumed. We only repeat it if the report needs more than its failure.
     Earlier {
         /// `None` if the run can't be repeated, because only an earlier version had its scenario.
-        source: Option<Cow<'a, Source>>,
+        source: Option<&'a Source>,
         failure: Box<Failure>,
         was_repeated: bool,
     },
@@ -49,7 +48,7 @@ impl StoredFailure {
 /// The further runs that [`FailuresByCause::finish`] needs. Each returns `None` if it was interrupted.
 pub trait Repetitions<'a> {
     /// Makes a run from before the sweep was resumed, in the same way as then.
-    fn repeat(&self, source: Cow<'a, Source>, seed: u64) -> Option<ExaminedRun<'a>>;
+    fn repeat(&self, source: &'a Source, seed: u64) -> Option<ExaminedRun<'a>>;
 
     /// Records and saves a run. Also returns `None` if the run differs without being called nondeterministic.
     fn record(&self, run: &ExaminedRun<'a>) -> Option<ExaminedRun<'a>>;
@@ -138,7 +137,7 @@ impl<'a> FailuresByCause<'a> {
                 FailedRun::Examined(run) => &**run,
                 FailedRun::Earlier { source, failure, was_repeated } => {
                     *was_repeated = true;
-                    let Some(source) = source.clone() else { continue };
+                    let Some(source) = *source else { continue };
                     let Some(again) = repetitions.repeat(source, failure.seed) else {
                         return unrepeatable;
                     };

@@ -3,7 +3,7 @@
 //! Runs end in any order, and are counted in the order of their numbers. Only the limit of failures leaves out runs that have a
 //! verdict: those after the last counted failure, because which of them have ended depends on the threads.
 
-use super::parallel::{AHEAD_MAX, run_parallel_while};
+use super::parallel::run_parallel_while;
 use std::collections::BTreeSet;
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::ops::ControlFlow;
@@ -21,8 +21,6 @@ pub struct Limits<'a> {
     pub end_started_runs: &'a dyn Fn(),
     /// For so long, only one thread makes runs.
     pub one_job_for: Duration,
-    /// If it is set, a run starts only when the one that comes so many before it is counted.
-    pub runs_ahead: Option<u64>,
 }
 
 /// The runs of a sweep.
@@ -48,7 +46,7 @@ impl Limits<'_> {
         jobs: NonZeroUsize,
         count: &mut dyn FnMut(R::Run) -> ControlFlow<()>,
     ) {
-        let Self { failures, is_time_up, interrupt, end_started_runs, one_job_for, runs_ahead } = *self;
+        let Self { failures, is_time_up, interrupt, end_started_runs, one_job_for } = *self;
         let first = Mutex::new(FirstFailures { limit: failures.get(), ..FirstFailures::default() });
         let may_start = |number| {
             !interrupt.load(Ordering::Relaxed)
@@ -68,25 +66,19 @@ impl Limits<'_> {
             Some(run)
         };
         let mut failed = 0;
-        run_parallel_while(
-            total,
-            (jobs, one_job_for, runs_ahead.unwrap_or(AHEAD_MAX)),
-            &may_start,
-            &work,
-            &mut |_, run| {
-                let Some(run) = run else { return ControlFlow::Continue(()) };
-                failed += u64::from(R::has_failed(&run));
-                // Counting a failure repeats its run, and the later runs would take cores from that.
-                if failed == failures.get() {
-                    end_started_runs();
-                }
-                let is_last = count(run).is_break() || failed == failures.get();
-                if is_last || is_time_up() {
-                    end_started_runs();
-                }
-                if is_last { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
-            },
-        );
+        run_parallel_while(total, (jobs, one_job_for), &may_start, &work, &mut |_, run| {
+            let Some(run) = run else { return ControlFlow::Continue(()) };
+            failed += u64::from(R::has_failed(&run));
+            // Counting a failure repeats its run, and the later runs would take cores from that.
+            if failed == failures.get() {
+                end_started_runs();
+            }
+            let is_last = count(run).is_break() || failed == failures.get();
+            if is_last || is_time_up() {
+                end_started_runs();
+            }
+            if is_last { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
+        });
     }
 }
 
@@ -191,7 +183,6 @@ mod tests {
             interrupt: &NEVER,
             end_started_runs: &|| {},
             one_job_for: Duration::ZERO,
-            runs_ahead: None,
         }
     }
 
@@ -238,21 +229,6 @@ mod tests {
         let mut threads = threads.into_inner().unwrap();
         threads.dedup();
         assert_eq!((swept.started, threads.len()), (41, 1));
-    }
-
-    #[test]
-    fn a_run_starts_only_when_the_one_that_it_depends_on_is_counted() {
-        let counted = std::sync::atomic::AtomicU64::new(0);
-        let verdict = |number, _: &dyn Fn(u64) -> bool| Some(counted.load(Ordering::SeqCst) + 3 <= number);
-        let script = Script { verdict, started: Mutex::default(), shown: Mutex::default() };
-        let limits = Limits { runs_ahead: Some(3), ..limits(1) };
-        limits.sweep(&script, 100, NonZeroUsize::new(8).unwrap(), &mut |(number, is_early)| {
-            assert!(!is_early, "{number}");
-            std::thread::yield_now();
-            counted.fetch_add(1, Ordering::SeqCst);
-            ControlFlow::Continue(())
-        });
-        assert_eq!(counted.into_inner(), 100);
     }
 
     #[test]

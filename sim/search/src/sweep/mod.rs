@@ -28,7 +28,6 @@ mod checks;
 mod tested_files;
 mod check_results;
 mod observed;
-mod branches;
 mod findings;
 mod handwritten;
 mod undecided;
@@ -58,7 +57,6 @@ mod merge_shards;
 
 pub use crate::base::catch_panic::{Panic, catch_panic};
 pub use crate::base::counted_faults::{CountedAs, injected_faults};
-pub use branches::{PlannedRun, RUNS_AHEAD, branches_until};
 pub use causes::CauseGroup;
 pub use check_results::CheckResult;
 pub use checks::TestedFile;
@@ -100,7 +98,6 @@ pub use undecided::changed_files_text;
 
 use crate::engine::report::{RunReport, Verdict};
 use crate::scenarios::{Scenario, journal};
-use std::borrow::Cow;
 use std::num::NonZeroUsize;
 use std::ops::{ControlFlow, Range};
 use std::sync::atomic::AtomicBool;
@@ -167,13 +164,9 @@ pub fn runs(batches: &[Batch]) -> u64 {
     batches.iter().fold(0, |sum: u64, batch| sum.saturating_add(batch.seeds.len()))
 }
 
-/// The source that a run's argument selects among `batches` and their branches.
-pub fn source_in<'a>(batches: &'a [Batch], argument: &str) -> Option<Cow<'a, Source>> {
-    if let Some(batch) = batches.iter().find(|batch| batch.source.argument() == argument) {
-        return Some(Cow::Borrowed(&batch.source));
-    }
-    let (parent, point) = argument.rsplit_once(scenario_source::BRANCH)?;
-    Some(Cow::Owned(source_in(batches, parent)?.into_owned().with_branch(point.parse().ok()?)))
+/// The source that a run's argument selects among `batches`.
+pub fn source_in<'a>(batches: &'a [Batch], argument: &str) -> Option<&'a Source> {
+    batches.iter().map(|batch| &batch.source).find(|source| source.argument() == argument)
 }
 
 /// Runs every seed of every batch. Calls `consume` with the position of the batch, the seed and its outcome, in order
@@ -229,7 +222,7 @@ impl<'a> RunsInTurns<'a> {
     }
 
     /// The position of the batch and the seed of run number `index`.
-    fn locate(&self, index: u64) -> (usize, u64) {
+    pub fn locate(&self, index: u64) -> (usize, u64) {
         let (batch, number) = self.turns.locate(index);
         (batch, self.batches[batch].seeds.at(number))
     }

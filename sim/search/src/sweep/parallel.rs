@@ -34,25 +34,19 @@ pub fn run_parallel_ordered<T: Send>(
     work: &(dyn Fn(u64) -> T + Sync),
     consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>,
 ) {
-    run_parallel_while(
-        total,
-        (jobs, Duration::ZERO, AHEAD_MAX),
-        &|_| !interrupt.load(Ordering::Relaxed),
-        work,
-        consume,
-    );
+    run_parallel_while(total, (jobs, Duration::ZERO), &|_| !interrupt.load(Ordering::Relaxed), work, consume);
 }
 
 /// Like [`run_parallel_ordered`], but stops when `may_start` refuses a number. Every thread except the first starts
-/// after `delay`. A number only starts once the one `ahead_max` below it has been consumed.
+/// after `delay`.
 pub(super) fn run_parallel_while<T: Send>(
     total: u64,
-    (jobs, delay, ahead_max): (NonZeroUsize, Duration, u64),
+    (jobs, delay): (NonZeroUsize, Duration),
     may_start: &(dyn Fn(u64) -> bool + Sync),
     work: &(dyn Fn(u64) -> T + Sync),
     consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>,
 ) {
-    let queue = Queue::new(total, ahead_max);
+    let queue = Queue::new(total);
     let pause = COLLECTING_TIME / u32::try_from(jobs.get()).unwrap_or(u32::MAX);
     let jobs = u64::try_from(jobs.get()).unwrap_or(u64::MAX).min(total);
     // The channel only wakes the consumer, so that it is not compiled again for each type of result.
@@ -131,12 +125,11 @@ fn in_order(
     }
 }
 
-/// Distributes the numbers to the threads, at most `ahead_max` ahead of the consumer.
+/// Distributes the numbers to the threads, at most [`AHEAD_MAX`] ahead of the consumer.
 struct Queue {
     state: Mutex<QueueState>,
     moved: Condvar,
     total: u64,
-    ahead_max: u64,
 }
 
 struct QueueState {
@@ -154,16 +147,16 @@ impl Drop for CloseOnDrop<'_> {
 }
 
 impl Queue {
-    fn new(total: u64, ahead_max: u64) -> Self {
+    fn new(total: u64) -> Self {
         let state = QueueState { next: 0, consumed: 0, closed: false };
-        Self { state: Mutex::new(state), moved: Condvar::new(), total, ahead_max }
+        Self { state: Mutex::new(state), moved: Condvar::new(), total }
     }
 
     /// The next number; `None` if there are no more. Only an idle thread waits for it.
     fn take(&self, need: Need, may_start: &dyn Fn(u64) -> bool) -> Option<u64> {
-        let too_far = |state: &mut QueueState| !state.closed && state.next >= state.consumed + self.ahead_max;
+        let too_far = |state: &mut QueueState| !state.closed && state.next >= state.consumed + AHEAD_MAX;
         let state = self.state.lock().expect(NEVER_POISONED);
-        let ahead_max = self.ahead_max.min(INTERLEAVED_AHEAD_MIN + 2 * state.consumed);
+        let ahead_max = AHEAD_MAX.min(INTERLEAVED_AHEAD_MIN + 2 * state.consumed);
         if need == Need::Additional && state.next >= state.consumed + ahead_max {
             return None;
         }
@@ -183,7 +176,7 @@ impl Queue {
 
     fn consumed(&self, count: u64) {
         let mut state = self.state.lock().expect(NEVER_POISONED);
-        if std::mem::replace(&mut state.consumed, count) + self.ahead_max <= state.next {
+        if std::mem::replace(&mut state.consumed, count) + AHEAD_MAX <= state.next {
             self.moved.notify_all();
         }
     }

@@ -22,7 +22,6 @@ impl Summary {
         self.checks.as_ref().map_or(&[], |checks| &checks.missing)
     }
 
-    /// `argument` is that of the batch at `position`, unless the run is a branch.
     pub(super) fn count_reached(&mut self, position: usize, argument: &str, report: &RunReport) {
         if report.reached.suspects.ranked.is_empty() {
             self.reached.add(&report.reached);

@@ -1,7 +1,7 @@
 //! Where a scenario comes from: a file, the bundled scenarios, or a generator.
 
 use super::selection::{RandomSelection, inject};
-use crate::generators::{self, BranchPoint, Generator};
+use crate::generators::{self, Generator};
 use crate::moved_times::with_varied_times;
 use crate::scenarios::model::Expectation;
 use crate::scenarios::{Diagnostics, Scenario, SystemDescription, bundled, line_of_expectation};
@@ -15,9 +15,6 @@ pub(super) const WITHOUT_BUGS: &str = "#without-bugs";
 
 /// After the name of any scenario, and before that of a bug, this selects the scenario with the bug injected.
 pub(crate) const INJECT: &str = "#inject=";
-
-/// After the name of a generator of short runs, and before a [`BranchPoint`], this selects the branch of each run.
-pub(super) const BRANCH: &str = "#branch=";
 
 /// The scenario for each seed.
 #[derive(Clone, Debug)]
@@ -50,11 +47,7 @@ pub enum Origin {
 
 impl Source {
     pub fn origin(&self) -> Origin {
-        match self.branch_point() {
-            Some(_) => Origin::Guided,
-            None if self.is_of_generator(&generators::MUTANTS) => Origin::Mutant,
-            None => Origin::Fresh,
-        }
+        if self.is_of_generator(&generators::MUTANTS) { Origin::Mutant } else { Origin::Fresh }
     }
 
     pub fn of_generator(generator: &'static Generator, system: &SystemDescription) -> Self {
@@ -63,7 +56,6 @@ impl Source {
             generator,
             system: Box::new(system.clone()),
             injected: Vec::new(),
-            branch_points: Vec::new(),
         })
     }
 
@@ -124,29 +116,8 @@ impl Source {
         self
     }
 
-    /// Whether the source generates a server's short runs, which are the only ones that can branch.
-    pub fn can_branch(&self) -> bool {
-        matches!(self, Self::Generated(random) if random.generator.can_branch())
-    }
-
-    pub fn is_of_generator(&self, generator: &Generator) -> bool {
+    pub(crate) fn is_of_generator(&self, generator: &Generator) -> bool {
         matches!(self, Self::Generated(random) if random.generator.name == generator.name)
-    }
-
-    /// Makes the scenarios branch off at `point`, if the source [can branch](Self::can_branch).
-    #[must_use]
-    pub fn with_branch(mut self, point: BranchPoint) -> Self {
-        if let Self::Generated(random) = &mut self {
-            random.argument = format!("{}{BRANCH}{point}", random.argument).into();
-            random.branch_points.push(point);
-        }
-        self
-    }
-
-    /// Where its runs leave their parents; `None` unless they are branches.
-    pub fn branch_point(&self) -> Option<BranchPoint> {
-        let Self::Generated(random) = self else { return None };
-        random.branch_points.last().copied()
     }
 
     /// Whether the scenario has injected bugs, or is the control of one that has.

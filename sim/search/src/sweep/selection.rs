@@ -1,6 +1,6 @@
 //! The random scenarios that an argument selects.
 
-use crate::generators::{BranchPoint, Generator, MUTANTS, mutants};
+use crate::generators::{Generator, MUTANTS, mutants};
 use crate::scenarios::{Scenario, SystemDescription};
 use std::borrow::Cow;
 
@@ -12,13 +12,11 @@ pub struct RandomSelection {
     pub(crate) generator: &'static Generator,
     pub(crate) system: Box<SystemDescription>,
     pub(crate) injected: Vec<String>,
-    /// Empty unless its scenarios are branches.
-    pub(crate) branch_points: Vec<BranchPoint>,
 }
 
 impl RandomSelection {
     pub(super) fn scenario(&self, seed: u64) -> Scenario {
-        let mut scenario = self.generator.branch(seed, &self.system, &self.branch_points);
+        let mut scenario = self.generator.scenario(seed, &self.system);
         self.injected.iter().for_each(|bug| inject(&mut scenario, bug));
         scenario
     }
@@ -42,7 +40,7 @@ impl RandomSelection {
 
     /// The name of the window in the scenario of `seed`, if it has one.
     pub(super) fn window_of(&self, seed: u64) -> Option<&'static str> {
-        self.generator.window_of(seed, &self.system).filter(|_| self.branch_points.is_empty())
+        self.generator.window_of(seed, &self.system)
     }
 }
 

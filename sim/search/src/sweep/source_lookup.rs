@@ -5,7 +5,7 @@ use super::scenario_folder::{ScenarioFolder, SkippedPath};
 use super::scenario_names::{
     bare, folder, name_in_path, names_in_topic, names_where, nearest, parse_if_it_holds, stem, topic_of,
 };
-use super::scenario_source::{BRANCH, INJECT, Source, WITHOUT_BUGS};
+use super::scenario_source::{INJECT, Source, WITHOUT_BUGS};
 use crate::base::safe_text::portable_path;
 use crate::generators::{GENERATORS, Generator, SINGLE_WINDOWS, UPGRADES};
 use crate::scenarios::model::Expectation;
@@ -72,8 +72,8 @@ fn why_unsupported(argument: &str) -> String {
 
 impl Source {
     /// Finds what `argument` names: random scenarios, a file, or a bundled scenario by its name, with or without its topic.
-    /// `#without-bugs` after it leaves out its injected bugs, `#inject=NAME` adds one, `#crash=N` adds a crash, and
-    /// `#branch=POINT` selects a branch. `-` is the standard input.
+    /// `#without-bugs` after it leaves out its injected bugs, `#inject=NAME` adds one, and `#crash=N` adds a crash.
+    /// `-` is the standard input.
     pub fn find(argument: &str, system: &SystemDescription) -> Result<Self, SourceError> {
         // The argument ends up in results and saved failures, which are also read on other systems.
         let argument = &*portable_path(argument);
@@ -91,12 +91,6 @@ impl Source {
             && let Ok(source) = Self::find(rest, system)?.with_crash_point(nth, system)
         {
             return Ok(source);
-        }
-        if let Some((rest, point)) = argument.rsplit_once(BRANCH)
-            && let Ok(point) = point.parse()
-            && let Some(source) = Some(Self::find(rest, system)?).filter(Self::can_branch)
-        {
-            return Ok(source.with_branch(point));
         }
         let path = Path::new(argument);
         if let Some(generator) =

@@ -25,7 +25,6 @@ pub struct StoredSummary {
     known_causes: BTreeMap<String, KnownCause>,
     steps_of_missed_expectations: Vec<(Fingerprint, u64)>,
     expected_violations: BTreeMap<String, u64>,
-    branches: Option<u64>,
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -67,7 +66,6 @@ impl StoredSummary {
                 .iter()
                 .flat_map(|checks| checks.expected_violations.clone())
                 .collect(),
-            branches: summary.branches,
         })
     }
 
@@ -160,7 +158,6 @@ impl StoredSummary {
         if let Some(Checks { expected_violations, .. }) = &mut summary.checks {
             *expected_violations = self.expected_violations;
         }
-        summary.branches = self.branches;
         summary.hash_in_order();
     }
 }

@@ -82,9 +82,6 @@ pub struct Summary {
     /// `None` unless the command line sweeps a system file.
     #[serde(skip)]
     pub observed: Option<Arc<dyn Observed>>,
-    /// The number of runs that were branches; `None` without `--branch`.
-    #[serde(skip)]
-    pub branches: Option<u64>,
     /// Whether a new suspect makes the sweep fail, instead of leaving it undecided.
     #[serde(skip)]
     pub fail_on_suspects: bool,
@@ -239,7 +236,6 @@ impl Summary {
             steps_of_missed_expectations: BTreeMap::new(),
             checks: None,
             observed: None,
-            branches: None,
             fail_on_suspects: false,
             fingerprints: BTreeSet::new(),
             running,
@@ -259,7 +255,7 @@ impl Summary {
         self.count_run(position, (argument, report.seed), &Outcome::Finished(report.clone()));
     }
 
-    /// `argument` is that of the batch, unless the run is a branch.
+    /// Like [`count`](Self::count), for a caller that needs no failure.
     pub fn count_run(&mut self, position: usize, (argument, seed): (&str, u64), outcome: &Outcome) {
         let figures = &mut self.scenarios[position];
         let tally = Tally::of(outcome);

@@ -30,8 +30,6 @@ struct SummaryRecord<'a> {
     coverage: &'a Option<Coverage>,
     #[serde(flatten)]
     observed: Option<ObservedRecord>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    branches: Option<u64>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     earlier_versions: BTreeMap<&'a str, u64>,
     scenarios: &'a [ScenarioFigures],
@@ -69,7 +67,6 @@ impl Serialize for Summary {
             speed: self.speed,
             coverage: &self.coverage,
             observed: self.observed.as_ref().map(|observed| observed.record()),
-            branches: self.branches,
             earlier_versions: self.earlier_versions(),
             scenarios: &self.scenarios,
             failures: &self.failures,

@@ -101,7 +101,7 @@ impl SuspectSources {
             summary.suspects().iter().filter_map(|suspect| suspect.argument.as_ref().zip(suspect.seed));
         for (argument, seed) in examples {
             if let Some(source) = super::source_in(batches, argument) {
-                sources.0.insert(argument.clone(), source.into_owned());
+                sources.0.insert(argument.clone(), source.clone());
             } else if summary.earlier_version_of(argument, seed).is_none() {
                 return None;
             }

@@ -11,7 +11,6 @@ use crate::engine::report::{headline, run_identity};
 use crate::output::artifact::has_trace;
 use crate::search::sweep::{Batch, ExaminedRun, Outcome, Source, runs};
 use crate::simulator::Simulator;
-use std::borrow::Cow;
 use std::cell::Cell;
 use std::panic::Location;
 use std::path::{Path, PathBuf};
@@ -65,7 +64,7 @@ impl Assertion {
             // A folder that stays does no harm.
             let _ = std::fs::remove_dir_all(folder);
         }
-        let mut run = ExaminedRun::unrecorded(simulator, (Cow::Borrowed(source), seed), outcome);
+        let mut run = ExaminedRun::unrecorded(simulator, (source, seed), outcome);
         run.save(out);
         // One with a trace was there before.
         self.short_failure = run.folder().filter(|folder| !has_trace(folder)).map(Path::to_owned);

@@ -170,10 +170,10 @@ fn a_suspect_keeps_its_saved_run_although_its_seed_no_longer_shows_it() {
 }
 
 #[test]
-fn a_sweep_with_branches_ends_at_its_number_of_runs() {
+fn a_sweep_with_the_former_branch_flag_goes_on_without_it() {
     require!(linux_host);
     let directory = stored("server");
-    let sweep = "sweep walk --branch --coverage --runs 30 --resume";
+    let sweep = "sweep walk --coverage --runs 30 --resume";
     assert_eq!(resume(&directory, &format!("{sweep} --for 0s"), 3).0, [3]);
     let (seeds, summary) = resume(&directory, sweep, 3);
     assert!(seeds.len() == 26 && seeds.iter().all(|seed| 3 <= *seed), "{seeds:?}");

@@ -153,7 +153,7 @@ fn overloads_and_lambdas_are_separate_functions() {
 }
 
 #[test]
-fn code_after_a_call_that_never_returns_is_unreached_and_a_branch_counts_its_whole_run() {
+fn code_after_a_call_that_never_returns_is_unreached() {
     require!(linux_host);
     let source = "
         #include <unistd.h>
@@ -162,11 +162,10 @@ fn code_after_a_call_that_never_returns_is_unreached_and_a_branch_counts_its_who
         static void flush(void) { sync(); }
         int main(void) { serve(); flush(); }";
     let Some(directory) = built(&[("server.c", source)], "cc -g -O2 server.c -o server") else { return };
-    for scenario in ["x.json", "walk#branch=0,n1,5000000us"] {
-        let result =
-            directory.run(&format!("sweep {scenario} --seeds 1 --coverage --format json")).expect(0, "");
-        assert_eq!(names(&json(&result.stdout)["code"]["programs"][0]["unreached"]), ["flush"]);
-    }
+    assert_eq!(
+        names(&sweep(&directory, "--seeds 1 --coverage")["code"]["programs"][0]["unreached"]),
+        ["flush"]
+    );
 }
 
 #[test]
@@ -263,7 +262,6 @@ fn a_named_dependency_counts_and_a_name_without_code_is_reported() {
     assert_eq!(code["unmatched_dependencies"], serde_json::json!(["paxos"]));
     let message = "`covered_dependencies` names `paxos`, but the programs contain no such code";
     directory.run("sweep x.json --seeds 1 --coverage").expect(0, message);
-    assert!(directory.run("sweep walk --runs 1 --branch --format json").stderr.contains(message));
 }
 
 #[test]

@@ -1,7 +1,6 @@
 //! A Raft in another process gets the whole command line, and a verdict for whatever it does wrong.
 
 mod batches;
-mod branches;
 mod code_coverage;
 mod container_dns;
 mod declarations;
@@ -26,6 +25,7 @@ mod late_replies;
 mod limits;
 mod little_tested;
 mod not_tested;
+mod old_age;
 mod log_lines;
 mod logged_mistakes;
 mod suites;

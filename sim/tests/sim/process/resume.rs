@@ -1,24 +1,30 @@
 //! `sweep --resume` for system files and commands.
 
-use super::branches::server;
 use super::system_files::{system, write_scenario};
 use crate::amount::is_left_to_gate;
 use crate::command_line::resume::{assert_survives_kills, outcome};
 use crate::test_directory::TestDirectory;
 use std::fs;
 
+/// A server that fails in some runs.
+const SERVER: &str = r#"
+start = "exec ./server"
+cluster_sizes = [1]
+forbidden_lines = { keeps_index = "the index is lost" }
+"#;
+
 #[test]
-fn branches_and_coverage_survive_three_kills() {
+fn failures_and_coverage_survive_three_kills() {
     if is_left_to_gate() {
         return;
     }
     require!(linux_host);
-    let sweep = "sweep walk --branch --coverage --runs 200 --max-failures 200";
-    let whole = assert_survives_kills(&server("line", true), sweep, [8, 25, 14]);
-    assert!(
-        whole["failures"].to_string().contains("#branch=") && whole["code"]["programs"][0].is_object(),
-        "{whole}"
-    );
+    let directory = system(SERVER);
+    fs::write(directory.path("server.c"), include_str!("resume.c")).unwrap();
+    directory.shell("cc -g -static server.c -o server").expect(0, "");
+    let sweep = "sweep walk --coverage --runs 200 --max-failures 200";
+    let whole = assert_survives_kills(&directory, sweep, [8, 25, 14]);
+    assert!(whole["failures"][0].is_object() && whole["code"]["programs"][0].is_object(), "{whole}");
 }
 
 #[test]
@@ -88,7 +94,7 @@ fn a_change_of_a_command_is_noticed_in_its_modules_or_in_a_run() {
     sweep(4).expect(2, "changed files: detector.py\n");
 }
 
-/// The file comes from a sweep of the server in `branches.rs`. It contains branches, and must always stay readable.
+/// The file comes from a sweep with the former `--branch`, and must always stay readable.
 #[test]
 fn stored_progress_is_found_and_read() {
     require!(linux_host);
@@ -99,7 +105,7 @@ fn stored_progress_is_found_and_read() {
         fs::copy(entry.path(), directory.path("seaworthy.out/.progress").join(entry.file_name())).unwrap();
     }
     directory
-        .run("sweep walk --branch --coverage --runs 200 --resume")
+        .run("sweep walk --coverage --runs 200 --resume")
         .expect(2, "the system or its inputs have changed")
         .expect(2, "missing files: ");
 }

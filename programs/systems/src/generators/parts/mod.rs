@@ -46,8 +46,6 @@ pub(crate) struct ServerRun<'a> {
     /// A named node whose requests may hang, so that they must not hold up the clients of other nodes.
     pub(crate) node_with_own_clients: Option<Target>,
     periods: Vec<periods::Period>,
-    /// The periods that have already been turned into actions.
-    written_periods: Vec<periods::Period>,
     /// The requests so far to the node of each number, and to roles.
     requests: BTreeMap<Option<u64>, u32>,
 }
@@ -71,7 +69,6 @@ impl<'a> ServerRun<'a> {
             window: None,
             node_with_own_clients: None,
             periods,
-            written_periods: Vec::new(),
             requests: BTreeMap::new(),
         }
     }

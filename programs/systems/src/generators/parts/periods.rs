@@ -13,7 +13,6 @@ use seaworthy_engine::scenarios::scalar::Target;
 
 const LENGTH_MIN: Span = Span::millis(1);
 
-#[derive(Clone)]
 pub(super) struct Period {
     outage: &'static Outage,
     nodes: Vec<Target>,
@@ -71,15 +70,6 @@ impl ServerRun<'_> {
         self.periods.iter().filter(is_wanted).flat_map(|period| period.nodes.clone()).collect()
     }
 
-    /// Takes back the repairs of the written outages that are in force at the current time. Returns those outages.
-    pub(crate) fn reopen_outages(&mut self) -> Vec<PeriodId> {
-        self.periods = std::mem::take(&mut self.written_periods);
-        self.periods
-            .retain(|it| it.start <= self.schedule.now && it.end.is_none_or(|end| self.schedule.now < end));
-        self.periods.iter_mut().for_each(|period| period.end = None);
-        (0..self.periods.len()).map(PeriodId).collect()
-    }
-
     /// The time of the last action or repair so far.
     pub(crate) fn last_time(&self) -> Span {
         self.periods.iter().filter_map(|period| period.end).fold(self.schedule.last_time(), Span::max)
@@ -89,7 +79,6 @@ impl ServerRun<'_> {
     pub(crate) fn write_outages(&mut self) {
         let (now, last) = (self.schedule.now, self.scenario.duration);
         let mut all = Vec::new();
-        self.written_periods.extend_from_slice(&self.periods);
         for period in std::mem::take(&mut self.periods) {
             if period.start < last && !period.nodes.is_empty() && self.allows(period.outage) {
                 self.schedule.now = period.start;

@@ -19,10 +19,6 @@ pub(super) struct WalkOdds {
     pub(super) long_outage: Odds,
     /// An idle walk takes out a whole service.
     pub(super) idle_service_out: Odds,
-    /// A branch targets some other node than the one that did the rare thing.
-    pub(super) branch_at_other_node: Odds,
-    /// A branch waits a moment before its first move.
-    pub(super) branch_waits: Odds,
     /// A round targets a newly chosen node.
     pub(super) new_focus: Odds,
     /// The node gets time to rejoin after a move.
@@ -69,8 +65,6 @@ impl WalkOdds {
             minority_out: if has_clients { AllButOneIn(4) } else { OneIn(4) },
             long_outage: OneIn(if has_clients { 12 } else { 4 }),
             idle_service_out: OneIn(3),
-            branch_at_other_node: OneIn(5),
-            branch_waits: AllButOneIn(3),
             new_focus: AllButOneIn(3),
             rejoins_between_moves: OneIn(3),
             new_focus_after_move: OneIn(6),

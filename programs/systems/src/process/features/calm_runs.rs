@@ -5,7 +5,6 @@
 
 use super::{SweepFeatures, collecting};
 use seaworthy_engine::base::catch_panic::catch_panic;
-use seaworthy_engine::engine::world::CollectedFeatures;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::Purpose;
 use seaworthy_search::simulator::{RunRequest, Simulator};
@@ -30,12 +29,8 @@ impl CalmRuns<'_> {
             if !features.has_any_under_faults() {
                 return;
             }
-            let run = || {
-                self.simulator.execute(collecting(
-                    RunRequest::new(&scenario, seed).for_sweep(false),
-                    CollectedFeatures::First,
-                ))
-            };
+            let run =
+                || self.simulator.execute(collecting(RunRequest::new(&scenario, seed).for_sweep(false)));
             if let Ok((_, recording)) = catch_panic(run) {
                 features.add_calm_run(&ServerRecording::of(&recording).features);
             }

@@ -2,18 +2,17 @@
 
 use super::collecting;
 use super::copy_folder::CopyFolder;
-use super::reached_code::{ReachedCode, unmatched_in_all};
+use super::reached_code::ReachedCode;
 use crate::process::code_observer;
 use crate::process::code_observer::HostObserver;
 use crate::scenarios::calm::CalmScenarios;
 use seaworthy_engine::base::catch_panic::catch_panic;
 use seaworthy_engine::base::time::Span;
-use seaworthy_engine::engine::world::CollectedFeatures;
 use seaworthy_engine::scenarios::Scenario;
 use seaworthy_engine::scenarios::model::{Action, TimelineEvent};
 use seaworthy_engine::scenarios::scalar::Target;
 use seaworthy_search::simulator::{RunRequest, Simulator};
-use seaworthy_servers::features::{RunFeature, RunFeatures};
+use seaworthy_servers::features::RunFeatures;
 use seaworthy_servers::recording::ServerRecording;
 use seaworthy_wire::blocks::{
     Block, DescribeCode, ProgramCode, ProgramId, ProgramKind, dependencies_file, marked_copy,
@@ -29,8 +28,6 @@ pub struct MarkedPrograms<'a> {
     folder: CopyFolder,
     /// The blocks that have lost their breakpoints, each with the `is_after_fault` of that copy.
     unmarked: BTreeSet<(ProgramId, bool, u32)>,
-    /// The descriptions that were needed during the runs. Making one reads all debug information of the program.
-    described: BTreeMap<ProgramId, Result<ProgramCode, String>>,
     /// Where the trial run found its programs. The paths in resumed counts may be out of date, as they always are for a pack.
     real_paths: BTreeMap<ProgramId, String>,
 }
@@ -46,23 +43,12 @@ impl<'a> MarkedPrograms<'a> {
         let _ = fs::write(dependencies_file(folder.path()), dependencies);
         let scenario = trial_scenario(simulator);
         let trial = || {
-            let run = || {
-                simulator.execute(collecting(
-                    RunRequest::new(&scenario, 0).for_sweep(false),
-                    CollectedFeatures::First,
-                ))
-            };
+            let run = || simulator.execute(collecting(RunRequest::new(&scenario, 0).for_sweep(false)));
             catch_panic(run).ok().filter(|(report, _)| !report.is_interrupted())
         };
         let plain = trial();
         observer.use_copies_in(Some(folder.path()));
-        let mut marked = Self {
-            observer,
-            folder,
-            unmarked: BTreeSet::new(),
-            described: BTreeMap::new(),
-            real_paths: BTreeMap::new(),
-        };
+        let mut marked = Self { observer, folder, unmarked: BTreeSet::new(), real_paths: BTreeMap::new() };
         if let Some((report, recording)) = trial() {
             if plain.is_some_and(|(plain, _)| plain.fingerprint != report.fingerprint) {
                 return Err(CHANGED_RUN.into());
@@ -87,18 +73,12 @@ impl<'a> MarkedPrograms<'a> {
         self.observer.use_copies_in(None);
     }
 
-    /// Removes the breakpoints that are needless since `code` has counted this run, except those that `stays` names.
-    pub fn after_run(
-        &mut self,
-        code: &ReachedCode,
-        features: &RunFeatures,
-        stays: &dyn Fn(&RunFeature) -> bool,
-    ) {
+    /// Removes the breakpoints that are needless since `code` has counted this run.
+    pub fn after_run(&mut self, code: &ReachedCode, features: &RunFeatures) {
         for (id, blocks) in &features.blocks {
             for is_after_fault in [false, true] {
                 let needless = blocks.keys().filter(|Block(offset, _)| {
                     !code.programs[id].blocks[offset].needs_breakpoint(is_after_fault)
-                        && !stays(&RunFeature::Block(*id, *offset))
                         && self.unmarked.insert((*id, is_after_fault, *offset))
                 });
                 let path = marked_copy(self.folder.path(), *id, is_after_fault);
@@ -108,33 +88,18 @@ impl<'a> MarkedPrograms<'a> {
         }
     }
 
-    /// The offsets of the blocks of a program's own code.
-    pub fn own_blocks(&mut self, program: ProgramId, real_path: &str) -> BTreeSet<u32> {
-        let code = self.take_code(program, real_path);
-        let offsets = code.iter().flat_map(|code| &code.blocks).map(|block| block.0).collect();
-        self.described.insert(program, code);
-        offsets
-    }
-
-    /// The `covered_dependencies` that match nothing in the programs that [`own_blocks`](Self::own_blocks) has read.
-    pub fn unmatched_dependencies(&self) -> Vec<&str> {
-        unmatched_in_all(self.described.values().flatten())
-    }
-
-    fn take_code(&mut self, program: ProgramId, real_path: &str) -> Result<ProgramCode, String> {
-        self.described.remove(&program).unwrap_or_else(|| {
-            let path = self.real_paths.get(&program).map_or(real_path, String::as_str).into();
-            let result = self.folder.path().join("description");
-            let folder = self.folder.path().to_owned();
-            self.observer.describe(&DescribeCode { path, program, result, folder })
-        })
+    fn code_of(&self, program: ProgramId, real_path: &str) -> Result<ProgramCode, String> {
+        let path = self.real_paths.get(&program).map_or(real_path, String::as_str).into();
+        let result = self.folder.path().join("description");
+        let folder = self.folder.path().to_owned();
+        self.observer.describe(&DescribeCode { path, program, result, folder })
     }
 
     /// Gives each program of a server its functions and lines.
-    pub fn describe(&mut self, code: &mut ReachedCode) {
+    pub fn describe(&self, code: &mut ReachedCode) {
         let mut errors = Vec::new();
         for (id, program) in code.programs.iter_mut().filter(|(_, program)| !program.names.is_empty()) {
-            match self.take_code(*id, &program.real_path) {
+            match self.code_of(*id, &program.real_path) {
                 Ok(described) => program.code = described,
                 Err(why) => errors
                     .extend(std::mem::take(&mut program.names).into_iter().map(|name| (name, why.clone()))),

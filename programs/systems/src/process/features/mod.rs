@@ -6,7 +6,6 @@
 mod log_lines;
 mod reached_code;
 mod code_report;
-mod rare_features;
 mod copy_folder;
 mod marked_programs;
 mod calm_runs;
@@ -17,13 +16,11 @@ pub use code_report::{FunctionReport, ProgramReport};
 pub use copy_folder::remove_abandoned_copies;
 pub use log_lines::LineUnderFaults;
 pub use marked_programs::MarkedPrograms;
-pub(crate) use rare_features::{Moment, RareFeatures, StoredRareFeatures};
 
 use log_lines::LogLines;
 use reached_code::ReachedCode;
 use seaworthy_engine::base::short_text::{listed, printable};
 use seaworthy_engine::engine::report::Gap;
-use seaworthy_engine::engine::world::CollectedFeatures;
 use seaworthy_search::simulator::RunRequest;
 use seaworthy_search::sweep::{Observed, ObservedRecord, Summary};
 use seaworthy_servers::features::RunFeatures;
@@ -149,13 +146,8 @@ fn json_of(value: &impl Serialize) -> Box<RawValue> {
 }
 
 /// The run of a sweep, which also collects features.
-pub fn collecting(request: RunRequest<'_>, collected: CollectedFeatures) -> RunRequest<'_> {
-    request.adjusted(match collected {
-        CollectedFeatures::First => |settings| settings.features = Some(CollectedFeatures::First),
-        CollectedFeatures::AlsoAfterFault => {
-            |settings| settings.features = Some(CollectedFeatures::AlsoAfterFault)
-        }
-    })
+pub fn collecting(request: RunRequest<'_>) -> RunRequest<'_> {
+    request.adjusted(|settings| settings.collects_features = true)
 }
 
 /// Says that these names in the system file have no effect.

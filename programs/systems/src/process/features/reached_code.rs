@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 const CALM_RUNS_MAX: u8 = 2;
 
 /// The counting limit for all other blocks.
-pub(super) const RUNS_MAX: u8 = 4;
+const RUNS_MAX: u8 = 4;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct ReachedCode {

@@ -42,7 +42,7 @@ pub(super) struct Keys {
     /// it to `false` for a program that checks or modifies its own code. The default is `true`.
     #[schemars(example = false)]
     pub(super) code_coverage: Option<bool>,
-    /// Dependencies that code coverage and `--branch` should treat as your own code, such as a Raft library. Name a Go module or
+    /// Dependencies that code coverage should treat as your own code, such as a Raft library. Name a Go module or
     /// package by its import path, a Rust crate by its name, and C or C++ sources by their folder. A sweep reports any name that
     /// matches no code.
     #[serde(default)]

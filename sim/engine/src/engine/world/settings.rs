@@ -23,7 +23,8 @@ pub struct Settings<'a> {
     pub visibility: Visibility,
     pub declaration: &'a Declaration,
     pub keeps_records: bool,
-    pub features: Option<CollectedFeatures>,
+    /// Whether a server's run notes the first appearance of each log pattern and code block.
+    pub collects_features: bool,
     pub watcher: Option<&'a dyn CallWatcher>,
     pub limit: Option<RecordingLimit>,
     pub process_use: ProcessUse,
@@ -45,15 +46,6 @@ pub enum ProcessUse {
     KeptOutputs { seed: u64, fingerprint: u64 },
 }
 
-/// Which features a run collects.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CollectedFeatures {
-    /// The first appearance of each template and block.
-    First,
-    /// The first appearances, and also the first after a fault.
-    AlsoAfterFault,
-}
-
 impl<'a> Settings<'a> {
     /// All checkers of the system, and no recording.
     pub fn of(declaration: &'a Declaration) -> Self {
@@ -62,7 +54,7 @@ impl<'a> Settings<'a> {
             visibility: Visibility::All,
             declaration,
             keeps_records: false,
-            features: None,
+            collects_features: false,
             watcher: None,
             limit: None,
             process_use: ProcessUse::NewToRecord,

@@ -6,7 +6,6 @@
 
 pub mod draw;
 pub mod schedule;
-pub mod branch_point;
 pub(crate) mod situation_table;
 pub mod script;
 pub(crate) mod settings;

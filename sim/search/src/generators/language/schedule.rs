@@ -24,7 +24,7 @@ const SHORTEST_IMPAIRMENT: Span = Span::millis(1);
 const CLIENTS: u32 = 100;
 
 /// The number of the first of them. Lower ones are left to a workload.
-pub const FIRST_CLIENT: u32 = 10;
+pub(crate) const FIRST_CLIENT: u32 = 10;
 
 /// All appends of a run may be open at once, and the search for their order takes time that is exponential in their number.
 const APPENDS_MAX: u32 = 6;
@@ -193,26 +193,6 @@ impl<'a> Schedule<'a> {
     pub fn precede_with(&mut self, mut events: Vec<TimelineEvent>) {
         events.retain(|event| self.admits(event.at, &event.action));
         self.events.splice(..0, events);
-    }
-
-    /// Leaves out all that begins after `time`, and goes on from there.
-    pub fn cut_at(&mut self, time: Span) {
-        self.retain(|start| start <= time);
-        (self.now, self.end) = (time, None);
-    }
-
-    /// Replaces all that begins by the current time of `beginning`.
-    pub fn begin_with(&mut self, beginning: Self) {
-        self.retain(|start| beginning.now < start);
-        self.events.splice(..0, beginning.events);
-        self.rules.splice(..0, beginning.rules);
-        self.impairments.splice(..0, beginning.impairments);
-    }
-
-    fn retain(&mut self, keeps_start: impl Fn(Span) -> bool) {
-        self.events.retain(|event| keeps_start(event.at));
-        self.rules.retain(|rule| keeps_start(rule.after.unwrap_or_default()));
-        self.impairments.retain(|period| keeps_start(period.start));
     }
 
     /// Goes to this time of the run, forward or back.

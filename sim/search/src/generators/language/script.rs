@@ -1,6 +1,5 @@
 //! A scenario while it is being drawn: its settings, its schedule, and the roles that its nodes are meant to have.
 
-use super::branch_point::BranchPoint;
 use super::claim::claim;
 use super::draw::Draw;
 use super::schedule::{SYNC, Schedule, rule_for_all};
@@ -43,8 +42,6 @@ pub struct Script<'a> {
     pub situations: Option<SituationTable>,
     /// How many seeds in a row share the starts of such runs. This is the generator's share, so that generators share them too.
     pub runs_per_round: u64,
-    /// Where such a run leaves the one of its seed.
-    pub branch_points: &'a [BranchPoint],
 }
 
 /// The choices that only some systems support, as they were drawn. The scenario has those that its system supports.
@@ -90,7 +87,6 @@ impl<'a> Script<'a> {
             window: None,
             situations: None,
             runs_per_round: 1,
-            branch_points: &[],
         }
     }
 

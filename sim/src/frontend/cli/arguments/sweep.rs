@@ -97,9 +97,6 @@ pub(crate) struct SweepArguments {
     /// and fault
     #[arg(long, conflicts_with_all = ["scenarios", "seeds", "swarm_seeds", "crash_points"], help_heading = SELECTION)]
     pub(crate) exchanges: bool,
-    /// Go back to moments when a server did something rare, and continue from there with different faults; requires a system file
-    #[arg(long, conflicts_with_all = ["shard", "no_swarm", "crash_points", "exchanges"], help_heading = SELECTION)]
-    pub(crate) branch: bool,
     /// Run only shard K of N, to split the sweep across N machines
     #[arg(long, value_name = "K/N", value_parser = shard, allow_hyphen_values = true)]
     #[arg(help_heading = SELECTION)]

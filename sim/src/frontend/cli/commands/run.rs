@@ -20,7 +20,6 @@ use crate::output::viewer;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, run_seed};
 use crate::simulator::{RunRequest, Simulator};
-use std::borrow::Cow;
 use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
@@ -120,14 +119,14 @@ fn run_one(
         announce_controls(simulator, &source.scenario(seed), report);
     }
     save_first(
-        &mut ExaminedRun::unrecorded(simulator, (Cow::Borrowed(source), seed), outcome.clone()),
+        &mut ExaminedRun::unrecorded(simulator, (source, seed), outcome.clone()),
         &arguments.outcome.out,
     );
     let has_shown_verdict = show_verdict_first(arguments, source, &outcome, summary, output)?;
     let mut run = ExaminedRun::without_controls(simulator, (source, seed), outcome.clone(), record);
     // SIGTERM may have ended the process of the repetition too.
     if run.recording.is_none() && interrupt::is_terminated() {
-        run = ExaminedRun::unrecorded(simulator, (Cow::Borrowed(source), seed), outcome.clone());
+        run = ExaminedRun::unrecorded(simulator, (source, seed), outcome.clone());
     }
     let whole = (is_shown && limit.has_whole_values && run.recording.is_some()).then(|| {
         sparing_runs(|| {

@@ -30,7 +30,7 @@ use crate::search::sweep::{
 use crate::simulator::Simulator;
 use counted_runs::CountedRuns;
 pub(super) use further_processes::FurtherProcesses;
-use observation::{Branching, Observation};
+use observation::Observation;
 use progress::{Budget, ProgressFile, ProgressKeeper, Setup};
 pub(super) use progress::{PROGRESS_FOLDER, TestedSystem};
 use running_sweep::RunningSweep;
@@ -100,17 +100,16 @@ pub(crate) fn sweep(
         None => Observation::begin(simulator, arguments, &of_all_shards),
     };
     let mut counted = CountedRuns::new(simulator, arguments, &batches, &known, observation);
-    let mut branching = arguments.branch.then(Branching::default);
     if let Some(stored) = stored {
         keeper.confirm(&stored)?;
-        counted.restore(stored, simulator, &batches, &mut branching).ok_or_else(|| keeper.misfit())?;
+        counted.restore(stored, simulator, &batches).ok_or_else(|| keeper.misfit())?;
         counted.plan(unused, arguments);
     }
     for (position, failure) in counted.failures.iter() {
         let file = batches.get(position).and_then(|batch| batch.source.file());
         reporter.earlier_failure(output, file, failure)?;
     }
-    let running = RunningSweep::new(simulator, arguments, (unused, &known), &counted, branching);
+    let running = RunningSweep::new(simulator, arguments, (unused, &known), &counted);
     running.make_runs(&mut counted, &mut keeper, &mut further, output)?;
     running.finish(&mut counted);
     note_sweep(&counted.summary, &batches);
@@ -245,11 +244,6 @@ fn requested(
     all.retain(|(source, seeds)| !seeds.is_empty() || !source.listed_seeds().is_empty());
     let inject = |(source, seeds)| Ok((arguments.inject.apply(simulator, source)?, seeds));
     let all: Vec<_> = all.into_iter().map(inject).collect::<Result<_, Error>>()?;
-    if arguments.branch && !(simulator.system().is_file() && all.iter().any(|(it, _)| it.can_branch())) {
-        return Err(Error::Input(
-            "--branch needs a system file, and runs of the generator `walk` or `windows`".into(),
-        ));
-    }
     if arguments.crash_points { with_crash_points(simulator, all) } else { Ok(all) }
 }
 

@@ -73,7 +73,7 @@ impl Reporter for Human {
             if let Some(recording) = &run.recording
                 && let Some(explained) = run.explained()
             {
-                print_explanation(output, Some(&run.source), explained, recording)?;
+                print_explanation(output, Some(run.source), explained, recording)?;
             }
         }
         advise(output, run)?;
@@ -109,7 +109,6 @@ impl Reporter for Human {
         }
         #[cfg(feature = "process")]
         crate::frontend::cli::formats::log_lines_output::print_with_code(output, summary, self.all_rows)?;
-        human_output::branches(output, summary)?;
         if self.all_rows {
             marks_output::print_sweep(output, &summary.reached)?;
         }

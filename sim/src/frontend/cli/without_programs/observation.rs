@@ -1,11 +1,10 @@
 //! Stands in for `sweep::observation` in a build without the feature `process`, which tests only the system that is linked into it.
 
-use crate::base::time::Span;
 use crate::engine::trace::Recording;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::terminal::interrupt;
-use crate::search::sweep::{Batch, Observed, PlannedRun, RunsInTurns};
+use crate::search::sweep::{Batch, Observed};
 use crate::simulator::{RunRequest, Simulator};
 use serde::{Deserialize, Serialize};
 use std::marker::PhantomData;
@@ -18,13 +17,6 @@ pub(super) struct Observation<'a>(PhantomData<&'a Batch>);
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct StoredObservation {}
-
-/// Plans no branch. `sweep` refuses `--branch` for anything but a system file.
-#[derive(Default)]
-pub(super) struct Branching<'a>(PhantomData<&'a Batch>);
-
-#[derive(Serialize, Deserialize)]
-pub(super) struct StoredBranching {}
 
 impl<'a> Observation<'a> {
     pub(super) fn begin(_: &'a Simulator, _: &SweepArguments, _: &'a [Batch]) -> Self {
@@ -45,12 +37,7 @@ impl<'a> Observation<'a> {
         StoredObservation {}
     }
 
-    pub(super) fn add_run<'s>(
-        &mut self,
-        _: (&PlannedRun<'s>, Option<Span>, &mut RunFeatures),
-        _: Option<&mut Branching<'s>>,
-    ) {
-    }
+    pub(super) fn add_run(&mut self, _: &str, _: u64, _: &RunFeatures) {}
 
     pub(super) fn make_calm_runs(&mut self, _: Option<u64>) {}
 
@@ -59,21 +46,7 @@ impl<'a> Observation<'a> {
     }
 }
 
-impl<'a> Branching<'a> {
-    pub(super) fn planned_run(&self, number: u64, fresh: &RunsInTurns<'a>) -> Option<PlannedRun<'a>> {
-        Some(fresh.planned_run(number))
-    }
-
-    pub(super) fn to_stored(&self) -> StoredBranching {
-        StoredBranching {}
-    }
-
-    pub(super) fn restored(_: StoredBranching, _: &'a [Batch]) -> Option<Self> {
-        None
-    }
-}
-
-pub(super) fn observing<'a>(request: RunRequest<'a>, _: &SweepArguments) -> RunRequest<'a> {
+pub(super) fn collecting(request: RunRequest<'_>) -> RunRequest<'_> {
     request
 }
 

@@ -1,6 +1,6 @@
 //! What a sweep has learned from the runs that it has counted so far, and the form in which it saves that.
 
-use super::observation::{Branching, Observation, StoredBranching, StoredObservation};
+use super::observation::{Observation, StoredObservation};
 use crate::engine::report::{Fingerprint, RunReport, Verdict};
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::search::protocol_coverage::Coverage;
@@ -11,7 +11,6 @@ use crate::search::sweep::{
 };
 use crate::simulator::Simulator;
 use serde::{Deserialize, Serialize};
-use std::sync::Mutex;
 use std::time::Duration;
 
 pub(super) struct CountedRuns<'a> {
@@ -43,7 +42,6 @@ pub(crate) struct StoredRuns {
     pub(super) summary: StoredSummary,
     failures: Vec<StoredFailure>,
     pub(super) observation: StoredObservation,
-    branching: Option<StoredBranching>,
 }
 
 impl StoredRuns {
@@ -56,9 +54,8 @@ impl StoredRuns {
     ) {
         let new_positions = self.summary.carry_over(version, (old, new), shard);
         StoredFailure::rearrange(&mut self.failures, &new_positions);
-        // Both name runs that this version may not be able to repeat.
+        // This version may not be able to repeat that run.
         self.first_passed = None;
-        self.branching = self.branching.as_ref().map(|_| Branching::default().to_stored());
     }
 }
 
@@ -74,7 +71,6 @@ impl<'a> CountedRuns<'a> {
         summary.shard = arguments.shard;
         summary.fail_on_suspects = arguments.outcome.fail_on_suspects;
         summary.coverage = arguments.coverage.then(Coverage::default);
-        summary.branches = arguments.branch.then_some(0);
         summary.declare(simulator.system());
         summary.add_known(known);
         summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);
@@ -95,7 +91,6 @@ impl<'a> CountedRuns<'a> {
         stored: StoredRuns,
         simulator: &Simulator,
         batches: &'a [Batch],
-        branching: &mut Option<Branching<'a>>,
     ) -> Option<()> {
         stored.summary.restore(&mut self.summary, simulator.system());
         self.failures = FailuresByCause::restored(stored.failures, batches, &self.summary)?;
@@ -103,9 +98,6 @@ impl<'a> CountedRuns<'a> {
         self.failed = stored.failed;
         self.earlier_time = stored.wall_time;
         self.first_passed = stored.first_passed;
-        if let Some(branching) = branching {
-            *branching = Branching::restored(stored.branching?, batches)?;
-        }
         Some(())
     }
 
@@ -113,17 +105,13 @@ impl<'a> CountedRuns<'a> {
     pub(super) fn plan(&mut self, unused: &[Batch], arguments: &SweepArguments) {
         let earlier = self.summary.runs_of_earlier_versions();
         let all = earlier.saturating_add(runs(unused));
-        // These options fix the total, however a version divides it among the scenarios.
-        let has_fixed_total = arguments.runs.is_some() || arguments.branch;
+        // This option fixes the total, however a version divides it among the scenarios.
+        let has_fixed_total = arguments.runs.is_some();
         self.summary.planned = if has_fixed_total { self.summary.planned.clamp(earlier, all) } else { all };
     }
 
     /// `elapsed` is the time that this process has spent on the sweep.
-    pub(super) fn to_stored(
-        &self,
-        branching: Option<&Mutex<Branching<'_>>>,
-        elapsed: Duration,
-    ) -> Result<StoredRuns, String> {
+    pub(super) fn to_stored(&self, elapsed: Duration) -> Result<StoredRuns, String> {
         Ok(StoredRuns {
             wall_time: self.earlier_time + elapsed,
             failed: self.failed,
@@ -131,9 +119,6 @@ impl<'a> CountedRuns<'a> {
             summary: StoredSummary::of(&self.summary)?,
             failures: self.failures.to_stored(),
             observation: self.observation.to_stored(),
-            branching: branching.map(|branching| {
-                branching.lock().expect("nothing panics while it holds the lock").to_stored()
-            }),
         })
     }
 

@@ -1,25 +1,21 @@
 //! What a sweep of a system file observes besides its verdicts: the lines of the logs, and on request the blocks of the programs.
 
-use crate::base::time::{Span, Time};
 use crate::engine::trace::Recording;
 use crate::frontend::cli::Error;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
-use crate::search::generators::SITUATIONS;
-use crate::search::sweep::{Batch, Observed, PlannedRun};
-use crate::simulator::{RunRequest, Simulator};
-use seaworthy_engine::engine::world::CollectedFeatures;
+use crate::frontend::cli::terminal::output::note;
+use crate::search::sweep::{Batch, Observed};
+use crate::simulator::Simulator;
 pub(super) use seaworthy_servers::features::RunFeatures;
 use seaworthy_servers::recording::ServerRecording;
-pub(super) use seaworthy_systems::process::branching::{Branching, StoredBranching};
 use seaworthy_systems::process::can_observe_code;
+pub(super) use seaworthy_systems::process::features::collecting;
 use seaworthy_systems::process::features::{
-    CalmRuns, MarkedPrograms, SweepFeatures, collecting, remove_abandoned_copies, unmatched_text,
+    CalmRuns, MarkedPrograms, SweepFeatures, remove_abandoned_copies,
 };
-use seaworthy_wire::blocks::{ProgramId, ProgramKind};
+use seaworthy_wire::blocks::ProgramId;
 use serde::{Deserialize, Serialize};
-use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -44,8 +40,7 @@ impl<'a> Observation<'a> {
     /// `batches` are those of all shards.
     pub(super) fn begin(simulator: &'a Simulator, arguments: &SweepArguments, batches: &'a [Batch]) -> Self {
         let is_requested = arguments.coverage || arguments.lcov.is_some();
-        let is_wanted =
-            is_requested || (arguments.html.is_some() || arguments.branch) && can_observe_code(simulator);
+        let is_wanted = is_requested || arguments.html.is_some() && can_observe_code(simulator);
         Self::new(simulator, batches, is_wanted)
     }
 
@@ -115,37 +110,11 @@ impl<'a> Observation<'a> {
         }
     }
 
-    /// `branching` learns from the run too, and keeps the breakpoints that it needs.
-    pub(super) fn add_run<'s>(
-        &mut self,
-        (run, branches_until, shown): (&PlannedRun<'s>, Option<Span>, &mut RunFeatures),
-        mut branching: Option<&mut Branching<'s>>,
-    ) {
+    pub(super) fn add_run(&mut self, argument: &str, seed: u64, shown: &RunFeatures) {
         let Some(features) = &mut self.features else { return };
-        // The sweep has counted the parent of a branch that it has planned itself, but not that of one which the user has named.
-        if let Some(point) = run.source.branch_point().filter(|_| matches!(run.source, Cow::Owned(_))) {
-            shown.keep_after(Time::ZERO + point.at);
-        }
-        // A run that waits has no branches, so it must not use up the rare moments that other runs could branch from.
-        if run.source.is_of_generator(&SITUATIONS) {
-            shown.after_fault.clear();
-        }
-        features.add_run(run.source.argument(), run.seed, shown);
-        if let Some(branching) = &mut branching {
-            let had_no_program = branching.rare.own_blocks.is_empty();
-            for (_, kind) in &shown.programs {
-                if let (ProgramKind::Native(id, path), Some(marked)) = (kind, &mut self.marked) {
-                    branching.rare.own_blocks.entry(*id).or_insert_with(|| marked.own_blocks(*id, path));
-                }
-            }
-            if had_no_program {
-                self.marked.iter().for_each(warn_of_unmatched_dependencies);
-            }
-            branching.add_run(run, branches_until, shown);
-        }
+        features.add_run(argument, seed, shown);
         if let Some((marked, code)) = self.marked.as_mut().zip(features.code.as_ref()) {
-            marked
-                .after_run(code, shown, &|block| branching.as_ref().is_some_and(|it| it.rare.counts(block)));
+            marked.after_run(code, shown);
         }
     }
 
@@ -160,29 +129,13 @@ impl<'a> Observation<'a> {
             self.give_up_code(why);
         }
         let mut features = self.features?;
-        if let Some((marked, code)) = self.marked.as_mut().zip(features.code.as_mut()) {
+        if let Some((marked, code)) = self.marked.as_ref().zip(features.code.as_mut()) {
             marked.describe(code);
         }
         Some(Arc::new(features))
     }
 }
 
-/// Makes a run collect its features.
-pub(super) fn observing<'a>(request: RunRequest<'a>, arguments: &SweepArguments) -> RunRequest<'a> {
-    collecting(
-        request,
-        if arguments.branch { CollectedFeatures::AlsoAfterFault } else { CollectedFeatures::First },
-    )
-}
-
 pub(super) fn take_features(recording: &mut Recording) -> RunFeatures {
     std::mem::take(&mut ServerRecording::of_mut(recording).features)
-}
-
-/// The report says so too, but by then a misspelled name may have wasted hours of branching.
-fn warn_of_unmatched_dependencies(marked: &MarkedPrograms<'_>) {
-    let names = marked.unmatched_dependencies();
-    if !names.is_empty() {
-        stderr_line!("{UNSURE}warning:{UNSURE:#} {}, at least in the first run", unmatched_text(&names));
-    }
 }

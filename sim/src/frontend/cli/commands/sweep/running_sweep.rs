@@ -3,10 +3,9 @@
 use super::counted_runs::CountedRuns;
 use super::further_processes::FurtherProcesses;
 use super::live_output::LiveOutput;
-use super::observation::{Branching, RunFeatures, observing, take_features};
+use super::observation::{RunFeatures, collecting, take_features};
 use super::progress::{Ending, ProgressKeeper};
 use crate::base::interruption::{end_started_runs, has_ended_a_run};
-use crate::base::time::Span;
 use crate::engine::report::{Reached, RunReport};
 use crate::engine::world::ProcessUse;
 use crate::frontend::cli::arguments::SweepArguments;
@@ -21,11 +20,9 @@ use crate::scenarios::Scenario;
 use crate::search::protocol_coverage::Coverage;
 use crate::search::sweep::{
     Batch, ExaminedRun, Failure, FailuresByCause, KnownExamples, KnownFile, Limits, NumberedRuns, Outcome,
-    PlannedRun, RUNS_AHEAD, Repetitions, Runner, RunsInTurns, Source, Summary, behind_assertion,
-    branches_until, has_slow_runs, run_seed, source_in,
+    Repetitions, Runner, RunsInTurns, Source, Summary, behind_assertion, has_slow_runs, run_seed, source_in,
 };
 use crate::simulator::{RunRequest, Simulator};
-use std::borrow::Cow;
 use std::io;
 use std::num::NonZeroU64;
 use std::ops::ControlFlow;
@@ -44,28 +41,27 @@ pub(super) struct RunningSweep<'a> {
     turns: RunsInTurns<'a>,
     /// The runs from before the sweep was resumed. [`Limits`] numbers the remaining ones from 0.
     earlier_runs: u64,
-    /// The part of `earlier_runs` that other versions made. `turns` and `branching` begin after these.
+    /// The part of `earlier_runs` that other versions made. `turns` begins after these.
     runs_of_earlier_versions: u64,
     planned_runs: u64,
     earlier_failures: u64,
     started: Instant,
-    branching: Option<Mutex<Branching<'a>>>,
     live: Mutex<LiveOutput>,
     known_examples: Mutex<KnownExamples<'a>>,
 }
 
 /// A run that has a verdict, and is not counted yet.
-pub(super) struct EndedRun<'a> {
+pub(super) struct EndedRun {
     /// Its number in the whole sweep.
     number: u64,
-    planned: PlannedRun<'a>,
+    /// The position of its batch.
+    position: usize,
+    seed: u64,
     outcome: Outcome,
     /// `None` also if its cause is known.
     failure: Option<Failure>,
     coverage: Option<Coverage>,
     features: RunFeatures,
-    /// See [`branches_until`].
-    branches_until: Option<Span>,
     /// See [`behind_assertion`].
     behind: Option<Reached>,
     /// Whether the end of the sweep may have cut short one of the repetitions that add to this run.
@@ -79,7 +75,6 @@ impl<'a> RunningSweep<'a> {
         arguments: &'a SweepArguments,
         (batches, known): (&'a [Batch], &'a KnownFile),
         counted: &CountedRuns<'a>,
-        branching: Option<Branching<'a>>,
     ) -> Self {
         let earlier_runs = counted.summary.tally.runs;
         let planned_runs = counted.summary.planned;
@@ -94,7 +89,6 @@ impl<'a> RunningSweep<'a> {
             planned_runs,
             earlier_failures: counted.failed,
             started: Instant::now(),
-            branching: branching.map(Mutex::new),
             live: Mutex::new(LiveOutput::new(
                 arguments,
                 earlier_runs,
@@ -125,10 +119,8 @@ impl<'a> RunningSweep<'a> {
             interrupt: interrupt::watch_and_end_long_runs(),
             end_started_runs: &end_started_runs,
             one_job_for: further.delay,
-            runs_ahead: arguments.branch.then_some(RUNS_AHEAD),
         };
-        let stored =
-            |counted: &CountedRuns<'a>| counted.to_stored(self.branching.as_ref(), started.elapsed());
+        let stored = |counted: &CountedRuns<'a>| counted.to_stored(started.elapsed());
         let mut written = Ok(());
         let _overtime = super::overtime::watch(self.simulator, arguments.time_limit);
         limits.sweep(self, self.planned_runs - self.earlier_runs, threads(arguments.jobs), &mut |run| {
@@ -189,20 +181,18 @@ impl<'a> RunningSweep<'a> {
 
     fn add(
         &self,
-        mut run: EndedRun<'a>,
+        run: EndedRun,
         counted: &mut CountedRuns<'a>,
         further: &mut FurtherProcesses,
         output: &mut Output,
     ) -> Result<(), Error> {
-        let PlannedRun { source, seed, .. } = &run.planned;
-        counted
-            .observation
-            .add_run((&run.planned, run.branches_until, &mut run.features), self.branching().as_deref_mut());
+        let (source, seed) = (&self.batches[run.position].source, run.seed);
+        counted.observation.add_run(source.argument(), seed, &run.features);
         if let Outcome::Finished(report) = &run.outcome {
-            counted.note_report(source, *seed, report);
+            counted.note_report(source, seed, report);
         }
         counted.failed += u64::from(run.failure.is_some());
-        let can_use_checkpoints = further.note_run(source, *seed, &run.outcome);
+        let can_use_checkpoints = further.note_run(source, seed, &run.outcome);
         let recording = if can_use_checkpoints { ProcessUse::Any } else { ProcessUse::NewToRecord };
         self.count(run, recording, &mut counted.summary, &mut counted.failures, output)?;
         self.check_further_process(further, counted, false)
@@ -257,11 +247,11 @@ impl<'a> RunningSweep<'a> {
 }
 
 impl<'a> Repetitions<'a> for RunningSweep<'a> {
-    fn repeat(&self, source: Cow<'a, Source>, seed: u64) -> Option<ExaminedRun<'a>> {
+    fn repeat(&self, source: &'a Source, seed: u64) -> Option<ExaminedRun<'a>> {
         if !self.can_repeat() {
             return None;
         }
-        let outcome = self.outcome(&source, seed, &|scenario, seed| self.observed_run(scenario, seed).0);
+        let outcome = self.outcome(source, seed, &|scenario, seed| self.observed_run(scenario, seed).0);
         self.can_repeat().then(|| ExaminedRun::unrecorded(self.simulator, (source, seed), outcome))
     }
 
@@ -282,26 +272,18 @@ impl<'a> Repetitions<'a> for RunningSweep<'a> {
 }
 
 impl<'a> NumberedRuns for RunningSweep<'a> {
-    type Run = EndedRun<'a>;
+    type Run = EndedRun;
 
-    fn run(&self, number: u64) -> Option<EndedRun<'a>> {
+    fn run(&self, number: u64) -> Option<EndedRun> {
         let number = self.earlier_runs + number;
-        let turn = number - self.runs_of_earlier_versions;
-        let planned = match self.branching() {
-            Some(branching) => branching.planned_run(turn, &self.turns)?,
-            None => self.turns.planned_run(turn),
-        };
+        let (position, seed) = self.turns.locate(number - self.runs_of_earlier_versions);
+        let source = &self.batches[position].source;
         let covered = OnceLock::new();
         let run = |scenario: &Scenario, seed| {
             let (report, coverage, features) = self.observed_run(scenario, seed);
-            let until = self
-                .branching
-                .as_ref()
-                .and_then(|_| branches_until(self.simulator.system(), &planned.source, scenario, &report));
-            covered.get_or_init(|| (coverage, features, until));
+            covered.get_or_init(|| (coverage, features));
             report
         };
-        let (source, seed) = (&*planned.source, planned.seed);
         let outcome = self.outcome(source, seed, &run);
         let failure = Failure::of(source.name(), source.argument(), seed, &outcome);
         // A scheduler may send SIGTERM to the process of `--system` too. Its end is no failure of the system.
@@ -315,28 +297,26 @@ impl<'a> NumberedRuns for RunningSweep<'a> {
         }
         let behind =
             behind_assertion(self.simulator, source, &outcome).filter(|_| !interrupt::is_terminated());
-        let (coverage, features, until) = covered.into_inner().unwrap_or_default();
-        // A second run may have differed from the first.
-        let branches_until = until.filter(|_| matches!(outcome, Outcome::Finished(_)));
+        let (coverage, features) = covered.into_inner().unwrap_or_default();
         let may_be_cut_short = has_ended_a_run() || interrupt::is_terminated();
         Some(EndedRun {
             number,
             may_be_cut_short,
-            planned,
+            position,
+            seed,
             outcome,
             failure,
             behind,
             coverage,
             features,
-            branches_until,
         })
     }
 
-    fn has_failed(run: &EndedRun<'a>) -> bool {
+    fn has_failed(run: &EndedRun) -> bool {
         run.failure.is_some()
     }
 
-    fn show(&self, run: &EndedRun<'a>, failed: u64, will_count: bool) {
+    fn show(&self, run: &EndedRun, failed: u64, will_count: bool) {
         let mut live = self.live();
         match &run.failure {
             Some(failure) if will_count => live.announce(failure, &run.outcome),
@@ -362,7 +342,7 @@ impl<'a> RunningSweep<'a> {
             let (report, coverage) = Coverage::measure(self.simulator, scenario, seed);
             return (report, Some(coverage), RunFeatures::default());
         }
-        let request = observing(RunRequest::new(scenario, seed).for_sweep(is_covered), self.arguments);
+        let request = collecting(RunRequest::new(scenario, seed).for_sweep(is_covered));
         let (report, mut recording) = self.simulator.execute(request);
         let records = &mut recording.records.iter().map(|(_, record)| record);
         let coverage = is_covered.then(|| Coverage::of_records(&report, records));
@@ -372,16 +352,14 @@ impl<'a> RunningSweep<'a> {
     /// Counts a run. A failure that is not known is recorded and saved, and `recording` says how if its cause is new.
     fn count(
         &self,
-        EndedRun { planned: PlannedRun { position, source, seed }, outcome, coverage, behind, .. }: EndedRun<
-            'a,
-        >,
+        EndedRun { position, seed, outcome, coverage, behind, .. }: EndedRun,
         recording: ProcessUse,
         summary: &mut Summary,
         failures: &mut FailuresByCause<'a>,
         output: &mut Output,
     ) -> io::Result<()> {
-        summary.branches.iter_mut().for_each(|count| *count += u64::from(source.branch_point().is_some()));
-        let mut run = ExaminedRun::unrecorded(self.simulator, (source, seed), outcome);
+        let mut run =
+            ExaminedRun::unrecorded(self.simulator, (&self.batches[position].source, seed), outcome);
         if let Some(behind) = &behind {
             summary.reached.add(behind);
         }
@@ -391,7 +369,7 @@ impl<'a> RunningSweep<'a> {
         if let Outcome::Finished(report) = &run.outcome
             && self.known.covers(report)
         {
-            summary.count_known_run(position, &run.source, report);
+            summary.count_known_run(position, run.source, report);
             self.arguments.outcome.format.reporter().known_run(output, &run)?;
             self.known_examples.lock().expect(NEVER_POISONED).add(run, summary);
             return Ok(());
@@ -432,18 +410,13 @@ impl<'a> RunningSweep<'a> {
         Ok(())
     }
 
-    fn branching(&self) -> Option<MutexGuard<'_, Branching<'a>>> {
-        self.branching.as_ref().map(|branching| branching.lock().expect(NEVER_POISONED))
-    }
-
     fn live(&self) -> MutexGuard<'_, LiveOutput> {
         self.live.lock().expect(NEVER_POISONED)
     }
 }
 
 fn repeated<'a>(run: &ExaminedRun<'a>, process_use: ProcessUse) -> ExaminedRun<'a> {
-    let mut again =
-        ExaminedRun::unrecorded(run.simulator, (run.source.clone(), run.seed), run.outcome.clone());
+    let mut again = ExaminedRun::unrecorded(run.simulator, (run.source, run.seed), run.outcome.clone());
     again.record(process_use, WHOLE_HISTORY);
     if !again.awaits_slow_controls() {
         again.add_controls();

@@ -57,7 +57,6 @@ impl SweepCommand {
             no_swarm,
             crash_points,
             exchanges,
-            branch,
             shard,
             inject,
             coverage,
@@ -88,12 +87,18 @@ impl SweepCommand {
             flag("--no-swarm", *no_swarm),
             flag("--crash-points", *crash_points),
             flag("--exchanges", *exchanges),
-            flag("--branch", *branch),
             flag("--coverage", *coverage),
             flag("--verify-determinism", outcome.verify_determinism),
         ];
         let set = tested.options.iter().cloned().chain(own).filter(|(_, text)| !text.is_empty());
         Self { options: set.map(|(name, text)| (name.to_owned(), text)).collect(), shard: *shard }
+    }
+
+    /// The same command with `--branch`, which versions up to 0.1.7 had. Such a sweep now continues without that flag.
+    pub(super) fn with_former_branch_flag(&self) -> Self {
+        let mut former = self.clone();
+        former.options.insert("--branch".into(), "--branch".into());
+        former
     }
 
     /// A name for the command's files.

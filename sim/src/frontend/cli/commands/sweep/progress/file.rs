@@ -78,7 +78,10 @@ pub(super) enum LockError {
 impl ProgressFile {
     pub(crate) fn of(tested: &TestedSystem, arguments: &SweepArguments) -> Self {
         let command = SweepCommand::of(tested, arguments);
-        let path = arguments.outcome.out.join(PROGRESS_FOLDER).join(command.key()).with_extension(EXTENSION);
+        let folder = arguments.outcome.out.join(PROGRESS_FOLDER);
+        let [own, former] = [&command, &command.with_former_branch_flag()]
+            .map(|it| folder.join(it.key()).with_extension(EXTENSION));
+        let path = if !own.exists() && former.exists() { former } else { own };
         Self { path, command, lock: None, created_folders: Vec::new() }
     }
 

@@ -151,7 +151,7 @@ impl<'a> ProgressKeeper<'a> {
         }
         // The runs of such a system may differ in any case, and its executable has been compared.
         let source = source_in(self.batches, argument).filter(|_| !shares_state(self.simulator))?;
-        let outcome = run_seed(&source, *seed, None, &|scenario, seed| self.simulator.run(scenario, seed));
+        let outcome = run_seed(source, *seed, None, &|scenario, seed| self.simulator.run(scenario, seed));
         let is_same = matches!(&outcome, Outcome::Finished(report) if report.fingerprint == fingerprint.0 && !report.fails());
         (!is_same && !is_interrupted()).then(|| {
             format!(
