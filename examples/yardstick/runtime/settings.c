@@ -5,20 +5,31 @@
 #include <string.h>
 #include <unistd.h>
 
+enum { BUGS_MAX = 32 };
+
 int self, node_count;
 static struct in_addr addresses[MAX_NODES + 1];
-static const char *selected_bug = "";
+static const char *selected_bugs[BUGS_MAX];
+static int bug_count;
+
+static void select_bugs(char *names, const char *const *known_bugs) {
+    for (const char *name = strtok(names, ", "); name; name = strtok(NULL, ", ")) {
+        const char *const *known = known_bugs;
+        while (*known && strcmp(*known, name)) known++;
+        if (!*known) errx(2, "no bug has the name '%s'", name);
+        if (bug_count == BUGS_MAX) errx(2, "expected at most %d bugs", BUGS_MAX);
+        selected_bugs[bug_count++] = name;
+    }
+}
 
 void settings_read(int count, char **arguments, const char *const *known_bugs) {
     if (count > 2 && !strcmp(arguments[1], "-b")) {
-        selected_bug = arguments[2];
-        while (*known_bugs && !bug(*known_bugs)) known_bugs++;
-        if (!*known_bugs) errx(2, "no bug has the name '%s'", selected_bug);
+        select_bugs(arguments[2], known_bugs);
         count -= 2;
         arguments += 2;
     }
     node_count = count - 3;
-    if (node_count < 3 || MAX_NODES < node_count) errx(2, "expected [-b BUG] FOLDER ID, and 3 to 5 addresses");
+    if (node_count < 3 || MAX_NODES < node_count) errx(2, "expected [-b BUG,...] FOLDER ID, and 3 to 5 addresses");
     self = atoi(arguments[2]);
     if (self < 1 || node_count < self) errx(2, "the id must be from 1 to %d", node_count);
     for (int node = 1; node <= node_count; node++) {
@@ -36,4 +47,8 @@ bool is_peer(uint64_t node) { return 1 <= node && node <= (uint64_t)node_count &
 
 bool is_majority(int count) { return node_count < 2 * count; }
 
-bool bug(const char *name) { return !strcmp(name, selected_bug); }
+bool bug(const char *name) {
+    for (int place = 0; place < bug_count; place++)
+        if (!strcmp(name, selected_bugs[place])) return true;
+    return false;
+}
