@@ -10,7 +10,7 @@ use crate::machine::boot::Boot;
 use crate::machine::random::Random;
 use crate::machine::shown_folder::append_with_real_paths;
 use crate::memory::Memory;
-use crate::outcome::{Errno, OnSignal, PendingCall, Stop};
+use crate::outcome::{Errno, OnPause, OnSignal, PendingCall, Stop};
 use crate::process::failures::Failures;
 use crate::process::futex::Futexes;
 use crate::process::linked::LinkedPrograms;
@@ -317,7 +317,7 @@ impl Kernel {
     fn begin_call(&mut self) {
         let began = self.clock.spend(TRAP_TIME);
         let thread = self.thread_mut();
-        thread.call = Some(PendingCall { began, is_first: true, progress: 0 });
+        thread.call = Some(PendingCall { began, is_first: true, ..PendingCall::default() });
         thread.cpu_time += TRAP_TIME;
         self.scheduler.offer_switch();
         self.offer_stall_at_call(None);
@@ -337,8 +337,9 @@ impl Kernel {
             Err(Stop::Error(error)) => Some(calls::encode(error)),
             Err(Stop::Unsupported(what)) => return self.give_up(&format!("{what} (`{}`)", call.name())),
             Err(Stop::Wait(wait)) if wait.on_signal == OnSignal::Finish || !self.is_interrupted() => {
-                self.attempt_mut().is_first = false;
                 wait.deadline.inspect(|deadline| self.note_timer(*deadline));
+                let attempt = self.attempt_mut();
+                (attempt.is_first, attempt.after_pause) = (false, OnPause::GoOn);
                 return self.scheduler.park(wait);
             }
             Err(Stop::Wait(wait)) if wait.on_signal == OnSignal::Restart && self.handler_restarts() => None,

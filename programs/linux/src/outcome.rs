@@ -32,6 +32,19 @@ pub(crate) struct Wait {
     pub(crate) channels: Vec<Channel>,
     pub(crate) deadline: Option<u64>,
     pub(crate) on_signal: OnSignal,
+    pub(crate) on_pause: OnPause,
+}
+
+/// What a waiting call does when its process is stopped and continued, or frozen and thawed (signal(7)).
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum OnPause {
+    /// The program notices nothing, because Linux restarts the call.
+    #[default]
+    GoOn,
+    /// The call fails with `EINTR`, whatever has happened during the pause.
+    Fail,
+    /// The call returns the bytes that it has, instead of waiting for more.
+    Shorten,
 }
 
 /// What the handler of a signal does to a waiting call.
@@ -68,6 +81,15 @@ impl Wait {
         Self { on_signal: OnSignal::Fail, ..self }
     }
 
+    /// Not even a signal without a handler restarts the call.
+    pub(crate) fn failing_after_pause(self) -> Self {
+        Self { on_pause: OnPause::Fail, ..self.never_restarted() }
+    }
+
+    pub(crate) fn shortened_by_pause(self) -> Self {
+        Self { on_pause: OnPause::Shorten, ..self }
+    }
+
     pub(crate) fn uninterruptible(self) -> Self {
         Self { on_signal: OnSignal::Finish, ..self }
     }
@@ -93,4 +115,6 @@ pub(crate) struct PendingCall {
     pub(crate) is_first: bool,
     /// What the call wants to remember between its attempts. It is 0 at first.
     pub(crate) progress: u64,
+    /// What a pause during the last wait asks of this attempt.
+    pub(crate) after_pause: OnPause,
 }

@@ -433,6 +433,9 @@ pub enum HostEvent {
     /// A call of another node about a [shared volume](shared_volumes). It comes before any further step.
     #[doc(hidden)]
     Volume { node: u64, call: Box<Call> },
+    /// With the host fault `interrupted_calls`: a pause has ended. It comes before the events that arrived meanwhile. Sent from
+    /// revision 5 onwards.
+    Continued,
 }
 
 /// Why a stream failed.

@@ -35,7 +35,7 @@ impl WaitLimit {
             Self::Unlimited => wait.into(),
             Self::Limited(timeout) if kernel.clock.now() < kernel.attempt().began + timeout => {
                 limit_wait(&mut wait, Some(kernel.attempt().began + timeout));
-                wait.never_restarted().into()
+                wait.failing_after_pause().into()
             }
             Self::Limited(_) | Self::None => Errno::AGAIN.into(),
         }
@@ -73,7 +73,8 @@ impl Transfer<'_> {
             kernel.attempt_mut().progress = done;
             return match stop {
                 Stop::Error(_) if done > 0 => Ok(done),
-                Stop::Wait(_) if done > 0 && kernel.is_interrupted() => Ok(done),
+                Stop::Wait(_) if done > 0 && kernel.is_cut_short() => Ok(done),
+                Stop::Wait(wait) if done > 0 => Err(wait.shortened_by_pause().into()),
                 stop => Err(stop),
             };
         }

@@ -88,7 +88,7 @@ pub(super) fn keeping(
         Some(description) => description,
         None => first(kernel)?,
     };
-    let outcome = attempt(kernel, &description);
+    let outcome = kernel.check_pause().and_then(|()| attempt(kernel, &description));
     match &outcome {
         Err(Stop::Wait(wait)) if wait.on_signal == OnSignal::Finish || !kernel.is_interrupted() => {
             table(kernel).awaited.insert(tid, description);

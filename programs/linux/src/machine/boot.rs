@@ -31,6 +31,8 @@ pub(crate) enum HostFault {
     CoarseFileTimes,
     ReusedInodes,
     ContainerDns,
+    /// The start does not list it. The simulator sends an event after each pause instead.
+    InterruptedCalls,
 }
 
 impl HostFault {
@@ -48,6 +50,7 @@ impl HostFault {
             Self::CoarseFileTimes => "coarse_file_times",
             Self::ReusedInodes => "reused_inodes",
             Self::ContainerDns => "container_dns",
+            Self::InterruptedCalls => "interrupted_calls",
         }
     }
 }
@@ -123,8 +126,12 @@ impl Kernel {
     pub(crate) fn meet(&mut self, fault: HostFault) {
         if self.boot.has(fault) && !self.boot.met.contains(&fault) {
             self.boot.met.push(fault);
-            self.report(MachineChange::MetFault(fault.name().into()));
+            self.report_fault(fault);
         }
+    }
+
+    pub(crate) fn report_fault(&mut self, fault: HostFault) {
+        self.report(MachineChange::MetFault(fault.name().into()));
     }
 
     pub(crate) fn report(&mut self, change: MachineChange) {

@@ -1,7 +1,7 @@
 //! Which threads can run, and what the others wait for.
 
 use crate::machine::random::Random;
-use crate::outcome::Wait;
+use crate::outcome::{OnPause, Wait};
 use crate::process::Pid;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -128,6 +128,12 @@ impl Scheduler {
     /// The channels that a thread is waiting on.
     pub(crate) fn channels_of(&self, tid: Pid) -> &[Channel] {
         self.waiting.get(&tid).map_or(&[], |wait| &wait.channels)
+    }
+
+    /// The waiting threads whose calls do not simply go on after a pause.
+    pub(crate) fn interrupted_by_pause(&self) -> Vec<(Pid, OnPause)> {
+        let effects = self.waiting.iter().map(|(tid, wait)| (*tid, wait.on_pause));
+        effects.filter(|(_, effect)| *effect != OnPause::GoOn).collect()
     }
 
     /// Whether a thread waits without a deadline, and on no other channel than these.

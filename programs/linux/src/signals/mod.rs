@@ -2,6 +2,7 @@
 
 pub(crate) mod frame;
 pub(crate) mod signal_calls;
+mod pauses;
 
 use crate::kernel::Kernel;
 use crate::machine::USER;

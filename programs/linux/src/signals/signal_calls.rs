@@ -75,6 +75,7 @@ pub(crate) fn sigtimedwait(
     timeout: Address,
     size: u64,
 ) -> Outcome {
+    kernel.check_pause()?;
     let set = kernel.read_signal_set(set, size)? & !UNBLOCKABLE;
     let timeout = kernel.memory.read_optional(timeout)?.map(Timespec::nanoseconds).transpose()?;
     if let Some(taken) = kernel.take_signal(set) {
@@ -83,7 +84,7 @@ pub(crate) fn sigtimedwait(
     }
     match timeout.map(|timeout| kernel.attempt().began + timeout) {
         Some(deadline) if deadline <= kernel.clock.now() => Err(Errno::AGAIN.into()),
-        deadline => Err(Wait::on(Channel::SIGNALS).until(deadline).never_restarted().into()),
+        deadline => Err(Wait::on(Channel::SIGNALS).until(deadline).failing_after_pause().into()),
     }
 }
 

@@ -137,6 +137,7 @@ impl Kernel {
             HostEvent::Absent { nodes } => self.machine.names.set_absent(&nodes),
             HostEvent::Preferred { nodes } => self.machine.names.set_preferred(&nodes),
             HostEvent::LateTimers => self.holds_timers = true,
+            HostEvent::Continued => self.on_continued(),
             HostEvent::WallClock { offset } => {
                 self.clock.set_wall_offset(offset);
                 // Each call that waits for a time of the wall clock computes its deadline again.

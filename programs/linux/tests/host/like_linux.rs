@@ -133,3 +133,20 @@ fn a_change_of_the_clock_cancels_a_timer_that_asks_for_that() {
     host.send(json!({"type": "events", "events": [{"type": "wall_clock", "offset": 5_000_000}]}));
     assert_eq!(host.finish().log, ["read: ECANCELED", "read: 8"]);
 }
+
+#[test]
+fn a_pause_interrupts_the_same_calls_as_a_stop_signal() {
+    let program = compile("pauses", &[]);
+    for case in lines_on_linux(&format!("'{program}'")) {
+        let mut host = Host::start(&format!("exec '{program}' {case} on-host"), 1, &[]);
+        host.receive();
+        while host.run.last["deadline"].as_u64() < Some(100_000) && host.answer() {
+            host.receive();
+        }
+        host.now += 50_000;
+        host.send(json!({"type": "events", "events": [{"type": "continued"}]}));
+        let expected = lines_on_linux(&format!("'{program}' {case}"));
+        assert_eq!(expected[0].ends_with(": EINTR"), case.starts_with("fails_"), "{case}: {expected:?}");
+        assert_eq!(host.finish().log, expected, "{case}");
+    }
+}

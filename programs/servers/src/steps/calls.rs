@@ -76,6 +76,12 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn resume_process(&mut self, id: NodeId) {
         let has_both = !self.world.nodes.machines[position(id)].process.inbox.is_empty()
             && !self.world.hosts[position(id)].backlog.is_empty();
+        let interrupts_calls = self.has_host_fault(HostFault::InterruptedCalls)
+            && !self.world.is_exempt(id, FaultKind::InterruptedCalls);
+        if interrupts_calls {
+            // The calls were interrupted when the pause began, so nothing may wake them first.
+            self.world.nodes.machines[position(id)].process.inbox.insert(0, HostEvent::Continued);
+        }
         if has_both
             && self.has_host_fault(HostFault::LateTimers)
             && self.world.random.below(Stream::Swarm, 2) == 1
@@ -89,6 +95,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             // Before a call times out, the kernel must know what has arrived.
             let process = &mut self.world.nodes.machines[position(id)].process;
             (process.has_backlog, process.begins_with_timers) = (true, true);
+            self.wake_soon(id.into());
+            self.world.queue.schedule(self.world.now, Event::Backlog { node: id });
+        } else if interrupts_calls {
             self.wake_soon(id.into());
             self.world.queue.schedule(self.world.now, Event::Backlog { node: id });
         } else {

@@ -2,8 +2,10 @@
 
 use super::calls::mistake;
 use crate::ServerRun;
+use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::host::position;
+use seaworthy_engine::engine::trace::HostFaultEvent;
 use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
@@ -48,9 +50,13 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             MachineChange::MetFault(name) => {
                 let mut kinds = self.world.scenario.host_faults.iter().map(|fault| fault.kind());
                 let kind = kinds.find(|kind| kind.name() == name);
-                self.world
-                    .counts
-                    .fault(kind.ok_or_else(|| mistake(host, format!("the run has no host fault {name:?}")))?);
+                let kind =
+                    kind.ok_or_else(|| mistake(host, format!("the run has no host fault {name:?}")))?;
+                self.world.counts.fault(kind);
+                if let Some(id) = host.node().filter(|_| kind == FaultKind::InterruptedCalls) {
+                    let text = "the pause has interrupted a waiting system call";
+                    self.note_fault_of_host(id, HostFaultEvent::Other(text.into()));
+                }
             }
             MachineChange::RanPostStart => {
                 self.files(node()?).machine.has_run_post_start = true;

@@ -19,6 +19,9 @@ pub(super) fn choose_host_faults(run: &mut ServerRun<'_>) {
     for fault in HostFault::ALL.iter().filter(|fault| run.system.supports(fault.kind())) {
         let is_on = if *fault == HostFault::KeepAliveProbes || fault.prevents_false_alarms() {
             true
+        } else if *fault == HostFault::InterruptedCalls {
+            // After `EINTR`, an event loop runs its timers first, which would hide what `late_timers` finds.
+            of_machine.one_in(2)
         } else if fault.needs_machine() {
             // All runs of a shared start have the same ones, and a short sweep has few starts.
             !of_machine.one_in(4)

@@ -139,12 +139,13 @@ fn every_fault_occurs_and_a_run_has_few() {
 
 #[test]
 fn a_revision_gets_each_of_its_host_faults_and_no_jump_of_its_monotonic_clock() {
-    for revision in [2, 4] {
+    for revision in [2, 4, 5] {
         let all = scenarios(&server_with(ServerDesign::new().revision(revision).without_fault("zero_tail")));
         for fault in HostFault::ALL {
             let count = all.iter().filter(|scenario| scenario.host_faults.contains(fault)).count();
-            let is_absent =
-                *fault == HostFault::ZeroTail || revision == 2 && HostFault::RealMachine <= *fault;
+            let is_absent = *fault == HostFault::ZeroTail
+                || revision == 2 && HostFault::RealMachine <= *fault
+                || revision == 4 && HostFault::InterruptedCalls <= *fault;
             assert!(if is_absent { count == 0 } else { 400 < count }, "{fault:?}: {count}");
         }
         let count = |kind| all.iter().filter(|scenario| scenario.enabled_faults().contains(&kind)).count();

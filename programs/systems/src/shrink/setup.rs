@@ -58,7 +58,7 @@ fn changes(scenario: &Scenario) -> Vec<Change> {
         }));
     }
     for fault in scenario.host_faults.iter().copied().filter(|fault| !fault.prevents_false_alarms()) {
-        changes.push(Box::new(move |scenario| scenario.host_faults.retain(|other| *other != fault)));
+        changes.push(Box::new(move |scenario| scenario.disable_host_fault(fault)));
     }
     for name in SortedSet::from_iter(scenario.fault_points.iter().map(|rule| rule.name.clone())) {
         changes.push(Box::new(move |scenario| scenario.fault_points.retain(|rule| rule.name != name)));

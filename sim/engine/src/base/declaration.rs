@@ -205,10 +205,10 @@ impl Declaration {
             && !server.unsupported_faults.iter().any(|name| name == fault.name())
     }
 
-    /// The host faults that are enabled by default, because they prevent false alarms.
+    /// The host faults that are enabled by default.
     pub(crate) fn usual_host_faults(&self) -> impl Iterator<Item = HostFault> {
         let all = HostFault::ALL.iter().copied();
-        all.filter(|fault| fault.prevents_false_alarms() && self.supports(fault.kind()))
+        all.filter(|fault| fault.is_on_by_default() && self.supports(fault.kind()))
     }
 
     /// The way in which a node is stopped for an upgrade; `None` if the system survives no restart.

@@ -1,6 +1,5 @@
 //! The ways in which Linux is harder than the default host of a server. A scenario switches each on for a whole run.
 
-use super::fault::MACHINE_REVISION;
 use crate::base::fault::FaultKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -57,18 +56,25 @@ host_faults! {
     ReusedInodes: "A new file can reuse the inode number of a deleted one.",
     UnorderedNames: "As on btrfs, syncing a file or directory makes only its own directory entries durable. A power loss can undo changes to other entries for up to 30 s.",
     ContainerDns: "As with Docker, looking up a service's hostname returns only the nodes that are running.",
+    InterruptedCalls: "After a pause, a waiting `epoll_wait`, `sigtimedwait` or socket call with a timeout fails with `EINTR`, and a \
+     half-finished transfer on a socket or a pipe returns a short count.",
 }
 
 #[doc(hidden)]
 impl HostFault {
     /// Whether only a host with a machine has it.
     pub const fn needs_machine(self) -> bool {
-        matches!(self.kind().facts().first_revision, Some(MACHINE_REVISION))
+        self.kind().facts().needs_machine()
     }
 
     /// Whether a host without it can fail a correct program. Then no search for a simpler scenario takes it away.
     pub const fn prevents_false_alarms(self) -> bool {
         matches!(self, Self::RealMachine | Self::ContainerDns)
+    }
+
+    /// Whether a handwritten scenario has it without listing it.
+    pub const fn is_on_by_default(self) -> bool {
+        self.prevents_false_alarms() || matches!(self, Self::InterruptedCalls)
     }
 
     /// Whether the kernel of a program must know it, or the program can notice it, before any power loss or pause.
@@ -81,6 +87,7 @@ impl HostFault {
                 | Self::ZeroTail
                 | Self::LateTimers
                 | Self::UnorderedNames
+                | Self::InterruptedCalls
         )
     }
 }

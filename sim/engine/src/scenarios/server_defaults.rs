@@ -4,6 +4,7 @@
 
 use super::model::{Action, Scenario};
 use crate::base::declaration::Declaration;
+use crate::base::host_fault::HostFault;
 use std::borrow::Cow;
 
 impl Declaration {
@@ -48,6 +49,17 @@ impl Declaration {
             if !scenario.host_faults.contains(&fault) && !scenario.without_host_faults.contains(&fault) {
                 scenario.without_host_faults.push(fault);
             }
+        }
+    }
+}
+
+impl Scenario {
+    /// Removes a host fault in such a way that no default brings it back.
+    #[doc(hidden)]
+    pub fn disable_host_fault(&mut self, fault: HostFault) {
+        self.host_faults.retain(|other| *other != fault);
+        if fault.is_on_by_default() && !self.without_host_faults.contains(&fault) {
+            self.without_host_faults.push(fault);
         }
     }
 }

@@ -161,9 +161,9 @@ pub fn all_simplifications() -> Vec<Simplification> {
 
 fn drop_host_faults(search: &mut Search<'_>) {
     search.minimize(&|scenario| scenario.host_faults.len(), &|scenario, range| {
-        let mut fewer = scenario.clone();
-        let is_allowed = !fewer.host_faults.drain(range).any(|fault| fault.prevents_false_alarms());
-        is_allowed.then_some(fewer)
+        let (mut fewer, dropped) = (scenario.clone(), &scenario.host_faults[range]);
+        dropped.iter().for_each(|fault| fewer.disable_host_fault(*fault));
+        (!dropped.iter().any(|fault| fault.prevents_false_alarms())).then_some(fewer)
     });
 }
 

@@ -157,7 +157,7 @@ fn wait(kernel: &mut Kernel, fd: i32, events: Address, room: i32, timeout: Optio
         if count > 0 || deadline.is_some_and(|deadline| deadline <= kernel.clock.now()) {
             return Ok(count);
         }
-        let mut wait = Wait::forever().never_restarted();
+        let mut wait = Wait::forever().failing_after_pause();
         epoll.add_causes(kernel, &mut wait);
         limit_wait(&mut wait, deadline);
         Err(wait.into())

@@ -76,10 +76,10 @@ impl Socket {
         let is_short = (1..self.low_water().min(buffers.left())).contains(&self.inbox.borrow().unread());
         if is_short
             && !transfer.wants_all
-            && !kernel.is_interrupted()
-            && let wait @ Stop::Wait(_) = transfer.wait_limit.wait(kernel, transfer.description)
+            && !kernel.is_cut_short()
+            && let Stop::Wait(wait) = transfer.wait_limit.wait(kernel, transfer.description)
         {
-            return Err(wait);
+            return Err(wait.shortened_by_pause().into());
         }
         Ok(())
     }

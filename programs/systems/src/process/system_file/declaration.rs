@@ -18,7 +18,7 @@ pub(super) const BUILT_IN: [(&str, &str); 3] = [
 ];
 
 /// The revision of the protocol of servers that a host speaks.
-const REVISION: u64 = 4;
+const REVISION: u64 = 5;
 
 pub(super) fn of(keys: &Keys, idle_checks: &BTreeMap<&str, Excuse>) -> Value {
     let host = &keys.host;

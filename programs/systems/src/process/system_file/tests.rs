@@ -49,7 +49,7 @@ fn operations_declare_a_linearizable_server() {
         "fault_points": ["stall", "short_stall"], "protocol": 1, "name": "redis", "cluster_sizes": [1], "unsupported_faults": ["corrupt_disk"],
         "guarantee": "linearizability", "clients": true,
         "commands": [{"type": "read", "key": "$key"}, {"type": "write", "key": "$key", "value": "$random"}],
-        "server": {"copies": true, "shared_extents": true, "costly_operations": true, "mount": "/data", "operator_commands": [], "revision": 4},
+        "server": {"copies": true, "shared_extents": true, "costly_operations": true, "mount": "/data", "operator_commands": [], "revision": 5},
     });
     assert_eq!(hello, expected);
 }
@@ -82,7 +82,7 @@ fn a_client_has_all_operations_and_a_forbidden_line_is_an_assertion() {
         assertions = ['a', 'b']\nforbidden_lines = { b = 'x', c = 'y' }\nmembers.remove = 'x'",
     );
     let expected = json!({
-        "operator_commands": [], "revision": 4, "workloads": {"register": {}},
+        "operator_commands": [], "revision": 5, "workloads": {"register": {}},
         "max_value_size": 999_999, "assertions": ["a", "b", "c"], "forbidden_lines": ["b", "c"],
         "members": true, "mount": "/data",
         "copies": true, "shared_extents": true, "costly_operations": false,

@@ -189,13 +189,7 @@ impl Validator<'_> {
                 };
                 (format!("the fault `{}`, which is only for servers", kind.name()), help)
             }
-            Need::Fault(kind)
-                if !self.system.declaration.has_machine()
-                    && (kind.facts().needs_machine()
-                        || HostFault::ALL
-                            .iter()
-                            .any(|fault| fault.kind() == kind && fault.needs_machine())) =>
-            {
+            Need::Fault(kind) if !self.system.declaration.has_machine() && kind.facts().needs_machine() => {
                 (format!("the fault `{}`, which is only for a system file", kind.name()), "remove this")
             }
             Need::Fault(kind) if kind.facts().first_revision > server.map(|server| server.revision) => (

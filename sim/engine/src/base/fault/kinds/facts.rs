@@ -5,11 +5,14 @@ use super::FaultKind;
 /// The revision of the server protocol that adds a host's machine. Only Linux programs have one.
 pub(crate) const MACHINE_REVISION: u32 = 4;
 
+/// The revision that adds rare results of system calls: interrupted waits and failed reads.
+pub(super) const RARE_RESULTS_REVISION: u32 = 5;
+
 #[derive(Clone, Copy, Debug)]
 pub struct KindFacts {
     pub(crate) of_protocol: ProtocolNeeds,
     pub(crate) of_server: ServerNeeds,
-    /// The first revision of the server protocol that can simulate the fault. Only host faults and clock faults have one.
+    /// The first revision of the server protocol that can simulate the fault. Only the faults that a host must implement have one.
     pub first_revision: Option<u32>,
     pub(crate) scope: Scope,
     pub counted_as: CountedAs,
@@ -99,6 +102,7 @@ impl KindFacts {
     /// Whether the fault applies only to the programs of a system file.
     pub const fn needs_machine(self) -> bool {
         matches!(self.of_server, ServerNeeds::Machine)
+            || matches!(self.first_revision, Some(MACHINE_REVISION..))
     }
 
     /// Whether individual nodes can be exempted from the fault.

@@ -1,0 +1,33 @@
+//! The calls that a pause interrupts.
+//!
+//! Linux takes a thread out of its call to stop or freeze it, and restarts most calls afterwards. A [`Wait`](crate::outcome::Wait) says
+//! whether its call is one of the others. As with `docker pause`, programs receive neither SIGCONT nor SIGCHLD.
+
+use crate::kernel::Kernel;
+use crate::machine::boot::HostFault;
+use crate::outcome::{Errno, OnPause, Result};
+
+impl Kernel {
+    /// A pause has ended. Each thread still waits as it did when that began.
+    pub(crate) fn on_continued(&mut self) {
+        let interrupted = self.scheduler.interrupted_by_pause();
+        if !interrupted.is_empty() {
+            self.report_fault(HostFault::InterruptedCalls);
+        }
+        for (tid, effect) in interrupted {
+            let call = self.threads.get_mut(&tid).and_then(|thread| thread.call.as_mut());
+            call.expect("only a call waits in such a way").after_pause = effect;
+            self.scheduler.wake_thread(tid);
+        }
+    }
+
+    /// Comes first in each call that can fail after a pause.
+    pub(crate) fn check_pause(&self) -> Result<()> {
+        if self.attempt().after_pause == OnPause::Fail { Err(Errno::INTR.into()) } else { Ok(()) }
+    }
+
+    /// Whether a signal or a pause keeps the current call from waiting for more bytes than it has.
+    pub(crate) fn is_cut_short(&self) -> bool {
+        self.attempt().after_pause == OnPause::Shorten || self.is_interrupted()
+    }
+}
