@@ -8,7 +8,7 @@ use crate::machine::boot::HostFault;
 use crate::outcome::{Errno, OnPause, Result};
 
 impl Kernel {
-    /// A pause has ended. Each thread still waits as it did when that began.
+    /// A pause has ended. No thread has run since it began, so each still waits in the call that it interrupted.
     pub(crate) fn on_continued(&mut self) {
         let interrupted = self.scheduler.interrupted_by_pause();
         if !interrupted.is_empty() {
@@ -16,12 +16,12 @@ impl Kernel {
         }
         for (tid, effect) in interrupted {
             let call = self.threads.get_mut(&tid).and_then(|thread| thread.call.as_mut());
-            call.expect("only a call waits in such a way").after_pause = effect;
+            call.expect("a pause affects only the waits of calls").after_pause = effect;
             self.scheduler.wake_thread(tid);
         }
     }
 
-    /// Comes first in each call that can fail after a pause.
+    /// Fails with `EINTR` if a pause has interrupted the current call. It must come before the call looks for a result.
     pub(crate) fn check_pause(&self) -> Result<()> {
         if self.attempt().after_pause == OnPause::Fail { Err(Errno::INTR.into()) } else { Ok(()) }
     }

@@ -62,7 +62,11 @@ pub(super) fn has_passed(report: &RunReport) -> bool {
 /// A run in which no program meets these faults. If none has met them anyway, it must stay the same run.
 fn run_without(simulator: &Simulator, scenario: &Scenario, kinds: &[FaultKind], seed: u64) -> RunReport {
     let mut kinder = scenario.clone();
-    kinder.host_faults.retain(|fault| *fault == HostFault::RefusedDatagram || !kinds.contains(&fault.kind()));
+    for fault in scenario.host_faults.iter().filter(|fault| **fault != HostFault::RefusedDatagram) {
+        if kinds.contains(&fault.kind()) {
+            kinder.disable_host_fault(*fault);
+        }
+    }
     kinder.timeline.retain(|event| event.action.fault_kind().is_none_or(|kind| !kinds.contains(&kind)));
     if kinds.contains(&FaultKind::ClockDrift) {
         kinder.clocks.iter_mut().for_each(|clock| clock.drift_ppm = 0);
