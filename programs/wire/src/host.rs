@@ -436,6 +436,9 @@ pub enum HostEvent {
     /// With the host fault `interrupted_calls`: a pause has ended. It comes before the events that arrived meanwhile. Sent from
     /// revision 5 onwards.
     Continued,
+    /// The `nth` read of a file from now on must fail, counting from 1. This replaces the last such event, and `None` only cancels
+    /// it. Sent from revision 5 onwards.
+    FailRead { nth: Option<u32> },
 }
 
 /// Why a stream failed.

@@ -45,6 +45,7 @@ use crate::simulator::output::Ending;
 use crate::simulator::protocol::Start;
 use descriptors::Table;
 use files::disk;
+use files::failed_reads::FailingRead;
 use files::inode::Inode;
 use files::layers::Layers;
 use files::linker_names::LinkerNames;
@@ -90,6 +91,7 @@ pub(crate) struct Io {
     wanted_in_tmp: Wanted,
     mappings: Mappings,
     syncs: Syncs,
+    failing_read: Option<FailingRead>,
     locks: Locks,
     watches: Watches,
     network: Network,
@@ -139,6 +141,7 @@ pub(crate) fn start(kernel: &mut Kernel, start: &Start, commands: &Commands) -> 
     let limit = getrlimit(Resource::Nofile).maximum;
     setrlimit(Resource::Nofile, Rlimit { current: limit, maximum: limit })?;
     kernel.io.max_data = start.host.max_data;
+    kernel.io.failing_read = start.host.machine.as_ref().and_then(|it| it.failing_read).map(FailingRead::Nth);
     kernel.io.network = Network::new(&start.host, kernel.clock.now());
     let writable = Some(commands.container_of(&start.role)).filter(|container| container.is_writable());
     if let Some(container) = writable {
@@ -170,6 +173,7 @@ pub(crate) fn start(kernel: &mut Kernel, start: &Start, commands: &Commands) -> 
 pub(crate) fn on_event(kernel: &mut Kernel, event: HostEvent) {
     match event {
         HostEvent::Synced { id, failed } => syncs::on_synced(kernel, id, failed),
+        HostEvent::FailRead { nth } => kernel.io.failing_read = nth.map(FailingRead::Nth),
         HostEvent::Disk { is_full } => kernel.io.disks().for_each(|disk| disk.is_full.set(is_full)),
         HostEvent::Volume { node, call } => {
             let result = remote_changes::apply(kernel, node, *call);

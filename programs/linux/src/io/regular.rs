@@ -4,6 +4,7 @@ use super::buffers::Buffers;
 use super::description::{Description, View};
 use super::errors::require;
 use super::files::changes::{self, PART_SIZE};
+use super::files::failed_reads::readable_length;
 use super::files::inode::Body;
 use super::files::mappings::report_mapped_writes;
 use super::files::status::SECTOR;
@@ -72,9 +73,10 @@ pub(super) fn read(
     if offset < description.inode.size() {
         check_alignment(description, buffers, offset)?;
     }
+    let length = readable_length(kernel, description, offset, buffers.left())?;
     let count = in_parts(buffers, |buffers| {
-        let bytes =
-            read_at(kernel, description, offset + buffers.done() as u64, buffers.left().min(PART_SIZE))?;
+        let most = (length - buffers.done()).min(PART_SIZE);
+        let bytes = read_at(kernel, description, offset + buffers.done() as u64, most)?;
         Ok(buffers.fill(kernel, &bytes)? == PART_SIZE)
     })?;
     if position.is_none() {

@@ -153,6 +153,7 @@ impl Kernel {
             | HostEvent::Datagram { .. }
             | HostEvent::DatagramRefused { .. }
             | HostEvent::Synced { .. }
+            | HostEvent::FailRead { .. }
             | HostEvent::Volume { .. }
             | HostEvent::Disk { .. } => io::on_event(self, event),
             _ => unreachable!("the lint demands an arm for each variant"),

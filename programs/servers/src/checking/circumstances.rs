@@ -20,6 +20,7 @@ const TIMEOUT: Span = Span::seconds(30);
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Circumstances {
     disk_fault: Option<EndExcuse>,
+    has_failed_read: bool,
     pub(super) has_lost_connection: bool,
     /// Whether a connection has lately ended, with or without an error.
     has_met_end_of_input: bool,
@@ -42,7 +43,10 @@ impl Circumstances {
             || self.may_lack_peer && (self.is_exposed || !reason.is_bug) && reason.names_absent_peer()
             || self.has_met_end_of_input && reason.names_short_input()
             || self.has_lost_connection && reason.is_missing();
-        self.disk_fault.filter(is_of_disk).or(is_of_network.then_some(EndExcuse::ExceptionDuringFault))
+        let is_of_read = self.has_failed_read && (is_of_disk(&EndExcuse::FailedRead) || reason.names_read());
+        (self.disk_fault.filter(is_of_disk))
+            .or(is_of_read.then_some(EndExcuse::FailedRead))
+            .or(is_of_network.then_some(EndExcuse::ExceptionDuringFault))
     }
 }
 
@@ -80,6 +84,9 @@ impl<R: Replica> ServerJudge<'_, R> {
         let is_own = |fault| matches!(fault, ActiveFault::Paused(it) | ActiveFault::SlowHost(it) | ActiveFault::SlowDisk(it) if it == node);
         Circumstances {
             disk_fault,
+            // Here too, the news of the fault may still be on its way.
+            has_failed_read: process.fault_times.since_failed_read(run.now).is_some()
+                || run.machine(host).failing_read().is_some(),
             is_exposed: process.has_peers
                 || has_lost_connection
                 || self.common.has_had_fault(run, TIMEOUT, is_own),

@@ -56,6 +56,7 @@ fn explain<R: Replica>(run: &ServerSituation<'_, R>, host: &Host<R>) -> Explanat
     let faults = &host.disk.faults;
     let recent = |time: Option<Span>| time.filter(|time| *time <= REACTION_TIME);
     let since_sync = recent(process.fault_times.since_failed_sync(run.now));
+    let since_read = recent(process.fault_times.since_failed_read(run.now));
     let since_full =
         faults.is_full.then_some(Span::ZERO).or(recent(process.fault_times.since_freed_space(run.now)));
     let since_met = since_full.filter(|_| process.has_met_full_disk);
@@ -70,7 +71,9 @@ fn explain<R: Replica>(run: &ServerSituation<'_, R>, host: &Host<R>) -> Explanat
             EndExcuse::FullDisk
         }
         Some(_) if since_sync.is_some() => EndExcuse::FailedSync,
+        Some(_) if since_read.is_some() => EndExcuse::FailedRead,
         Some(DiskFailure::Sync) if explains_any_end => EndExcuse::FailedSync,
+        Some(DiskFailure::Read) if explains_any_end => EndExcuse::FailedRead,
         Some(_) if explains_any_end => EndExcuse::FullDisk,
         Some(_) if since_full.is_some() => {
             return Explanation::Unrelated("although no call had met its full disk".into());
@@ -185,6 +188,7 @@ impl<R: Replica> ServerJudge<'_, R> {
                     EndExcuse::DamagedDisk => Exit::OnDamagedDisk,
                     _ if is_supervised => Exit::Supervised,
                     EndExcuse::FailedSync => Exit::AfterFault(DiskFailure::Sync),
+                    EndExcuse::FailedRead => Exit::AfterFault(DiskFailure::Read),
                     _ => Exit::AfterFault(DiskFailure::Full),
                 };
                 (exit, Some(fault), Some(Excuse::DiskFault))
@@ -243,7 +247,9 @@ impl<R: Replica> ServerJudge<'_, R> {
     ) -> Result<(), Violation> {
         let unchecked = &run.declaration.unchecked;
         let is_allowed_by_user = match excuse {
-            EndExcuse::FailedSync | EndExcuse::FullDisk => unchecked.names(rule::EXIT_FOLLOWS_FAULT),
+            EndExcuse::FailedSync | EndExcuse::FailedRead | EndExcuse::FullDisk => {
+                unchecked.names(rule::EXIT_FOLLOWS_FAULT)
+            }
             _ => unchecked.names(rule::SUPERVISED_NODE_EXITS) || unchecked.names(rule::NODE_KEEPS_RUNNING),
         };
         let reason = reason_of(end);

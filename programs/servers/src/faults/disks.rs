@@ -8,10 +8,11 @@ use crate::machine::files::FindValues;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::randomness::Stream;
+use seaworthy_engine::base::safe_text::printable_path;
 use seaworthy_engine::checking::Observation;
 use seaworthy_engine::engine::host::storage::{Disk, DiskFailure};
 use seaworthy_engine::engine::host::{Standing, position};
-use seaworthy_engine::engine::trace::Record;
+use seaworthy_engine::engine::trace::{HostFaultEvent, Record, TraceEvent};
 use seaworthy_engine::engine::world::Step;
 use seaworthy_engine::interface::replica::Replica;
 use seaworthy_engine::scenarios::model::Action;
@@ -26,15 +27,17 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let node = position(id);
         match *action {
             Action::FileFault { fault, nth, counts_all, after_growth, .. } => {
-                self.world.nodes.machines[node].countdown =
-                    Some(Countdown::new(fault, nth, counts_all).after_growth(after_growth));
+                self.set_countdown(
+                    id,
+                    Some(Countdown::new(fault, nth, counts_all).after_growth(after_growth)),
+                );
                 self.world
                     .observers
                     .trace
                     .note_bytes(format!("{id} {} {nth}", fault.kind().name()).as_bytes());
             }
             Action::TearWrite { nth, counts_all, .. } => {
-                self.world.nodes.machines[node].countdown = Some(Countdown::to_tear(nth, counts_all));
+                self.set_countdown(id, Some(Countdown::to_tear(nth, counts_all)));
                 self.world.observers.trace.note_bytes(format!("{id} tear_write {nth}").as_bytes());
             }
             Action::HangSync { duration, .. } if self.world.is_up(id) => {
@@ -71,6 +74,33 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             _ => {}
         }
         Ok(())
+    }
+
+    /// Replaces the fault that waits for a file operation. A host counts its own reads, so it hears of a fault that waits for one.
+    pub(crate) fn set_countdown(&mut self, id: NodeId, countdown: Option<Countdown>) {
+        let machine = &mut self.world.nodes.machines[position(id)];
+        let replaced = machine.failing_read();
+        machine.countdown = countdown;
+        let nth = machine.failing_read();
+        if nth.or(replaced).is_some() {
+            self.tell(id.into(), HostEvent::FailRead { nth });
+        }
+    }
+
+    /// A read has stopped short or failed. The time in which the process may give up begins anew with each.
+    pub(crate) fn meet_failed_read(&mut self, node: usize, file: u64, offset: u64, is_short: bool) {
+        let id = self.world.hosts[node].id;
+        let machine = &mut self.world.nodes.machines[node];
+        machine.countdown.take_if(|countdown| countdown.failing_read().is_some());
+        machine.process.disk_fault = Some(DiskFailure::Read);
+        machine.process.fault_times.on_failed_read(self.world.now);
+        self.world.hosts[node].has_had_disk_fault = true;
+        self.world.counts.fault(FaultKind::FailRead);
+        self.world.observers.touch(id);
+        self.note_host(id, |server| {
+            let path = printable_path(&server.files_with(node, file).path(file));
+            TraceEvent::Fault(HostFaultEvent::ReadFails { path, offset, is_short })
+        });
     }
 
     /// The program hears at once that its disk is full, or has space again.

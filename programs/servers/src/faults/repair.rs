@@ -73,7 +73,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     fn heal_host(&mut self, node: usize) -> Step {
         let id = self.world.hosts[node].id;
         let was_full = self.world.repair_host(node);
-        self.world.nodes.machines[node].countdown = None;
+        self.set_countdown(id, None);
         self.world.nodes.machines[node].process.next_sync_hangs = None;
         self.shorten_syncs(node);
         if was_full {
@@ -81,7 +81,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
         let process = &self.world.nodes.machines[node].process;
         if self.world.is_up(id)
-            && (process.has_met_full_disk || process.disk_fault == Some(DiskFailure::Sync))
+            && (process.has_met_full_disk
+                || matches!(process.disk_fault, Some(DiskFailure::Sync | DiskFailure::Read)))
         {
             self.end_process(node, Ending::KilledAfterDiskFault)?;
         }

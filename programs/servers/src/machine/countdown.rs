@@ -37,7 +37,12 @@ impl Countdown {
     }
 
     pub(crate) fn after_growth(self, awaits_growth: bool) -> Self {
-        Self { awaits_growth, ..self }
+        Self { awaits_growth: awaits_growth && self.fault != FileFault::FailRead, ..self }
+    }
+
+    /// The number of the read that the host must fail, if that is the fault.
+    pub(crate) fn failing_read(&self) -> Option<u32> {
+        (self.fault == FileFault::FailRead).then_some(self.nth)
     }
 
     /// The countdown of the action `tear_write`.
@@ -51,6 +56,8 @@ impl Countdown {
         let can_happen = match self.fault {
             FileFault::HangSync => matches!(point, BeforeSync | BeforeDirectorySync),
             FileFault::FailSync => matches!(point, AfterSync | AfterDirectorySync),
+            // The simulator sees no reads, so the host counts them.
+            FileFault::FailRead => false,
             // It depends on the bytes of a write, so its caller counts.
             FileFault::Crash if self.tears => false,
             // At each other point, the files are as at one of these.

@@ -63,6 +63,11 @@ impl Machine {
         self.countdown.take_if(|countdown| !countdown.counts_all);
     }
 
+    /// See [`Countdown::failing_read`].
+    pub(crate) fn failing_read(&self) -> Option<u32> {
+        self.countdown.as_ref()?.failing_read()
+    }
+
     pub(crate) fn erase_files(&mut self) {
         self.files = self.files.blank();
     }

@@ -78,6 +78,7 @@ pub(crate) struct Interruption {
 #[derive(Debug, Default)]
 pub(crate) struct FaultTimes {
     failed_sync: Option<Span>,
+    failed_read: Option<Span>,
     freed_space: Option<Span>,
     paused_since: Option<Time>,
     paused_for: Span,
@@ -87,6 +88,10 @@ pub(crate) struct FaultTimes {
 impl FaultTimes {
     pub(crate) fn on_failed_sync(&mut self, now: Time) {
         self.failed_sync = Some(self.running_time(now));
+    }
+
+    pub(crate) fn on_failed_read(&mut self, now: Time) {
+        self.failed_read = Some(self.running_time(now));
     }
 
     pub(crate) fn on_freed_space(&mut self, now: Time) {
@@ -109,6 +114,10 @@ impl FaultTimes {
 
     pub(crate) fn since_failed_sync(&self, now: Time) -> Option<Span> {
         self.failed_sync.map(|time| Span(self.running_time(now).0 - time.0))
+    }
+
+    pub(crate) fn since_failed_read(&self, now: Time) -> Option<Span> {
+        self.failed_read.map(|time| Span(self.running_time(now).0 - time.0))
     }
 
     pub(crate) fn since_freed_space(&self, now: Time) -> Option<Span> {

@@ -258,7 +258,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             FileFault::FillDisk if disk.fill(true) => {
                 self.on_change_of_space(self.world.hosts[node].id, true)
             }
-            FileFault::FillDisk | FileFault::HangSync => {}
+            FileFault::FillDisk | FileFault::HangSync | FileFault::FailRead => {}
         }
         Some(fault)
     }

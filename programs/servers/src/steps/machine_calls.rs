@@ -76,6 +76,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                     self.meet_full_disk(position(node));
                 }
             }
+            MachineChange::FailedRead { file, offset, is_short } => {
+                self.meet_failed_read(node()?, file, offset, is_short)
+            }
             MachineChange::SyncErrorReported => {
                 let times = &mut self.world.nodes.machines[node()?].process.fault_times;
                 times

@@ -110,6 +110,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.world.nodes.machines[position(node)].process.interruption = interruption;
         start.awaited_call = interruption
             .map(|it| if it.counts_all { AwaitedCall::Any(it.nth) } else { AwaitedCall::OnDisk(it.nth) });
+        start.failing_read = self.world.nodes.machines[position(node)].failing_read();
         start
     }
 }

@@ -1,4 +1,4 @@
-//! Finds out whether the failure of a server needs a host fault or a wrong clock.
+//! Finds out whether the failure of a server needs a host fault, a wrong clock or a failed read.
 
 use seaworthy_engine::base::catch_panic::catch_panic;
 use seaworthy_engine::base::fault::{FAULT_KINDS, FaultKind};
@@ -81,6 +81,7 @@ fn run_without(simulator: &Simulator, scenario: &Scenario, kinds: &[FaultKind], 
 fn note(kind: FaultKind, is_confirmed: bool) -> String {
     let words = match HostFault::ALL.iter().find(|fault| fault.kind() == kind) {
         Some(fault) => fault.words(),
+        None if kind == FaultKind::FailRead => "A read of a file can stop short, or fail with `EIO`.",
         None if kind == FaultKind::ClockDrift => "The clocks of two hosts run at different rates.",
         None => "NTP or an operator can set the wall clock, while the monotonic clock keeps running.",
     };

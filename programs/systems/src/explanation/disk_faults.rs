@@ -8,11 +8,12 @@ use seaworthy_engine::engine::trace::{FileCall, HostFaultEvent, Record, TraceEve
 /// The most lines about what one power loss has destroyed.
 const LOSSES_MAX: usize = 2;
 
-/// The last full disk, failed sync and damage of a node before the line `end`.
+/// The last full disk, failed sync, failed read and damage of a node before the line `end`.
 pub(super) fn last_before(trace: &[TraceLine], node: NodeId, end: usize) -> Vec<usize> {
-    let kinds: [fn(&TraceLine) -> bool; 3] = [
+    let kinds: [fn(&TraceLine) -> bool; 4] = [
         |line| matches!(line.record, Some(Record::DiskSpaceChanged { full: true, .. })),
         |line| matches!(line.event(), Some(TraceEvent::Fault(HostFaultEvent::SyncFails(_)))),
+        |line| matches!(line.event(), Some(TraceEvent::Fault(HostFaultEvent::ReadFails { .. }))),
         |line| matches!(line.event(), Some(TraceEvent::Damage(_))),
     ];
     let last = |is_wanted: &fn(&TraceLine) -> bool| {

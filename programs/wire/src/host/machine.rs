@@ -37,6 +37,9 @@ pub struct MachineStart {
     /// The system call after which the step ends with [`MachineChange::MadeAwaitedCall`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub awaited_call: Option<AwaitedCall>,
+    /// See [`HostEvent::FailRead`](super::HostEvent::FailRead).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub failing_read: Option<u32>,
     /// Each [`MachineChange::Origin`] since the disk was blank, also of files that are gone.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub origins: BTreeMap<String, u64>,
@@ -140,6 +143,8 @@ pub enum MachineChange {
     EndOfStores,
     /// The server has set a timer or a timeout of so many seconds. Of those with similar lengths, only a longer one is reported again.
     LongTimer(u64),
+    /// A read has reached a block that the disk cannot read. If `is_short`, it has returned the bytes before `offset`.
+    FailedRead { file: u64, offset: u64, is_short: bool },
 }
 
 impl MachineChange {

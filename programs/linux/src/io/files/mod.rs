@@ -23,6 +23,7 @@ pub(super) mod layers;
 pub(super) mod linker_names;
 pub(super) mod mappings;
 pub(super) mod syncs;
+pub(super) mod failed_reads;
 pub(super) mod disk;
 pub(super) mod locks;
 pub(super) mod status;

@@ -18,7 +18,7 @@ use seaworthy_search::scenarios::SystemDescription;
 use std::collections::BTreeSet;
 
 pub(super) fn system_file(sizes: &[u64]) -> SystemDescription {
-    let declared = DeclaredServer { has_checkpoints: true, revision: 4, ..Default::default() };
+    let declared = DeclaredServer { has_checkpoints: true, revision: 5, ..Default::default() };
     let server = declared
         .builder()
         .workload(Workload::register())
@@ -211,7 +211,7 @@ fn walks_make_each_fault_but_damage_and_a_walk_has_few() {
     let of_links =
         [Partition, Isolate, Cut, Sever, Clog, CutClient, ResetConnections, ResetConnection, LimitBandwidth];
     let of_packets = [Latency, Loss, Duplication];
-    let of_disks = [SlowDisk, HangSync, FailSync, FillDisk, CrashAt, KillAt, TearWrite, Wipe];
+    let of_disks = [SlowDisk, HangSync, FailSync, FailRead, FillDisk, CrashAt, KillAt, TearWrite, Wipe];
     let expected = [&of_processes[..], &of_links, &of_packets, &of_disks, &[Restart, Heal]].concat();
     assert_eq!(kinds, expected.into_iter().collect());
     assert!(all.iter().all(|scenario| faults(scenario).len() < 20));

@@ -84,7 +84,7 @@ pub(crate) fn fault_at_file(run: &mut ServerRun<'_>, (fault, ending): FaultAtFil
             run.load(Load::burst(6).over(short));
             run.act(Action::FreeDisk(node));
         }),
-        FileFault::Crash | FileFault::Kill | FileFault::FailSync => {}
+        FileFault::Crash | FileFault::Kill | FileFault::FailSync | FileFault::FailRead => {}
     }
     run.during(ending, &[node], |run| run.wait(Span::millis(10)));
     run.read_on_return(&[]);

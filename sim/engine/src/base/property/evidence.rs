@@ -173,6 +173,7 @@ pub enum DiskFault {
     Damage,
     LostDisk,
     FailedSync,
+    FailedRead,
     FullDisk,
     PowerLoss,
 }
@@ -267,6 +268,7 @@ impl DiskFault {
             (FaultKind::CorruptDisk, Self::Damage),
             (FaultKind::Wipe, Self::LostDisk),
             (FaultKind::FailSync, Self::FailedSync),
+            (FaultKind::FailRead, Self::FailedRead),
             (FaultKind::FillDisk, Self::FullDisk),
             (FaultKind::LostWrites, Self::PowerLoss),
             (FaultKind::LostName, Self::PowerLoss),
@@ -280,6 +282,7 @@ impl DiskFault {
             Self::Damage => ("A disk had been damaged.", "after damage to a disk"),
             Self::LostDisk => ("A disk had been lost.", "after the loss of a disk"),
             Self::FailedSync => ("A sync had failed.", "after a failed sync"),
+            Self::FailedRead => ("A read of a file had failed.", "after a failed read"),
             Self::FullDisk => ("A disk had been full.", "after a full disk"),
             Self::PowerLoss => ("A power loss had undone unsynced changes.", "after a power loss"),
         }

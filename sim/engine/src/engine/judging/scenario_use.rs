@@ -176,8 +176,8 @@ impl ScenarioUse {
         let silent = triggers.filter(|(_, trigger)| !trigger.fired && trigger.times.start <= run.now);
         unused.parts.extend(silent.map(|(position, _)| UnusedPart::FaultPoint(position)));
         for (position, event) in run.scenario.timeline.iter().enumerate() {
-            use FaultKind::{CrashAt, CrashMidStep, FailSync, FillDisk, KillAt};
-            if let Some(kind @ (CrashMidStep | CrashAt | KillAt | FailSync | FillDisk)) =
+            use FaultKind::{CrashAt, CrashMidStep, FailRead, FailSync, FillDisk, KillAt};
+            if let Some(kind @ (CrashMidStep | CrashAt | KillAt | FailSync | FailRead | FillDisk)) =
                 event.action.fault_kind()
                 && !run.counts.faults.contains_key(&kind)
                 && Time::ZERO + event.at <= run.now

@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 pub enum EndExcuse {
     Stop,
     FailedSync,
+    FailedRead,
     FullDisk,
     DamagedDisk,
     MembershipChange,
@@ -22,6 +23,7 @@ impl EndExcuse {
         match self {
             Self::Stop => "after SIGTERM",
             Self::FailedSync => "after a failed sync",
+            Self::FailedRead => "after a failed read",
             Self::FullDisk => "after a full disk",
             Self::DamagedDisk => "on a damaged disk",
             Self::MembershipChange => "in a change of the members",

@@ -226,6 +226,7 @@ impl Record {
                     DiskFailure::Full => 1,
                     DiskFailure::Crash(point) => 2 + point as u64,
                     DiskFailure::Kill(point) => 1 << 8 | point as u64,
+                    DiskFailure::Read => 2 << 8,
                 };
                 put(31, node, &[what]);
             }

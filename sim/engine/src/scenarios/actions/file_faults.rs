@@ -23,6 +23,7 @@ pub(super) const FILE_FAULT: Description = describe! {
     fields: ["node" => Field::Node(node), "nth" => Field::NthCall(nth)],
     text: {
         let when = match after_growth {
+            _ if *fault == FileFault::FailRead => format!("at read {nth}"),
             true => "when it syncs a file that has grown".to_owned(),
             false => format!("at file operation {nth}"),
         };
@@ -52,6 +53,10 @@ pub enum FileFault {
     HangSync,
     /// The disk fills up, and stays full until `free_disk`. The program does not notice until it handles its next input.
     FillDisk,
+    /// The disk cannot read one block of a file. A read that begins before the block returns a short count, and the read that
+    /// begins in it fails with `EIO`. With this fault, `nth` counts every read of data by the server, anew after each start, and
+    /// `after_growth` has no effect. It needs a system file.
+    FailRead,
 }
 
 #[doc(hidden)]
@@ -64,6 +69,7 @@ impl FileFault {
             Self::FailSync => FaultKind::FailSync,
             Self::HangSync => FaultKind::SlowDisk,
             Self::FillDisk => FaultKind::FillDisk,
+            Self::FailRead => FaultKind::FailRead,
         }
     }
 }

@@ -22,6 +22,8 @@ pub enum DiskFailure {
     Sync,
     /// A write failed half-way, because the disk is full.
     Full,
+    /// A server could not read a part of a file.
+    Read,
 }
 
 impl From<DiskFailure> for FaultKind {
@@ -31,6 +33,7 @@ impl From<DiskFailure> for FaultKind {
             DiskFailure::Kill(_) => Self::KillAt,
             DiskFailure::Sync => Self::FailSync,
             DiskFailure::Full => Self::FillDisk,
+            DiskFailure::Read => Self::FailRead,
         }
     }
 }
@@ -42,6 +45,7 @@ impl fmt::Display for DiskFailure {
             Self::Kill(point) => write!(f, "killed {}", point.words()),
             Self::Sync => f.write_str("sync failed"),
             Self::Full => f.write_str("disk full"),
+            Self::Read => f.write_str("read failed"),
         }
     }
 }

@@ -52,6 +52,12 @@ pub enum HostFaultEvent {
     LateTimers,
     SyncFails(SyncTarget),
     SyncHangs(SyncTarget),
+    /// A read reaches a block that the disk cannot read. If `is_short`, it returns the bytes before `offset`.
+    ReadFails {
+        path: String,
+        offset: u64,
+        is_short: bool,
+    },
     /// The operator's first attempt at this step.
     MemberStep(MemberStep),
     Joined,
@@ -111,6 +117,10 @@ impl fmt::Display for HostFaultEvent {
             Self::LateTimers => f.write_str("it handles what has arrived before its timers"),
             Self::SyncFails(target) => write!(f, "the sync of {target} fails"),
             Self::SyncHangs(target) => write!(f, "the sync of {target} hangs"),
+            Self::ReadFails { path, offset, is_short } => {
+                let how = if *is_short { "stops short" } else { "fails with EIO" };
+                write!(f, "a read of {path} {how} at byte {offset}")
+            }
             Self::MemberStep(step) => write!(f, "the operator begins to {} it", step.name()),
             Self::Joined => f.write_str("it has joined"),
             Self::DiskLost => f.write_str("it has lost its disk"),
