@@ -32,9 +32,6 @@ const FAILED_DISK: &str = "space|enospc|edquot|quota|storage|full|input/output|i
     disk|file|sync|fsync|fdatasync|msync|flush|write|pwrite|writing|written|append|save|persist|wal|snapshot|checkpoint|\
     rename|mkdir|truncate|ftruncate|fallocate|fwrite|fflush|fclose|fopen|rc|ret|rv|res|result|status|fd|ok|n ==|== 0|>= 0|!= -1";
 
-/// A read that stops short sets no error, so a program may name nothing but the call.
-const FAILED_READ: &str = "read|reading|pread|fread";
-
 /// The words with which a program says that its own state is wrong.
 const BUGS: &str = "assert assertion invariant invariants bug inconsistent inconsistency mismatch differ differs impossible \
     corrupt corrupted corruption violated";
@@ -84,10 +81,6 @@ impl Reason {
 
     pub fn names_disk(&self) -> bool {
         self.has(FAILED_DISK)
-    }
-
-    pub fn names_read(&self) -> bool {
-        self.has(FAILED_READ) || self.names_short_input()
     }
 
     fn has(&self, phrases: &str) -> bool {

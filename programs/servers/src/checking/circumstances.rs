@@ -20,6 +20,7 @@ const TIMEOUT: Span = Span::seconds(30);
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Circumstances {
     disk_fault: Option<EndExcuse>,
+    /// Whether a read has just failed. Libraries often drop the error, and report that the data is invalid.
     has_failed_read: bool,
     pub(super) has_lost_connection: bool,
     /// Whether a connection has lately ended, with or without an error.
@@ -43,9 +44,10 @@ impl Circumstances {
             || self.may_lack_peer && (self.is_exposed || !reason.is_bug) && reason.names_absent_peer()
             || self.has_met_end_of_input && reason.names_short_input()
             || self.has_lost_connection && reason.is_missing();
-        let is_of_read = self.has_failed_read && (is_of_disk(&EndExcuse::FailedRead) || reason.names_read());
-        (self.disk_fault.filter(is_of_disk))
-            .or(is_of_read.then_some(EndExcuse::FailedRead))
+        let of_read = self.has_failed_read.then_some(EndExcuse::FailedRead);
+        self.disk_fault
+            .filter(is_of_disk)
+            .or(of_read)
             .or(is_of_network.then_some(EndExcuse::ExceptionDuringFault))
     }
 }
@@ -74,19 +76,21 @@ impl<R: Replica> ServerJudge<'_, R> {
         let host = &run.hosts[position(node)];
         let process = &run.machine(host).process;
         let has_lost_connection = run.has_lost_connection(node);
+        let since_read = process.fault_times.since_failed_read(run.now);
         let disk_fault = match () {
             () if host.disk.faults.is_damaged => Some(EndExcuse::DamagedDisk),
             // What a step has printed arrives before the news that it met the full disk.
             () if process.has_met_full_disk || host.disk.faults.is_full => Some(EndExcuse::FullDisk),
-            () => process.fault_times.since_failed_sync(run.now).map(|_| EndExcuse::FailedSync),
+            () if process.fault_times.since_failed_sync(run.now).is_some() => Some(EndExcuse::FailedSync),
+            // The news of a failed read is late too.
+            () => (since_read.is_some() || run.machine(host).failing_read().is_some())
+                .then_some(EndExcuse::FailedRead),
         };
         let end_of_input = process.connection_failed_at.max(process.connection_ended_at);
         let is_own = |fault| matches!(fault, ActiveFault::Paused(it) | ActiveFault::SlowHost(it) | ActiveFault::SlowDisk(it) if it == node);
         Circumstances {
             disk_fault,
-            // Here too, the news of the fault may still be on its way.
-            has_failed_read: process.fault_times.since_failed_read(run.now).is_some()
-                || run.machine(host).failing_read().is_some(),
+            has_failed_read: since_read.is_some_and(|time| time <= REACTION_TIME),
             is_exposed: process.has_peers
                 || has_lost_connection
                 || self.common.has_had_fault(run, TIMEOUT, is_own),

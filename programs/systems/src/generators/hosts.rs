@@ -1,6 +1,7 @@
-//! The faults that belong to the hosts for a whole run: host faults, drifting clocks, and fault points.
+//! The faults that belong to the hosts for a whole run: host faults, drifting clocks, a failed read, and fault points.
 
 use super::parts::ServerRun;
+use super::parts::outages::FAILED_READ;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::host_fault::HostFault;
 use seaworthy_engine::base::time::Span;
@@ -37,6 +38,18 @@ pub(super) fn choose_host_faults(run: &mut ServerRun<'_>) {
             let drift_ppm = run.draw.between(0, 2 * DRIFT_PPM).cast_signed() - DRIFT_PPM.cast_signed();
             run.scenario.clocks.push(Clock { node, offset: Span::ZERO, drift_ppm });
         }
+    }
+}
+
+/// Nothing shows when a server reads its files, so in some runs a failed read waits for as long as the faults last. These runs go by
+/// turns, so that a short sweep has some. A cluster has fewer, because a node that gives up misses the faults that follow.
+pub(super) fn choose_failed_read(run: &mut ServerRun<'_>) {
+    let runs = if run.has_peers() { 11 } else { 5 };
+    if run.seed % runs == 2 && run.allows(&FAILED_READ) {
+        let possible = run.nodes_for(&FAILED_READ);
+        // The other nodes would hide what one of them loses.
+        let nodes = if run.draw.one_in(2) { vec![run.draw.any_of(&possible)] } else { possible };
+        run.begin(&FAILED_READ, &nodes);
     }
 }
 

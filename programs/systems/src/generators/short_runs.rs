@@ -7,7 +7,7 @@ use super::clients::{
     has_holding_clients, leave_only_a_quorum,
 };
 use super::cluster::{choose_cluster_of, cluster_sizes};
-use super::hosts::{choose_fault_points, choose_host_faults};
+use super::hosts::{choose_failed_read, choose_fault_points, choose_host_faults};
 use super::old_age::{self, OldWalk, grow_old};
 use super::parts::ServerRun;
 use super::self_tests::many_stalls_without_clients;
@@ -50,7 +50,10 @@ pub(crate) fn write_walk(script: &mut Script<'_>) {
         choose_leader_and_follower(run);
         match old {
             Some(old) => old_age::write(run, &old),
-            None => walk::write(run),
+            None => {
+                choose_failed_read(run);
+                walk::write(run);
+            }
         }
     });
 }

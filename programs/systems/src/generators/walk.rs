@@ -33,7 +33,7 @@ enum Move {
 }
 
 /// The kinds of moves, each with its weight.
-static MOVES: [(Move, u32); 27] = [
+static MOVES: [(Move, u32); 26] = [
     (Out(&POWER_LOSS), 2),
     (Out(&KILL), 3),
     (Out(&STOP), 5),
@@ -49,7 +49,6 @@ static MOVES: [(Move, u32); 27] = [
     (Out(&REPEATED_PACKETS), 2),
     (Out(&HUNG_SYNC), 3),
     (Out(&FAILED_SYNC), 3),
-    (Out(&FAILED_READ), 1),
     (Out(&FULL_DISK), 3),
     (Out(&POWER_LOSS_AT_FILE), 4),
     (Out(&KILL_AT_FILE), 4),

@@ -87,7 +87,8 @@ fn a_saved_scenario_states_its_settings() {
     store.run("keep x.json --seed 0 -o kept.json").expect(0, "");
     let kept = read_json(&store, "kept.json");
     assert!(kept["read_back"].is_boolean() && kept["last_updates"].is_boolean(), "{kept}");
-    assert_eq!(kept["host_faults"], json(r#"["real_machine", "interrupted_calls"]"#));
+    assert_eq!(kept["host_faults"], json(r#"["real_machine"]"#));
+    assert_eq!(kept["without_host_faults"], json(r#"["interrupted_calls"]"#));
 }
 
 #[test]

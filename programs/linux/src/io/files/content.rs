@@ -226,9 +226,17 @@ impl Content {
 
     /// The parts of these bytes that may be something else than zeros, as far as the file reaches.
     pub(in crate::io) fn written_parts(&self, bytes: &Range<u64>) -> Vec<Range<u64>> {
+        self.parts_in(&self.written, bytes)
+    }
+
+    /// The parts of these bytes that are no holes, as far as the file reaches.
+    pub(in crate::io) fn filled_parts(&self, bytes: &Range<u64>) -> Vec<Range<u64>> {
+        self.parts_in(&self.filled, bytes)
+    }
+
+    fn parts_in(&self, blocks: &RangeSet<u64>, bytes: &Range<u64>) -> Vec<Range<u64>> {
         let end = bytes.end.min(self.size);
-        let parts = self
-            .written
+        let parts = blocks
             .iter()
             .map(|blocks| (blocks.start * BLOCK).max(bytes.start)..(blocks.end * BLOCK).min(end));
         parts.filter(|part| !part.is_empty()).collect()

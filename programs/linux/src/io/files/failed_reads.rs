@@ -34,7 +34,7 @@ pub(in crate::io) fn readable_length(
         return Ok(wanted);
     };
     let bytes = offset..offset + wanted as u64;
-    let stored = content.borrow().written_parts(&bytes);
+    let stored = content.borrow().filled_parts(&bytes);
     let start = match fault {
         _ if stored.is_empty() => return Ok(wanted),
         FailingRead::Nth(nth @ 2..) => {

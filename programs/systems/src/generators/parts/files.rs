@@ -34,6 +34,8 @@ impl ServerRun<'_> {
     /// The number of any of the operations of an occasion.
     pub(super) fn any_file_operation(&mut self, fault: FileFault, occasion: Occasion) -> u32 {
         let most = match self.counted(fault, occasion) {
+            // The survey sees no reads, and a small file takes only one.
+            _ if fault == FileFault::FailRead => self.draw.any_of(&[1, 1, 3, 12]),
             Some(count) => count.max(1).into(),
             None => self.draw.any_of(if counts_syncs(fault) { &[3, 6, 12] } else { &[8, 16, 40] }),
         };

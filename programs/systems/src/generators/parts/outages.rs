@@ -175,7 +175,7 @@ pub(crate) static FAILED_SYNC: Outage =
     row((Kind::FailSync, Syncs, MayEnd), NO_REPAIR, |_, nodes, _| each(nodes, Action::FailSync));
 /// Most servers read their files only when they start, so the fault also waits for a later start.
 pub(crate) static FAILED_READ: Outage = row((Kind::FailRead, Files, MayEnd), NO_REPAIR, |run, nodes, _| {
-    let (fault, nth) = (FileFault::FailRead, run.draw.any_of(&[1, 1, 1, 2, 2, 3, 5, 12]));
+    let (fault, nth) = (FileFault::FailRead, run.any_file_operation(FileFault::FailRead, Occasion::Start));
     each(nodes, |node| Action::FileFault { node, fault, nth, counts_all: true, after_growth: false })
 });
 pub(crate) static FULL_DISK: Outage = row(

@@ -91,7 +91,7 @@ fn each_window_makes_its_faults_and_names_itself() {
             }
             "long-outage" => &[Isolate, HangSync, Pause, Sever, Clog, Cut, FillDisk],
             "contention" => &[SlowDisk, Operate],
-            "file-operation" => &[CrashAt, KillAt, FailSync, FillDisk, SlowDisk],
+            "file-operation" => &[CrashAt, KillAt, FailSync, FailRead, FillDisk, SlowDisk],
             "catch-up" => &[Operate, LimitBandwidth, KillAt],
             "transactions" => &[],
             "late-messages" => &[Rule],

@@ -17,9 +17,10 @@ use seaworthy_search::generators::upgrades::HUNG_SYNC_TIME;
 /// A fault, and the outage after which only the files are left.
 pub(crate) type FaultAtFile = (FileFault, &'static Outage);
 
-static FAULTS: [(FaultAtFile, u32); 6] = [
+static FAULTS: [(FaultAtFile, u32); 7] = [
     ((FileFault::Crash, &POWER_LOSS), 4),
     ((FileFault::FailSync, &POWER_LOSS), 4),
+    ((FileFault::FailRead, &KILL), 2),
     ((FileFault::FillDisk, &KILL), 2),
     ((FileFault::Kill, &KILL), 3),
     ((FileFault::HangSync, &POWER_LOSS), 2),

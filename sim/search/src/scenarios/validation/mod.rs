@@ -23,7 +23,6 @@ use super::restrictions::{Need, remove_unsupported};
 use super::scalar::MAX_SPAN;
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
-use crate::base::host_fault::HostFault;
 pub use crate::base::quorums::MAX_NODES;
 use crate::base::time::Span;
 use std::collections::BTreeSet;
