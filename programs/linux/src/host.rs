@@ -99,6 +99,7 @@ impl Host {
         }
         orders.into_iter().for_each(|order| kernel.on_inspect(order));
         kernel.meet_faults_of_start(&start);
+        kernel.prepare_memory_limit();
         match io::locate_inputs(kernel, &launch.commands)
             .and_then(|()| io::start(kernel, &start, &launch.commands))
         {

@@ -321,6 +321,7 @@ impl Kernel {
         thread.cpu_time += TRAP_TIME;
         self.scheduler.offer_switch();
         self.offer_stall_at_call(None);
+        self.enforce_memory_limit();
     }
 
     fn attempt_call(&mut self) {

@@ -5,6 +5,7 @@
 
 mod command_line;
 pub mod containers;
+pub mod memory_size;
 mod setting_value;
 pub mod services;
 

@@ -35,6 +35,7 @@ impl Launch {
         machine.processors = processors.unwrap_or(machine.processors);
         let container = self.commands.container_of(&start.role);
         machine.has_writable_root = container.is_writable();
+        machine.memory_limit = container.memory_limit.filter(|_| start.node < crate::machine::OPERATOR);
         machine.root = container.root.clone().unwrap_or_else(|| "/".into());
         machine.date = date.map_or(machine.date, |microseconds| microseconds * 1_000);
         machine.descriptor_limit =

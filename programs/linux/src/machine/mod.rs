@@ -46,6 +46,8 @@ pub(crate) struct Machine {
     pub(crate) date: u64,
     /// The limit on descriptors that every command starts with.
     pub(crate) descriptor_limit: Limit,
+    /// The bytes that the server may use. Only a node can have a limit.
+    pub(crate) memory_limit: Option<u64>,
 }
 
 impl Machine {
@@ -59,6 +61,7 @@ impl Machine {
             has_writable_root: false,
             date: DATE,
             descriptor_limit: DESCRIPTOR_LIMIT,
+            memory_limit: None,
         }
     }
 

@@ -39,7 +39,8 @@ impl Memory {
 
     /// Captures the current address space. If it will be forked, this includes only the pages that the checkpoint must
     /// map again.
-    pub(crate) fn take_image(&self, is_forked: bool) -> Result<Image, Errno> {
+    pub(crate) fn take_image(&mut self, is_forked: bool) -> Result<Image, Errno> {
+        self.find_used_pages();
         let parts = self.space().layout.map.parts();
         self.image_of(parts.filter(|(_, mapping)| !is_forked || mapping.has_file_in_memory()), usize::MAX)
     }
@@ -63,7 +64,12 @@ impl Memory {
             for page in written {
                 let mut bytes = vec![0; PAGE as usize].into_boxed_slice();
                 pages::read(page, &mut bytes);
-                image.insert(page, bytes);
+                // In an image, a page that was only read would turn into a used one.
+                let is_unused =
+                    self.tracks_usage && mapping.file.is_none() && !self.space().layout.used.contains(page);
+                if !is_unused || bytes.iter().any(|byte| *byte != 0) {
+                    image.insert(page, bytes);
+                }
             }
             if may_be_hidden {
                 pages::protect(&range, mapping.protection)?;
@@ -86,6 +92,7 @@ impl Memory {
             self.clear();
         }
         for (id, space) in &mut self.spaces {
+            space.faults_at_search = None;
             let image = images.remove(id).unwrap_or_default();
             if *id == self.current {
                 for (range, mapping) in space.layout.map.parts().filter(|(_, it)| it.has_file_in_memory()) {
@@ -107,20 +114,31 @@ impl Memory {
 pub(super) struct PageTable(File);
 
 impl PageTable {
+    const PRESENT: u64 = 1 << 63;
+    const SWAPPED: u64 = 1 << 62;
+    const OF_FILE: u64 = 1 << 61;
+    const EXCLUSIVE: u64 = 1 << 56;
+
     pub(super) fn open() -> Result<Self, Errno> {
         File::open("/proc/self/pagemap").map(Self).map_err(|_| Errno::NOENT)
     }
 
     pub(super) fn written_pages(&self, range: &Range<Address>) -> Result<Vec<Address>, Errno> {
-        const PRESENT_OR_SWAPPED: u64 = 3 << 62;
-        const OF_FILE: u64 = 1 << 61;
+        self.pages_with(range, Self::PRESENT | Self::SWAPPED)
+    }
+
+    /// Leaves out the page of zeros, and the pages that another real process has too.
+    pub(super) fn exclusive_pages(&self, range: &Range<Address>) -> Result<Vec<Address>, Errno> {
+        self.pages_with(range, Self::EXCLUSIVE | Self::SWAPPED)
+    }
+
+    /// The pages that have any of these bits, and belong to no file.
+    fn pages_with(&self, range: &Range<Address>, bits: u64) -> Result<Vec<Address>, Errno> {
         let (mut written, end) = (Vec::new(), range.end / PAGE);
         for first in (range.start / PAGE..end).step_by(PAGES_PER_READ as usize) {
             let mut words = vec![0_u64; (end - first).min(PAGES_PER_READ) as usize];
             self.0.read_exact_at(bytemuck::cast_slice_mut(&mut words), first * 8).map_err(|_| Errno::IO)?;
-            let own = (first..)
-                .zip(words)
-                .filter(|(_, word)| word & PRESENT_OR_SWAPPED != 0 && word & OF_FILE == 0);
+            let own = (first..).zip(words).filter(|(_, word)| word & bits != 0 && word & Self::OF_FILE == 0);
             written.extend(own.map(|(number, _)| number * PAGE));
         }
         Ok(written)

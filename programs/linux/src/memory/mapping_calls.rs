@@ -213,6 +213,7 @@ fn move_mapping(
     mapping: Mapping,
 ) -> rustix::io::Result<()> {
     let new = start..mapping.end;
+    memory.find_used_pages_in(&old);
     memory.space_mut().layout.breakpoints.release(&old);
     memory.space_mut().layout.breakpoints.before_change(&new, mapping.protection);
     [&old, &new].into_iter().for_each(|range| memory.space_mut().spare.forget(range));
@@ -234,6 +235,7 @@ fn move_mapping(
     }
     let layout = &mut memory.space_mut().layout;
     layout.map.remove(&old);
+    layout.used.relocate(&old, &new);
     layout.changes.remove(old);
     layout.map.insert(start, mapping);
     memory.note_change(&new);
@@ -261,6 +263,9 @@ pub(crate) fn madvise(kernel: &mut Kernel, address: Address, length: u64, advice
         kernel.memory.note_change(&range);
         kernel.memory.space_mut().spare.forget(&range);
         pages::advise(&range, advice).map_err(refused)?;
+        if advice == libc::MADV_DONTNEED {
+            kernel.memory.space_mut().layout.used.remove(&range);
+        }
         kernel.memory.space_mut().layout.is_wiped_on_fork |= advice == libc::MADV_WIPEONFORK;
     }
     Ok(0)

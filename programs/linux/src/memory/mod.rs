@@ -5,6 +5,8 @@ mod spaces;
 mod images;
 mod reuse;
 mod restarts;
+mod usage;
+mod limit;
 mod watching;
 mod breakpoints;
 mod marked_code;
@@ -60,6 +62,8 @@ pub(crate) struct Memory {
     anonymous_files: u64,
     /// Whether any space has mapped a [`MarkedCopy`].
     pub(crate) has_marked_code: bool,
+    /// Whether the spaces keep their [used pages](usage).
+    tracks_usage: bool,
 }
 
 impl Memory {

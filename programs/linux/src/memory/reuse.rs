@@ -91,6 +91,7 @@ impl Memory {
     /// `None` if the real machine does not show which pages are written.
     pub(crate) fn take_snapshot(&mut self) -> Option<Snapshot> {
         self.family();
+        self.find_used_pages();
         let image = self.image_of(self.space().layout.map.parts(), usize::MAX).ok()?;
         Some(Snapshot { layout: self.space().layout.clone(), image })
     }
@@ -119,6 +120,9 @@ impl Memory {
 
     /// What is worth keeping of the current space, whose last user has left.
     pub(super) fn find_remains(&mut self) -> Option<Remains> {
+        if self.tracks_usage {
+            return None;
+        }
         let kept: usize =
             self.spaces.values().flat_map(|space| &space.remains).map(|it| it.written.len()).sum();
         let layout = &mut self.space_mut().layout;

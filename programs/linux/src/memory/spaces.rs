@@ -3,6 +3,7 @@
 use super::breakpoints::Breakpoints;
 use super::map::{Map, MappedFile, Mapping};
 use super::reuse::{Changes, Family, Remains, SpareZeros};
+use super::usage::UsedPages;
 use super::{Address, Image, Memory, PAGE};
 use crate::machine::random::Fingerprint;
 use crate::outcome::{Errno, Result, Stop, unsupported};
@@ -39,6 +40,8 @@ pub(super) struct Space {
     pub(super) generation: u64,
     pub(super) remains: Option<Remains>,
     pub(super) spare: SpareZeros,
+    /// How many page faults the real process had had at the last search for used pages. `None` before its first search.
+    pub(super) faults_at_search: Option<u64>,
 }
 
 /// All of a space that does not depend on its real process, except for the bytes.
@@ -53,6 +56,7 @@ pub(super) struct Layout {
     pub(super) is_wiped_on_fork: bool,
     pub(super) family: Option<Family>,
     pub(super) changes: Changes,
+    pub(super) used: UsedPages,
 }
 
 /// What holds the memory of a space.
@@ -74,6 +78,7 @@ impl Layout {
             is_wiped_on_fork: false,
             family: None,
             changes: Changes::new(),
+            used: UsedPages::default(),
         }
     }
 }
@@ -89,6 +94,7 @@ impl Space {
             generation: 0,
             remains: None,
             spare: SpareZeros::default(),
+            faults_at_search: None,
         }
     }
 }
@@ -109,6 +115,7 @@ impl Memory {
             segments: Default::default(),
             anonymous_files: 0,
             has_marked_code: false,
+            tracks_usage: false,
         }
     }
 
@@ -147,9 +154,11 @@ impl Memory {
 
     /// A copy of the current space, which must not change before the current call returns.
     pub(crate) fn copy_space(&mut self) -> SpaceId {
+        self.find_used_pages();
         self.copy_into_remains().unwrap_or_else(|| {
             let Space { layout, unprotected, generation, spare, .. } = self.space();
-            let (layout, unprotected, spare) = (layout.clone(), unprotected.clone(), spare.clone());
+            let (mut layout, unprotected, spare) = (layout.clone(), unprotected.clone(), spare.clone());
+            layout.used.begin_child();
             let id = self.add_space(Space {
                 layout,
                 unprotected,
@@ -209,6 +218,7 @@ impl Memory {
         if id == self.current {
             return None;
         }
+        self.find_used_pages();
         let space = self.spaces.get_mut(&id).expect("a space lasts while it is used");
         if let Holder::Nothing(image) = &mut space.holder {
             space.holder = Holder::Unprepared(std::mem::take(image));
@@ -250,6 +260,7 @@ impl Memory {
         self.space_mut().layout.breakpoints.before_change(&(start..mapping.end), mapping.protection);
         self.note_change(&(start..mapping.end));
         self.space_mut().spare.map(start, &mapping).map_err(refused)?;
+        self.space_mut().layout.used.remove(&(start..mapping.end));
         self.space_mut().layout.map.insert(start, mapping);
         Ok(())
     }
@@ -262,12 +273,16 @@ impl Memory {
             let Space { layout, spare, .. } = self.space_mut();
             spare.forget(&range);
             layout.map.remove(&range);
+            layout.used.remove(&range);
             layout.changes.remove(range);
         }
         Ok(())
     }
 
     pub(crate) fn protect(&mut self, range: Range<Address>, protection: i32) -> Result<()> {
+        if protection & libc::PROT_WRITE == 0 {
+            self.find_used_pages_in(&range);
+        }
         self.space_mut().layout.breakpoints.before_change(&range, protection);
         let map = &mut self.space_mut().layout.map;
         if !map.covers(&range) {

@@ -118,6 +118,25 @@ impl Kernel {
         self.end_process(Exit::Signal(signal));
     }
 
+    /// Kills a process of the server, for a reason that nothing excuses. The report has no stack, because the place is a matter of
+    /// chance, and would give one cause many ids.
+    pub(crate) fn kill_as_failure(&mut self, pid: Pid, what: &str) {
+        let program = String::from_utf8_lossy(&self.processes[&pid].program).into_owned();
+        let text = format!("{program} {what}");
+        self.output.print(format!("{text}\n").as_bytes());
+        let failure = Failure {
+            kind: FailureKind::Crash,
+            program,
+            code: Exit::Signal(libc::SIGKILL).shell_code(),
+            text,
+            frames: Vec::new(),
+            printed: Vec::new(),
+            writes_before_stop: None,
+        };
+        self.failures.unreported.push((self.clock.now(), failure));
+        self.signal_process(pid, libc::SIGKILL);
+    }
+
     /// The current process is about to exit with this code.
     pub(super) fn note_exit(&mut self, code: u8) {
         if self.reports_failures() {

@@ -109,6 +109,18 @@ pub(crate) fn remap(from: &Range<u64>, to: &Range<u64>, protection: i32) -> Resu
     unsafe { call(libc::SYS_mremap, [old, old_length, new_length, flags as u64, new]) }.map(drop)
 }
 
+/// How many page faults this real process has had.
+pub(crate) fn fault_count() -> u64 {
+    let mut usage = std::mem::MaybeUninit::<libc::rusage>::zeroed();
+    // SAFETY: Linux writes only to `usage`, which has only integers and so is valid as zeros too.
+    let usage = unsafe {
+        call(libc::SYS_getrusage, [libc::RUSAGE_SELF as u64, usage.as_mut_ptr() as u64])
+            .expect("the arguments are valid");
+        usage.assume_init()
+    };
+    (usage.ru_minflt + usage.ru_majflt) as u64
+}
+
 /// The bytes of a file, mapped for the kernel. It exists only in this real process, so it must not outlive a turn.
 ///
 /// It assumes that no process outside of the host changes the file meanwhile. Linux assumes the same of a library that a program

@@ -41,6 +41,11 @@ pub struct Container {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schemars(with = "String", extend("format" = "time", "examples" = ["2m"]))]
     pub stop_grace_period: Option<u64>,
+    /// How much memory a node's processes may use together, like a container's limit. Beyond it, the largest one is killed, and the
+    /// run fails. Address space that they only reserve does not count. By default, there is no limit.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "String", extend("format" = "size", "examples" = ["512MiB"]))]
+    pub memory_limit: Option<u64>,
     /// The program and arguments that a node runs if there is no `start`. The arguments in `command` are appended. The default is
     /// the image's Entrypoint.
     #[schemars(extend("examples" = [["docker-entrypoint.sh"]]))]

@@ -161,6 +161,27 @@ fn a_service_keeps_its_grace_period_or_gets_the_default_of_compose() {
 }
 
 #[test]
+fn a_service_keeps_its_memory_limit_in_either_form() {
+    require!(unix);
+    let limits = json!({"resources": {"limits": {"memory": "1073741824", "cpus": 0.5}}});
+    for (key, value, kept, said) in [
+        ("mem_limit", json!("52428800"), Some("50MiB"), ""),
+        ("mem_limit", json!(52_428_800), Some("50MiB"), ""),
+        ("mem_limit", json!("-1"), None, ""),
+        ("deploy", limits, Some("1GiB"), "`deploy.resources.limits.cpus`"),
+    ] {
+        let directory = TestDirectory::new();
+        let result = convert(&directory, json!({"a": {"image": "a", key: value}})).expect(0, said);
+        assert!(!result.text().contains("mem"), "{}", result.text());
+        let file = fs::read_to_string(directory.path("seaworthy.toml")).unwrap();
+        let line = file.lines().find_map(|line| line.strip_prefix("memory_limit = "));
+        assert_eq!(line.map(|text| text.trim_matches('"')), kept);
+    }
+    let wrong = json!({"a": {"image": "a", "mem_limit": "lots"}});
+    convert(&TestDirectory::new(), wrong).expect(2, r#"`mem_limit`: "lots" is not a size"#);
+}
+
+#[test]
 fn a_secret_or_a_config_can_come_from_the_environment_or_the_file_itself() {
     require!(linux_host);
     let directory = TestDirectory::new();

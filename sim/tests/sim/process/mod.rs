@@ -62,6 +62,7 @@ mod survey;
 mod requests;
 mod search_first;
 mod machine;
+mod memory_limits;
 mod failed_reads;
 mod shrunk_evidence;
 mod aimed_faults;

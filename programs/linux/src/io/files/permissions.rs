@@ -19,7 +19,7 @@ impl Inode {
         let (mode, [user, group]) = (self.mode.get(), self.owner.get());
         if access & libc::W_OK != 0 && matches!(self.kind(), libc::S_IFREG | libc::S_IFDIR | libc::S_IFLNK) {
             match self.volume.kind {
-                VolumeKind::Proc | VolumeKind::Sys => {
+                VolumeKind::Proc | VolumeKind::Sys | VolumeKind::Cgroup => {
                     require(!self.is_directory() && mode & 0o200 != 0, Errno::ACCESS)?
                 }
                 _ => self.check_mount()?,

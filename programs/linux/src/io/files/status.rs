@@ -152,6 +152,7 @@ impl VolumeStatus {
             VolumeKind::Scratch => 0x0102_1994,
             VolumeKind::Proc => 0x9fa0,
             VolumeKind::Sys => 0x6265_6572,
+            VolumeKind::Cgroup => 0x6367_7270,
         };
         let (blocks, free_blocks) = match volume.kind {
             VolumeKind::Inputs => (BLOCKS_OF_INPUTS, BLOCKS_OF_INPUTS / 2),

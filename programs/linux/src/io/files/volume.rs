@@ -18,6 +18,7 @@ pub(in crate::io) enum VolumeKind {
     Inputs,
     Proc,
     Sys,
+    Cgroup,
 }
 
 pub(in crate::io) struct Volume {

@@ -7,6 +7,7 @@ mod stop_faults;
 mod process_files;
 mod proc;
 mod sys;
+mod cgroup;
 
 use super::files::inode::{Body, Device, Directory, Inode};
 use super::files::inputs::RealFolder;
@@ -15,7 +16,7 @@ use super::files::real_tmp::RealTmp;
 use super::files::sdk_files::{SDK_DEVICE, SDK_FOLDER};
 use super::files::volume::{Volume, VolumeKind};
 use crate::kernel::Kernel;
-use mounts::{DEV, INPUTS, PROC, RUN, SHARED_MEMORY, SYS, TMP, VAR_TMP};
+use mounts::{CGROUP, DEV, INPUTS, PROC, RUN, SHARED_MEMORY, SYS, TMP, VAR_TMP};
 use std::path::Path;
 use std::rc::Rc;
 use tree::{add, add_link, directory_for};
@@ -66,6 +67,11 @@ pub(super) fn build(kernel: &mut Kernel, top: &Rc<Inode>, seed: u64) -> Rc<Inode
     proc::add_files(kernel, &proc, seed);
     let sys = mount(kernel, SYS.path, Volume::new(VolumeKind::Sys, SYS.device, 0), 0o555, empty());
     sys::add_files(kernel, &sys);
+    if let Some(limit) = kernel.machine.memory_limit {
+        let top =
+            mount(kernel, CGROUP.path, Volume::new(VolumeKind::Cgroup, CGROUP.device, 0), 0o555, empty());
+        cgroup::add_files(kernel, &top, &proc, limit);
+    }
     own_folder::show(kernel, &root, &inputs);
     root
 }

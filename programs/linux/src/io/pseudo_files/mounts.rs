@@ -23,6 +23,10 @@ pub(super) const RUN: Mount = in_memory("/run", 25);
 pub(super) const TMP: Mount = in_memory("/tmp", 26);
 pub(super) const VAR_TMP: Mount = in_memory("/var/tmp", 27);
 
+/// Only a node with a memory limit has it.
+pub(super) const CGROUP: Mount =
+    Mount { path: "/sys/fs/cgroup", device: 29, source: "cgroup", kind: "cgroup2" };
+
 /// The device number of pipes, sockets and memfds.
 pub(in crate::io) const NAMELESS_DEVICE: u64 = 20;
 
@@ -47,13 +51,14 @@ const fn in_memory(path: &'static str, device: u64) -> Mount {
 fn of_host(kernel: &Kernel) -> Vec<(Mount, String, &'static str)> {
     let row = |mount: Mount| {
         let path = mount.path;
-        (mount, path.to_owned(), if path == INPUTS.path { "ro" } else { "rw" })
+        (mount, path.to_owned(), if [INPUTS.path, CGROUP.path].contains(&path) { "ro" } else { "rw" })
     };
+    let cgroup = kernel.machine.memory_limit.map(|_| CGROUP);
     if !kernel.machine.has_writable_root {
-        return ALL.map(row).into();
+        return ALL.into_iter().chain(cgroup).map(row).collect();
     }
     let mut rows = vec![(DATA, "/".to_owned(), "rw")];
-    rows.extend([PROC, SYS, DEV, SHARED_MEMORY].map(row));
+    rows.extend([PROC, SYS, DEV, SHARED_MEMORY].into_iter().chain(cgroup).map(row));
     if kernel.machine.root == Path::new("/") {
         rows.extend([RUN, TMP, VAR_TMP].map(row));
     }

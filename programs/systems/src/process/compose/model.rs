@@ -32,6 +32,8 @@ pub(super) struct Service {
     pub(super) working_dir: Option<String>,
     pub(super) stop_signal: Option<String>,
     pub(super) stop_grace_period: Option<String>,
+    /// A number of bytes, or a text with or without a unit.
+    pub(super) mem_limit: Value,
     pub(super) init: Option<bool>,
     pub(super) hostname: Option<String>,
     pub(super) container_name: Option<String>,
@@ -104,6 +106,24 @@ pub(super) struct Healthcheck {
 pub(super) struct Deploy {
     replicas: Option<u32>,
     pub(super) restart_policy: Option<DeployRestart>,
+    pub(super) resources: Resources,
+    #[serde(flatten)]
+    pub(super) other: BTreeMap<String, Value>,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Resources {
+    pub(super) limits: Limits,
+    #[serde(flatten)]
+    pub(super) other: BTreeMap<String, Value>,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+pub(super) struct Limits {
+    /// Like [`Service::mem_limit`].
+    pub(super) memory: Value,
     #[serde(flatten)]
     pub(super) other: BTreeMap<String, Value>,
 }

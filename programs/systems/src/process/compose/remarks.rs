@@ -33,9 +33,13 @@ impl Remarks {
     /// Refuses or drops each key that has no counterpart.
     pub(super) fn on_other_keys(&mut self, name: &str, service: &Service) {
         let of_networks = service.networks.values().flatten().map(|network| ("networks.", &network.other));
-        for (table, keys) in
-            [("", &service.other), ("deploy.", &service.deploy.other)].into_iter().chain(of_networks)
-        {
+        let tables = [
+            ("", &service.other),
+            ("deploy.", &service.deploy.other),
+            ("deploy.resources.", &service.deploy.resources.other),
+            ("deploy.resources.limits.", &service.deploy.resources.limits.other),
+        ];
+        for (table, keys) in tables.into_iter().chain(of_networks) {
             let unset = [Value::Null, json!(false), json!([]), json!({})];
             for (key, value) in keys.iter().filter(|(_, value)| !unset.contains(value)) {
                 match obstacle(key, value) {
@@ -79,7 +83,7 @@ fn obstacle(key: &str, value: &Value) -> Option<&'static str> {
         "network_mode" | "pid" => Some("each service has its own host, with its own network and processes"),
         "ipc" if value != "private" && value != "shareable" => Some("services cannot share memory"),
         "devices" | "gpus" => Some(NO_DEVICES),
-        "resources" if !value["reservations"]["devices"].is_null() => Some(NO_DEVICES),
+        "reservations" if !value["devices"].is_null() => Some(NO_DEVICES),
         "use_api_socket" | "provider" | "models" => Some("there is no container engine"),
         "volumes_from" => Some("list each volume in `volumes` instead"),
         "env_file" | "extends" => Some("`docker compose config` must resolve it first"),
@@ -94,6 +98,7 @@ fn consequence(key: &str) -> &'static str {
             "; its commands do not run unless you add them to the role's own commands"
         }
         "extra_hosts" | "external_links" | "dns" => "; only the names and `aliases` of roles resolve",
+        "memswap_limit" => "; a host has no swap",
         "read_only" => "; the root is writable",
         "ulimits" => "; `max_descriptors` sets the limit on open files",
         _ => "",

@@ -7,6 +7,7 @@ use super::toml_text::{key, list, quoted, texts};
 use super::{faults, mounts};
 use seaworthy_engine::base::time::Span;
 use seaworthy_terms::RestartPolicy;
+use seaworthy_wire::commands::memory_size;
 use std::collections::BTreeSet;
 use std::path::Path;
 
@@ -61,6 +62,7 @@ pub(super) fn role(
         ("working_dir", text(&service.working_dir)),
         ("stop_signal", text(&service.stop_signal)),
         ("stop_grace_period", stop_grace_period(name, service, remarks).filter(|_| suite.is_none())),
+        ("memory_limit", memory_limit(name, service, suite, remarks)),
         ("init", (service.init == Some(true)).then(|| "true".into())),
         ("hostname", text(&service.hostname)),
         ("aliases", (!aliases.is_empty()).then(|| texts(aliases))),
@@ -216,6 +218,31 @@ fn stop_grace_period(name: &str, service: &Service, remarks: &mut Remarks) -> Op
     let text = service.stop_grace_period.as_deref().unwrap_or(STOP_GRACE_PERIOD);
     let time = duration(name, "stop_grace_period", text, remarks)?;
     Some(duration_text(time.clamp(Span::millis(1), Span::seconds(3_600))))
+}
+
+/// To Docker, 0 and -1 mean that there is no limit. Compose rejects a service whose two keys differ.
+fn memory_limit(
+    name: &str,
+    service: &Service,
+    suite: Option<&Suite>,
+    remarks: &mut Remarks,
+) -> Option<String> {
+    let keys = [
+        ("deploy.resources.limits.memory", &service.deploy.resources.limits.memory),
+        ("mem_limit", &service.mem_limit),
+    ];
+    let texts =
+        keys.map(|(key, value)| (key, value.as_str().map_or_else(|| value.to_string(), str::to_owned)));
+    let (key, text) =
+        texts.into_iter().find(|(_, text)| !["null", "", "0", "-1"].contains(&text.as_str()))?;
+    match memory_size::parse(&text).filter(|bytes| memory_size::LIMIT_MIN <= *bytes) {
+        None => remarks.refuse(name, format!("`{key}`: {text:?} is not a size of at least 1MiB")),
+        Some(_) if suite.is_some() => {
+            remarks.leave_out(name, format!("`{key}`; a suite has no memory limit"))
+        }
+        Some(bytes) => return Some(quoted(&memory_size::text(bytes))),
+    }
+    None
 }
 
 fn duration(name: &str, key: &str, text: &str, remarks: &mut Remarks) -> Option<Span> {

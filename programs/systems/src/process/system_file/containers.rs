@@ -125,6 +125,7 @@ fn inheriting(own: Container, whole: Container) -> Container {
         working_dir: own.working_dir.or(whole.working_dir),
         stop_signal: own.stop_signal.or(whole.stop_signal),
         stop_grace_period: own.stop_grace_period.or(whole.stop_grace_period),
+        memory_limit: own.memory_limit.or(whole.memory_limit),
         command: own.command.or(whole.command.filter(|_| own.entrypoint.is_none())),
         entrypoint: own.entrypoint.or(whole.entrypoint),
         init: own.init.or(whole.init),

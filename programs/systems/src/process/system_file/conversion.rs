@@ -5,6 +5,7 @@ use super::schema::{SCHEMA, example, is_of_top, takes_text};
 use seaworthy_engine::base::nearest_name::right_spelling;
 use seaworthy_history::formats::{nanoseconds_since_1970, parse_duration};
 use seaworthy_terms::RestartPolicy;
+use seaworthy_wire::commands::memory_size;
 use serde_json::{Map, Value};
 use std::ops::Range;
 use toml::Spanned;
@@ -91,6 +92,10 @@ impl Converter {
                     path,
                     "needs a duration in whole microseconds, from 1us to 1h, such as \"500ms\" or \"2.5s\"",
                 ),
+            },
+            Some("size") => match memory_size::parse(text).filter(|bytes| memory_size::LIMIT_MIN <= *bytes) {
+                Some(bytes) => bytes.into(),
+                None => self.wrong(span, path, "needs a size of at least 1MiB, in KiB, MiB or GiB"),
             },
             Some("date") => match start_of_run_on(text) {
                 Some(time) => time.into(),

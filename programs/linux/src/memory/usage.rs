@@ -1,0 +1,121 @@
+//! How much memory a space uses, for a host with a memory limit: the pages without a file that its programs have written.
+//!
+//! The real resident size differs between two equal runs, but this set of pages doesn't. The real page table shows a page as exclusive
+//! once it is written, and until the next real fork. A page that was only read is Linux's shared page of zeros, which never is. So:
+//!
+//! - A space searches for new pages before anything forks or copies its real process, and remembers them until they are unmapped.
+//! - Only the current space can have pages that no search has found. Each of them has caused a real page fault.
+//! - Nothing but a program's write may give a real process a page, so it has no huge pages, and no remains of another program.
+
+use super::images::PageTable;
+use super::spaces::SpaceId;
+use super::{Address, Memory, PAGE};
+use crate::real::pages;
+use rangemap::RangeSet;
+use std::ops::Range;
+
+/// A search in a larger mapping would take seconds, so its pages don't count. Sanitizers reserve terabytes.
+const LARGEST_MAPPING: u64 = 128 << 30;
+
+#[derive(Clone, Debug, Default)]
+pub(super) struct UsedPages {
+    pages: RangeSet<Address>,
+    bytes: u64,
+    /// The bytes that the space had from its parent when it was forked.
+    inherited: u64,
+}
+
+/// What a space uses, in bytes.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Usage {
+    pub(crate) all: u64,
+    /// The growth since its fork, which it cannot share with its parent.
+    pub(crate) added: u64,
+}
+
+impl UsedPages {
+    pub(super) fn contains(&self, page: Address) -> bool {
+        self.pages.contains(&page)
+    }
+
+    /// Returns the parts of `range` that were used.
+    pub(super) fn remove(&mut self, range: &Range<Address>) -> Vec<Range<Address>> {
+        let parts =
+            self.pages.overlapping(range).map(|part| part.start.max(range.start)..part.end.min(range.end));
+        let parts = Vec::from_iter(parts.filter(|part| !part.is_empty()));
+        for part in &parts {
+            self.bytes -= part.end - part.start;
+            self.pages.remove(part.clone());
+        }
+        parts
+    }
+
+    /// Follows a mapping that moves, and may change its size.
+    pub(super) fn relocate(&mut self, old: &Range<Address>, new: &Range<Address>) {
+        let parts = self.remove(old);
+        self.remove(new);
+        for part in parts {
+            self.add(part.start - old.start + new.start..(part.end - old.start + new.start).min(new.end));
+        }
+    }
+
+    pub(super) fn begin_child(&mut self) {
+        self.inherited = self.bytes;
+    }
+
+    fn add(&mut self, range: Range<Address>) {
+        if !range.is_empty() {
+            self.bytes += self.pages.gaps(&range).map(|gap| gap.end - gap.start).sum::<u64>();
+            self.pages.insert(range);
+        }
+    }
+}
+
+impl Memory {
+    /// Call it before the first program runs. Returns whether the real machine allows it.
+    pub(crate) fn track_usage(&mut self) -> bool {
+        self.tracks_usage =
+            PageTable::open().is_ok() && rustix::thread::disable_transparent_huge_pages(true).is_ok();
+        self.tracks_usage
+    }
+
+    /// For the current space, this is exact only after [`find_used_pages`](Self::find_used_pages).
+    pub(crate) fn usage(&self, id: SpaceId) -> Usage {
+        let used = &self.spaces[&id].layout.used;
+        Usage { all: used.bytes, added: used.bytes.saturating_sub(used.inherited) }
+    }
+
+    /// The most bytes that a search could add to the current space. This depends on the real machine.
+    pub(crate) fn most_unfound_bytes(&self) -> u64 {
+        self.space().faults_at_search.map_or(u64::MAX, |faults| (pages::fault_count() - faults) * PAGE)
+    }
+
+    pub(crate) fn find_used_pages(&mut self) {
+        if self.tracks_usage && 0 < self.most_unfound_bytes() {
+            self.find_used_pages_in(&(0..Address::MAX));
+            self.space_mut().faults_at_search = Some(pages::fault_count());
+        }
+    }
+
+    /// A search covers only writable mappings, so it must also come before one stops being writable.
+    pub(super) fn find_used_pages_in(&mut self, range: &Range<Address>) {
+        if !self.tracks_usage {
+            return;
+        }
+        let (layout, mut table) = (&mut self.space_mut().layout, None);
+        for (start, mapping) in layout.map.within(range) {
+            if !mapping.is_own() || mapping.file.is_some() || LARGEST_MAPPING < mapping.end - start {
+                continue;
+            }
+            let part = start.max(range.start)..mapping.end.min(range.end);
+            for gap in Vec::from_iter(layout.used.pages.gaps(&part)) {
+                let table =
+                    table.get_or_insert_with(|| PageTable::open().expect("it was opened at the start"));
+                let found = table.exclusive_pages(&gap).expect("a process can read its own page table");
+                for run in found.chunk_by(|page, next| page + PAGE == *next) {
+                    layout.used.add(run[0]..run[run.len() - 1] + PAGE);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,46 @@
+//! Amounts of memory, as system files and compose files write them.
+
+/// Each unit is 1,024 times the one before it.
+const UNITS: [&str; 5] = ["B", "KiB", "MiB", "GiB", "TiB"];
+
+/// The smallest `memory_limit`. A lower one is a number whose unit was forgotten.
+pub const LIMIT_MIN: u64 = 1 << 20;
+
+/// Returns the bytes of a text such as `512MiB` or `1.5g`. As in Docker, `m` and `MB` also mean MiB.
+pub fn parse(text: &str) -> Option<u64> {
+    let (number, unit) =
+        text.split_at(text.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(text.len()));
+    let unit = unit.trim_start();
+    let is_named = |name: &&str| {
+        [*name, &name.replace('i', ""), &name[..1]].iter().any(|form| form.eq_ignore_ascii_case(unit))
+    };
+    let power = if unit.is_empty() { 0 } else { UNITS.iter().position(is_named)? };
+    let bytes = number.parse::<f64>().ok()? * (1_u64 << (10 * power)) as f64;
+    (bytes < (1_u64 << 53) as f64).then_some(bytes as u64)
+}
+
+/// Uses the largest unit that gives a whole number.
+pub fn text(bytes: u64) -> String {
+    let power = (bytes.trailing_zeros() as usize / 10).min(UNITS.len() - 1);
+    format!("{}{}", bytes >> (10 * power), UNITS[power])
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_size_has_the_units_of_docker() {
+        for (written, shown) in [
+            ("52428800", "50MiB"),
+            ("50m", "50MiB"),
+            ("50 MB", "50MiB"),
+            ("1.5GiB", "1536MiB"),
+            ("2048k", "2MiB"),
+            ("50000001b", "50000001B"),
+        ] {
+            assert_eq!(super::parse(written).map(super::text).as_deref(), Some(shown));
+        }
+        for wrong in ["", "m", "-1", "5x", "1.2.3g", "1e9", "99999999999TiB"] {
+            assert_eq!(super::parse(wrong), None, "{wrong}");
+        }
+    }
+}
