@@ -84,6 +84,16 @@ fn explain<R: Replica>(run: &ServerSituation<'_, R>, host: &Host<R>) -> Explanat
     })
 }
 
+fn exit_after_disk_fault(fault: EndExcuse, is_supervised: bool) -> Exit {
+    match fault {
+        EndExcuse::DamagedDisk => Exit::OnDamagedDisk,
+        _ if is_supervised => Exit::Supervised,
+        EndExcuse::FailedSync => Exit::AfterFault(DiskFailure::Sync),
+        EndExcuse::FailedRead => Exit::AfterFault(DiskFailure::Read),
+        _ => Exit::AfterFault(DiskFailure::Full),
+    }
+}
+
 fn is_forbidden_crash<R: Replica>(run: &ServerSituation<'_, R>, end: &ProcessEnd) -> bool {
     end.kind == EndKind::Crash && !run.declaration.unchecked.names(rule::NO_CRASH_AFTER_FAULT)
 }
@@ -184,14 +194,7 @@ impl<R: Replica> ServerJudge<'_, R> {
                 return self.on_stopped(run, host, end).map(|()| Exit::Stopped);
             }
             (Explanation::Fault(fault), _) => {
-                let exit = match fault {
-                    EndExcuse::DamagedDisk => Exit::OnDamagedDisk,
-                    _ if is_supervised => Exit::Supervised,
-                    EndExcuse::FailedSync => Exit::AfterFault(DiskFailure::Sync),
-                    EndExcuse::FailedRead => Exit::AfterFault(DiskFailure::Read),
-                    _ => Exit::AfterFault(DiskFailure::Full),
-                };
-                (exit, Some(fault), Some(Excuse::DiskFault))
+                (exit_after_disk_fault(fault, is_supervised), Some(fault), Some(Excuse::DiskFault))
             }
             (_, Some((reason, excuse))) if is_supervised || unchecked.names(rule::SUPERVISED_NODE_EXITS) => {
                 (Exit::Supervised, Some(reason), Some(excuse))
