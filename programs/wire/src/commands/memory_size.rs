@@ -15,8 +15,11 @@ pub fn parse(text: &str) -> Option<u64> {
         [*name, &name.replace('i', ""), &name[..1]].iter().any(|form| form.eq_ignore_ascii_case(unit))
     };
     let power = if unit.is_empty() { 0 } else { UNITS.iter().position(is_named)? };
-    let bytes = number.parse::<f64>().ok()? * (1_u64 << (10 * power)) as f64;
-    (bytes < (1_u64 << 53) as f64).then_some(bytes as u64)
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    let digits = [whole, fraction].concat().parse::<u64>().ok()?;
+    let bytes = (u128::from(digits) << (10 * power)) / 10_u128.checked_pow(fraction.len() as u32)?;
+    // A larger number would not survive JSON.
+    (bytes < 1 << 53).then_some(bytes as u64)
 }
 
 /// Uses the largest unit that gives a whole number.
