@@ -84,20 +84,23 @@ fn meet_chore(run: &mut ServerRun<'_>, chore: &Chore, turn: u64) {
     update_everything(run);
     run.schedule.now = begin - run.updates(2);
     let length = chore.length + run.updates(6);
-    let (fault, ending, operations) = run.draw.of(&[
+    let mut faults = vec![
         ((FileFault::Crash, &POWER_LOSS, chore.operations), 4),
         ((FileFault::Kill, &KILL, chore.operations), 1),
         ((FileFault::FailSync, &POWER_LOSS, chore.syncs), 1),
-    ]);
-    let mut nodes = run.nodes_for(ending);
-    nodes.retain(|node| chore.nodes.contains(node) && !run.is_exempt(*node, fault.kind()));
-    let is_possible = run.system.supports(fault.kind()) && run.allows(ending) && 0 < operations;
-    if turn % 3 == 1 || !is_possible {
+    ];
+    faults.retain(|((fault, ending, operations), _)| {
+        run.system.supports(fault.kind()) && run.allows(ending) && 0 < *operations
+    });
+    if turn % 3 == 1 || faults.is_empty() {
         // An update may slip in between two steps of the chore.
         run.begin_for(&SLOW_DISK, &chore.nodes, length);
         run.load(Load::of(&[WriteNewKey], 16).over(length));
         return run.wait(run.election_timeouts(1));
     }
+    let (fault, ending, operations) = run.draw.of(&faults);
+    let mut nodes = run.nodes_for(ending);
+    nodes.retain(|node| chore.nodes.contains(node) && !run.is_exempt(*node, fault.kind()));
     let nth = run.draw.between(1, operations.into()) as u32;
     for node in &nodes {
         run.act(Action::FileFault { node: *node, fault, nth, counts_all: false, after_growth: false });

@@ -85,7 +85,7 @@ pub(crate) fn survey_aging(start: &ServerRun<'_>, surveyor: &Surveyor, round: u6
         }
         let mut chores = chores(&seen.events, ready);
         chores.retain(|chore| chore.at < ready + age);
-        Aging { age, is_cheap: seen.steps.saturating_sub(young.steps) <= 2 * CHEAP_STEPS, chores }
+        Aging { age, is_cheap: seen.steps.saturating_sub(young.steps) <= CHEAP_STEPS * 3 / 2, chores }
     })
 }
 

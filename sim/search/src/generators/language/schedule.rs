@@ -29,7 +29,6 @@ pub(crate) const FIRST_CLIENT: u32 = 10;
 /// All appends of a run may be open at once, and the search for their order takes time that is exponential in their number.
 const APPENDS_MAX: u32 = 6;
 
-#[derive(Clone)]
 pub struct Schedule<'a> {
     system: &'a Declaration,
     pub now: Span,
