@@ -1,6 +1,6 @@
 # Static programs start faster, and their runs depend on no library of the machine.
 CFLAGS = -O2 -g -static
-REQUIRED = -std=c11 -D_GNU_SOURCE -Wall -Wextra -Werror -Iruntime
+REQUIRED = -std=c23 -D_GNU_SOURCE -Wall -Wextra -Werror -Iruntime
 
 all: bin/raft bin/paxos bin/shards bin/client
 
