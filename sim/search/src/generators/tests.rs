@@ -176,7 +176,7 @@ fn our_raft_passes_its_mutants() {
 #[test]
 fn a_mutant_keeps_the_actions_of_its_parent_in_their_order_and_adds_more() {
     for seed in 0..40 {
-        let parent = MUTANTS.script(seed, &FULL_RAFT, &[]).finish("parent");
+        let parent = MUTANTS.script(seed, &FULL_RAFT).finish("parent");
         let mutant = MUTANTS.scenario(seed, &FULL_RAFT);
         let mut events = mutant.timeline.iter();
         assert!(parent.timeline.iter().all(|kept| events.any(|event| event == kept)), "seed {seed}");
