@@ -2,7 +2,8 @@
 
 use super::{BySerde, DecodeError, Encoding, PieceReader, Problem, StateEncoding};
 use alloc::vec::Vec;
-use core::{iter, mem};
+use core::iter;
+use postcard::DeserializerError;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -10,13 +11,13 @@ impl<T: Serialize + DeserializeOwned> Encoding for T {
     type Method = BySerde;
 
     fn encode(&self, out: &mut Vec<u8>) {
-        *out = postcard::to_extend(self, mem::take(out))
+        postcard::to_extend(self, out)
             .expect("commands, answers and states can be serialized, and do not use `#[serde(flatten)]`");
     }
 
     fn decode(bytes: &[u8]) -> Result<(Self, &[u8]), DecodeError> {
         postcard::take_from_bytes(bytes).map_err(|error| {
-            let is_short = error == postcard::Error::DeserializeUnexpectedEnd;
+            let is_short = matches!(error, DeserializerError::Decode(postcard::DecodeError::Pop(_)));
             DecodeError { offset: 0, problem: if is_short { Problem::Incomplete } else { Problem::Value } }
         })
     }

@@ -22,7 +22,7 @@ use std::sync::{Arc, Mutex};
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::client::WebPkiServerVerifier;
 use tokio_rustls::rustls::client::danger::ServerCertVerifier;
-use tokio_rustls::rustls::crypto::ring;
+use tokio_rustls::rustls::crypto::{CryptoProvider, ring};
 use tokio_rustls::rustls::server::WebPkiClientVerifier;
 use tokio_rustls::rustls::server::danger::ClientCertVerifier;
 use tokio_rustls::rustls::version::TLS13;
@@ -207,7 +207,7 @@ impl Credentials {
     fn acceptor(&self) -> Result<TlsAcceptor, TlsError> {
         let key = PrivateKeyDer::from_pem_slice(self.key.as_bytes());
         let key = key.map_err(|error| invalid("the private key")(&error))?;
-        let config = ServerConfig::builder_with_provider(Arc::new(ring::default_provider()))
+        let config = ServerConfig::builder_with_provider(provider())
             .with_protocol_versions(&[&TLS13])
             .map_err(|error| invalid("TLS 1.3")(&error))?
             .with_client_cert_verifier(self.verifier()?)
@@ -226,8 +226,7 @@ impl Credentials {
         self.verifier()?
             .verify_client_cert(own, intermediates, UnixTime::now())
             .map_err(|error| invalid(&format!("other servers and clients would reject it: {error}")))?;
-        let provider = Arc::new(ring::default_provider());
-        let callers = WebPkiServerVerifier::builder_with_provider(self.roots()?, provider).build();
+        let callers = WebPkiServerVerifier::builder_with_provider(self.roots()?, provider()).build();
         let callers = callers.map_err(|error| invalid(&error))?;
         for name in names {
             if !has_name(own, name) {
@@ -243,8 +242,7 @@ impl Credentials {
 
     /// Accepts certificates that the authority has signed.
     fn verifier(&self) -> Result<Arc<dyn ClientCertVerifier>, TlsError> {
-        let provider = Arc::new(ring::default_provider());
-        let verifier = WebPkiClientVerifier::builder_with_provider(self.roots()?, provider).build();
+        let verifier = WebPkiClientVerifier::builder_with_provider(self.roots()?, provider()).build();
         verifier.map_err(|error| invalid("the certificate of the authority")(&error))
     }
 
@@ -266,4 +264,12 @@ impl Credentials {
         let chain = chain.map_err(|error| invalid(&error))?;
         if chain.is_empty() { Err(invalid(&"the file contains none")) } else { Ok(chain) }
     }
+}
+
+#[expect(
+    deprecated,
+    reason = "aws-lc has post-quantum key exchange, but adds minutes of C to every first build"
+)]
+fn provider() -> Arc<CryptoProvider> {
+    Arc::new(ring::default_provider())
 }

@@ -56,7 +56,7 @@ async fn a_backup_shows_one_moment_after_all_acknowledged_writes() {
         client.execute(parse(&format!("SET {key} 0"))).await.expect("the server runs");
     }
     let writer = tokio::spawn(async move {
-        for number in 1.. {
+        for number in 1..=u64::MAX {
             for key in ["a", "b"] {
                 client.execute(parse(&format!("SET {key} {number}"))).await.expect("the server runs");
             }

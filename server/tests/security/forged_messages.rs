@@ -90,7 +90,7 @@ async fn recording_proxy(address: String) -> (String, RecordedBytes) {
     let recorded = RecordedBytes::default();
     let recording = Arc::clone(&recorded);
     tokio::spawn(async move {
-        for number in 0.. {
+        for number in 0..usize::MAX {
             let caller = listener.accept().await.expect("the listener does not fail").0;
             let (mut from_caller, mut to_caller) = caller.into_split();
             let server = TcpStream::connect(&address).await.expect("the server listens");

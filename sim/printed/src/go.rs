@@ -115,7 +115,8 @@ pub(super) fn stack_around_panic(lines: &[&str], at: usize) -> Option<Range<usiz
     }
     let start = at + 1 - stack_above(&lines[..=at]).len();
     let has_header = lines[..start].last().is_some_and(|line| begins_goroutine(line));
-    let frames_below = lines[at + 1..].chunks_exact(2).take_while(|frame| is_place(frame[1])).count();
+    let frames_below =
+        lines[at + 1..].as_chunks::<2>().0.iter().take_while(|frame| is_place(frame[1])).count();
     Some(start - usize::from(has_header)..at + 1 + 2 * frames_below)
 }
 
@@ -134,7 +135,7 @@ pub(super) fn begins_access(line: &str) -> bool {
 pub(super) fn site_of_race(lines: &[&str]) -> Option<Site> {
     let report = &lines[..lines.iter().position(|line| line.ends_with("==========")).unwrap_or(lines.len())];
     let own_place = |stack: &[&str]| {
-        let frames = || stack.chunks_exact(2).map_while(|frame| Some((frame, place_in(frame[1])?)));
+        let frames = || stack.as_chunks::<2>().0.iter().map_while(|frame| Some((frame, place_in(frame[1])?)));
         let own = frames().find(|(frame, _)| !is_library_call(frame[0]) && !is_in_package(frame[1]));
         own.or_else(|| frames().next()).map(|(_, place)| place)
     };

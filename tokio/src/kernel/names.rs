@@ -146,7 +146,8 @@ impl Kernel {
 
     fn resolve(&self, path: &Path) -> io::Result<Place> {
         let Some(path) = path.to_str().filter(|path| !path.contains('\0')) else { return fail(libc::EINVAL) };
-        let (file, ends_with_slash) = (Some(ROOT).filter(|_| !path.is_empty()), path.ends_with('/'));
+        let file = (!path.is_empty()).then_some(ROOT);
+        let ends_with_slash = path.ends_with('/');
         let mut place = Place { directories: vec![ROOT], name: None, file, ends_with_slash };
         place.existing()?;
         for name in path.split('/').filter(|name| !name.is_empty()) {

@@ -55,7 +55,7 @@ impl Kernel {
             self.step_unseen()
         } else {
             // A function that gdb calls returns to a breakpoint on the stack, which is not executable.
-            Some(trap).filter(|_| !fault.is_fetch() || !traps.breakpoints.contains(rip))
+            (!fault.is_fetch() || !traps.breakpoints.contains(rip)).then_some(trap)
         }
     }
 

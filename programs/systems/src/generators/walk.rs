@@ -367,7 +367,7 @@ impl Walk {
             (self.focus, self.minority) = (nodes[0], Some(run.begin(absence, &nodes[..1])));
             return;
         }
-        let stays = Some(self.focus).filter(|_| run.draw.happens(self.odds.focus_stays_in_quorum));
+        let stays = run.draw.happens(self.odds.focus_stays_in_quorum).then_some(self.focus);
         nodes.sort_shared_by_key(|node| (was_out.contains(node), Some(*node) == stays));
         nodes.truncate(if run.draw.happens(self.odds.all_together) { 0 } else { (nodes.len() - 1) / 2 });
         (self.quorum, self.minority) = (run.nodes_but(&nodes), Some(run.begin(absence, &nodes)));

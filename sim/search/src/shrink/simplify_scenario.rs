@@ -310,7 +310,7 @@ pub fn drop_nodes(search: &mut Search<'_>) {
 
 /// The scenario without the node `gone`. Higher numbers decrease by one.
 pub fn without_node(scenario: &Scenario, gone: u64) -> Option<Scenario> {
-    let moved = |node: u64| if node > gone { Some(node - 1) } else { Some(node).filter(|_| node < gone) };
+    let moved = |node: u64| if node > gone { Some(node - 1) } else { (node < gone).then_some(node) };
     let mut fewer = scenario.clone();
     let cluster = &mut fewer.cluster;
     if gone <= cluster.nodes {

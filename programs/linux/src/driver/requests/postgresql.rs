@@ -111,8 +111,7 @@ pub(super) fn parse(bytes: &[u8]) -> Parsed {
             }
             Message::CommandComplete(body) => completion = completed(body.tag().map_err(invalid)?),
             Message::ErrorResponse(body) => {
-                let [code, message, severity, translated_severity] =
-                    [b'C', b'M', b'V', b'S'].map(|name| field(&body, name));
+                let [code, message, severity, translated_severity] = b"CMVS".map(|name| field(&body, name));
                 let [code, message] = [code, message].map(Option::unwrap_or_default);
                 error = Some(ServerError { code, message, redirect: None });
                 if matches!(severity.or(translated_severity).as_deref(), Some("FATAL" | "PANIC")) {

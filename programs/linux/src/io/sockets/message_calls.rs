@@ -142,7 +142,7 @@ fn read_control(kernel: &mut Kernel, socket: &Socket, header: &Header) -> Result
         let body = rest.get(CONTROL_HEADER_SIZE..length).ok_or(Errno::INVAL)?;
         match (level, kind) {
             (libc::SOL_SOCKET, libc::SCM_RIGHTS) if socket.family == Family::Unix => {
-                for fd in body.chunks_exact(4) {
+                for fd in body.as_chunks::<4>().0 {
                     descriptions.push(any_description(kernel, pod_read_unaligned(fd))?);
                 }
             }

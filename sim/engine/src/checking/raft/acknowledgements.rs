@@ -38,7 +38,7 @@ impl Acknowledgements {
                 raise(&mut self.checked[position(to)], term, matching_prefix(&receiver.log, delivery));
             }
             Promise::Acknowledge { .. } if term < receiver.last_view.term => {
-                self.outdated = Some((from, term)).filter(|_| Term::ZERO < term);
+                self.outdated = (Term::ZERO < term).then_some((from, term));
             }
             Promise::Acknowledge { .. } => {
                 let received = &mut self.received[position(to)];

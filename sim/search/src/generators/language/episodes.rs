@@ -272,7 +272,7 @@ impl Script<'_> {
         let mut side = vec![self.leader];
         if !self.draw.one_in(4) {
             let mut room = (self.voters.len().saturating_sub(1) / 2).saturating_sub(1);
-            let victim = Some(self.victim).filter(|_| self.draw.one_in(2));
+            let victim = self.draw.one_in(2).then_some(self.victim);
             for node in victim.into_iter().chain(all.iter().copied()) {
                 let is_voter = self.voters.contains(&node);
                 if !side.contains(&node) && (!is_voter || 0 < room) {

@@ -51,7 +51,7 @@ impl<'a> Steps<'a> {
             }
             let Some(traced) = trace.get(line) else { break };
             (grouping.at, grouping.number, grouping.line) = (traced.at, traced.step, line);
-            match (recording.trace[line].event(), traced.node) {
+            match (traced.event(), traced.node) {
                 (Some(TraceEvent::End(text)), Some(node)) => {
                     grouping.node(node).end_texts.push(text);
                     continue;

@@ -32,7 +32,7 @@ fn field_or<'o, 'a>(
     let position = position.unwrap_or_else(|| {
         let range = Range::new(object.range.start, object.range.start + 1);
         let name = ObjectPropName::String(StringLit { value: name.into(), range });
-        object.properties.push(ObjectProp { name, value: default(range), range });
+        object.properties.push(ObjectProp { name, value: default(range) });
         object.properties.len() - 1
     });
     &mut object.properties[position].value

@@ -24,7 +24,7 @@ pub(super) fn expand(value: &mut Value<'_>, form: &SchemaNode) {
     let range = value.range();
     let object = |name: &str, value| {
         let name = ObjectPropName::String(StringLit { range, value: name.to_owned().into() });
-        Value::Object(Object { range, properties: vec![ObjectProp { range, name, value }] })
+        Value::Object(Object { range, properties: vec![ObjectProp { name, value }] })
     };
     *value = match (&form.kind, &*value) {
         (Kind::Choice(_), Value::StringLit(text)) => match form
@@ -68,13 +68,14 @@ fn expand_pause(value: &mut Value<'_>, form: &SchemaNode) {
         ("Action", length) => {
             let Some(pause) = position(properties, "pause") else { return };
             let length = length.map(|length| properties[length].clone());
-            let ObjectProp { name, value, range } = &mut properties[pause];
+            let range = properties[pause].range();
+            let ObjectProp { name, value } = &mut properties[pause];
             let named = |text: &'static str| {
                 ObjectPropName::String(StringLit { range: name.range(), value: text.into() })
             };
             if let Some(length) = length {
-                let node = ObjectProp { range: *range, name: named("node"), value: value.clone() };
-                *value = Value::Object(Object { range: *range, properties: vec![node, length] });
+                let node = ObjectProp { name: named("node"), value: value.clone() };
+                *value = Value::Object(Object { range, properties: vec![node, length] });
             }
             if value.as_object().is_some_and(|content| content.get("for").is_some()) {
                 *name = named("pause_for");

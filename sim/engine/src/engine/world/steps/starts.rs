@@ -92,7 +92,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             && self.founders.contains(host.id);
         if host.implies_snapshot && snapshot.is_none() {
             let of_empty_log = SnapshotFact { last: EntryId::ZERO, membership: &self.founders, data: 0 };
-            snapshot = Some(of_empty_log).filter(|_| !host.wiped);
+            snapshot = (!host.wiped).then_some(of_empty_log);
             host.view.snapshot = snapshot.map(|snapshot| snapshot.last);
         }
         let log = &self.buffers.log;
