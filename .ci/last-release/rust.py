@@ -50,6 +50,8 @@ class Compiler:
     def __init__(self, checkout: Path, messages: list[dict[str, Any]]) -> None:
         self.checkout = checkout
         self.libraries = {entry.partition("@")[0]: compiled_library(entry, messages) for entry in DEPENDENCIES}
+        # Cargo keeps each crate in a folder of its own.
+        self.folders = {Path(file).parent for message in messages for file in message.get("filenames", [])}
 
     def check(self, file: str, *, name: str = "checked", is_test: bool = False) -> list[str]:
         """Returns the errors, if there are any. Later calls can use a library under its `name`."""
@@ -58,7 +60,7 @@ class Compiler:
         command = ["rustc", str(self.checkout / file), "--edition=2024", "--cap-lints=allow", f"--crate-name={name}"]
         command += ["--test" if is_test else "--crate-type=lib", f"--emit=metadata={output}"]
         command += [f"--extern={other}={path}" for other, path in others.items()]
-        command += {f"-Ldependency={path.parent}" for path in others.values()}
+        command += [f"-Ldependency={folder}" for folder in self.folders | {self.checkout}]
         result = subprocess.run(command, cwd=ROOT, stderr=subprocess.PIPE, text=True, check=False)
         if result.returncode != 0:
             return [f"{file} does not compile:\n{result.stderr.replace(f'{self.checkout}/', '')}"]
