@@ -1,6 +1,6 @@
 module example.com/etcd
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/prometheus/client_golang v1.23.2

@@ -1,6 +1,6 @@
 module example.com/nutsdb
 
-go 1.26.0
+go 1.27
 
 require (
 	github.com/nutsdb/nutsdb v0.13.0

@@ -1,4 +1,4 @@
-//go:build go1.24 && seaworthy
+//go:build go1.27 && seaworthy
 
 package deterministic
 

@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Package deterministic runs nodes of ordinary Go in the simulator: with goroutines, channels, mutexes, sleeps, maps,
 // random numbers and package variables. Build the program with `seaworthy go build`.

@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Package lab runs a solution of the Raft lab of MIT 6.5840 (earlier 6.824). `seaworthy go lab` builds a program from it;
 // its names are no interface for other programs.

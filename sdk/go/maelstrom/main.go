@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Package maelstrom runs a solution for Maelstrom in the simulator. `seaworthy go maelstrom` builds it into that program.
 //

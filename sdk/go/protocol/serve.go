@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Package protocol is the lower interface of the SDK for a Raft: a node gets each line of the process protocol as a
 // value, and makes its outputs itself. That suits the adapter of a library that has its own timers and queues its

@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Package seaworthy runs the nodes of a replicated system in Seaworthy, a deterministic simulator.
 //

@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Package seaworthytest runs sweeps of Seaworthy in `go test`.
 package seaworthytest

@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Package server runs an unchanged server in Seaworthy, with its own sockets, files, clients and main function. Build
 // the program with `seaworthy go build`, on Linux.

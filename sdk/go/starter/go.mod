@@ -1,6 +1,6 @@
 module example.com/starters
 
-go 1.24
+go 1.27
 
 require seaworthy/go v0.0.0
 

@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 package tests
 
@@ -20,8 +20,8 @@ func TestEachFileThatUsersGetAsksForItsVersionOfGo(t *testing.T) {
 			if filepath.Ext(name) != ".go" || strings.HasPrefix(name, "starter/") || strings.Contains(name, "/_std/") {
 				continue
 			}
-			if text, err := os.ReadFile("../" + name); err != nil || !strings.HasPrefix(string(text), "//go:build go1.24") {
-				t.Errorf("%s does not begin with //go:build go1.24 (%v)", name, err)
+			if text, err := os.ReadFile("../" + name); err != nil || !strings.HasPrefix(string(text), "//go:build go1.27") {
+				t.Errorf("%s does not begin with //go:build go1.27 (%v)", name, err)
 			}
 		}
 	}

@@ -1,12 +1,10 @@
-//go:build go1.24
+//go:build go1.27
 
 package main
 
 import (
-	"go/version"
 	"os"
 	"path/filepath"
-	"runtime"
 	"strings"
 	"testing"
 
@@ -72,11 +70,6 @@ func TestMaelstromSolutions(t *testing.T) {
 			simulate(t, c.workload, c.bug, "sweep "+c.scenario).expect(1, "VIOLATION .*"+c.report)
 		})
 	}
-	t.Run("the go line selects the old timers", func(t *testing.T) {
-		if version.Compare(version.Lang(runtime.Version()), "go1.27") < 0 { // It has removed them.
-			simulate(t, "unique-ids", "old tick", "run burst").expect(1, "the old tick is still there")
-		}
-	})
 	// The runtime and the kit of 0.1.2 have found and shrunk these failures.
 	for _, c := range []struct{ workload, bug, report string }{
 		{"unique-ids", "reads after unlock", "facts_agree"},

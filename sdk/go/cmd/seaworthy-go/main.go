@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Command seaworthy-go is `seaworthy go`. The program seaworthy builds and runs it, with these variables:
 //

@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 package main
 
@@ -108,9 +108,9 @@ func TestWrongUsageIsExplained(t *testing.T) {
 }
 
 func TestAnUnknownVersionOfGoIsNamed(t *testing.T) {
-	for _, version := range []string{"go1.24.9", "go1.28rc1"} {
+	for _, version := range []string{"go1.26.3", "go1.28rc1"} {
 		t.Setenv("PATH", folderWith(t, map[string]string{"go": "#!/bin/sh\necho " + version}))
-		tool(t, "", "build").expect(2, version+": it works with Go 1.25 to 1.27")
+		tool(t, "", "build").expect(2, version+": it works with Go 1.27")
 	}
 }
 

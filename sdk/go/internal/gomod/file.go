@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 package gomod
 
@@ -23,7 +23,7 @@ type File struct {
 // Version is a module. One that replaces another and has no version is a folder.
 type Version struct{ Path, Version string }
 
-// The JSON of `go work edit` lacks these settings, and so does that of `go mod edit` in Go 1.25.
+// The JSON of `go work edit` lacks these settings.
 var godebugSetting = regexp.MustCompile(`(?m)^[ \t]*(?:godebug[ \t]+)?(\w+=[\w.+-]+)`)
 
 // Read takes an absolute path. It makes the folders of replacements absolute.

@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Package gomod finds the Go module that a folder belongs to.
 package gomod

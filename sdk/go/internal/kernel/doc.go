@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Package kernel is a small Linux for one start of one host. It answers the system calls of the process, and turns them
 // into the calls of the protocol of servers. The simulator has TCP and the disk; the kernel has what a process can see

@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Package overlay builds a program with the deterministic runtime. It changes the standard library and the user's
 // packages only for the compiler, with `go build -overlay`.

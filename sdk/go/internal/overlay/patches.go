@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 package overlay
 
@@ -7,29 +7,27 @@ import (
 	"strings"
 )
 
-// The minor versions of Go 1 for which the patches are tested.
-const oldestGo, newestGo = 25, 27
+// The version of Go for which the patches are written.
+const supportedGo = "1.27"
 
 // A patch changes a file of the standard library, and keeps the numbers of its lines.
 type patch struct {
-	// Paths below GOROOT/src, separated by spaces. The first file that has the text is changed.
-	files string
+	// A path below GOROOT/src.
+	file string
 	// edit returns its argument if that lacks the text old.
 	edit func(text string) string
 	old  string
-	// The last minor version of Go that needs the patch, or 0.
-	lastGo int
 }
 
 // replace changes each occurrence.
-func replace(files, old, new string) patch {
-	return patch{files: files, old: old, edit: func(text string) string { return strings.ReplaceAll(text, old, new) }}
+func replace(file, old, new string) patch {
+	return patch{file: file, old: old, edit: func(text string) string { return strings.ReplaceAll(text, old, new) }}
 }
 
 // prepend puts code at the start of a function.
-func prepend(files, function, code string) patch {
+func prepend(file, function, code string) patch {
 	old := "\nfunc " + function + "("
-	return patch{files: files, old: old, edit: func(text string) string {
+	return patch{file: file, old: old, edit: func(text string) string {
 		before, after, isFound := strings.Cut(text, old)
 		if !isFound {
 			return text
@@ -40,16 +38,11 @@ func prepend(files, function, code string) patch {
 
 // preemptAt begins methods with a preemption point. Types and names are regular expressions. The directive takes the
 // place of the line above the method, which is empty or a comment.
-func preemptAt(files, types, names string) patch {
+func preemptAt(file, types, names string) patch {
 	method := regexp.MustCompile(`(?m)^(?://.*)?\n(func \(\w+ \*(?:` + types + `)\) (?:` + names + `)\(.*? \{)`)
-	return patch{files: files, old: names, edit: func(text string) string {
+	return patch{file: file, old: names, edit: func(text string) string {
 		return method.ReplaceAllString(text, "//go:noinline\n$1 "+preemptionPoint+";")
 	}}
-}
-
-func (p patch) until(lastGo int) patch {
-	p.lastGo = lastGo
-	return p
 }
 
 // inBubble runs the code with the variable host. See patchImports for the packages that a patch can name.
@@ -98,7 +91,7 @@ var patches = []patch{
 	replace("runtime/time.go", "t.rand = cheaprand()", "t.rand = uint32(bubbleRand())"),
 	replace("math/rand/rand.go", realRandom, seededRandom),
 	replace("math/rand/v2/rand.go", realRandom, seededRandom),
-	replace("hash/maphash/maphash_runtime.go hash/maphash/maphash.go", realRandom, seededRandom),
+	replace("hash/maphash/maphash.go", realRandom, seededRandom),
 	replace("os/tempfile.go", realRandom, seededRandom),
 	replace("net/dnsclient.go", realRandom, seededRandom),
 	prepend("runtime/rand.go", "legacy_fastrand", "if true { return uint32(bubbleRand()) }"),
@@ -110,20 +103,15 @@ var patches = []patch{
 
 	// The layout of a map cannot come from the seed: caches make maps only in the first run of a process. The host
 	// chooses where each range starts.
-	replace("runtime/alg.go internal/runtime/maps/runtime_alg.go", "bootstrapRand()", "0x9e3779b97f4a7c15 * uint64(i+1)"),
+	replace("internal/runtime/maps/runtime_alg.go", "bootstrapRand()", "0x9e3779b97f4a7c15 * uint64(i+1)"),
 	prepend("runtime/rand.go", "rand", "if true { return 0 }"),
-	replace("runtime/map_swiss.go runtime/map.go", startRange, startInOrder),
-	replace("reflect/map_swiss.go reflect/map.go", startRange, startInOrder),
+	replace("runtime/map.go", startRange, startInOrder),
+	replace("reflect/map.go", startRange, startInOrder),
 	replace("internal/runtime/maps/table.go", "func (it *Iter) Initialized(",
 		"func (it *Iter) StartAt(n uint64) { it.entryOffset, it.dirOffset = n, n>>32 }; func (it *Iter) Initialized("),
 	prepend("internal/sync/hashtriemap.go", "(ht *HashTrieMap[K, V]) iter",
 		"order := int(bubbles.BubbleMapOrder(bubbleSys.GetCallerPC()) % nChildren)"),
 	replace("internal/sync/hashtriemap.go", "n := i.children[j].Load()", "n := i.children[j^order].Load()"),
-
-	// Below "go 1.23" in go.mod, Stop and Reset leave an old tick in the channel. With the value 2, the runtime does that
-	// itself, and so still knows whether a goroutine waits for the timer.
-	replace("time/sleep.go", `asynctimerchan.Value() == "1"`, `asynctimerchan.Value() == "1" && false`).until(26),
-	prepend("runtime/time.go", "(t *timer) maybeRunAsync", "if t.isFake { bubbleRunIfDue(t); return }").until(26),
 
 	// Scheduling points. _std/sync has the methods that are renamed here.
 	replace("sync/mutex.go", "Mutex) Lock()", "Mutex) lock()"),
@@ -149,7 +137,7 @@ var patches = []patch{
 	// Preemption points. The compiler replaces the functions of sync/atomic, which therefore get twins.
 	preemptAt("sync/atomic/type.go", `\w+|Pointer\[T\]`, `[A-Z]\w*`),
 	preemptAt("sync/atomic/value.go", "Value", `[A-Z]\w*`),
-	preemptAt("sync/hashtriemap.go sync/map.go", "Map", `[A-Z]\w*`),
+	preemptAt("sync/map.go", "Map", `[A-Z]\w*`),
 	preemptAt("sync/mutex.go", "Mutex", "TryLock"),
 	preemptAt("sync/rwmutex.go", "RWMutex", "TryLock|TryRLock"),
 	preemptAt("sync/cond.go", "Cond", "Signal|Broadcast"),

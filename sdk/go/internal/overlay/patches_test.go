@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 package overlay
 
@@ -21,7 +21,7 @@ func TestEachSystemCompilesWhatIsPatched(t *testing.T) {
 		context.GOOS = system
 		isCompiled := map[string]bool{}
 		for _, p := range patches {
-			what := filepath.Dir(strings.Fields(p.files)[0]) + ": " + strings.TrimSpace(p.old)
+			what := filepath.Dir(p.file) + ": " + strings.TrimSpace(p.old)
 			changed := files{}
 			changed.apply(root, p)
 			for path := range changed {

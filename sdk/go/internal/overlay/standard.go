@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 package overlay
 
@@ -34,12 +34,9 @@ func (f files) changeStandardLibrary(tools toolchain) error {
 	// Go's cache would mix files that were compiled in several installations, and reports tell the standard library by its path.
 	f[filepath.Join(root, "runtime/bubble.go")] += fmt.Sprintf("// %q\n", root)
 	for _, p := range slices.Concat(patches, serverPatches) {
-		if p.lastGo != 0 && p.lastGo < tools.minor {
-			continue
-		}
 		if !f.apply(root, p) {
-			return fmt.Errorf("the standard library of %s differs from the known ones: %s lacks %q",
-				tools.version, p.files, strings.TrimSpace(p.old))
+			return fmt.Errorf("the standard library of %s differs from the known one: %s lacks %q",
+				tools.version, p.file, strings.TrimSpace(p.old))
 		}
 	}
 	return nil
@@ -51,28 +48,25 @@ var patchImports = [][2]string{{"bubbles", "runtime"}, {"bubbleSys", "internal/r
 var packageClause = regexp.MustCompile(`(?m)^package \w+`)
 
 func (f files) apply(root string, p patch) bool {
-	for name := range strings.FieldsSeq(p.files) {
-		path := filepath.Join(root, name)
-		text, err := f.read(path)
-		edited := p.edit(text)
-		if err != nil || edited == text {
-			continue
-		}
-		if strings.HasPrefix(name, "runtime/") {
-			edited = strings.ReplaceAll(edited, "bubbles.", "")
-		}
-		for _, imported := range patchImports {
-			declaration := fmt.Sprintf("; import %s %q", imported[0], imported[1])
-			// A comment of the file can have the name too.
-			isUsed := strings.Count(edited, imported[0]+".") > strings.Count(text, imported[0]+".")
-			if isUsed && !strings.Contains(edited, declaration) {
-				edited = packageClause.ReplaceAllString(edited, "$0"+declaration)
-			}
-		}
-		f[path] = edited
-		return true
+	path := filepath.Join(root, p.file)
+	text, err := f.read(path)
+	edited := p.edit(text)
+	if err != nil || edited == text {
+		return false
 	}
-	return false
+	if strings.HasPrefix(p.file, "runtime/") {
+		edited = strings.ReplaceAll(edited, "bubbles.", "")
+	}
+	for _, imported := range patchImports {
+		declaration := fmt.Sprintf("; import %s %q", imported[0], imported[1])
+		// A comment of the file can have the name too.
+		isUsed := strings.Count(edited, imported[0]+".") > strings.Count(text, imported[0]+".")
+		if isUsed && !strings.Contains(edited, declaration) {
+			edited = packageClause.ReplaceAllString(edited, "$0"+declaration)
+		}
+	}
+	f[path] = edited
+	return true
 }
 
 // files has the text that the compiler sees for a path.

@@ -1,10 +1,11 @@
-//go:build go1.24
+//go:build go1.27
 
 package overlay
 
 import (
 	"errors"
 	"fmt"
+	"go/version"
 	"hash/fnv"
 	"io/fs"
 	"os"
@@ -16,7 +17,6 @@ import (
 // toolchain is a Go whose runtime can be made deterministic.
 type toolchain struct {
 	version, root, moduleCache string
-	minor                      int
 }
 
 // findToolchain returns the Go that the command `go` uses in a folder.
@@ -29,9 +29,11 @@ func findToolchain(folder string) (toolchain, error) {
 	}
 	lines := append(strings.Split(string(output), "\n"), "", "")
 	t := toolchain{version: lines[0], root: lines[1], moduleCache: lines[2]}
-	if _, err := fmt.Sscanf(t.version, "go1.%d", &t.minor); err != nil || t.minor < oldestGo || newestGo < t.minor {
-		return t, fmt.Errorf("the deterministic runtime does not know %s: it works with Go 1.%d to 1.%d. "+
-			"With GOTOOLCHAIN=go1.%[3]d.0, Go downloads such a version", t.version, oldestGo, newestGo)
+	// Experiments, or a vendor's name, can follow the version after a space.
+	release, _, _ := strings.Cut(t.version, " ")
+	if version.Lang(release) != "go"+supportedGo {
+		return t, fmt.Errorf("the deterministic runtime does not know %s: it works with Go %s. "+
+			"With GOTOOLCHAIN=go%[2]s.0, Go downloads that version", t.version, supportedGo)
 	}
 	if !t.isInModuleCache(t.root) {
 		return t, nil

@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Command scripted is the scripted node that sdk/conformance/README.md describes. Its argument is "raft" or "other".
 package main

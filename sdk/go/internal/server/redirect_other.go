@@ -1,4 +1,4 @@
-//go:build go1.24 && !linux
+//go:build go1.27 && !linux
 
 package server
 

@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Package server is the loop that answers the lines of the simulator: hello, batches, the life of nodes, and errors.
 package server

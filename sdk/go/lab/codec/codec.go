@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Package codec stands in for the course's labgob, and for encoding/gob. It keeps and drops the same data, but is much
 // faster for short streams, and its output is text for reports:

@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Package settings has what `seaworthy go lab` and the program of a solution tell each other, as JSON.
 package settings

@@ -1,4 +1,4 @@
-//go:build go1.24
+//go:build go1.27
 
 // Package source copies a solution of the lab into a module that builds it with the stand-ins of the kit.
 package source

@@ -1,6 +1,6 @@
 module example.com/my-protocol
 
-go 1.25
+go 1.27
 
 require seaworthy/go v0.0.0
 

@@ -101,12 +101,6 @@ func uniqueIDs() {
 		case "same seed":
 			rand.Seed(time.Now().Unix())
 			own = rand.Int()
-		case "old tick":
-			timer := time.NewTimer(time.Millisecond)
-			time.Sleep(2 * time.Millisecond)
-			if timer.Reset(time.Hour); len(timer.C) > 0 {
-				panic("the old tick is still there")
-			}
 		case "other service":
 			return node.Send("lin-tso", fields{"type": "ts"})
 		}

@@ -119,14 +119,6 @@ func (b *Bubble) findFirstAwaited(position int) {
 	}
 }
 
-// bubbleRunIfDue replaces maybeRunAsync. The timer is locked before and after.
-func bubbleRunIfDue(t *timer) {
-	if b := runningBubble; b != nil && t.state&timerHeaped == 0 && t.isChan && 0 < t.when && t.when <= b.group.now {
-		systemstack(func() { t.unlockAndRun(b.group.now, &b.group) })
-		t.lock()
-	}
-}
-
 // Halt is called by a goroutine of the bubble. It does not return, and no other goroutine of the bubble runs again.
 func (b *Bubble) Halt() {
 	b.haltedBy = getg()
