@@ -11,12 +11,12 @@
     <dependency>
       <groupId>com.palantir.javaformat</groupId>
       <artifactId>palantir-java-format</artifactId>
-      <version>2.50.0</version>
+      <version>2.103.0</version>
     </dependency>
     <dependency>
       <groupId>org.junit.platform</groupId>
       <artifactId>junit-platform-console-standalone</artifactId>
-      <version>1.13.4</version>
+      <version>6.1.3</version>
     </dependency>
   </dependencies>
 </project>

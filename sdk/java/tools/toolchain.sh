@@ -13,29 +13,16 @@ java_target=${java_sdk%/sdk/java}/target
 java_output=$java_target/java/${PWD##*/}
 java_cache=${XDG_CACHE_HOME:-$HOME/.cache}/seaworthy
 short_lived=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1)
-if [[ -x $java_cache/java-17/bin/mvn ]]; then
-    export JAVA_HOME=$java_cache/java-17/lib/jvm
-    PATH=$java_cache/java-17/bin:$PATH
-fi
-
-has_java() {
-    command -v mvn >/dev/null && command -v javac >/dev/null &&
-        [[ $(java --full-version 2>/dev/null) =~ \ ([0-9]+) ]] && ((BASH_REMATCH[1] >= 17))
-}
 
 require_java() {
-    has_java && return
-    echo "JDK 17 or Maven is missing; install them, or install micromamba and run findings/adapters/${PWD##*/}/install" >&2
+    command -v mvn >/dev/null && command -v javac >/dev/null &&
+        [[ $(java --full-version 2>/dev/null) =~ \ ([0-9]+) ]] && ((BASH_REMATCH[1] >= 25)) && return
+    echo "JDK 25 or Maven is missing; install them" >&2
     exit 77
 }
 
 install_java_and_jars() {
-    local installer folder prefix=$java_cache/java-17
-    if ! has_java && installer=$(command -v micromamba || command -v conda); then
-        "$installer" create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge openjdk=17 maven
-        export JAVA_HOME=$prefix/lib/jvm
-        PATH=$prefix/bin:$PATH
-    fi
+    local folder
     require_java
     for folder in "$java_sdk" "$java_sdk/tools" .; do
         jars_of "$folder" >/dev/null
@@ -50,7 +37,7 @@ jars_of() {
         mkdir -p "$java_cache/jars"
         draft=$(mktemp -d "$jars.XXXXXX")
         MAVEN_OPTS="${MAVEN_OPTS:-} -XX:TieredStopAtLevel=1" mvn --batch-mode --quiet --file "$1/pom.xml" \
-            org.apache.maven.plugins:maven-dependency-plugin:3.8.1:copy-dependencies \
+            org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies \
             -DincludeScope=runtime -DoutputDirectory="$draft" >&2 || return
         mv "$draft" "$jars"
     fi
@@ -65,7 +52,7 @@ compile() {
     stamp=$path$(find "$@" "$java_sdk/src/main" src/main -name '*.java' -exec cksum {} + | sort | cksum)
     [[ ! -f $output/stamp || $(<"$output/stamp") != "$stamp" ]] || return 0
     rm -rf "$output"
-    javac "${short_lived[@]/#/-J}" --release 17 -encoding UTF-8 -g -proc:none -Xlint:all -Werror \
+    javac "${short_lived[@]/#/-J}" --release 25 -g -Xlint:all -Werror \
         -d "$output" -cp "$path" "${sources[@]}"
     echo "$stamp" >"$output/stamp"
 }
@@ -120,7 +107,7 @@ check_format() {
     tools=$(jars_of "$java_sdk/tools")
     mapfile -t sources < <(find . -name '*.java' -not -path '*/target/*')
     [[ ${FORMAT:-} != fix ]] || mode=(--replace)
-    java "${short_lived[@]}" -Dfile.encoding=UTF-8 -cp "$tools/*" \
+    java "${short_lived[@]}" -cp "$tools/*" \
         --add-exports=jdk.compiler/com.sun.tools.javac.{api,code,file,main,parser,tree,util}=ALL-UNNAMED \
         com.palantir.javaformat.java.Main --palantir --skip-reflowing-long-strings "${mode[@]}" "${sources[@]}" &&
         return

@@ -9,6 +9,7 @@ import java.io.PrintStream;
 import java.lang.reflect.Field;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -40,7 +41,6 @@ final class Jvm {
             "-XX:+UnlockExperimentalVMOptions",
             "-XX:hashCode=2",
             "-XX:-OmitStackTraceInFastThrow",
-            "-Dfile.encoding=UTF-8",
             "-Duser.timezone=UTC",
             "-Duser.language=en",
             "-Duser.country=US",
@@ -60,13 +60,36 @@ final class Jvm {
     /** Calls the main class in the first argument, whose static fields then already see a prepared JVM. */
     public static void main(String[] arguments) throws Throwable {
         prepare();
-        Method main = Class.forName(arguments[0]).getMethod("main", String[].class);
+        Method main = mainOf(Class.forName(arguments[0]));
         main.setAccessible(true);
         try {
-            main.invoke(null, (Object) Arrays.copyOfRange(arguments, 1, arguments.length));
+            if (main.getParameterCount() == 0) {
+                main.invoke(null);
+            } else {
+                main.invoke(null, (Object) Arrays.copyOfRange(arguments, 1, arguments.length));
+            }
         } catch (InvocationTargetException error) {
             throw error.getCause();
         }
+    }
+
+    /** As for the command {@code java}, it need not be public, and one with arguments comes before one without. */
+    static Method mainOf(Class<?> mainClass) {
+        for (Class<?>[] parameters : new Class<?>[][] {{String[].class}, {}}) {
+            for (Class<?> type = mainClass; type != null; type = type.getSuperclass()) {
+                for (Method method : type.getDeclaredMethods()) {
+                    if (isStaticMain(method) && Arrays.equals(method.getParameterTypes(), parameters)) {
+                        return method;
+                    }
+                }
+            }
+        }
+        throw new IllegalArgumentException(mainClass.getName() + " needs a static main that calls Seaworthy.serve");
+    }
+
+    private static boolean isStaticMain(Method method) {
+        int modifiers = method.getModifiers();
+        return method.getName().equals("main") && Modifier.isStatic(modifiers) && !Modifier.isPrivate(modifiers);
     }
 
     static boolean hasOptions() {

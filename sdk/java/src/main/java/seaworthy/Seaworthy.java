@@ -36,8 +36,7 @@ public final class Seaworthy {
         } catch (IOException error) {
             throw new UncheckedIOException(error);
         } catch (ReflectiveOperationException error) {
-            throw new IllegalStateException(
-                    "Seaworthy cannot make this JVM deterministic: use OpenJDK 17 to 25", error);
+            throw new IllegalStateException("Seaworthy cannot make this JVM deterministic: use OpenJDK 25", error);
         }
         // A library's thread must not keep the process alive.
         System.exit(0);

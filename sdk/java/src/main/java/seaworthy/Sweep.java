@@ -39,11 +39,7 @@ public final class Sweep {
 
     /** A sweep of the system that the {@code main} of this class serves, given these arguments. */
     public static Sweep of(Class<?> mainClass, String... arguments) {
-        try {
-            mainClass.getMethod("main", String[].class);
-        } catch (NoSuchMethodException error) {
-            throw new IllegalArgumentException(mainClass.getName() + " needs a public main that calls Seaworthy.serve");
-        }
+        Jvm.mainOf(mainClass);
         return new Sweep(mainClass, List.of(arguments));
     }
 

@@ -106,9 +106,8 @@ public final class ScriptedNode {
         Duration time = Duration.of(action.number, ChronoUnit.MICROS);
         switch (verb) {
             case "send" -> node.send(sender, text).with("value", action.value);
-            case "send_early" -> node.send(sender, text)
-                    .with("value", action.value)
-                    .early();
+            case "send_early" ->
+                node.send(sender, text).with("value", action.value).early();
             case "send_and_change" -> {
                 record A(int[] value) {}
                 int[] numbers = {1};
@@ -179,9 +178,10 @@ public final class ScriptedNode {
                 case "write" -> write(text, value);
                 case "write_with_text" -> write(text, value, "a text");
                 case "reply" -> reply(number, value);
-                case "reply_early_with_versions" -> reply(number, value)
-                        .versions(Map.of("a", 1, "b", List.of(2, 3)))
-                        .early();
+                case "reply_early_with_versions" ->
+                    reply(number, value)
+                            .versions(Map.of("a", 1, "b", List.of(2, 3)))
+                            .early();
                 case "refuse" -> {
                     refuse(number);
                     refuse(number + 1, 3);

@@ -41,8 +41,9 @@ public final class TrapNode extends Node {
     private TrapNode(Start start) throws Exception {
         super(start);
         switch (start.role()) {
-            case "immutable" -> showValue(
-                    List.of(STATIC_ORDER, Set.of(1, 2), Map.of(1, 0, 2, 0, 3, 0).keySet()));
+            case "immutable" ->
+                showValue(List.of(
+                        STATIC_ORDER, Set.of(1, 2), Map.of(1, 0, 2, 0, 3, 0).keySet()));
             case "identity" -> showValue(new HashSet<>(List.of(TimeUnit.values())) + " " + new Object());
             case "math" -> showValue(Math.random());
             case "thread-local" -> showValue(ThreadLocalRandom.current().nextInt());
@@ -51,8 +52,8 @@ public final class TrapNode extends Node {
                 Collections.shuffle(numbers);
                 showValue(numbers);
             }
-            case "place" -> showValue(
-                    java.time.ZoneId.systemDefault() + " " + Locale.getDefault() + " " + clock().instant());
+            case "place" ->
+                showValue(java.time.ZoneId.systemDefault() + " " + Locale.getDefault() + " " + clock().instant());
             case "tasks" -> {
                 executor().execute(() -> {
                     executor().execute(() -> note("c"));
@@ -61,9 +62,10 @@ public final class TrapNode extends Node {
                 note("a");
                 after(ChronoUnit.FOREVER.getDuration(), () -> note("never"));
             }
-            case "thread" -> CompletableFuture.runAsync(() -> note("a"), task -> new Thread(task).start())
-                    .exceptionally(error -> null)
-                    .join();
+            case "thread" ->
+                CompletableFuture.runAsync(() -> note("a"), task -> new Thread(task).start())
+                        .exceptionally(error -> null)
+                        .join();
             case "assert" -> {
                 assert id() == 0;
             }

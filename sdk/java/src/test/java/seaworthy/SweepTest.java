@@ -72,6 +72,21 @@ class SweepTest {
         assertThrows(IllegalArgumentException.class, () -> Sweep.of(String.class));
     }
 
+    @Test
+    void aMainNeedsNoArgumentsAndNeedNotBePublic() {
+        Sweep.of(ShortMain.class)
+                .scenarios("swarm")
+                .seeds(1)
+                .options("--jobs=1")
+                .run();
+    }
+
+    static final class ShortMain {
+        static void main() {
+            AgreeingNode.main(new String[0]);
+        }
+    }
+
     private static Sweep sweep() {
         return Sweep.of(AgreeingNode.class);
     }

@@ -20,7 +20,7 @@ public final class Replica extends Node {
 
     private final Map<String, Long> counts;
 
-    public static void main(String[] arguments) {
+    static void main() {
         Hello hello = new Hello("my-protocol")
                 .guarantee(Hello.Guarantee.CONVERGENCE)
                 .commands(Map.of("type", "add", "amount", "$small"), Map.of("type", "read"))

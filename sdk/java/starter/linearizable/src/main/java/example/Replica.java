@@ -35,7 +35,7 @@ public final class Replica extends Node {
     private final Map<Integer, Long> waiting = new TreeMap<>();
     private int applied;
 
-    public static void main(String[] arguments) {
+    static void main() {
         Hello hello = new Hello("my-protocol").guarantee(Hello.Guarantee.LINEARIZABILITY);
         Seaworthy.serve(hello, Replica::new);
     }
