@@ -62,4 +62,4 @@ class Host {
   }
 }
 
-module.exports = { Host };
+exports.Host = Host;

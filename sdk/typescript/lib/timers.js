@@ -69,4 +69,5 @@ class TimerQueue {
   }
 }
 
-module.exports = { Timer, TimerQueue };
+exports.Timer = Timer;
+exports.TimerQueue = TimerQueue;

@@ -1,11 +1,10 @@
-// Simulates the protocol. A failure prints a report and the commands to replay, shrink and keep it. Those commands run
-// the compiled node, so run `npm run build` after an edit.
+// Simulates the protocol. A failure prints a report and the commands to replay, shrink and keep it.
 
 import { existsSync } from "node:fs";
 import { test } from "node:test";
 import { sweep } from "seaworthy-sim/testing";
 
-const node = new URL("node.js", import.meta.url);
+const node = new URL("node.ts", import.meta.url);
 const regressions = new URL("../scenarios/regressions", import.meta.url);
 
 test("survives faults", () => sweep(node));
