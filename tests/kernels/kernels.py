@@ -74,7 +74,7 @@ def _go(seaworthy: Path, work: Path) -> Kernel:
 
 
 def _asyncio(seaworthy: Path, _: Path) -> Kernel:
-    interpreter = [os.environ.get("SEAWORTHY_PYTHON", sys.executable), "-S", HERE / "python/interpreter.py"]
+    interpreter = [sys.executable, "-S", HERE / "python/interpreter.py"]
 
     def simulate(folders: list[Path]) -> list[Run]:
         """The launcher takes longer than ten runs. So all share one, and each injects its folder's name as a bug."""

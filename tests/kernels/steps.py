@@ -1,7 +1,5 @@
 """The language of behaviours. A behaviour calls the methods of one or two nodes, which only record its steps."""
 
-from __future__ import annotations
-
 import inspect
 from collections.abc import Callable
 from dataclasses import dataclass, field

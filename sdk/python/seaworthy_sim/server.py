@@ -1,7 +1,5 @@
 """The loop that answers the lines of the simulator."""
 
-from __future__ import annotations
-
 import json
 import os
 import random

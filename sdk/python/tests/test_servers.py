@@ -1,4 +1,4 @@
-"""Servers on asyncio. They run on the Python that the variable SEAWORTHY_PYTHON names, or else on this one."""
+"""Servers on asyncio."""
 
 import json
 import os
@@ -12,7 +12,6 @@ from pathlib import Path
 import pytest
 
 HERE = Path(__file__).parent
-PYTHON = os.environ.get("SEAWORTHY_PYTHON", sys.executable)
 RESTART = {"restart": [1]}
 WALL_CLOCK_BACK = {"wall_clock_back": {"node": 1, "by": "5s"}}
 
@@ -27,7 +26,7 @@ def simulate(program, *arguments, timeline=(), command=("run", "--trace"), **fie
     events = [{"at": f"{200 * number}ms", "do": action} for number, action in enumerate(timeline, 1)]
     scenario = {"name": "test", "claim": "It runs.", "duration": "1200ms", "cluster": {"nodes": 3}, "timeline": events}
     Path("test.json").write_text(json.dumps(scenario | {"liveness": {"within": "1s"}} | fields))
-    system = shlex.join(map(str, [PYTHON, HERE / "servers" / program, *arguments]))
+    system = shlex.join(map(str, [sys.executable, HERE / "servers" / program, *arguments]))
     words = [os.environ["SEAWORTHY"], "--system", system, *command, "test.json"]
     result = subprocess.run(words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     return result.returncode, " ".join(result.stdout.split())

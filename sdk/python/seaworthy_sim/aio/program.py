@@ -1,7 +1,5 @@
 """The function `serve`, in the process that the simulator starts first and in those of hosts."""
 
-from __future__ import annotations
-
 import json
 import os
 import sys

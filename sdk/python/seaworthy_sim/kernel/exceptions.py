@@ -27,7 +27,7 @@ def fail_if_bug(error: BaseException) -> None:
     """A correct server may leave it to its runtime to log that a connection has broken or that a peer is slow."""
     import asyncio
 
-    faults = (OSError, EOFError, asyncio.TimeoutError, asyncio.CancelledError)
+    faults = (OSError, EOFError, asyncio.CancelledError)
     for member in _members(error):
         if not isinstance(member, faults):
             fail(member)

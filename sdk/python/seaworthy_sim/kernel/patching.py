@@ -25,7 +25,7 @@ def assign_in_builtin_type(builtin: type, **values: object) -> None:
     """For a type that refuses new attributes. A subclass would not do, since C code makes instances of the original."""
     (attributes,) = gc.get_referents(vars(builtin))
     attributes.update(values)
-    getattr(sys, "_clear_internal_caches" if sys.version_info >= (3, 13) else "_clear_type_cache")()
+    sys._clear_internal_caches()
 
 
 def remove(module: object, *names: str) -> None:

@@ -94,7 +94,7 @@ class Store:
     async def offer(self, host: str, key: str, version: Version) -> Version | None:
         try:
             answer = await call(host, {"type": "offer", "key": key, "version": version}, timeout=0.5)
-        except (OSError, EOFError, asyncio.TimeoutError) as error:
+        except (OSError, EOFError) as error:
             print(f"no answer from {host}: {error!r}")
             return None
         return tuple(answer["version"])
