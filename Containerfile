@@ -3,7 +3,7 @@
 #   docker build --file Containerfile --tag seaworthy .
 #   docker run --rm --user "$(id -u)" --volume "$PWD:/work" seaworthy sweep
 
-FROM docker.io/library/rust:1.95-bookworm AS build
+FROM docker.io/library/rust:1.100-bookworm AS build
 WORKDIR /source
 COPY . .
 RUN CARGO_PROFILE_DIST_DEBUG=false cargo install --profile dist --locked --path sim --root /installed

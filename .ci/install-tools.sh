@@ -3,9 +3,16 @@
 # Installs the tools that the steps in `named` need. .ci/run sources this file, which may change PATH. Scripts that need a tool
 # of their own, such as the adapters' scripts, install it themselves.
 
+# Debian 12 has only older versions of these, so they must be there already. The scripts that use Go or Java check those.
+require() {
+    [[ $("${@:3}" 2>&1) =~ $2 ]] || { echo "install $1: \`${*:3}\` does not print that version" >&2; exit 1; }
+}
+require 'Python 3.15 with pip' '\(python 3\.(1[5-9]|[2-9][0-9])\)' python3 -m pip --version
+require 'Node.js 26' '^v(2[6-9]|[3-9][0-9])\.' node --version
+
 # The Debian package of each program.
 declare -A package_of=(
-    [git]=git [jq]=jq [python3]=python3 [c++]=g++ [make]=make [strings]=binutils
+    [git]=git [jq]=jq [c++]=g++ [make]=make [strings]=binutils
     # For the tests of the command line.
     [redis-server]=redis-server [script]=bsdutils [kill]=procps [gdb]=gdb [qemu-x86_64]=qemu-user
     # For images, and programs with musl.
@@ -30,7 +37,6 @@ done
 { /usr/bin/python3 -c 'import redis' || python3 -c 'import redis'; } 2>/dev/null || missing+=(python3-redis)
 # A host of Linux programs has only the folders of the system on its path.
 [[ -x /usr/bin/python3 ]] || missing+=(python3)
-python3 -c 'import pip' 2>/dev/null || missing+=(python3-pip)
 if ((${#missing[@]} > 0)); then
     apt-get update -q
     DEBIAN_FRONTEND=noninteractive apt-get -o DPkg::Lock::Timeout=600 install -qy --no-install-recommends "${missing[@]}"
@@ -39,14 +45,6 @@ fi
 # The SDK tests start Python hundreds of times, and the shim of a version manager can take longer than Python itself.
 python=$(python3 -c 'import sys; print(sys.executable)')
 [[ $python -ef $(type -P python3) ]] || PATH=${python%/*}:$PATH
-
-# Playwright needs Node.js 20 or later, and Debian 12 has 18.
-if ! command -v npm >/dev/null || ! node -e 'process.exit(parseInt(process.versions.node) < 20 ? 1 : 0)'; then
-    prefix=${XDG_CACHE_HOME:-$HOME/.cache}/seaworthy/nodejs-22
-    [[ -x $prefix/bin/npm ]] ||
-        micromamba create --quiet --yes --prefix "$prefix" --override-channels --channel conda-forge nodejs=22
-    PATH=$prefix/bin:$PATH
-fi
 
 cargo fetch --locked
 rustc --version

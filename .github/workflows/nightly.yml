@@ -16,10 +16,10 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 100
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - run: rustup default 1.95
+      - run: rustup default 1.100
       - run: cargo install --locked --path sim
       - name: Sweep seeds that no earlier night has had
         env:
@@ -30,7 +30,7 @@ jobs:
           first=$((GITHUB_RUN_NUMBER * seeds))
           .ci/nightly swarm message-orders transitions staged leader-changes reconfigurations aftermaths storms \
             --for 1h --seeds "$first..$((first + seeds))" --html seaworthy.out/sweep.html
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: sweep
@@ -42,10 +42,10 @@ jobs:
     permissions:
       contents: read
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - run: rustup default 1.95
+      - run: rustup default 1.100
       - name: Run the property tests with new seeds and many cases
         env:
           PROPTEST_CASES: "200000"
@@ -62,15 +62,13 @@ jobs:
     permissions:
       contents: read
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --init
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: mamba-org/setup-micromamba@v3
-        with:
-          init-shell: none
+      - uses: ./.github/actions/toolchains
       - run: git config --global --add safe.directory "$PWD"
       - run: .ci/run --keep-going nightly
 
@@ -80,10 +78,10 @@ jobs:
     permissions:
       contents: read
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - run: rustup default 1.95
+      - run: rustup default 1.100
       - run: cargo test --locked --no-fail-fast
 
   # .ci/run compares processes of one build. This compares the profile of installed programs with a debug build.
@@ -93,10 +91,10 @@ jobs:
     permissions:
       contents: read
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - run: rustup default 1.95
+      - run: rustup default 1.100
       - run: cargo build --locked && cargo build --locked --release
       - run: .ci/determinism target/release/seaworthy target/debug/seaworthy
 
@@ -106,11 +104,11 @@ jobs:
     permissions:
       contents: read
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           fetch-depth: 0
-      - run: rustup default 1.95
+      - run: rustup default 1.100
       - run: cargo build --locked -p seaworthy-server
       - name: Upgrade from the last release
         run: |
@@ -124,28 +122,24 @@ jobs:
     permissions:
       contents: read
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - run: rustup default 1.95
+      - run: rustup default 1.100
       - run: cargo bench --locked -p seaworthy-adapters --features turmoil --bench turmoil
 
   # How many defects of other libraries and how many injected bugs the default search finds.
   search:
     runs-on: ubuntu-24.04
-    container: docker.io/library/rust:1.95-bookworm
+    container: docker.io/library/rust:1.100-bookworm
     timeout-minutes: 180
     permissions:
       contents: read
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6
-        with:
-          go-version: "1.26"
-          cache: false
-      - run: apt-get update -q && apt-get install -qy --no-install-recommends openjdk-17-jdk-headless maven
+      - uses: ./.github/actions/toolchains
       - run: findings/scripts/run --install --check
       - run: findings/scripts/time_defects.py
       - run: target/release/seaworthy bugs
@@ -158,17 +152,20 @@ jobs:
     permissions:
       contents: read
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - run: rustup default 1.95
+      - run: rustup default 1.100
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.15"
       - run: bash .ci/install-cargo-fuzz.sh
       - run: cargo fuzz build -O --sanitizer none --no-trace-compares --fuzz-dir examples/fuzz yardstick_raft
       - run: |
           target=examples/fuzz/target/x86_64-unknown-linux-gnu/release/yardstick_raft
           examples/yardstick/measure $target "sweep-in $target" --bugs mistake_{13..33..2} --together 11 --rounds 5
       - run: cargo fuzz run -O --sanitizer none --no-trace-compares message_orders -- -max_total_time=1800
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: failure()
         with:
           name: fuzzer-failure

@@ -20,14 +20,20 @@ jobs:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       # For wasm-opt and mdBook.
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
-      - run: rustup default 1.95 && rustup target add wasm32-unknown-unknown
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.15"
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
+      - run: rustup default 1.100 && rustup target add wasm32-unknown-unknown
       - run: cargo build --release
       - run: docs/playground/build
       - run: docs/playground/test target/release/seaworthy

@@ -28,10 +28,13 @@ jobs:
       TARGET: ${{ matrix.target }}
       CARGO_PROFILE_DIST_DEBUG: "false"
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - run: rustup default 1.95 && rustup target add "$TARGET"
+      - uses: actions/setup-python@v7
+        with:
+          python-version: "3.15"
+      - run: rustup default 1.100 && rustup target add "$TARGET"
       - if: runner.os == 'Linux'
         run: sudo apt-get update -q && sudo apt-get install -qy musl-tools
       - run: cargo build --locked --profile dist --target "$TARGET" -p seaworthy-sim -p seaworthy-server
@@ -39,18 +42,15 @@ jobs:
       - name: Check that the tag is the version
         if: github.ref_type == 'tag'
         run: test "$("target/$TARGET/dist/seaworthy" --version)" = "seaworthy ${GITHUB_REF_NAME#v}"
-      - uses: actions/setup-python@v6
+      - uses: actions/setup-node@v7
         with:
-          python-version: "3.11"
-      - uses: actions/setup-node@v5
-        with:
-          node-version: 20
+          node-version: 26
       - run: .ci/packaging/build --target "$TARGET" --out target/archives --repository "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
       - run: .ci/packaging/test target/archives
-      - name: Use the wheel with musl, and with glibc 2.28
+      - name: Use the wheel with musl and with glibc
         if: runner.os == 'Linux'
         run: |
-          for image in python:3.10-alpine python:3.10-slim-buster; do
+          for image in python:3.15-alpine python:3.15-slim; do
             docker run --rm --volume "$PWD/target/archives:/archives:ro" "$image" sh -ec '
               pip install --no-index /archives/*.whl
               python -c "import seaworthy_sim.testing"
@@ -59,7 +59,7 @@ jobs:
       - name: Keep one copy of the npm package that all platforms share
         if: matrix.target != 'x86_64-unknown-linux-musl'
         run: rm target/archives/seaworthy-sim-[0-9]*.tgz
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         with:
           name: ${{ matrix.target }}
           path: |
@@ -78,10 +78,10 @@ jobs:
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with:
           path: archives
           merge-multiple: true

@@ -18,18 +18,16 @@ jobs:
     timeout-minutes: 90
     container:
       # The adapters install their libraries from Debian 12.
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # The tests of the server kill processes, and create network namespaces and loop devices.
       options: --init --privileged
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
           # .ci/last-release and .ci/lint read earlier commits.
           fetch-depth: 0
-      - uses: mamba-org/setup-micromamba@v3
-        with:
-          init-shell: none
+      - uses: ./.github/actions/toolchains
       - name: Install tools
         run: |
           git config --global --add safe.directory "$PWD"
