@@ -10,7 +10,7 @@ def raises(size):
     cluster.append("a", "x", "." * size)
     try:
         cluster.replicate("a", "b")
-    except (pickle.UnpicklingError, EOFError):
+    except pickle.UnpicklingError, EOFError:
         cluster.replicate("a", "b")
         assert cluster.values("b") == ["x"]
         return True

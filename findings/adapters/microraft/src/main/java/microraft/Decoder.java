@@ -39,40 +39,45 @@ final class Decoder {
             case APPEND_FAILURE -> appendFailure();
             case SNAPSHOT -> snapshot();
             case SNAPSHOT_REPLY -> snapshotReply();
-            case PRE_VOTE -> FACTORY.createPreVoteRequestBuilder()
-                    .setGroupId(Model.GROUP)
-                    .setSender(sender)
-                    .setTerm(term)
-                    .setLastLogIndex(nextLong())
-                    .setLastLogTerm(nextInt())
-                    .build();
-            case PRE_VOTE_REPLY -> FACTORY.createPreVoteResponseBuilder()
-                    .setGroupId(Model.GROUP)
-                    .setSender(sender)
-                    .setTerm(term)
-                    .setGranted(nextFlag())
-                    .build();
-            case VOTE -> FACTORY.createVoteRequestBuilder()
-                    .setGroupId(Model.GROUP)
-                    .setSender(sender)
-                    .setTerm(term)
-                    .setLastLogIndex(nextLong())
-                    .setLastLogTerm(nextInt())
-                    .setSticky(nextFlag())
-                    .build();
-            case VOTE_REPLY -> FACTORY.createVoteResponseBuilder()
-                    .setGroupId(Model.GROUP)
-                    .setSender(sender)
-                    .setTerm(term)
-                    .setGranted(nextFlag())
-                    .build();
-            case TRIGGER_ELECTION -> FACTORY.createTriggerLeaderElectionRequestBuilder()
-                    .setGroupId(Model.GROUP)
-                    .setSender(sender)
-                    .setTerm(term)
-                    .setLastLogIndex(nextLong())
-                    .setLastLogTerm(nextInt())
-                    .build();
+            case PRE_VOTE ->
+                FACTORY.createPreVoteRequestBuilder()
+                        .setGroupId(Model.GROUP)
+                        .setSender(sender)
+                        .setTerm(term)
+                        .setLastLogIndex(nextLong())
+                        .setLastLogTerm(nextInt())
+                        .build();
+            case PRE_VOTE_REPLY ->
+                FACTORY.createPreVoteResponseBuilder()
+                        .setGroupId(Model.GROUP)
+                        .setSender(sender)
+                        .setTerm(term)
+                        .setGranted(nextFlag())
+                        .build();
+            case VOTE ->
+                FACTORY.createVoteRequestBuilder()
+                        .setGroupId(Model.GROUP)
+                        .setSender(sender)
+                        .setTerm(term)
+                        .setLastLogIndex(nextLong())
+                        .setLastLogTerm(nextInt())
+                        .setSticky(nextFlag())
+                        .build();
+            case VOTE_REPLY ->
+                FACTORY.createVoteResponseBuilder()
+                        .setGroupId(Model.GROUP)
+                        .setSender(sender)
+                        .setTerm(term)
+                        .setGranted(nextFlag())
+                        .build();
+            case TRIGGER_ELECTION ->
+                FACTORY.createTriggerLeaderElectionRequestBuilder()
+                        .setGroupId(Model.GROUP)
+                        .setSender(sender)
+                        .setTerm(term)
+                        .setLastLogIndex(nextLong())
+                        .setLastLogTerm(nextInt())
+                        .build();
         };
     }
 

@@ -140,14 +140,11 @@ final class MicroRaftNode extends RaftNode implements RaftNodeExecutor, StateMac
         for (Change change :
                 changes.stream().sorted(Comparator.comparing(Change::becomes)).toList()) {
             RaftEndpoint peer = Model.peer(change.node());
-            MembershipChangeMode mode =
-                    switch (change.becomes()) {
-                        case VOTER -> state.isVotingMember(peer)
-                                ? null
-                                : MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER;
-                        case LEARNER -> state.isKnownMember(peer) ? null : MembershipChangeMode.ADD_LEARNER;
-                        case REMOVED -> state.isKnownMember(peer) ? MembershipChangeMode.REMOVE_MEMBER : null;
-                    };
+            MembershipChangeMode mode = switch (change.becomes()) {
+                case VOTER -> state.isVotingMember(peer) ? null : MembershipChangeMode.ADD_OR_PROMOTE_TO_FOLLOWER;
+                case LEARNER -> state.isKnownMember(peer) ? null : MembershipChangeMode.ADD_LEARNER;
+                case REMOVED -> state.isKnownMember(peer) ? MembershipChangeMode.REMOVE_MEMBER : null;
+            };
             if (mode != null && workarounds.mayChange(peer)) {
                 library.changeMembership(
                         peer, mode, state.committedGroupMembers().getLogIndex());

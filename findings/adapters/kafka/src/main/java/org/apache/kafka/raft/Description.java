@@ -25,9 +25,10 @@ record Description(String kind, String text, Consumer<Outgoing> addFields) {
     static Description of(ApiMessage data, ApiMessage request) {
         if (data instanceof VoteRequestData) {
             var vote = vote(data);
-            return new Description(vote.preVote() ? "PreVote" : "RequestVote", "", message -> message.with(
-                            "last_index", vote.lastOffset())
-                    .with("last_term", vote.lastOffsetEpoch()));
+            return new Description(
+                    vote.preVote() ? "PreVote" : "RequestVote",
+                    "",
+                    message -> message.with("last_index", vote.lastOffset()).with("last_term", vote.lastOffsetEpoch()));
         } else if (data instanceof VoteResponseData response) {
             var reply = response.topics().get(0).partitions().get(0);
             return new Description(
@@ -64,11 +65,13 @@ record Description(String kind, String text, Consumer<Outgoing> addFields) {
                 .lastBatch()
                 .map(batch -> batch.nextOffset() - fetch.fetchOffset())
                 .orElse(0L);
-        return new Description("AppendEntries", "high watermark " + reply.highWatermark(), message -> message.with(
-                        "prev_index", fetch.fetchOffset())
-                .with("prev_term", fetch.lastFetchedEpoch())
-                .with("entries", entries)
-                .with("term", reply.currentLeader().leaderEpoch()));
+        return new Description(
+                "AppendEntries",
+                "high watermark " + reply.highWatermark(),
+                message -> message.with("prev_index", fetch.fetchOffset())
+                        .with("prev_term", fetch.lastFetchedEpoch())
+                        .with("entries", entries)
+                        .with("term", reply.currentLeader().leaderEpoch()));
     }
 
     private static Description ofChunk(FetchSnapshotResponseData.PartitionSnapshot chunk) {
