@@ -3,7 +3,7 @@ module seaworthy/hashicorp
 go 1.27
 
 require (
-	github.com/hashicorp/go-hclog v1.6.2
+	github.com/hashicorp/go-hclog v1.6.3
 	github.com/hashicorp/raft v1.7.3
 	seaworthy/go v0.0.0
 )
