@@ -93,8 +93,7 @@ test("a test fails if its sweep has taken longer than its timeout", () => {
 test("the starter's test command prints the report once, and begins with the violation", () => {
   const report = "echo 1/200 runs in 10s >&2; echo VIOLATION of a rule; echo Replay: it";
   fs.writeFileSync("failing", `#!/bin/sh\n${report}\nexit 1\n`, { mode: 0o755 });
-  fs.mkdirSync("dist");
-  fs.writeFileSync("dist/node.test.js", `require("node:test")("faults", () => ${helper}.sweep(["node"]))`);
+  fs.writeFileSync("node.test.ts", `require("node:test")("faults", () => ${helper}.sweep(["node"]))`);
   const command = require("../starter/common/package.json").scripts.test.replace("tsc && ", "");
   const env = { PATH, SEAWORTHY: "./failing" };
   const { status, stdout, stderr } = spawnSync(command, { shell: true, env, encoding: "utf8" });
