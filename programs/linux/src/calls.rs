@@ -276,7 +276,7 @@ table! {
     get_robust_list(tid, head, length) => futex::get_robust_list,
     arch_prctl(operation, address) => attributes::arch_prctl,
     prctl(operation, value) => attributes::prctl,
-    personality(persona) => succeeds(),
+    personality(persona) => attributes::personality,
     getpid() => attributes::getpid,
     gettid() => attributes::gettid,
     getppid() => attributes::getppid,

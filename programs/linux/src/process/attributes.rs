@@ -24,17 +24,18 @@ const IGNORED_LIMITS: [(usize, &str); 4] = [
     (libc::RLIMIT_SIGPENDING as usize, "`RLIMIT_SIGPENDING`"),
 ];
 
-/// The settings of `prctl` that are only read back.
+/// The settings of `prctl` and `personality` that are only read back.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Settings {
     is_dumpable: bool,
     has_no_huge_pages: bool,
     timer_slack: u64,
+    persona: u32,
 }
 
 impl Settings {
     pub(super) const DEFAULT: Self =
-        Self { is_dumpable: true, has_no_huge_pages: false, timer_slack: 50_000 };
+        Self { is_dumpable: true, has_no_huge_pages: false, timer_slack: 50_000, persona: 0 };
 
     pub(super) fn reset_for_new_program(&mut self) {
         self.is_dumpable = true;
@@ -191,6 +192,17 @@ pub(super) fn thread_name(text: &[u8]) -> [u8; 16] {
     let mut name = [0; 16];
     name.iter_mut().zip(text.iter().take(15)).for_each(|(place, byte)| *place = *byte);
     name
+}
+
+/// A program that turns off random addresses executes itself again, and stops doing so only once it reads the flag back.
+pub(crate) fn personality(kernel: &mut Kernel, persona: u32) -> Outcome {
+    const ONLY_READ: u32 = u32::MAX;
+    let settings = &mut kernel.process_mut().settings;
+    let previous = settings.persona;
+    if persona != ONLY_READ {
+        settings.persona = persona;
+    }
+    Ok(previous.into())
 }
 
 pub(crate) fn prctl(kernel: &mut Kernel, operation: i32, value: u64) -> Outcome {

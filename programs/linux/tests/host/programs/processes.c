@@ -1,6 +1,7 @@
 #include "cases.h"
 #include <sched.h>
 #include <spawn.h>
+#include <sys/personality.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 
@@ -151,6 +152,13 @@ CASE(affinity_and_policy) {
   SHOW(sched_setaffinity(0, sizeof set, &set)), show_affinity(), ending_of(show_affinity);
   SHOW(sched_getscheduler(-1)), SHOW(sched_getscheduler(1 << 30)), SHOW(sched_setparam(0, &(struct sched_param){1}));
   SHOW(sched_setscheduler(0, SCHED_IDLE, &(struct sched_param){0})), SHOW(sched_getscheduler(0));
+}
+
+static void show_personality(void) { SHOW(personality(0xffffffff)); }
+
+CASE(personality_is_read_back_and_inherited) {
+  personality(PER_LINUX), show_personality();
+  SHOW(personality(ADDR_NO_RANDOMIZE)), show_personality(), ending_of(show_personality);
 }
 
 CASE(settings_are_read_back) {
