@@ -80,6 +80,9 @@ fn problem_of(kind: &ParseErrorKind) -> Problem {
             let help = "surrogate escapes come in pairs, such as `\\ud83d\\ude00`";
             return problem("E0110", "this escape is half of a surrogate pair".into(), help);
         }
+        ParseErrorKind::String(ParseStringErrorKind::UnexpectedControlCharacter) => {
+            ("E0101", "close the string with `\"` on the line where it begins, and write a tab as `\\t`")
+        }
         ParseErrorKind::UnterminatedObject => ("E0101", "close it with `}`"),
         ParseErrorKind::UnterminatedArray => ("E0101", "close it with `]`"),
         ParseErrorKind::UnterminatedCommentBlock => ("E0101", "close it with `*/`"),
