@@ -56,14 +56,14 @@ fn every_code_in_the_source_is_explained() {
 fn each_wrong_example_gets_its_code_and_each_right_one_no_message() {
     let directory = TestDirectory::new();
     let python =
-        Command::new("python3").args(["-c", "import sys; assert sys.version_info >= (3, 10)"]).output();
+        Command::new("python3").args(["-c", "import sys; assert sys.version_info >= (3, 15)"]).output();
     let has_python = python.is_ok_and(|python| python.status.success());
     // Only a bug of the program leads to E0111.
     for code in explained_codes().into_iter().filter(|code| code != "E0111").step_by(plain_or_gate(3, 1)) {
         let text = directory.run(&format!("explain {code}")).stdout;
         assert!(text.lines().all(|line| line.chars().count() <= 80), "{text}");
         if text.contains("python3") && !has_python {
-            crate::skip::needs(&format!("Python 3.10 for the examples of {code}"));
+            crate::skip::needs(&format!("Python 3.15 for the examples of {code}"));
             continue;
         }
         if text.contains(".toml") && !requirements::linux_host() {

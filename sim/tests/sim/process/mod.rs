@@ -81,7 +81,7 @@ const CALM: &str = r#"{ "name": "calm", "claim": "Clients get answers.", "durati
 
 /// The path of Python; empty if it is missing. A version manager in between would slow down each start.
 static PYTHON: LazyLock<String> = LazyLock::new(|| {
-    let script = "import sys; assert sys.version_info >= (3, 10); print(sys.executable, end='')";
+    let script = "import sys; assert sys.version_info >= (3, 15); print(sys.executable, end='')";
     let output = Command::new("python3").args(["-c", script]).output();
     output.map(|output| String::from_utf8(output.stdout).unwrap()).unwrap_or_default()
 });
@@ -98,7 +98,7 @@ impl Seaworthy {
 
     fn with_python() -> Option<Self> {
         if PYTHON.is_empty() {
-            skip::needs("Python 3.10");
+            skip::needs("Python 3.15");
             return None;
         }
         Some(Self::new())

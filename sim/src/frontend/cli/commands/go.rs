@@ -64,13 +64,10 @@ fn install(sdk: &Path) -> Result<(), Error> {
         ])
         .current_dir(&draft)
         .output()
-        .map_err(|error| Error::Input(format!("cannot run `go`: {error}; install Go 1.25 or later")))?;
+        .map_err(|error| Error::Input(format!("cannot run `go`: {error}; install Go 1.27")))?;
     if !built.status.success() {
         let printed = String::from_utf8_lossy(&built.stderr);
-        return Err(Error::Input(format!(
-            "this needs Go 1.25 or later; `go build` failed:\n{}",
-            printed.trim_end()
-        )));
+        return Err(Error::Input(format!("this needs Go 1.27; `go build` failed:\n{}", printed.trim_end())));
     }
     match fs::rename(&draft, sdk) {
         Err(error) if !sdk.join(TOOL).exists() => Err(cannot_write(error)),
