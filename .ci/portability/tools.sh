@@ -22,6 +22,7 @@ install_packages() {
 }
 
 # Switches to a stable Rust from conda-forge, which has the standard libraries of other systems without needing rustup.
+# It lags behind our `rust-version`, so its commands need --ignore-rust-version.
 use_cross_compiler() {
     local version=1.96.0
     local prefix=$cache/cross-rust-$version

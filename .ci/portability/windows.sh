@@ -34,7 +34,7 @@ use_mingw() {
 
 # Usage: cargo_for_windows COMMAND [ARGUMENT]...
 cargo_for_windows() {
-    (cd "$clone" && cargo "$1" --locked --target x86_64-pc-windows-msvc --config "$repository/.ci/portability/windows.toml" "${@:2}")
+    (cd "$clone" && cargo "$1" --locked --ignore-rust-version --target x86_64-pc-windows-msvc --config "$repository/.ci/portability/windows.toml" "${@:2}")
 }
 
 build_for_windows() {

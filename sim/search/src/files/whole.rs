@@ -92,6 +92,6 @@ fn rename_unless_taken(draft: &Path, path: &Path) -> io::Result<()> {
 
 /// Calls `write` with an unused path on the same file system as `path`. Whatever is still there afterwards is removed.
 fn with_draft(path: &Path, write: impl FnOnce(&Path) -> io::Result<()>) -> io::Result<()> {
-    let parent = path.parent().filter(|parent| !parent.is_empty()).unwrap_or(Path::new("."));
+    let parent = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."));
     write(&temporary_folder(parent)?.as_ref().join("draft"))
 }

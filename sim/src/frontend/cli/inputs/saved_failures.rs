@@ -62,7 +62,7 @@ fn by_beginning(path: &Path, out: &Path) -> Result<Option<String>, Error> {
     if digits.is_empty() || !digits.bytes().all(|byte| byte.is_ascii_hexdigit()) {
         return Ok(None);
     }
-    let folder = path.parent().filter(|parent| !parent.is_empty()).unwrap_or(out);
+    let folder = path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(out);
     let saved = newest_first(folder);
     let found: Vec<&str> =
         saved.iter().map(|path| name(path)).filter(|name| name.starts_with(&digits)).collect();

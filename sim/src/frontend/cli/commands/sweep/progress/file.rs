@@ -103,8 +103,11 @@ impl ProgressFile {
         if self.lock.is_some() {
             return Ok(());
         }
-        let missing =
-            self.path.ancestors().skip(1).take_while(|folder| !folder.is_empty() && !folder.exists());
+        let missing = self
+            .path
+            .ancestors()
+            .skip(1)
+            .take_while(|folder| !folder.as_os_str().is_empty() && !folder.exists());
         self.created_folders = missing.map(Path::to_owned).collect();
         for _ in 0..LOCK_ATTEMPTS {
             fs::create_dir_all(self.folder())?;
