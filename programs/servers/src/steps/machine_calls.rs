@@ -47,17 +47,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             MachineChange::Mounted { file, path } => _ = self.files(node()?).mounted.insert(file, path),
             MachineChange::Shared { file, news } => self.on_use_of_volume(node()?, file, news)?,
             MachineChange::Ahead(microseconds) => self.share_time(node()?, microseconds),
-            MachineChange::MetFault(name) => {
-                let mut kinds = self.world.scenario.host_faults.iter().map(|fault| fault.kind());
-                let kind = kinds.find(|kind| kind.name() == name);
-                let kind =
-                    kind.ok_or_else(|| mistake(host, format!("the run has no host fault {name:?}")))?;
-                self.world.counts.fault(kind);
-                if let Some(id) = host.node().filter(|_| kind == FaultKind::InterruptedCalls) {
-                    let text = "the pause has interrupted a waiting system call";
-                    self.note_fault_of_host(id, HostFaultEvent::Other(text.into()));
-                }
-            }
+            MachineChange::MetFault(name) => self.meet_host_fault(host, &name)?,
             MachineChange::RanPostStart => {
                 self.files(node()?).machine.has_run_post_start = true;
                 self.reach(self.world.hosts[node()?].id, Milestone::Started);
@@ -100,6 +90,18 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             // They only affect the calls between them.
             MachineChange::StartOfStores | MachineChange::EndOfStores => {}
             _ => unreachable!("the lint demands an arm for each variant"),
+        }
+        Ok(())
+    }
+
+    fn meet_host_fault(&mut self, host: HostId, name: &str) -> Result<(), Stop> {
+        let mut kinds = self.world.scenario.host_faults.iter().map(|fault| fault.kind());
+        let kind = kinds.find(|kind| kind.name() == name);
+        let kind = kind.ok_or_else(|| mistake(host, format!("the run has no host fault {name:?}")))?;
+        self.world.counts.fault(kind);
+        if let Some(id) = host.node().filter(|_| kind == FaultKind::InterruptedCalls) {
+            let text = "the pause has interrupted a waiting system call";
+            self.note_fault_of_host(id, HostFaultEvent::Other(text.into()));
         }
         Ok(())
     }
