@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { sweep } from "seaworthy-sim/testing";
 
 const node = new URL("node.ts", import.meta.url);
-const regressions = new URL("../scenarios/regressions", import.meta.url);
+const regressions = new URL("scenarios/regressions", import.meta.url);
 
 test("survives faults", () => sweep(node));
 
