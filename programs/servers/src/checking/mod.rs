@@ -11,7 +11,7 @@ mod start_times;
 mod services;
 mod test_commands;
 mod suite_controls;
-mod half_done_requests;
+mod deviations;
 mod repeated_work;
 mod livelocks;
 mod lagging_nodes;

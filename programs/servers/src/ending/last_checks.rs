@@ -3,6 +3,7 @@
 //!
 //! These checks begin when the run would otherwise end, so they change nothing that another check sees.
 
+use super::repairs::RepairWait;
 use crate::ServerRun;
 use crate::checking::{ServerJudge, ServiceChecks};
 use seaworthy_core::types::NodeId;
@@ -27,6 +28,7 @@ pub(crate) struct LastChecks {
     /// The nodes whose command `ready` must still succeed.
     unhealthy: NodeSet,
     made: ServiceChecks,
+    pub(super) repairs: Option<RepairWait>,
 }
 
 impl LastChecks {
@@ -57,7 +59,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 || self.awaits_clear_checks(began_at)?);
         // The result of a stop that is still under way would be lost.
         let is_stopping = self.world.hosts.iter().any(|host| host.is_stopping && host.replica.is_some());
-        if !may_fail_again && !is_waiting && !is_stopping {
+        if !may_fail_again && !is_waiting && !is_stopping && !self.awaits_repairs() {
             return Err(Stop::Ended);
         }
         self.world.queue.schedule_last(self.world.now + PERIOD, Event::LivenessDeadline);

@@ -3,6 +3,7 @@
 mod recovery;
 pub(crate) mod livelocks;
 pub(crate) mod last_checks;
+mod repairs;
 mod report;
 mod circumstances;
 mod second_reads;

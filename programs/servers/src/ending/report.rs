@@ -49,7 +49,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
 
     /// Looks for the suspects that only the end of a run can show.
     fn check_whole_run(&mut self) -> Step {
-        self.check_half_done_requests()?;
+        self.suspect_deviations()?;
         let (mut judge, run) = self.judge();
         Ok(judge.suspect_repeated_work(&run)?)
     }

@@ -40,6 +40,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             files.lose_power(self.world.now, &mut |bound| self.world.random.below(Stream::Disk(id), bound));
         self.world.hosts[node].has_power = false;
         self.cut_power_of_volumes(node, &mut losses);
+        self.world.nodes.requests.on_power_loss(self.world.now, id.into(), &losses.undone);
         self.servers().streams.lose_power(id.into());
         self.world.clients.note_power_loss();
         // A node that is shut down after the faults never reads its disk again.

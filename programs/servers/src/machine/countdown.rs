@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 const FILES_PER_SERIES: usize = 3;
 
 #[derive(Debug)]
-pub(crate) struct Countdown {
+pub struct Countdown {
     pub(crate) fault: FileFault,
     /// Whether the resulting power loss tears a write.
     pub(crate) tears: bool,
@@ -17,14 +17,14 @@ pub(crate) struct Countdown {
     pub(crate) awaits_growth: bool,
     nth: u32,
     pub(crate) counts_all: bool,
-    pub(crate) count: u32,
+    pub count: u32,
     /// The paths that have counted, by the point and their series.
     counted: SortedMap<(CrashPoint, String), BTreeSet<String>>,
 }
 
 impl Countdown {
     /// The arguments are the fields of the action `file_fault`.
-    pub(crate) fn new(fault: FileFault, nth: u32, counts_all: bool) -> Self {
+    pub fn new(fault: FileFault, nth: u32, counts_all: bool) -> Self {
         Self {
             fault,
             tears: false,
@@ -51,7 +51,7 @@ impl Countdown {
     }
 
     /// An operation on the file at `path` gets to a point. Returns whether the fault is due there.
-    pub(crate) fn reach(&mut self, point: CrashPoint, path: &str) -> bool {
+    pub fn reach(&mut self, point: CrashPoint, path: &str) -> bool {
         use CrashPoint::*;
         let can_happen = match self.fault {
             FileFault::HangSync => matches!(point, BeforeSync | BeforeDirectorySync),

@@ -2,7 +2,7 @@
 
 pub mod process;
 pub mod files;
-pub(crate) mod countdown;
+pub mod countdown;
 pub mod limits;
 
 use countdown::Countdown;

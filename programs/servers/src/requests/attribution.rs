@@ -104,6 +104,26 @@ impl Requests {
         }
     }
 
+    /// The request for which `host` changes or syncs a file. Unlike a call, that may come just before the request's reply.
+    pub(super) fn owner_of_file_call(&self, now: Time, host: HostId) -> Option<Owner> {
+        let is_open = |owner: &&Owner| self.requests[owner.request].end.is_none();
+        if let Some(last) = self.step.causes.last() {
+            return self.step.causes.iter().flatten().rfind(is_open).copied().or(*last);
+        }
+        let writing = self.sleeping(now, host).filter(|position| !self.requests[*position].is_read);
+        let rank =
+            |position: &usize| (!self.step.answered.contains(position), self.requests[*position].active_at);
+        writing.min_by_key(rank).map(|request| Owner { request, is_guess: true })
+    }
+
+    /// The open requests of a host that wait for no reply, and that a timer may therefore continue.
+    fn sleeping(&self, now: Time, host: HostId) -> impl Iterator<Item = usize> {
+        self.open.iter().copied().filter(move |position| {
+            let request = &self.requests[*position];
+            request.host == host && request.awaited_link.is_none() && now <= request.active_at + SLEEP_MAX
+        })
+    }
+
     fn owner_of_call(&self, now: Time, host: HostId, number: usize) -> Option<Owner> {
         let is_open =
             |request: usize| self.requests[request].end.is_none() && !self.step.answered.contains(&request);
@@ -126,14 +146,12 @@ impl Requests {
         if last_cause.is_some_and(|cause| !cause.is_some_and(is_answered)) {
             return last_cause.flatten();
         }
-        let sleeping = self.open.iter().copied().filter(|position| {
-            let request = &self.requests[*position];
-            request.host == host && is_idle(*position) && now <= request.active_at + SLEEP_MAX
-        });
         let rank = |position: &usize| {
             let is_previous = previous.is_some_and(|owner| owner.request == *position);
             (!is_open(*position), !is_previous, self.requests[*position].active_at)
         };
-        sleeping.min_by_key(rank).map(|request| Owner { request, is_guess: true }).or(last_cause.flatten())
+        let guess =
+            self.sleeping(now, host).min_by_key(rank).map(|request| Owner { request, is_guess: true });
+        guess.or(last_cause.flatten())
     }
 }

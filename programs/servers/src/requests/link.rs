@@ -30,6 +30,8 @@ pub(super) struct Link {
     pub(super) turn: Turn,
     /// The writes that can take effect once the callee receives what was sent.
     pub(super) committing: Vec<usize>,
+    /// The writes that the callee has received, and whose reply has yet to reach the caller.
+    pub(super) unconfirmed: Vec<usize>,
 }
 
 #[derive(Debug)]
@@ -65,7 +67,16 @@ pub(super) struct Turn {
 impl Link {
     pub(super) fn new(caller: Party, callee: Party, port: u16, owner: Option<Owner>) -> Self {
         let protocol = Protocol::Undecided;
-        Self { caller, callee, port, protocol, owner, turn: Turn::default(), committing: Vec::new() }
+        Self {
+            caller,
+            callee,
+            port,
+            protocol,
+            owner,
+            turn: Turn::default(),
+            committing: Vec::new(),
+            unconfirmed: Vec::new(),
+        }
     }
 
     pub(super) fn is_to_database(&self) -> bool {
@@ -79,6 +90,11 @@ impl Link {
     /// Whether the caller announces with this data that it is closing the connection. PostgreSQL's `Terminate` gets no reply.
     pub(super) fn is_goodbye(&self, data: &[u8]) -> bool {
         matches!(self.protocol, Protocol::Database(Database::Postgres(_))) && data == b"X\0\0\0\x04"
+    }
+
+    /// Whether the callee speaks the protocol of a database, or one that is not text.
+    pub(super) fn is_to_store(&self) -> bool {
+        matches!(self.protocol, Protocol::Database(_) | Protocol::Unreadable)
     }
 
     /// Whether a write on this connection would go unnoticed.

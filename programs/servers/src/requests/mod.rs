@@ -1,33 +1,38 @@
-//! Follows the requests that the services of an application handle, and the writes that each request makes.
+//! Follows the requests that the services of an application handle, and the writes that they make to other services and to files.
 //!
 //! It watches the programs rather than the network, so it also knows the outcome of a write whose reply was lost. It never changes
 //! a run.
 
 mod attribution;
 mod link;
-pub(crate) mod half_done;
 mod protocols;
+mod exchange_names;
+mod files;
+mod durability;
+pub(crate) mod deviations;
 
 #[cfg(test)]
 mod tests;
 
+use crate::machine::files::FileChange;
 use attribution::Step;
+pub(crate) use files::FileCall;
+use files::FileUse;
 use link::Link;
 pub(crate) use link::Party;
 use protocols::plain_text::Answer;
 use protocols::{Change, Decoded, Outcome};
-use seaworthy_engine::base::short_text::printable;
-use seaworthy_engine::base::time::Time;
-use seaworthy_engine::engine::report::{ExchangeCounts, ExchangeKind};
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::report::ExchangeCounts;
 use seaworthy_engine::engine::trace::FingerprintHasher;
-use seaworthy_engine::scenarios::exchange::{Cause, Effect, Exchange, REPETITIONS_MAX};
+use seaworthy_engine::scenarios::exchange::{Cause, Exchange};
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::HostEvent;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
-/// The most characters in the name of an exchange.
-const NAME_MAX: usize = 200;
+/// How long an application gets to repair what a fault has left behind. That is enough for a timer of five minutes.
+pub(crate) const REPAIR_TIME: Span = Span::seconds(360);
 
 #[derive(Debug, Default)]
 pub(crate) struct Requests {
@@ -44,11 +49,26 @@ pub(crate) struct Requests {
     step: Step,
     /// The labels of the calls that each host has made for no request.
     background_calls: BTreeSet<(HostId, String)>,
-    /// How many test commands have started while no other was running. A client retries only within one such round.
-    round: u64,
-    /// How many writes the run had seen when its first test command started.
-    writes_of_setup: Option<usize>,
+    /// The names of the exchanges that were made for a request, without that request.
+    calls_of_requests: BTreeSet<String>,
+    /// A round begins when a test command starts while no other is running. A client retries only within one round. These are the
+    /// numbers of writes that the run had seen when each began.
+    rounds: Vec<usize>,
+    /// What the run had seen when its first fault struck.
+    calm: Option<Calm>,
+    /// The longest lifetime of the keys of each pattern in each store, if they expire.
+    lifetimes: BTreeMap<(Rc<str>, String), Span>,
+    files: FileUse,
+    /// The writes that a power loss may still destroy.
+    at_risk: VecDeque<usize>,
     pub(crate) counts: ExchangeCounts,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Calm {
+    writes: usize,
+    /// The number of rounds that had ended.
+    rounds: usize,
 }
 
 /// A request that a service has received.
@@ -62,9 +82,10 @@ struct Request {
     exchange: Option<u64>,
     /// Such as `POST /orders`. `None` if it is not text.
     kind: Option<String>,
+    is_read: bool,
     /// A hash of its content, which a retry shares.
     content: u64,
-    round: u64,
+    round: usize,
     began_at: Time,
     /// When the service last sent or received something for it.
     active_at: Time,
@@ -97,23 +118,75 @@ struct Owner {
 #[derive(Debug)]
 struct Write {
     change: Change,
+    at: Time,
+    /// The service that makes it, which is empty for a test, and its host.
     caller: Rc<str>,
+    host: HostId,
+    /// The service, the disk or the database file that receives it, and its host.
     callee: Rc<str>,
+    store: HostId,
     /// `None` for background work.
     owner: Option<Owner>,
     outcome: Outcome,
+    /// Whether its reply has reached the caller.
+    is_confirmed: bool,
+    /// For an HTTP request, the position of the request that it is for the callee.
+    handled_by: Option<usize>,
+    /// The changes of files that store it, as long as a power loss may undo them.
+    stored_by: Vec<FileChange>,
+    /// For a write to SQLite, the removal of the journal that commits it.
+    committed_by: Option<FileChange>,
+    /// When a power loss has destroyed it.
+    destroyed_at: Option<Time>,
+}
+
+impl Write {
+    /// A write that has not reached its store yet.
+    fn new(now: Time, change: Change, [caller, callee]: [&Party; 2], owner: Option<Owner>) -> Self {
+        Self {
+            change,
+            at: now,
+            caller: caller.service.clone().unwrap_or_default(),
+            host: caller.host,
+            callee: callee.service.clone().unwrap_or_default(),
+            store: callee.host,
+            owner,
+            outcome: Outcome::Sent,
+            is_confirmed: false,
+            handled_by: None,
+            stored_by: Vec::new(),
+            committed_by: None,
+            destroyed_at: None,
+        }
+    }
+
+    fn is_to_own_disk(&self) -> bool {
+        self.host == self.store
+    }
 }
 
 impl Requests {
     pub(crate) fn begin_round(&mut self) {
-        self.round += 1;
-        self.writes_of_setup.get_or_insert(self.writes.len());
+        self.rounds.push(self.writes.len());
+    }
+
+    pub(crate) fn is_calm(&self) -> bool {
+        self.calm.is_none()
+    }
+
+    /// The first fault has struck. `is_in_round` says whether a test command is running.
+    pub(crate) fn end_calm(&mut self, is_in_round: bool) {
+        let rounds = self.rounds.len().saturating_sub(is_in_round.into());
+        self.calm = Some(Calm { writes: self.writes.len(), rounds });
     }
 
     /// A program opens a connection.
     pub(crate) fn on_connect(&mut self, now: Time, link: usize, stream: u64, ends: [Party; 2], port: u16) {
         let [caller, callee] = ends;
         self.streams.insert((caller.host, stream), link);
+        if self.rounds.is_empty() {
+            self.files.on_connection_in_setup(&caller, &callee);
+        }
         let owner = self.attribute_call(now, caller.host, link);
         self.links.insert(link, Link::new(caller, callee, port, owner));
     }
@@ -131,6 +204,9 @@ impl Requests {
         event: &HostEvent,
         exchange_of: &dyn Fn(usize) -> Option<u64>,
     ) {
+        if let HostEvent::Synced { id, .. } = event {
+            return self.on_end_of_sync(host, *id);
+        }
         let (HostEvent::Connected { stream }
         | HostEvent::Received { stream, .. }
         | HostEvent::Writable { stream, .. }
@@ -143,6 +219,7 @@ impl Requests {
         match event {
             HostEvent::Writable { .. } => {}
             HostEvent::Connected { .. } | HostEvent::Received { .. } if is_caller => {
+                self.confirm_writes(link);
                 self.on_news_of_call(now, link, false);
             }
             _ if is_caller => self.on_news_of_call(now, link, true),
@@ -166,7 +243,7 @@ impl Requests {
             link.owner = owner;
             link.read_request(now, data, &mut decoded);
             self.recognize_background_work(now, number);
-            self.note_writes(number, decoded);
+            self.note_writes(now, number, decoded);
             return;
         }
         let link = self.links.get_mut(&number).expect("`link_of` has found it");
@@ -177,16 +254,11 @@ impl Requests {
                 && write.owner.is_some_and(|it| Some(it.request) == request && !it.is_guess)
         };
         link.turn.correct_read(|| self.writes.iter().rev().any(is_for_request), &mut decoded);
-        self.note_writes(number, decoded);
+        self.note_writes(now, number, decoded);
         let Some(answer) = self.links[&number].turn.answer else { return };
         self.end_request_on(number, End::Answered(answer));
         if self.links[&number].turn.name.is_none() {
-            self.note_unreadable(number);
-            let name = self.name_of_turn(number);
-            // No sweep aims at the calls with which a request recovers from another fault.
-            let owner = self.links[&number].owner;
-            let is_recovery = owner.is_some_and(|owner| self.requests[owner.request].broken_after.is_some());
-            self.count_exchange(number, name.filter(|_| is_exposed && !is_recovery), false);
+            self.count_answered_exchange(number, is_exposed);
         }
         if let Some(owner) = self.links[&number].owner.filter(|_| answer == Answer::Error) {
             self.requests[owner.request].broken_after.get_or_insert(self.writes.len());
@@ -209,15 +281,10 @@ impl Requests {
         for position in ended {
             self.requests[position].end = Some((End::ServiceEnded, self.writes.len()));
         }
-        self.streams.retain(|(other, _), _| *other != host);
-    }
-
-    /// A fault interrupts the latest exchange of a connection.
-    pub(crate) fn on_interruption(&mut self, link: usize) {
-        if self.links.contains_key(&link) {
-            let name = self.name_of_turn(link);
-            self.count_exchange(link, name, true);
+        for (_, link) in Vec::from_iter(self.streams.extract_if(.., |(other, _), _| *other == host)) {
+            self.doubt_unconfirmed_writes(link, host);
         }
+        self.files.on_end_of(host);
     }
 
     /// Adds what is known about the request that is arriving on a connection.
@@ -244,13 +311,21 @@ impl Requests {
 
     fn receive_request(&mut self, now: Time, number: usize, exchange: Option<u64>) {
         let link = self.links.get_mut(&number).expect("`link_of` has found it");
-        for write in link.committing.drain(..) {
-            if self.writes[write].outcome == Outcome::Sent {
-                self.writes[write].outcome = Outcome::Possible;
+        let received = std::mem::take(&mut link.committing);
+        for write in &received {
+            if self.writes[*write].outcome == Outcome::Sent {
+                self.writes[*write].outcome = Outcome::Possible;
             }
         }
+        link.unconfirmed.extend(&received);
+        if link.is_to_store() {
+            self.files.stores.insert(link.callee.host);
+            received.iter().for_each(|write| self.watch_durability(now, *write));
+        }
+        let link = self.links.get_mut(&number).expect("`link_of` has found it");
         let Some(service) = link.callee.service.clone().filter(|_| !link.is_to_database()) else { return };
         let position = *link.turn.request.get_or_insert(self.requests.len());
+        received.iter().for_each(|write| self.writes[*write].handled_by = Some(position));
         if position == self.requests.len() {
             // Nobody answers the earlier messages of a stream that flows in one direction.
             self.open.retain(|it| self.requests[*it].link != number);
@@ -261,8 +336,9 @@ impl Requests {
                 link: number,
                 exchange,
                 kind: None,
+                is_read: false,
                 content: 0,
-                round: self.round,
+                round: self.rounds.len(),
                 began_at: now,
                 active_at: now,
                 awaited_link: None,
@@ -277,6 +353,7 @@ impl Requests {
             hasher.bytes(text.content.as_bytes());
             request.content = hasher.value();
             request.kind = Some(text.kind.clone());
+            request.is_read = text.is_read();
         }
         self.step.follow(Some(Owner { request: position, is_guess: false }));
     }
@@ -297,63 +374,28 @@ impl Requests {
         self.open.retain(|it| *it != position);
     }
 
-    fn note_writes(&mut self, link: usize, decoded: Decoded) {
-        let link = &self.links[&link];
+    fn note_writes(&mut self, now: Time, link: usize, decoded: Decoded) {
+        let Link { caller, callee, owner, .. } = &self.links[&link];
         // The writes of tests keep their numbers, and belong to no service.
-        let name = |party: &Party| party.service.clone().unwrap_or_default();
-        self.writes.extend(decoded.changes.into_iter().map(|change| Write {
-            change,
-            caller: name(&link.caller),
-            callee: name(&link.callee),
-            owner: link.owner,
-            outcome: Outcome::Sent,
-        }));
+        self.writes
+            .extend(decoded.changes.into_iter().map(|it| Write::new(now, it, [caller, callee], *owner)));
         for (number, outcome) in decoded.outcomes {
             self.writes[number].outcome = outcome;
         }
-    }
-
-    fn count_exchange(&mut self, link: usize, name: Option<String>, was_interrupted: bool) {
-        if let Some(name) = name {
-            let writes = self.links[&link].turn.effect == Effect::Write;
-            self.counts.note_exchange(name, ExchangeKind { writes, was_interrupted });
+        for (number, size) in decoded.sizes {
+            self.writes[number].change.size = Some(size);
+        }
+        for (pattern, lifetime) in decoded.expiries {
+            let longest =
+                self.lifetimes.entry((callee.service.clone().unwrap_or_default(), pattern)).or_default();
+            *longest = lifetime.max(*longest);
         }
     }
 
-    /// Counts a call whose writes cannot be recognized, if a service makes it for a request.
-    fn note_unreadable(&mut self, link: usize) {
-        let link = &self.links[&link];
-        if let (Some(caller), Some(callee)) = (&link.caller.service, &link.callee.service)
-            && link.hides_writes()
-            && link.owner.is_some()
-        {
-            self.counts.note_unreadable(format!("{caller} → {callee}"));
+    /// The caller receives data on a connection.
+    fn confirm_writes(&mut self, link: usize) {
+        for write in std::mem::take(&mut self.link(link).unconfirmed) {
+            self.writes[write].is_confirmed = true;
         }
-    }
-
-    /// Such as ``api → db `INSERT INTO items` (call 2) for `POST /orders` ``. `None` for housekeeping and for the calls of tests.
-    fn name_of_turn(&mut self, link: usize) -> Option<String> {
-        let Link { caller, callee, turn, owner, .. } = self.links.get_mut(&link)?;
-        let (caller, callee) = (caller.service.as_ref()?, callee.service.as_ref()?);
-        let label = turn.label.as_ref()?;
-        let name = turn.name.get_or_insert_with(|| {
-            let mut name = format!("{caller} → {callee}");
-            if !label.is_empty() {
-                name += &format!(" `{}`", printable(label, NAME_MAX));
-            }
-            let Some(request) = owner.map(|owner| &mut self.requests[owner.request]) else { return name };
-            let count = request.calls.entry(name.clone()).or_default();
-            *count += 1;
-            match *count {
-                1 => {}
-                count if count <= REPETITIONS_MAX => name += &format!(" (call {count})"),
-                _ => name += &format!(" (after call {REPETITIONS_MAX})"),
-            }
-            match request.kind.as_deref() {
-                None | Some("") => name,
-                Some(kind) => format!("{name} for `{}`", printable(kind, NAME_MAX)),
-            }
-        });
-        Some(name.clone())
     }
 }

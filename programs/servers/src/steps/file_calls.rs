@@ -78,6 +78,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
                 TraceEvent::File(with_paths(&call, whole_length, server.files_with(node, file)))
             });
         }
+        self.show_file_call_to_requests(id, file, &call);
         if let Call::Sync { file, id: number } = call {
             let last_change =
                 self.files_with(node, file).begin_sync(file).map_err(|text| mistake(host, text))?;

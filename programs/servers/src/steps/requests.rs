@@ -1,16 +1,15 @@
 //! Shows the steps of an application's programs to the [`Requests`](crate::requests::Requests).
 
 use crate::ServerRun;
-use crate::checking::ServerJudge;
 use crate::connections::Streams;
-use crate::requests::Party;
+use crate::requests::{FileCall, Party};
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::property::rule;
 use seaworthy_engine::engine::host::position;
 use seaworthy_engine::engine::report::ExchangeCounts;
-use seaworthy_engine::engine::world::Stop;
 use seaworthy_engine::interface::replica::Replica;
+use seaworthy_engine::scenarios::survey_event::SurveyEventKind;
 use seaworthy_terms::HostId;
 use seaworthy_wire::host::{Call, HostEvent};
 
@@ -35,6 +34,10 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn announce_sends(&mut self, node: NodeId, calls: &[Call]) {
         if !self.world.declaration.has_services() {
             return;
+        }
+        if self.world.nodes.requests.is_calm() && !calls.is_empty() && self.has_struck() {
+            let servers = self.servers();
+            servers.requests.end_calm(servers.tests.are_running());
         }
         let servers = &mut self.world.nodes;
         let streams = calls.iter().filter_map(|call| match call {
@@ -67,6 +70,32 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
+    /// Comes before a node changes or syncs `file`. Only the work that tests cause has files among its effects.
+    pub(crate) fn show_file_call_to_requests(&mut self, node: NodeId, file: u64, call: &Call) {
+        if !self.world.declaration.has_services() || !self.world.nodes.tests.are_used() {
+            return;
+        }
+        if matches!(call, Call::Install) {
+            return self.note_for_survey(node, |_| SurveyEventKind::Installed);
+        }
+        let party = self.party(node.into());
+        let volume = self.volume_with(position(node), file);
+        // This gives a volume the paths that the node sees.
+        self.files_with(position(node), file);
+        let servers = &mut self.world.nodes;
+        let volume = volume.map(|volume| &servers.volumes[volume]);
+        let files = volume.map_or(&servers.machines[position(node)].files, |volume| &volume.files);
+        let call = FileCall { now: self.world.now, party, volume: volume.map(|it| it.name), files, call };
+        if servers.requests.on_file_call(&call) {
+            self.note_for_survey(node, |_| SurveyEventKind::Stored);
+        }
+    }
+
+    /// Whether a fault has hit the application. One that waits for its moment has not.
+    fn has_struck(&self) -> bool {
+        !self.world.holds_faults_back() && self.has_had_fault()
+    }
+
     fn party(&mut self, host: HostId) -> Party {
         let node = host.node().filter(|node| position(*node) < self.world.hosts.len());
         let node = node.filter(|node| !self.servers().tests.are_at((*node).into()));
@@ -82,15 +111,6 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             && self.may_interrupt_exchanges()
             && self.world.declaration.supports(FaultKind::InterruptExchange)
             && ends.into_iter().all(|end| end.and_then(HostId::node).is_some_and(allows))
-    }
-
-    /// Reports the requests that the run has left half done. Only its end shows whether one was completed later.
-    pub(crate) fn check_half_done_requests(&mut self) -> Result<(), Stop> {
-        for request in self.world.nodes.requests.half_done(self.world.now) {
-            let (judge, run) = self.judge();
-            judge.common.suspect(&run, ServerJudge::half_done_request(&run, &request))?;
-        }
-        Ok(())
     }
 
     pub(crate) fn exchange_counts(&self) -> ExchangeCounts {

@@ -190,6 +190,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             losses.kinds.torn |= lost.kinds.torn;
             losses.kinds.names |= lost.kinds.names;
             losses.changes.extend(lost.changes);
+            losses.undone.extend(lost.undone);
         }
     }
 

@@ -40,6 +40,7 @@ const CALM_TIMEOUTS: u64 = 2;
 #[derive(Debug, Default)]
 pub(crate) struct Tests {
     stage: Stage,
+    allows_faults_in_setup: bool,
     /// The commands of all nodes that have started.
     found: Vec<Start>,
     has_ready_line: bool,
@@ -69,16 +70,30 @@ enum Stage {
 
 impl Tests {
     pub(crate) fn of(scenario: &Scenario) -> Self {
-        Self { stage: if scenario.has_setup() { Stage::Setup } else { Stage::Unused }, ..Self::default() }
+        let stage = if scenario.has_setup() { Stage::Setup } else { Stage::Unused };
+        Self { stage, allows_faults_in_setup: scenario.faults_during_setup, ..Self::default() }
     }
 
     /// No fault may begin before this time.
     fn hold_faults_until(&self) -> Time {
-        if matches!(self.stage, Stage::Setup | Stage::First) { Time(u64::MAX) } else { self.quiet_until }
+        match self.stage {
+            Stage::Setup if self.allows_faults_in_setup => self.quiet_until,
+            Stage::Setup | Stage::First => Time(u64::MAX),
+            Stage::Unused | Stage::Drivers => self.quiet_until,
+        }
     }
 
     pub(crate) fn are_at(&self, node: Target) -> bool {
         self.found.iter().any(|it| Target::from(it.node) == node)
+    }
+
+    /// Whether the scenario has a setup or starts a command.
+    pub(crate) fn are_used(&self) -> bool {
+        self.stage != Stage::Unused
+    }
+
+    pub(crate) fn are_running(&self) -> bool {
+        !self.queue.running.is_empty()
     }
 
     pub(crate) fn exist(&self) -> bool {
@@ -350,6 +365,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         let scenario = std::rc::Rc::clone(&self.world.scenario);
         if self.tests().stage == Stage::Setup && self.is_setup_complete() {
             self.tests().stage = Stage::First;
+            self.hold_faults_for_tests();
             self.tests().choose_template(&scenario);
         }
         if matches!(self.tests().stage, Stage::Unused | Stage::Setup) {

@@ -225,7 +225,15 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         output: &str,
     ) -> Result<(), Stop> {
         let now = self.world.now;
+        let follows_fault = self.tests().allows_faults_in_setup && self.has_had_fault();
         let tests = self.tests();
+        if follows_fault {
+            // A fault in the setup may be to blame for a failure, so the attempts after the faults and their control runs decide.
+            tests.counts.suite_as_load.count(failure.is_none() && !ended.is_killed);
+            tests.queue.suite_trials = 0;
+            tests.suite.usual_length = Some(now - tests.suite.began_at);
+            return Ok(());
+        }
         if failure.is_some() || ended.is_killed {
             let is_first = tests.queue.suite_trials == TRIALS;
             let end = failure.as_ref().ok_or(ended.missed_limit.unwrap_or_default());

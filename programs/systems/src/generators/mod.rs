@@ -22,6 +22,7 @@ pub(crate) mod situations;
 pub(super) mod windows;
 pub(super) mod short_runs;
 pub(super) mod long_runs;
+mod first_faults;
 pub mod each_exchange;
 mod upgrades;
 pub(crate) mod table;

@@ -28,7 +28,7 @@ use seaworthy_search::scenarios::SystemDescription;
 use seaworthy_terms::STALL;
 
 /// A server that starts slowly has only every second one.
-const STARTS_PER_ROUND: u64 = START_ORDER.len() as u64;
+pub(super) const STARTS_PER_ROUND: u64 = START_ORDER.len() as u64;
 
 /// The starts in each round that use a different cluster size, if the server supports one.
 const UNUSUAL_STARTS: [u64; 2] = [1, 4];

@@ -1,48 +1,54 @@
 //! The moves of each generator for servers, and its share of the mix. The search has their names and descriptions.
 
-use super::{each_exchange, long_runs, short_runs, situations, upgrades, windows};
+use super::{each_exchange, first_faults, long_runs, short_runs, situations, upgrades, windows};
 use seaworthy_search::generators::language::script::Script;
 use seaworthy_search::generators::{
-    EACH_EXCHANGE, FILE_FAULTS, Generator, RETURNS, SERVERS, SITUATIONS, UPGRADES, WALK, WINDOWS,
+    EACH_EXCHANGE, FILE_FAULTS, FIRST_FAULTS, Generator, RETURNS, SERVERS, SITUATIONS, UPGRADES, WALK,
+    WINDOWS,
 };
 use seaworthy_search::scenarios::SystemDescription;
 use seaworthy_search::subject::{StateMachines, Subject};
 
-/// The three shares are runs per seed of the mix. Scripts rely on the sum for each system, so a new generator takes its share from
-/// others that apply to the same systems.
+/// A new generator takes its shares from others that apply to the same systems, because scripts rely on the sum for each system.
 struct Row {
     generator: &'static Generator,
-    /// The share for a server that is no system file.
-    server: u64,
-    /// The share for a system file, which a survey can observe, if it is an application or a single node.
-    surveyed: u64,
-    /// The share for a system file that is a cluster of replicas with clients.
-    cluster: u64,
+    /// The runs per seed of the mix, for each [`Shape`].
+    shares: [u64; 4],
     write: fn(&mut Script<'_>),
 }
 
-static ROWS: [Row; 8] = [
-    Row { generator: &SERVERS, server: 60, surveyed: 3, cluster: 3, write: long_runs::write_servers },
-    Row { generator: &FILE_FAULTS, server: 20, surveyed: 5, cluster: 5, write: long_runs::write_file_faults },
-    Row { generator: &RETURNS, server: 20, surveyed: 2, cluster: 2, write: long_runs::write_returns },
-    Row { generator: &UPGRADES, server: 0, surveyed: 0, cluster: 0, write: upgrades::write },
-    Row { generator: &WINDOWS, server: 0, surveyed: 45, cluster: 20, write: short_runs::write_any_window },
-    Row { generator: &WALK, server: 0, surveyed: 45, cluster: 45, write: short_runs::write_walk },
-    Row { generator: &SITUATIONS, server: 0, surveyed: 0, cluster: 25, write: short_runs::write_situations },
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Shape {
+    /// A server that is no system file, so that no survey can observe it.
+    WithGlue,
+    /// Any system file that is neither of the following, such as a single node.
+    Surveyed,
+    /// Replicas with clients.
+    Cluster,
+    /// Services without clients.
+    Application,
+}
+
+static ROWS: [Row; 9] = [
+    Row { generator: &FIRST_FAULTS, shares: [0, 0, 0, 8], write: first_faults::write },
+    Row { generator: &SERVERS, shares: [60, 3, 3, 3], write: long_runs::write_servers },
+    Row { generator: &FILE_FAULTS, shares: [20, 5, 5, 5], write: long_runs::write_file_faults },
+    Row { generator: &RETURNS, shares: [20, 2, 2, 2], write: long_runs::write_returns },
+    Row { generator: &UPGRADES, shares: [0; 4], write: upgrades::write },
+    Row { generator: &WINDOWS, shares: [0, 45, 20, 41], write: short_runs::write_any_window },
+    Row { generator: &WALK, shares: [0, 45, 45, 41], write: short_runs::write_walk },
+    Row { generator: &SITUATIONS, shares: [0, 0, 25, 0], write: short_runs::write_situations },
     // It is in no mix, and shares its starts with `windows`.
-    Row { generator: &EACH_EXCHANGE, server: 0, surveyed: 45, cluster: 20, write: each_exchange::write },
+    Row { generator: &EACH_EXCHANGE, shares: [0, 45, 20, 41], write: each_exchange::write },
 ];
 
 /// See [`Subject::share`]. A generator for state machines runs on a server only if the user names it.
 pub(crate) fn share(generator: &Generator, system: &SystemDescription) -> Option<u64> {
     let Some(row) = Row::of(generator) else { return Some(0) };
     let suits = (generator.name != SITUATIONS.name || situations::is_cluster(system))
+        && (generator.name != FIRST_FAULTS.name || Shape::of(system) == Shape::Application)
         && windows::named(generator.name).is_none_or(|window| short_runs::has_window(system, window));
-    suits.then(|| match system.is_file() {
-        true if situations::is_cluster(system) => row.cluster,
-        true => row.surveyed,
-        false => row.server,
-    })
+    suits.then(|| row.shares[Shape::of(system) as usize])
 }
 
 /// See [`Subject::write`].
@@ -63,10 +69,20 @@ impl Row {
     }
 
     fn runs_per_round(&self, system: &SystemDescription) -> u64 {
-        if system.is_file() && situations::is_cluster(system) || self.surveyed == 0 {
-            self.cluster.max(1)
-        } else {
-            self.surveyed
+        let shape = Some(Shape::of(system)).filter(|shape| *shape != Shape::WithGlue);
+        let shares =
+            [shape.unwrap_or(Shape::Surveyed), Shape::Cluster].map(|shape| self.shares[shape as usize]);
+        shares.into_iter().find(|share| 0 < *share).unwrap_or(1)
+    }
+}
+
+impl Shape {
+    fn of(system: &SystemDescription) -> Self {
+        match system.is_file() {
+            false => Self::WithGlue,
+            true if situations::is_cluster(system) => Self::Cluster,
+            true if system.declaration.has_services() && !system.declaration.has_clients => Self::Application,
+            true => Self::Surveyed,
         }
     }
 }

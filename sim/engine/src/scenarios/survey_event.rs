@@ -42,6 +42,10 @@ pub enum SurveyEventKind {
     TestEnded,
     /// An operation on the file at this path gets to a point.
     FilePoint(CrashPoint, String),
+    /// The node's latest operation on a file completes a write of the application, such as a commit to SQLite.
+    Stored,
+    /// The node's files so far are those of its `install`.
+    Installed,
     /// The server has set a timer of this length.
     LongTimer(Span),
     /// The node's program has exited with 0.

@@ -182,6 +182,10 @@ generators! {
         applies_to: |_| true,
         write: mutants::write_parent,
     }
+    FIRST_FAULTS {
+        name: "first-faults",
+        description: "The obvious faults for an application with tests: each write is interrupted, and so is the first start.",
+    }
     SERVERS {
         name: "servers",
         description: "Random scenarios for a real server: busy clients, and a few kinds of faults once it answers.",
@@ -332,7 +336,7 @@ impl Generator {
 
     /// Whether a file of its name is meant instead. Such a file could be named before the generator existed.
     pub(crate) fn yields_to_file(&self) -> bool {
-        [WALK.name, EACH_EXCHANGE.name, LATE_MESSAGES.name, SITUATIONS.name, MUTANTS.name]
+        [FIRST_FAULTS.name, WALK.name, EACH_EXCHANGE.name, LATE_MESSAGES.name, SITUATIONS.name, MUTANTS.name]
             .contains(&self.name)
             || self.is_window()
     }
@@ -373,6 +377,7 @@ impl Generator {
             STORAGE_HISTORIES,
             HANDOVERS,
             LATE_MESSAGES,
+            FIRST_FAULTS,
             WINDOWS,
             WALK,
             SITUATIONS,

@@ -449,7 +449,9 @@ impl<'a> Search<'a> {
             drops(|scenario| scenario.cluster.pre_vote) || drops(|scenario| scenario.cluster.check_quorum);
         is_worse(candidate, &self.best)
             || !self.can_judge_liveness() && drops_protection
-            || self.when() == Some(When::AtEnd) && drops(|scenario| scenario.liveness.check)
+            // Without a recovery, an application gets no time to repair what a suspect is about.
+            || (self.when() == Some(When::AtEnd) || self.is_about(Property::SUSPECT) && self.system().declaration.has_services())
+                && drops(|scenario| scenario.liveness.check)
             || self.is_about(Property::Availability) && drops(|scenario| scenario.cluster.check_quorum)
             || matches!(self.same.failure, Failure::Misses(_)) && !is_same_cluster(candidate, &self.best)
     }

@@ -4,7 +4,7 @@
 
 use super::Source;
 use crate::base::shared_sort::SharedSort;
-use crate::generators::RUNS_PER_SEED;
+use crate::generators::{FIRST_FAULTS, RUNS_PER_SEED};
 use std::collections::BTreeSet;
 use std::ops::Range;
 
@@ -15,6 +15,10 @@ const FIRST_LONG_TURN: u64 = 5;
 /// For a system file, the generators of long runs begin after so many runs, and so far apart.
 const FIRST_LONG_RUN: u64 = 4;
 const LONG_RUNS_APART: u64 = 2;
+
+/// The round of an application begins with so many runs of its first faults, and the others follow so far apart.
+const FIRST_FAULTS_AT_ONCE: u64 = 4;
+const FIRST_FAULTS_APART: u64 = 2;
 
 /// Random scenarios find more than fixed ones, so a round has a seed of their mix for so many of those.
 const FIXED_PER_SEED: usize = 4;
@@ -51,7 +55,10 @@ impl Turns {
                 Source::Fixed { .. } => fixed.push(position),
                 Source::Generated(random) if random.is_surveyed() => {
                     let first = if random.comes_first() { None } else { first_long_runs.next() };
-                    let place = |number| first.unwrap_or(0) + number * RUNS_PER_SEED / random.share();
+                    let place = |number: u64| match source.is_of_generator(&FIRST_FAULTS) {
+                        true => number.saturating_sub(FIRST_FAULTS_AT_ONCE - 1) * FIRST_FAULTS_APART,
+                        false => first.unwrap_or(0) + number * RUNS_PER_SEED / random.share(),
+                    };
                     spread.extend((0..random.share()).map(|number| (place(number), position)));
                 }
                 Source::Generated(random) if random.comes_first() => {

@@ -125,6 +125,16 @@ impl Content {
         self.sectors.get(&(offset / SECTOR)).map_or(0, |bytes| bytes[(offset % SECTOR) as usize])
     }
 
+    pub(super) fn read(&self, offset: u64, length: u64) -> Vec<u8> {
+        let (first, end) = (offset / SECTOR, offset.saturating_add(length).min(self.size).max(offset));
+        let mut bytes = Vec::new();
+        for number in first..end.div_ceil(SECTOR) {
+            bytes.extend_from_slice(self.sectors.get(&number).map_or(&[0; SECTOR as usize], |it| &it[..]));
+        }
+        bytes.truncate((end - first * SECTOR) as usize);
+        bytes.split_off((offset % SECTOR) as usize)
+    }
+
     pub(super) fn extents(&self) -> Vec<Extent> {
         let mut extents: Vec<Extent> = Vec::new();
         for (number, bytes) in &self.sectors {

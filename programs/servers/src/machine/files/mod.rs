@@ -35,6 +35,9 @@ pub(crate) const PAGE: u64 = 4_096;
 /// The largest file: that of ext4.
 const SIZE_MAX: u64 = 16 << 40;
 
+/// A file, and the number of one of its changes.
+pub(crate) type FileChange = (u64, u64);
+
 /// One disk.
 #[derive(Clone, Debug)]
 pub(crate) struct ServerFiles {
@@ -262,6 +265,26 @@ impl ServerFiles {
             1 + durable.content.written_sectors().len() + durable.entries.len() + dirty.len()
         };
         (self.journal.len() + self.inodes.values().map(sectors).sum::<usize>()) as u64 * SECTOR
+    }
+
+    /// The number of the latest change.
+    pub(crate) fn last_change(&self) -> u64 {
+        self.changes
+    }
+
+    /// The regular file with this name in a directory.
+    pub(crate) fn file_named(&self, directory: u64, name: &str) -> Option<u64> {
+        self.find(directory, name).ok().filter(|file| self.inodes[file].kind == FileKind::File)
+    }
+
+    /// The directory and the name that a file got last.
+    pub(crate) fn place(&self, file: u64) -> Option<(u64, &str)> {
+        self.inodes.get(&file).map(|inode| (inode.place.0, inode.place.1.as_str()))
+    }
+
+    /// As many of these bytes of a file as exist, as its process sees them.
+    pub(crate) fn read(&self, file: u64, offset: u64, length: u64) -> Vec<u8> {
+        self.inodes.get(&file).map_or_else(Vec::new, |inode| inode.cached.content.read(offset, length))
     }
 
     pub(crate) fn next_file(&self) -> u64 {

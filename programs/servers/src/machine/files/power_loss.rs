@@ -1,7 +1,7 @@
 //! What a power loss keeps of the changes that were not synced.
 
 use super::content::{self, SECTOR};
-use super::{Change, DirtySector, Entry, Inode, PAGE, ServerFiles};
+use super::{Change, DirtySector, Entry, FileChange, Inode, PAGE, ServerFiles};
 use seaworthy_engine::base::host_fault::HostFault;
 use seaworthy_engine::base::safe_text::printable_path;
 use seaworthy_engine::base::shared_sort::tree_of;
@@ -26,6 +26,8 @@ const LATE_COMMIT: Span = Span::seconds(30);
 pub(crate) struct Losses {
     pub(crate) kinds: CrashLosses,
     pub(crate) changes: Vec<Loss>,
+    /// The writes and the new names that were undone, wholly or in part.
+    pub(crate) undone: BTreeSet<FileChange>,
 }
 
 /// The place at which a write tears. All names, and all earlier writes to its file, survive.
@@ -93,9 +95,12 @@ impl ServerFiles {
         let renames: BTreeMap<_, _> =
             tree_of(early_renames.iter().map(|rename| (rename.file, rename.change)));
         for file in Vec::from_iter(self.inodes.keys().copied()) {
-            let (loss, faults) = self.decide_file(now, file, &lost, renames.get(&file).copied(), draw);
+            let mut undone = Vec::new();
+            let (loss, faults) =
+                self.decide_file(now, file, &lost, renames.get(&file).copied(), &mut undone, draw);
             if let Some(loss @ Loss::Writes { is_torn, .. }) = loss.filter(|_| named.contains(&file)) {
                 losses.changes.push(loss);
+                losses.undone.extend(undone.into_iter().map(|change| (file, change)));
                 self.effects.extend(faults);
                 losses.kinds.writes = true;
                 losses.kinds.torn |= is_torn;
@@ -114,13 +119,14 @@ impl ServerFiles {
 
     /// Decides about the data and the size of one file. `renamed` is the number of a renaming that has not waited for its data.
     ///
-    /// Returns its lost writes, and the host faults that have had a part in that.
+    /// Returns its lost writes, whose numbers it adds to `undone`, and the host faults that have had a part in that.
     fn decide_file(
         &mut self,
         now: Time,
         file: u64,
         lost: &LostEntries,
         renamed: Option<u64>,
+        undone: &mut Vec<u64>,
         draw: Draw<'_>,
     ) -> (Option<Loss>, Vec<HostFault>) {
         let (is_for_linux, last_change) = (self.is_for_linux, self.changes);
@@ -142,8 +148,11 @@ impl ServerFiles {
         let renamed_end = renamed.and_then(|change| inode.end_of_writes(change));
         let size_at_rename = renamed_end.filter(|_| is_for_linux && draw(2) == 0).unwrap_or(0);
         let (bytes, is_torn) = match tear {
-            Some(tear) => (inode.tear(last_change, tear.first_lost), true),
-            None => inode.decide_data(survival, draw),
+            Some(tear) => {
+                undone.push(last_change);
+                (inode.tear(last_change, tear.first_lost), true)
+            }
+            None => inode.decide_data(survival, undone, draw),
         };
         let size = inode.durable.content.size;
         let has_zero_tail = size.max(size_at_rename) < tail_end;
@@ -207,7 +216,10 @@ impl ServerFiles {
                         self.known(entry.file).mode = old;
                     }
                 }
-                Change::Name { .. } => losses.kinds.names = true,
+                Change::Name { .. } => {
+                    losses.kinds.names = true;
+                    losses.undone.insert((entry.file, entry.change));
+                }
             }
             losses.changes.push(self.loss_of(entry));
         }
@@ -282,7 +294,12 @@ impl Inode {
     /// Keeps all, nothing, a prefix, or for each sector any of its versions. After a lost entry of the journal, only writes in place are kept.
     ///
     /// Returns the range of the bytes with lost writes, and whether other writes were kept.
-    fn decide_data(&mut self, survival: Survival, draw: Draw<'_>) -> (Option<(u64, u64)>, bool) {
+    fn decide_data(
+        &mut self,
+        survival: Survival,
+        undone: &mut Vec<u64>,
+        draw: Draw<'_>,
+    ) -> (Option<(u64, u64)>, bool) {
         if self.dirty.is_empty() {
             return (None, false);
         }
@@ -305,6 +322,7 @@ impl Inode {
                 self.store(if limit.is_some() { self.within_size(sector) } else { sector });
             } else {
                 lost_sectors.insert(sector.number);
+                undone.push(sector.change);
                 let (first, end) = range.unwrap_or((u64::MAX, 0));
                 range = Some((first.min(sector.written.start), end.max(sector.written.end)));
             }

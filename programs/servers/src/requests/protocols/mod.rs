@@ -12,10 +12,15 @@ mod tests;
 
 use postgres::Postgres;
 use redis::Redis;
+use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::exchange::Effect;
+use seaworthy_printed::log_template::is_among;
 
 /// The most writes that the label of a commit names.
 const NAMED_WRITES_MAX: usize = 4;
+
+/// A counter or a table with one of these words in its name is meant to count repetitions too.
+const ATTEMPT_WORDS: &str = "attempt attempts retry retries tries";
 
 /// A connection to a database whose protocol is known.
 #[derive(Debug)]
@@ -29,10 +34,47 @@ pub(super) enum Database {
 pub(super) struct Change {
     /// Such as `INSERT INTO orders`.
     pub(super) label: String,
-    /// The table or the pattern of the key. Empty for HTTP, where any request may undo any other.
+    /// The table, or the pattern of the key or the file. Empty for HTTP, where any request may undo any other.
     pub(super) object: String,
-    /// Whether making it twice may be the same as making it once.
-    pub(super) is_repeatable: bool,
+    pub(super) nature: Nature,
+    /// Its rows, arguments or bytes, which grow if one write stands for a batch of work. `None` if they need not.
+    pub(super) size: Option<usize>,
+}
+
+/// What happens if a write is made twice, or is the only one that a request makes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Nature {
+    /// Making it twice is the same as making it once.
+    Repeatable,
+    /// A repeatable write that deletes a key.
+    Removal,
+    /// It adds something each time, as `INSERT` and `INCR` do.
+    Cumulative,
+    /// It adds an element to a list or a stream, which may be a queue of jobs.
+    Push,
+    /// It takes an element out of a queue.
+    Take,
+    /// It adds a file, which does no harm until something refers to it.
+    NewFile,
+    /// It has changed stored content, which may or may not have been an addition.
+    Rewrite,
+    /// An HTTP request. Its effects are the writes that the callee makes for it.
+    Call,
+    /// A script or a procedure, which may recognize a repetition.
+    Unknown,
+}
+
+impl Nature {
+    /// Whether the data shows it if a write is made twice.
+    pub(super) fn accumulates(self) -> bool {
+        matches!(self, Self::Cumulative | Self::Push | Self::NewFile | Self::Rewrite)
+    }
+
+    /// The nature of adding to a counter. `names` are those of its key, table or columns.
+    pub(super) fn of_addition<'a>(names: impl IntoIterator<Item = &'a str>) -> Self {
+        let mut words = names.into_iter().flat_map(|name| name.split(|it: char| !it.is_ascii_alphabetic()));
+        if words.any(|word| is_among(word, ATTEMPT_WORDS)) { Self::Repeatable } else { Self::Cumulative }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,6 +110,10 @@ pub(super) struct Decoded {
     /// The writes that can take effect once the server receives this data.
     pub(super) committing: Vec<usize>,
     pub(super) outcomes: Vec<(usize, Outcome)>,
+    /// How many rows the server has counted for some of the writes.
+    pub(super) sizes: Vec<(usize, usize)>,
+    /// The patterns of the keys that were set to expire, each with its lifetime.
+    pub(super) expiries: Vec<(String, Span)>,
 }
 
 impl Database {

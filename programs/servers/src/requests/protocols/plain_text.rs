@@ -1,6 +1,6 @@
 //! Reads the requests and replies of HTTP/1, including JSON-RPC and GraphQL, and names those of other protocols that use plain text.
 
-use super::Change;
+use super::{Change, Nature};
 use seaworthy_printed::log_template::is_among;
 
 const METHODS: [&str; 7] = ["GET", "HEAD", "OPTIONS", "POST", "PUT", "PATCH", "DELETE"];
@@ -30,6 +30,13 @@ pub(crate) struct RequestText {
     pub(crate) doubted_change: Option<Change>,
     /// The request without its headers, which may differ when a client retries it.
     pub(crate) content: String,
+}
+
+impl RequestText {
+    /// Whether the request only asks for something, as a `GET` does.
+    pub(crate) fn is_read(&self) -> bool {
+        self.is_http && self.change.is_none() && self.doubted_change.is_none()
+    }
 }
 
 /// What a reply says about its request.
@@ -108,9 +115,13 @@ pub(crate) fn read_request(data: &[u8]) -> Option<RequestText> {
         None => (format!("{method} {path}"), Intent::Writes),
     };
     let intent = if matches!(method, "GET" | "HEAD" | "OPTIONS") { Intent::Reads } else { intent };
-    // The service that receives a write may recognize a repetition in many ways.
     let change_if = |wanted| {
-        (intent == wanted).then(|| Change { label: kind.clone(), object: String::new(), is_repeatable: true })
+        (intent == wanted).then(|| Change {
+            label: kind.clone(),
+            object: String::new(),
+            nature: Nature::Call,
+            size: Some(body.len()),
+        })
     };
     let change = change_if(Intent::Writes);
     let doubted_change = change_if(Intent::ProbablyReads);

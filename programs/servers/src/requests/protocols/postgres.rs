@@ -2,7 +2,7 @@
 
 use super::reader::Reader;
 use super::sql::{Sql, SqlKind, statements};
-use super::{Decoded, Outcome, Statement};
+use super::{Change, Decoded, Nature, Outcome, Statement};
 use seaworthy_engine::scenarios::exchange::Effect;
 use std::collections::{BTreeMap, VecDeque};
 
@@ -139,7 +139,9 @@ impl Postgres {
         match &kind {
             SqlKind::Writes(writes) => {
                 for write in writes {
-                    let number = decoded.add(write.change.clone());
+                    // Without a count of rows, nothing shows whether a condition has kept it from writing.
+                    let nature = if write.is_counted { write.change.nature } else { Nature::Unknown };
+                    let number = decoded.add(Change { nature, ..write.change.clone() });
                     numbers.push((number, write.is_counted));
                     if self.in_transaction {
                         self.sent_writes.push((number, write.change.label.clone()));
@@ -195,11 +197,15 @@ impl Postgres {
     fn complete(&mut self, tag: &[u8], decoded: &mut Decoded) {
         match self.pending.pop_front() {
             Some(Pending::Writes(writes)) => {
+                let tag = String::from_utf8_lossy(tag);
+                let rows = tag.trim_end_matches('\0').rsplit(' ').next().and_then(|it| it.parse().ok());
                 for (number, is_counted) in writes {
-                    if is_counted && tag.ends_with(b" 0\0") {
-                        decoded.settle([number], Outcome::NoEffect);
-                    } else {
-                        self.uncommitted.push(number);
+                    match rows.filter(|_| is_counted) {
+                        Some(0) => decoded.settle([number], Outcome::NoEffect),
+                        rows => {
+                            decoded.sizes.extend(rows.map(|rows| (number, rows)));
+                            self.uncommitted.push(number);
+                        }
                     }
                 }
             }

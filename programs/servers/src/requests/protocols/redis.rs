@@ -83,6 +83,7 @@ impl Redis {
             effect: Effect::Read,
         };
         let mut carried_out = Vec::new();
+        decoded.expiries.extend(command.lifetime().map(|lifetime| (key_pattern(key), lifetime)));
         match name {
             "MULTI" => self.queued = Some(Vec::new()),
             "DISCARD" => self.queued = None,
@@ -94,9 +95,10 @@ impl Redis {
                 }
             }
             _ if command.is_lasting_write() => {
-                let is_repeatable = command.is_repeatable();
+                let object = key_pattern(key);
+                let size = command.size(object == key);
                 let number =
-                    decoded.add(Change { label: label.clone(), object: key_pattern(key), is_repeatable });
+                    decoded.add(Change { label: label.clone(), object, nature: command.nature(), size });
                 statement.effect = if self.queued.is_some() { Effect::Uncommitted } else { Effect::Write };
                 match &mut self.queued {
                     Some(queued) => queued.push((number, label)),

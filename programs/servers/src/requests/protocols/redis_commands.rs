@@ -1,6 +1,8 @@
 //! Knows which commands of Redis write, and what their replies say about the write.
 
-use super::Outcome;
+use super::{Nature, Outcome};
+use crate::requests::REPAIR_TIME;
+use seaworthy_engine::base::time::Span;
 use seaworthy_printed::log_template::is_among;
 
 /// The writes that change nothing when they are repeated.
@@ -10,9 +12,15 @@ const REPEATABLE_WRITES: &str = "SET SETNX MSET MSETNX GETSET GETDEL GETEX SETBI
     ZREMRANGEBYRANK ZREMRANGEBYLEX ZDIFFSTORE ZINTERSTORE ZUNIONSTORE ZRANGESTORE LSET LREM LTRIM XACK XDEL XTRIM XSETID XGROUP XCLAIM \
     XAUTOCLAIM PFADD PFMERGE GEOADD GEORADIUS GEORADIUSBYMEMBER GEOSEARCHSTORE JSON.SET JSON.MSET JSON.MERGE JSON.DEL JSON.CLEAR";
 
-const OTHER_WRITES: &str = "INCR INCRBY INCRBYFLOAT DECR DECRBY APPEND BITFIELD SWAPDB HINCRBY HINCRBYFLOAT ZINCRBY ZPOPMIN ZPOPMAX \
-    BZPOPMIN BZPOPMAX ZMPOP BZMPOP SPOP LPUSH RPUSH LPUSHX RPUSHX LINSERT LPOP RPOP BLPOP BRPOP LMPOP BLMPOP LMOVE BLMOVE RPOPLPUSH \
-    BRPOPLPUSH XADD XREADGROUP JSON.NUMINCRBY JSON.ARRAPPEND JSON.ARRINSERT JSON.ARRPOP JSON.STRAPPEND";
+const REMOVALS: &str = "DEL UNLINK GETDEL";
+
+const ADDITIONS: &str = "INCR INCRBY INCRBYFLOAT DECR DECRBY APPEND BITFIELD SWAPDB HINCRBY HINCRBYFLOAT ZINCRBY JSON.NUMINCRBY \
+    JSON.ARRAPPEND JSON.ARRINSERT JSON.STRAPPEND";
+
+const PUSHES: &str = "LPUSH RPUSH LPUSHX RPUSHX LINSERT XADD";
+
+const TAKES: &str = "ZPOPMIN ZPOPMAX BZPOPMIN BZPOPMAX ZMPOP BZMPOP SPOP LPOP RPOP BLPOP BRPOP LMPOP BLMPOP LMOVE BLMOVE RPOPLPUSH \
+    BRPOPLPUSH XREADGROUP JSON.ARRPOP";
 
 const SCRIPTS: &str = "EVAL EVALSHA FCALL";
 
@@ -63,9 +71,25 @@ impl<'a> Command<'a> {
         self.arguments.get(position).map_or("", String::as_str)
     }
 
-    /// A value that expires is a lock or a cache entry, which nobody has to complete or undo.
+    /// How long the value that it sets will last; `None` unless that expires.
+    pub(super) fn lifetime(self) -> Option<Span> {
+        let (is_in_seconds, place) = match self.name {
+            "SETEX" | "PSETEX" => (self.name == "SETEX", 1),
+            "SET" => {
+                let option = (2..self.arguments.len()).find(|it| is_among(&self.arguments[*it], "EX PX"))?;
+                (is_among(&self.arguments[option], "EX"), option + 1)
+            }
+            _ => return None,
+        };
+        let number = u64::from(self.arguments.get(place)?.parse::<u32>().unwrap_or(u32::MAX));
+        Some(if is_in_seconds { Span::seconds(number) } else { Span::millis(number) })
+    }
+
+    /// A value that expires is a lock or a cache entry, which nobody has to complete or undo. The exception is a claim that keeps
+    /// the same work from being done again for a long time.
     pub(super) fn is_lasting_write(self) -> bool {
         match self.name {
+            "SET" if self.has_option(2, "NX") && Some(REPAIR_TIME) < self.lifetime() => true,
             "SET" => !self.has_option(2, "EX PX EXAT PXAT"),
             "GETEX" => self.has_option(1, "PERSIST"),
             "INCR" => {
@@ -78,8 +102,25 @@ impl<'a> Command<'a> {
         }
     }
 
-    pub(super) fn is_repeatable(self) -> bool {
-        is_among(self.name, REPEATABLE_WRITES)
+    pub(super) fn nature(self) -> Nature {
+        match self.name {
+            name if is_among(name, REMOVALS) => Nature::Removal,
+            name if is_among(name, ADDITIONS) => {
+                Nature::of_addition(self.arguments.iter().map(String::as_str))
+            }
+            name if is_among(name, PUSHES) => Nature::Push,
+            name if is_among(name, TAKES) => Nature::Take,
+            name if is_among(name, SCRIPTS) => Nature::Unknown,
+            _ => Nature::Repeatable,
+        }
+    }
+
+    /// See [`Change::size`](super::Change::size). `has_fixed_key` says whether all work uses the same key.
+    pub(super) fn size(self, has_fixed_key: bool) -> Option<usize> {
+        let replaces_all = has_fixed_key && is_among(self.name, "SET DEL UNLINK LTRIM XTRIM RENAME");
+        let takes_many =
+            self.has_option(1, "COUNT") || is_among(self.name, "LPOP RPOP SPOP") && 1 < self.arguments.len();
+        (!replaces_all && !takes_many).then_some(self.arguments.len())
     }
 
     pub(super) fn reply(self) -> Reply {
@@ -119,7 +160,7 @@ impl Reply {
 }
 
 fn is_write(name: &str) -> bool {
-    is_among(name, REPEATABLE_WRITES) || is_among(name, OTHER_WRITES)
+    [REPEATABLE_WRITES, ADDITIONS, PUSHES, TAKES].iter().any(|names| is_among(name, names))
 }
 
 /// A script only reads if it spells out each command that it calls, and none of them writes.

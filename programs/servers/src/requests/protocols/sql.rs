@@ -1,6 +1,6 @@
 //! Recognizes the SQL statements that change data or control a transaction.
 
-use super::Change;
+use super::{Change, Nature};
 use seaworthy_printed::log_template::is_among;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -134,24 +134,45 @@ fn change(tokens: &[String]) -> Option<Change> {
         tokens.get(place).filter(|name| name.starts_with(is_name_start))
     };
     let verb = tokens.first()?.to_ascii_uppercase();
-    let (label, object, is_repeatable) = match verb.as_str() {
+    let of_assignments = || {
+        let mut natures = sums(tokens).map(|(column, _)| Nature::of_addition([column]));
+        natures.find(|nature| nature.accumulates()).unwrap_or(Nature::Repeatable)
+    };
+    let (label, object, nature) = match verb.as_str() {
         "INSERT" | "MERGE" if is(1, "into") => {
             let table = name_at(2)?;
-            (format!("{verb} INTO {table}"), table, verb == "MERGE" || find(tokens, "conflict").is_some())
+            let may_update = verb == "MERGE" || find(tokens, "conflict").is_some();
+            let nature = if may_update { of_assignments() } else { Nature::of_addition([table.as_str()]) };
+            (format!("{verb} INTO {table}"), table, nature)
         }
-        "DELETE" if is(1, "from") => (format!("DELETE FROM {}", name_at(2)?), name_at(2)?, true),
+        "DELETE" if is(1, "from") => {
+            (format!("DELETE FROM {}", name_at(2)?), name_at(2)?, Nature::Repeatable)
+        }
         // Without a `SET` soon after, it is the end of `SELECT ... FOR UPDATE`.
         "UPDATE" => {
             let table = name_at(1)?;
             let column = tokens.get((2..6).find(|place| is(*place, "set"))? + 1)?;
-            let is_relative = tokens.iter().any(|token| token == "+" || token == "-");
-            (format!("UPDATE {table} SET {column}"), table, !is_relative)
+            // The sign tells a debit from a credit.
+            let sum =
+                sums(tokens).find(|(it, _)| it == column).map(|(_, sign)| format!(" = {column} {sign} …"));
+            (format!("UPDATE {table} SET {column}{}", sum.unwrap_or_default()), table, of_assignments())
         }
-        "COPY" if find(tokens, "stdin").is_some() => (format!("COPY {}", name_at(1)?), name_at(1)?, false),
-        "TRUNCATE" | "CALL" => (format!("{verb} {}", name_at(1)?), name_at(1)?, verb == "TRUNCATE"),
+        "COPY" if find(tokens, "stdin").is_some() => {
+            (format!("COPY {}", name_at(1)?), name_at(1)?, Nature::Cumulative)
+        }
+        "TRUNCATE" => (format!("{verb} {}", name_at(1)?), name_at(1)?, Nature::Repeatable),
+        "CALL" => (format!("{verb} {}", name_at(1)?), name_at(1)?, Nature::Unknown),
         _ => return None,
     };
-    Some(Change { label, object: object.clone(), is_repeatable })
+    Some(Change { label, object: object.clone(), nature, size: None })
+}
+
+/// The column and the sign of each assignment such as `n = n + 1`.
+fn sums(tokens: &[String]) -> impl Iterator<Item = (&str, &str)> {
+    tokens.array_windows().filter_map(|[column, operand, sign]| {
+        let is_sum = operand.rsplit('.').next() == Some(column) && is_among(sign, "+ -");
+        is_sum.then_some((column.as_str(), sign.as_str()))
+    })
 }
 
 fn find(tokens: &[String], keyword: &str) -> Option<usize> {

@@ -120,7 +120,7 @@ fn a_statement_may_make_several_writes_of_which_its_tag_counts_one() {
         (
             "WITH o AS (INSERT INTO orders VALUES (1)) UPDATE stock SET n = n - 1 WHERE 0 < n",
             "UPDATE 0",
-            &[("INSERT INTO orders", Done), ("UPDATE stock SET n", NoEffect)][..],
+            &[("INSERT INTO orders", Done), ("UPDATE stock SET n = n - …", NoEffect)][..],
         ),
         (
             "WITH a(id) AS MATERIALIZED (SELECT (1)), d AS (DELETE FROM jobs RETURNING *) INSERT INTO old SELECT * FROM d",

@@ -8,6 +8,7 @@ mod periods;
 pub(crate) mod load;
 mod operator;
 mod files;
+pub(crate) mod aimed_faults;
 
 pub(crate) use periods::PeriodId;
 use seaworthy_engine::base::time::Span;

@@ -79,10 +79,32 @@ pub(crate) struct ReadySuite {
     pub(crate) exchanges: Vec<ExchangePoint>,
     /// How many more exchanges did not fit into that list.
     pub(crate) unlisted_exchanges: usize,
+    pub(crate) moments: Vec<Moment>,
+    pub(crate) first_start: FirstStart,
+}
+
+/// A moment at which the end of a service can split the work that a driver causes.
+#[derive(Clone, Debug)]
+pub(crate) struct Moment {
+    /// The position of the driver.
+    pub(crate) driver: usize,
+    pub(crate) nodes: Vec<Target>,
+    /// The `nth` of a `file_fault` that counts all operations. `None` if only its time identifies the moment.
+    pub(crate) file_operation: Option<u32>,
+    /// The time from the start of the driver.
+    pub(crate) delay: Span,
+}
+
+/// The writes that services make before the first test, such as migrations. They are counted from the beginning of the run.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct FirstStart {
+    pub(crate) length: Span,
+    pub(crate) exchanges: Vec<ExchangePoint>,
+    pub(crate) moments: Vec<Moment>,
 }
 
 /// An exchange that a driver causes, in the terms of the action `interrupt_exchange`.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ExchangePoint {
     /// The position of the driver.
     pub(crate) driver: usize,
@@ -105,9 +127,10 @@ pub(crate) struct ExchangePoint {
 }
 
 /// How soon an exchange is interrupted, from first to last.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Urgency {
     /// A commit, or a write outside a transaction.
+    #[default]
     Write,
     /// A write that many kinds of requests make, such as the time of the last login.
     CommonWrite,

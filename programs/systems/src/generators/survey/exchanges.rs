@@ -4,6 +4,7 @@
 //! exchange while they are idle is left out, unless its reply is longer, as when a poll finds work.
 
 use super::exchange_names::{Name, Names};
+use super::moments::moments_of_driver;
 use super::start::start_until;
 use crate::generators::parts::ServerRun;
 use crate::generators::parts::survey_results::{ExchangePoint, ReadySuite, Urgency};
@@ -44,7 +45,7 @@ struct Watch {
     idle: Range<Span>,
 }
 
-/// Fills in the exchanges of `ready`. `of_start` includes the trial of an ordinary suite.
+/// Fills in the exchanges and the moments of `ready`. `of_start` includes the trial of an ordinary suite.
 pub(super) fn list_exchanges(
     run: &ServerRun<'_>,
     surveyor: &Surveyor,
@@ -63,6 +64,7 @@ pub(super) fn list_exchanges(
         points.sort_shared_by_key(|point| point.urgency);
         points.truncate(POINTS_MAX);
         ready.exchanges.extend(points);
+        ready.moments.extend(moments_of_driver(run, driver, &watch.events, &watch.own));
     }
 }
 

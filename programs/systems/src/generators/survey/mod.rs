@@ -4,6 +4,7 @@ pub(super) mod start;
 mod readiness;
 mod exchanges;
 mod exchange_names;
+mod moments;
 pub(super) mod suites;
 pub(super) mod calibration;
 pub(super) mod transfers;

@@ -1,8 +1,9 @@
 //! The survey of a system with tests of its own: a start that includes the setup and a `first_`, and the pace of each driver.
 
 use super::exchanges::list_exchanges;
+use super::moments::first_start;
 use super::start::{ready_time, start_until};
-use crate::generators::parts::survey_results::{Pace, ReadySuite};
+use crate::generators::parts::survey_results::{FirstStart, Pace, ReadySuite};
 use crate::generators::parts::{START, ServerRun};
 use crate::scenarios::main_process::periods_of_work;
 use crate::scenarios::suite::{Suite, SuiteScenarios, TIME_MAX, TestCommand};
@@ -49,6 +50,8 @@ pub(super) fn survey_suite(run: &mut ServerRun<'_>, surveyor: &Surveyor, suite: 
         drivers: Vec::new(),
         exchanges: Vec::new(),
         unlisted_exchanges: 0,
+        moments: Vec::new(),
+        first_start: FirstStart::default(),
     };
     run.survey.start.suite = Some(ready.clone());
     let has_load = !suite.select(template, TestKind::meets_faults).is_empty();
@@ -73,7 +76,9 @@ pub(super) fn survey_suite(run: &mut ServerRun<'_>, surveyor: &Surveyor, suite: 
         _ => measure_pace(run, surveyor, command, ready.end),
     };
     ready.drivers = drivers.into_iter().map(|it| (it.clone(), pace(it))).collect();
+    run.survey.start.suite = Some(ready.clone());
     list_exchanges(run, surveyor, &mut ready, &events);
+    ready.first_start = first_start(run, &events);
     // Drivers begin before the first fault.
     let faults_begin = ready.end + run.election_timeouts(has_load.into());
     run.survey.start.delay = faults_begin - run.election_timeouts(START);

@@ -1,15 +1,15 @@
 //! A request that changes two things can be interrupted between them. So each fault meets each exchange of the drivers in turn.
 
 use crate::generators::parts::ServerRun;
+use crate::generators::parts::aimed_faults::AimedFault;
 use crate::generators::parts::survey_results::{ExchangePoint, ReadySuite, Urgency};
 use crate::generators::parts::times::BEYOND_LEASES;
 use ExchangeFault::*;
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Span;
-use seaworthy_engine::scenarios::model::{Action, ExchangeFault};
+use seaworthy_engine::scenarios::model::ExchangeFault;
 use seaworthy_engine::scenarios::scalar::Target;
-use seaworthy_search::generators::language::draw::whole_micros;
 use seaworthy_terms::TestKind;
 
 /// Several interruptions share the cost of one run and its final check.
@@ -109,47 +109,11 @@ pub(crate) fn one_exchange(run: &mut ServerRun<'_>, interruption: Option<Interru
 
 /// Starts a driver for each interruption, and lets the services recover in between. A reply is held back for the time `delay`.
 fn interrupt(run: &mut ServerRun<'_>, chosen: Vec<Interruption>, delay: Span) {
-    let Some(ready) = run.survey.start.suite.clone() else { return };
-    let rest = run.election_timeouts(1);
-    run.starts_own_drivers = true;
-    let mut end = run.schedule.now;
-    let mut warm_drivers = Vec::new();
-    for (driver, interruptions) in starts(&ready, chosen) {
-        let (command, pace) = &ready.drivers[driver];
-        // A worker may go on long after the driver has exited.
-        let delays = ready.exchanges.iter().filter(|point| point.driver == driver).map(|point| point.delay);
-        let length = whole_micros(delays.chain(pace.length).max().unwrap_or_default());
-        // The survey has listed a second run too. The first one opens connections and fills caches.
-        if !matches!(command.kind, TestKind::Suite | TestKind::SingletonDriver)
-            && !warm_drivers.contains(&driver)
-        {
-            warm_drivers.push(driver);
-            run.schedule.now = end;
-            run.act(command.start(end, None).action);
-            end += length + rest;
-        }
-        let start = end;
-        run.schedule.now = start;
-        for (point, fault) in interruptions {
-            let ExchangePoint { callers, callees, request, previous, text, min_reply_bytes, nth, .. } = point;
-            let duration = if fault == DelayReply { delay } else { rest / 4 };
-            run.act(Action::InterruptExchange {
-                callers,
-                callees,
-                fault,
-                request,
-                previous,
-                text,
-                min_reply_bytes,
-                nth,
-                duration,
-            });
-            end += duration + rest;
-        }
-        run.act(command.start(start, None).action);
-        end += length;
-    }
-    run.schedule.now = end;
+    let Some(ready) = &run.survey.start.suite else { return };
+    let aimed = |(point, fault)| AimedFault::Exchange(point, fault, delay);
+    let starts =
+        starts(ready, chosen).into_iter().map(|(driver, all)| (driver, all.into_iter().map(aimed).collect()));
+    run.start_drivers_with(starts.collect(), run.election_timeouts(1));
 }
 
 /// The starts of drivers, each with its interruptions. A suite is costly and a singleton runs once, so theirs must share starts.

@@ -440,7 +440,7 @@ rules! {
     /// The kinds of suspects, in the order in which a sweep ranks them.
     OF_SUSPECTS:
     HALF_DONE_REQUEST = Property::SUSPECT, "suspect.half_done_request",
-        "A request that fails makes either all or none of the writes that such a request makes when it succeeds.", or("stored data can stay inconsistent");
+        "Under faults, a request or a job makes the writes that it always makes without them: none is missing, takes effect twice, or is destroyed after a successful reply. A request that fails makes all of them or none.", or("stored data can stay inconsistent");
     LOGGED_EXCEPTION = Property::SUSPECT, "suspect.logged_exception",
         "No program reports an exception that points to a mistake in its code, such as `KeyError`, or a panic or a failed assertion that no fault explains.", or("work can be dropped unnoticed");
     FAILED_STOP = Property::SUSPECT, "suspect.failed_stop",

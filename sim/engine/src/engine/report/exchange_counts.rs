@@ -1,4 +1,4 @@
-//! Which exchanges between services no fault has interrupted, and which work the check for half-done requests could not follow.
+//! Which exchanges between services no fault has interrupted, and which work could not be compared with its usual effects.
 
 use super::not_judged::Gap;
 use super::suite_counts::counted;
@@ -26,7 +26,7 @@ pub struct ExchangeCounts {
     /// The kinds of requests that have failed after a write, in a run in which no comparable request succeeded.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     uncompared: BTreeSet<String>,
-    /// The services that have made writes for no request.
+    /// The services that have made writes for no request, and without a known cause.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     background_writers: BTreeSet<String>,
 }
@@ -89,7 +89,7 @@ impl ExchangeCounts {
         self.background_writers.insert(service.to_owned());
     }
 
-    /// Forgets what only matters to the check for half-done requests.
+    /// Forgets what only matters to the rule `suspect.half_done_request`.
     pub fn forget_unchecked_writes(&mut self) {
         *self = Self { kinds: std::mem::take(&mut self.kinds), ..Self::default() };
     }
@@ -114,7 +114,7 @@ impl ExchangeCounts {
         };
         add(
             &self.unreadable,
-            "half-done requests could not be detected in this traffic",
+            "lost, doubled and half-done writes could not be detected in this traffic",
             "Seaworthy recognizes writes only in unencrypted PostgreSQL, Redis and HTTP/1. Turn TLS off for the test, or check \
              the data in a test command.",
         );
@@ -125,8 +125,8 @@ impl ExchangeCounts {
         );
         add(
             &self.background_writers,
-            "these services write outside of any request, and that work was not checked for half-done jobs",
-            "Add a test command that checks that each job is done completely, and only once.",
+            "these services write in the background, and no test showed what causes that, so their jobs were not checked",
+            "Let a test wait until the job that it starts is done.",
         );
         gaps
     }

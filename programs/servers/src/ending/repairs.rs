@@ -1,0 +1,74 @@
+//! Gives an application time to repair the work that its faults have disturbed, and reports what it leaves as it is.
+//!
+//! A relay, a reaper or an expiring lease makes a correct application look broken for a while, so a run with such work goes on.
+
+use crate::ServerRun;
+use crate::checking::ServerJudge;
+use crate::requests::REPAIR_TIME;
+use seaworthy_engine::base::property::rule;
+use seaworthy_engine::base::suite_control::SuiteControl;
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::world::Step;
+use seaworthy_engine::interface::replica::Replica;
+
+/// An application that polls all the time is costly to wait for. Once the wait has taken these steps, it lasts only this long.
+const BUSY_STEPS: u64 = 20_000;
+const BUSY_REPAIR_TIME: Span = Span::seconds(130);
+
+#[derive(Clone, Copy, Debug)]
+pub(super) struct RepairWait {
+    began_at: Time,
+    first_step: u64,
+    /// Each look compares the whole run, so they become rarer.
+    next_look: Time,
+}
+
+impl<R: Replica> ServerRun<'_, '_, R> {
+    /// Whether the run must go on, although all its other checks are over.
+    pub(super) fn awaits_repairs(&mut self) -> bool {
+        // Control runs only ask how the suite fares.
+        let is_control = self.world.declaration.suite_control.is_some_and(|it| it != SuiteControl::NoExcuse);
+        if is_control || !self.judges_work() || !self.has_had_fault() {
+            return false;
+        }
+        let (now, steps) = (self.world.now, self.world.observers.steps);
+        let servers = self.servers();
+        let wait = servers.last_checks.repairs.get_or_insert(RepairWait {
+            began_at: now,
+            first_step: steps,
+            next_look: now,
+        });
+        let waited = now - wait.began_at;
+        let limit = if steps - wait.first_step < BUSY_STEPS { REPAIR_TIME } else { BUSY_REPAIR_TIME };
+        if limit <= waited || now < wait.next_look {
+            return waited < limit;
+        }
+        wait.next_look = now + waited / 4;
+        !servers.requests.deviations(now, true).0.is_empty()
+    }
+
+    /// An application that cannot recover cannot repair anything either.
+    fn judges_work(&mut self) -> bool {
+        let (judge, run) = self.judge();
+        run.declaration.has_services()
+            && !run.declaration.unchecked.excuses(rule::HALF_DONE_REQUEST)
+            && judge.excuse_of_services(&run).is_none()
+    }
+
+    /// Call it at the end of a run.
+    pub(super) fn suspect_deviations(&mut self) -> Step {
+        if !self.judges_work() {
+            return Ok(());
+        }
+        let now = self.world.now;
+        let servers = self.servers();
+        let waited = servers.last_checks.repairs.map(|wait| now - wait.began_at);
+        let (deviations, counts) = servers.requests.deviations(now, waited.is_some());
+        servers.requests.counts = counts;
+        for deviation in deviations {
+            let (judge, run) = self.judge();
+            judge.common.suspect(&run, ServerJudge::deviation(&run, &deviation, waited))?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,102 @@
+//! Finds the work that has had other effects than it always has without faults.
+//!
+//! `usual` learns the writes of each kind of request from the requests that succeed, and `of_requests` compares the others with them.
+//! `of_jobs` does the same for the writes that follow a request's reply, such as those of a worker.
+
+mod usual;
+mod of_requests;
+mod of_jobs;
+
+use super::{Requests, Write};
+use seaworthy_engine::base::time::Time;
+use seaworthy_engine::engine::report::ExchangeCounts;
+use seaworthy_terms::HostId;
+use std::collections::BTreeMap;
+use usual::Comparison;
+
+/// The store that receives a write, and the label of the write.
+type WriteName<'a> = (&'a str, &'a str);
+
+/// How often each write was made.
+type Tally<'a> = BTreeMap<WriteName<'a>, u32>;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct Deviation {
+    /// The node and the service that did the work.
+    pub(crate) host: HostId,
+    pub(crate) service: String,
+    /// The kind of the request, or the label of the write that starts the job.
+    pub(crate) work: String,
+    pub(crate) began_at: Time,
+    pub(crate) effect: Effect,
+    /// The writes that the effect is about.
+    pub(crate) writes: Vec<WriteCount>,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) enum Effect {
+    /// A request has failed without the writes, after it had `made` others. Whether it made the `possible` ones is unknown.
+    HalfDone { failure: Failure, made: Vec<WriteCount>, possible: Vec<WriteCount> },
+    /// A request has succeeded without the writes.
+    Missing,
+    /// A request has repeated a call, and the writes have taken effect once more.
+    Doubled,
+    /// A request has succeeded, and a power loss has then destroyed the writes.
+    Destroyed { at: Time, store: HostId },
+    /// A job has never made the writes.
+    UnfinishedJob,
+    /// A job has made the writes more often than usual.
+    RepeatedJob,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Failure {
+    ErrorReply,
+    NoReply,
+    ServiceEnded,
+}
+
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct WriteCount {
+    pub(crate) callee: String,
+    pub(crate) label: String,
+    pub(crate) count: u32,
+}
+
+impl Requests {
+    /// The deviations so far, and the run's counts together with what could not be compared. Jobs count only if they have had
+    /// the time to finish.
+    pub(crate) fn deviations(&self, now: Time, includes_jobs: bool) -> (Vec<Deviation>, ExchangeCounts) {
+        let comparison = Comparison::new(self);
+        let mut counts = self.counts.clone();
+        let mut found = comparison.of_requests(now, &mut counts);
+        let of_jobs = comparison.of_jobs(&mut counts);
+        found.extend(of_jobs.into_iter().filter(|_| includes_jobs));
+        (found, counts)
+    }
+}
+
+fn name_of(write: &Write) -> WriteName<'_> {
+    (&write.callee, &write.change.label)
+}
+
+fn has_same_object(one: &Write, other: &Write) -> bool {
+    one.callee == other.callee && one.change.object == other.change.object
+}
+
+fn tally_of<'a>(writes: impl IntoIterator<Item = &'a Write>) -> Tally<'a> {
+    let mut tally = Tally::new();
+    for write in writes {
+        *tally.entry(name_of(write)).or_default() += 1;
+    }
+    tally
+}
+
+fn counts_of(tally: Tally<'_>) -> Vec<WriteCount> {
+    let count_of = |((callee, label), count): (WriteName<'_>, u32)| WriteCount {
+        callee: callee.to_owned(),
+        label: label.to_owned(),
+        count,
+    };
+    tally.into_iter().map(count_of).collect()
+}

@@ -1,0 +1,241 @@
+//! Compares each request that has met a fault with the successful requests of its kind.
+
+use super::usual::{Comparison, Kind, has_succeeded, kind_of};
+use super::{Deviation, Effect, Failure, Tally, counts_of, has_same_object, name_of, tally_of};
+use crate::requests::protocols::plain_text::Answer;
+use crate::requests::protocols::{Nature, Outcome};
+use crate::requests::{End, Request, Write};
+use seaworthy_engine::base::time::{Span, Time};
+use seaworthy_engine::engine::report::ExchangeCounts;
+
+/// At the end of a run, an open request counts as failed if nothing was sent or received for it for this long.
+const STUCK: Span = Span::seconds(30);
+
+/// No request of the same kind has succeeded with the writes of this one.
+struct NoComparison;
+
+impl<'a> Comparison<'a> {
+    /// Also counts the requests that cannot be compared.
+    pub(super) fn of_requests(&self, now: Time, counts: &mut ExchangeCounts) -> Vec<Deviation> {
+        let mut found = Vec::new();
+        for (position, request) in self.all.requests.iter().enumerate() {
+            let Some(kind) = kind_of(request) else {
+                if !self.tally(position, &[Outcome::Done]).is_empty() {
+                    counts.note_unreadable(format!("requests to {}", request.service));
+                }
+                continue;
+            };
+            let missing = match failure_of(request, now) {
+                Some(failure) => self.half_done(position, kind, failure).unwrap_or_else(|NoComparison| {
+                    counts.note_uncompared(kind);
+                    None
+                }),
+                None => self.missing_despite_success(position, kind),
+            };
+            for (effect, writes) in
+                [missing, self.doubled(position, kind), self.destroyed(position)].into_iter().flatten()
+            {
+                found.push(Deviation {
+                    host: request.host,
+                    service: kind.0.to_owned(),
+                    work: self.usual_writes(kind).0,
+                    began_at: request.began_at,
+                    effect,
+                    writes: counts_of(writes),
+                });
+            }
+        }
+        found
+    }
+
+    fn half_done(
+        &self,
+        position: usize,
+        kind: Kind<'a>,
+        failure: Failure,
+    ) -> Result<Option<(Effect, Tally<'a>)>, NoComparison> {
+        if self.made_by(position).all(|(_, write)| self.is_harmless_alone(write)) {
+            return Ok(None);
+        }
+        let missing = self.missing(position, kind, &[Outcome::Done, Outcome::Possible])?;
+        let [made, possible] =
+            [Outcome::Done, Outcome::Possible].map(|it| counts_of(self.tally(position, &[it])));
+        Ok((!missing.is_empty()).then_some((Effect::HalfDone { failure, made, possible }, missing)))
+    }
+
+    /// Data can keep any request from a write, so this takes a call that has failed.
+    fn missing_despite_success(&self, position: usize, kind: Kind<'a>) -> Option<(Effect, Tally<'a>)> {
+        let request = &self.all.requests[position];
+        if !has_succeeded(request) || request.is_read || request.broken_after.is_none() {
+            return None;
+        }
+        // A write that has changed nothing may be the retry of one that is done.
+        let missing =
+            self.missing(position, kind, &[Outcome::Done, Outcome::Possible, Outcome::NoEffect]).ok()?;
+        (!missing.is_empty()).then_some((Effect::Missing, missing))
+    }
+
+    /// The usual writes that a request has not made with one of these outcomes, unless something has made up for them.
+    fn missing(
+        &self,
+        position: usize,
+        kind: Kind<'a>,
+        outcomes: &[Outcome],
+    ) -> Result<Tally<'a>, NoComparison> {
+        let (_, usual) = self.usual_writes(kind);
+        if self.compensates(position, &usual) {
+            return Ok(Tally::new());
+        }
+        let tried = self.tally(position, outcomes);
+        let lacking = |usual: &Tally<'a>| {
+            let rest = usual
+                .iter()
+                .map(|(name, count)| (*name, count.saturating_sub(*tried.get(name).unwrap_or(&0))));
+            Tally::from_iter(rest.filter(|(_, count)| 0 < *count))
+        };
+        let made =
+            self.made_by(position).map(|(_, write)| write).filter(|write| !self.is_harmless_alone(write));
+        let is_alike = |usual: &&Tally<'a>| made.clone().all(|write| usual.contains_key(&name_of(write)));
+        let mut candidates = Vec::from_iter(usual.into_iter().filter(is_alike).map(lacking));
+        // A write that was lost on its way shows that the request meant to do more, even if others succeed without it.
+        let lost = self.tally(position, &[Outcome::Sent]);
+        let explains_loss = |missing: &Tally<'a>| lost.keys().any(|name| missing.contains_key(name));
+        if candidates.iter().any(explains_loss) {
+            candidates.retain(explains_loss);
+        }
+        let missing = candidates.into_iter().min_by_key(|it| it.values().sum::<u32>()).ok_or(NoComparison)?;
+        let is_made_up = !missing.is_empty()
+            && (self.is_retried(position, &missing) || self.is_repaired(position, &missing));
+        Ok(if is_made_up { Tally::new() } else { missing })
+    }
+
+    /// The writes that have taken effect for a call whose reply was lost or was an error, and again for a later one.
+    fn doubled(&self, position: usize, kind: Kind<'a>) -> Option<(Effect, Tally<'a>)> {
+        self.all.requests[position].broken_after?;
+        let traces_of =
+            |position| tally_of(self.writes_of(position).flat_map(|(_, write)| self.traces_of(write)));
+        let in_doubt =
+            self.writes_of(position).filter(|(_, it)| !it.is_confirmed || it.outcome == Outcome::Possible);
+        // Whether a second message does harm depends on its consumer, so that is a question about jobs.
+        let in_doubt =
+            in_doubt.flat_map(|(_, write)| self.traces_of(write)).filter(|it| !self.is_message(it));
+        let in_doubt = tally_of(in_doubt);
+        let mut doubled = traces_of(position);
+        doubled.retain(|name, count| in_doubt.contains_key(name) && 1 < *count);
+        for example in self.examples_of(kind) {
+            if doubled.is_empty() {
+                break;
+            }
+            let usual = traces_of(*example);
+            doubled.retain(|name, count| usual.get(name).is_none_or(|usual| usual < count));
+        }
+        let is_compared = !self.examples_of(kind).is_empty();
+        (is_compared && !doubled.is_empty()).then_some((Effect::Doubled, doubled))
+    }
+
+    fn is_message(&self, write: &Write) -> bool {
+        let is_consumer =
+            |other: &Write| other.change.nature == Nature::Take && has_same_object(write, other);
+        write.change.nature == Nature::Push && self.all.writes.iter().any(is_consumer)
+    }
+
+    /// A service may restore a file from another one that it has synced, as from a write-ahead log.
+    fn destroyed(&self, position: usize) -> Option<(Effect, Tally<'a>)> {
+        let request = &self.all.requests[position];
+        if !has_succeeded(request) || request.is_read {
+            return None;
+        }
+        let made = self.made_by(position).map(|(_, write)| write);
+        let has_source = made.clone().any(|write| write.destroyed_at.is_none());
+        let is_restored = |write: &Write, at: Time| {
+            has_source
+                && self.done_in_background().any(|(_, later)| at <= later.at && has_same_object(write, later))
+        };
+        let mut lost =
+            made.filter(|write| write.destroyed_at.is_some_and(|at| !is_restored(write, at))).peekable();
+        let first = lost.peek()?;
+        Some((Effect::Destroyed { at: first.destroyed_at?, store: first.store }, tally_of(lost)))
+    }
+
+    fn made_by(&self, position: usize) -> impl Iterator<Item = (usize, &'a Write)> + Clone {
+        self.writes_of(position).filter(|(_, write)| write.outcome == Outcome::Done)
+    }
+
+    pub(super) fn done_in_background(&self) -> impl Iterator<Item = (usize, &'a Write)> + Clone {
+        let all = self.all;
+        let writes = self.background.iter().map(move |number| (*number, &all.writes[*number]));
+        writes.filter(|(_, write)| write.outcome == Outcome::Done)
+    }
+
+    /// Whether a request, after one of its calls failed, has changed the same data again or has made an unusual write.
+    fn compensates(&self, position: usize, usual: &[&Tally<'a>]) -> bool {
+        let Some(broken_after) = self.all.requests[position].broken_after else { return false };
+        let made = self.made_by(position);
+        let earlier = made.clone().filter(|(number, _)| *number < broken_after);
+        made.filter(|(number, _)| broken_after <= *number).any(|(_, later)| {
+            earlier.clone().any(|(_, write)| has_same_object(write, later))
+                || !usual.iter().any(|tally| tally.contains_key(&name_of(later)))
+        })
+    }
+
+    /// Whether the client has repeated a request, which has then made the missing writes without doubling the others.
+    fn is_retried(&self, position: usize, missing: &Tally<'a>) -> bool {
+        let failed = &self.all.requests[position];
+        let later = self.all.requests.iter().enumerate().skip(position + 1);
+        let mut retries = later
+            .take_while(|(_, it)| it.round == failed.round)
+            .filter(|(_, it)| it.content == failed.content && it.service == failed.service);
+        retries.any(|(retry, _)| {
+            let made = self.tally(retry, &[Outcome::Done]);
+            let is_doubled = |write: &Write| {
+                let is_repeated = made.get(&name_of(write)) > missing.get(&name_of(write));
+                write.change.nature.accumulates() && is_repeated
+            };
+            missing.keys().all(|name| made.contains_key(name))
+                && !self.made_by(position).any(|(_, write)| is_doubled(write))
+        })
+    }
+
+    /// Whether background work has later made the missing writes, or has changed the request's data in a way that it never does
+    /// without faults.
+    fn is_repaired(&self, position: usize, missing: &Tally<'a>) -> bool {
+        let began_at = self.all.requests[position].began_at;
+        let first = self.made_by(position).last().map_or(0, |(number, _)| number);
+        let later = self.later_work().filter(|(number, write)| first < *number && began_at <= write.at);
+        let calm = self.all.calm.map_or(first, |calm| calm.writes);
+        let is_usual = |write| {
+            self.done_in_background().any(|(number, it)| number < calm && name_of(it) == name_of(write))
+        };
+        let is_cleanup = |later: &'a Write| {
+            self.made_by(position).any(|(_, write)| has_same_object(write, later)) && !is_usual(later)
+        };
+        missing.keys().all(|name| later.clone().any(|(_, write)| name_of(write) == *name))
+            || later.clone().any(|(_, write)| is_cleanup(write))
+    }
+
+    /// The background work, and the writes that were only guessed to belong to a request that doesn't usually make so many.
+    fn later_work(&self) -> impl Iterator<Item = (usize, &'a Write)> + Clone {
+        let is_surplus = |write: &Write| {
+            let Some(owner) = write.owner.filter(|owner| owner.is_guess) else { return false };
+            let Some(kind) = kind_of(&self.all.requests[owner.request]) else { return false };
+            let count_in = |tally: &Tally<'_>| tally.get(&name_of(write)).copied().unwrap_or(0);
+            let count = count_in(&self.tally(owner.request, &[Outcome::Done]));
+            self.usual_writes(kind).1.iter().any(|usual| count_in(usual) < count)
+        };
+        let all = self.all.writes.iter().enumerate();
+        let guessed = all.filter(move |(_, write)| write.outcome == Outcome::Done && is_surplus(write));
+        self.done_in_background().chain(guessed)
+    }
+}
+
+/// `None` if the request has succeeded, was declined for a reason of its own, or is still at work.
+fn failure_of(request: &Request, now: Time) -> Option<Failure> {
+    match request.end.map(|(end, _)| end) {
+        Some(End::Answered(Answer::Success)) => None,
+        Some(End::Answered(Answer::Refusal)) => request.broken_after.map(|_| Failure::ErrorReply),
+        Some(End::Answered(Answer::Error)) => Some(Failure::ErrorReply),
+        Some(End::Dropped) => Some(Failure::NoReply),
+        Some(End::ServiceEnded) => Some(Failure::ServiceEnded),
+        None => (request.active_at + STUCK <= now).then_some(Failure::NoReply),
+    }
+}

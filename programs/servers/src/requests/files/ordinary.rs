@@ -1,0 +1,190 @@
+//! Follows the changes of ordinary files. All that one piece of work writes to a file counts as one write, because a program
+//! with a file format of its own may well be able to recover from a part.
+
+use super::FileCall;
+use crate::machine::files::FileChange;
+use crate::requests::protocols::{Change, Nature, Outcome};
+use crate::requests::{Owner, Requests};
+use seaworthy_engine::base::time::Span;
+use seaworthy_printed::log_template::{LogLine, is_among};
+use seaworthy_wire::host::{Call, FileKind};
+
+/// Background work that changes a file again after this long is another piece of work.
+const PAUSE_MAX: Span = Span::millis(50);
+
+/// A larger file is not compared with the one that it replaces.
+const COMPARED_BYTES_MAX: u64 = 1 << 20;
+
+/// A file with one of these words in its path is a cache, a lock or the output of a program.
+const SCRATCH_WORDS: &str = "cache caches pycache pyc pid lock stdout stderr";
+
+/// How much of a write is read to see whether it is a line of a log.
+const LINE_BYTES: usize = 200;
+
+impl Requests {
+    /// Returns whether the call completes a write.
+    pub(super) fn follow_ordinary_file(&mut self, call: &FileCall<'_>, owner: Option<Owner>) -> bool {
+        let files = call.files;
+        match call.call {
+            Call::Create { directory, name, file, kind: FileKind::File, .. } => {
+                let change = change_of("write", &files.path_in(*directory, name), Nature::NewFile, Some(0));
+                self.note_change(call, owner, *file, change, Vec::new());
+                false
+            }
+            Call::Write { file, offset, data } => self.follow_write(call, owner, (*file, *offset, data)),
+            Call::Resize { file, size: 0 } if 0 < files.size(*file) => {
+                let change = change_of("truncate", &files.path(*file), Nature::Repeatable, None);
+                self.note_change(call, owner, *file, change, Vec::new());
+                false
+            }
+            Call::Rename { directory, name, to_directory, to_name } => files
+                .file_named(*directory, name)
+                .is_some_and(|file| self.follow_new_name(call, owner, file, (*to_directory, to_name))),
+            Call::Link { directory, name, file } => {
+                self.follow_new_name(call, owner, *file, (*directory, name))
+            }
+            Call::Remove { directory, name } => {
+                let Some(file) = files.file_named(*directory, name) else { return false };
+                // After a link, the file lives on under its new name.
+                let is_last_name = files.place(file) == Some((*directory, name));
+                if !is_last_name || !self.withdraw_own_writes(call, owner, file).is_empty() {
+                    return false;
+                }
+                let change = change_of("remove", &files.path(file), Nature::Repeatable, Some(0));
+                self.note_change(call, owner, file, change, Vec::new())
+            }
+            _ => false,
+        }
+    }
+
+    fn follow_write(
+        &mut self,
+        call: &FileCall<'_>,
+        owner: Option<Owner>,
+        (file, offset, data): (u64, u64, &[u8]),
+    ) -> bool {
+        let path = call.files.path(file);
+        let latest = self.own_writes(call, owner, file).last().map(|number| (*number, &self.writes[*number]));
+        let is_appended = call.files.size(file) <= offset;
+        let change = match latest.is_none() && is_appended {
+            true => change_of("write", &path, Nature::Cumulative, Some(data.len())),
+            false => change_of("write", &path, Nature::Repeatable, None),
+        };
+        let continued =
+            latest.filter(|(_, write)| change.as_ref().is_some_and(|it| it.label == write.change.label));
+        let continued = continued.map(|(number, _)| number);
+        if let Some(change) = change.as_ref().filter(|it| is_appended && is_log_line(&it.object, data)) {
+            self.files.logs.insert(change.object.clone());
+        }
+        let Some(number) = continued else { return self.note_change(call, owner, file, change, Vec::new()) };
+        let write = &mut self.writes[number];
+        write.change.size = write.change.size.map(|size| size + data.len());
+        write.stored_by.push(call.change_of(file));
+        write.at = call.now;
+        true
+    }
+
+    /// A file that this work has written under a temporary name counts as a write to its new name.
+    fn follow_new_name(
+        &mut self,
+        call: &FileCall<'_>,
+        owner: Option<Owner>,
+        file: u64,
+        to: (u64, &str),
+    ) -> bool {
+        let (files, path) = (call.files, call.files.path_in(to.0, to.1));
+        let stored_by = self.withdraw_own_writes(call, owner, file);
+        let content = |file| files.read(file, 0, COMPARED_BYTES_MAX);
+        let change = match files.file_named(to.0, to.1) {
+            _ if stored_by.is_empty() => change_of("move to", &path, Nature::Take, Some(0)),
+            None => change_of("write", &path, Nature::NewFile, Some(files.size(file) as usize)),
+            Some(old) if content(old) == content(file) => change_of("write", &path, Nature::Repeatable, None),
+            Some(_) => change_of("write", &path, Nature::Rewrite, None),
+        };
+        self.note_change(call, owner, file, change, stored_by)
+    }
+
+    /// The writes that the current piece of work has made to a file.
+    fn own_writes(&self, call: &FileCall<'_>, owner: Option<Owner>, file: u64) -> &[usize] {
+        let numbers = self.files.latest_writes.get(&call.id_of(file)).map_or(&[][..], Vec::as_slice);
+        let is_own = numbers.last().map(|number| &self.writes[*number]).is_some_and(|write| {
+            let is_recent = call.now <= write.at + PAUSE_MAX && write.host == call.party.host;
+            match (write.owner, owner) {
+                (Some(earlier), Some(now)) => earlier.request == now.request,
+                _ => is_recent,
+            }
+        });
+        if is_own { numbers } else { &[] }
+    }
+
+    /// If the current piece of work has written a file from its beginning, those writes no longer count. Returns their changes.
+    fn withdraw_own_writes(
+        &mut self,
+        call: &FileCall<'_>,
+        owner: Option<Owner>,
+        file: u64,
+    ) -> Vec<FileChange> {
+        let mut stored_by = Vec::new();
+        let own = self.own_writes(call, owner, file).to_vec();
+        let is_whole =
+            |first: &usize| matches!(self.writes[*first].change.nature, Nature::NewFile) || 1 < own.len();
+        if own.first().is_some_and(is_whole) {
+            for number in own {
+                self.writes[number].outcome = Outcome::NoEffect;
+                stored_by.append(&mut self.writes[number].stored_by);
+            }
+            self.files.latest_writes.remove(&call.id_of(file));
+        }
+        stored_by
+    }
+
+    /// Returns whether there is a change to note.
+    fn note_change(
+        &mut self,
+        call: &FileCall<'_>,
+        owner: Option<Owner>,
+        file: u64,
+        change: Option<Change>,
+        mut stored_by: Vec<FileChange>,
+    ) -> bool {
+        let Some(change) = change else { return false };
+        // A file that comes back after a power loss is no lost write.
+        stored_by.extend((!matches!(call.call, Call::Remove { .. })).then(|| call.change_of(file)));
+        let mut own = self.own_writes(call, owner, file).to_vec();
+        own.push(self.note_file_write(call, owner, (call.disk(), change), stored_by));
+        self.files.latest_writes.insert(call.id_of(file), own);
+        true
+    }
+}
+
+/// `None` for a file that holds no data of the application.
+fn change_of(verb: &str, path: &str, nature: Nature, size: Option<usize>) -> Option<Change> {
+    let is_scratch = path.starts_with("/tmp/") || words_of(path).any(|word| is_among(word, SCRATCH_WORDS));
+    let object = path_pattern(path);
+    (!is_scratch).then(|| Change { label: format!("{verb} {object}"), object, nature, size })
+}
+
+fn words_of(path: &str) -> impl Iterator<Item = &str> {
+    path.split(|it: char| !it.is_alphanumeric())
+}
+
+/// A journal is often named like a log, so the name alone is not enough.
+fn is_log_line(path: &str, data: &[u8]) -> bool {
+    let is_among_logs = path.split('/').any(|name| is_among(name, "log logs"));
+    let text = String::from_utf8_lossy(&data[..data.len().min(LINE_BYTES)]);
+    is_among_logs
+        || words_of(path).any(|word| is_among(word, "log out err")) && LogLine::read(&text).level.is_some()
+}
+
+/// `/data/orders/*.json` for `/data/orders/17.json`.
+fn path_pattern(path: &str) -> String {
+    let pattern = |name: &str| {
+        let has_digit = |text: &str| text.contains(|it: char| it.is_ascii_digit());
+        match name.rsplit_once('.') {
+            _ if !has_digit(name) => name.to_owned(),
+            Some((_, extension)) if !has_digit(extension) => format!("*.{extension}"),
+            _ => "*".to_owned(),
+        }
+    };
+    Vec::from_iter(path.split('/').map(pattern)).join("/")
+}

@@ -1,0 +1,106 @@
+//! Starts drivers one after another, each with faults that wait for a moment of its work.
+
+use super::ServerRun;
+use super::outages::{KILL, POWER_LOSS};
+use super::survey_results::{ExchangePoint, Moment};
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::model::{Action, ExchangeFault, FileFault};
+use seaworthy_search::generators::language::draw::whole_micros;
+use seaworthy_terms::TestKind;
+
+/// The time from the end of a driver's work to a power loss. Stores that sync on a timer take longer.
+const BEFORE_POWER_LOSS: Span = Span::millis(50);
+
+#[derive(Clone, Debug)]
+pub(crate) enum AimedFault {
+    /// A reply is held back for the given time.
+    Exchange(ExchangePoint, ExchangeFault, Span),
+    /// The service ends, by a kill or by a power loss.
+    End(Moment, FileFault),
+    /// All services lose power once the driver's work is done.
+    PowerLossAfterwards,
+}
+
+impl ServerRun<'_> {
+    /// Each start has the position of its driver. The services get the time `rest` to recover from each fault.
+    pub(crate) fn start_drivers_with(&mut self, starts: Vec<(usize, Vec<AimedFault>)>, rest: Span) {
+        let Some(ready) = self.survey.start.suite.clone() else { return };
+        self.starts_own_drivers = true;
+        let mut end = self.schedule.now;
+        let mut warm_drivers = Vec::new();
+        for (driver, faults) in starts {
+            let (command, pace) = &ready.drivers[driver];
+            // A worker may go on long after the driver has exited.
+            let of_exchanges = ready.exchanges.iter().filter(|it| it.driver == driver).map(|it| it.delay);
+            let of_moments = ready.moments.iter().filter(|it| it.driver == driver).map(|it| it.delay);
+            let length =
+                whole_micros(of_exchanges.chain(of_moments).chain(pace.length).max().unwrap_or_default());
+            // The survey has listed a second run too. The first one opens connections and fills caches.
+            if !matches!(command.kind, TestKind::Suite | TestKind::SingletonDriver)
+                && !warm_drivers.contains(&driver)
+            {
+                warm_drivers.push(driver);
+                self.schedule.now = end;
+                self.act(command.start(end, None).action);
+                end += length + rest;
+            }
+            let start = end;
+            for fault in faults {
+                self.schedule.now = start;
+                end += self.aim(fault, length) + rest;
+            }
+            self.schedule.now = start;
+            self.act(command.start(start, None).action);
+            end += length;
+        }
+        self.schedule.now = end;
+    }
+
+    /// Adds a fault for a driver that starts now, and whose work takes the time `length`. Returns how long the fault lasts.
+    pub(crate) fn aim(&mut self, fault: AimedFault, length: Span) -> Span {
+        let outage = self.election_timeouts(1) / 4;
+        match fault {
+            AimedFault::Exchange(point, fault, delay) => {
+                let ExchangePoint { callers, callees, request, previous, text, min_reply_bytes, nth, .. } =
+                    point;
+                let duration = if fault == ExchangeFault::DelayReply { delay } else { outage };
+                self.act(Action::InterruptExchange {
+                    callers,
+                    callees,
+                    fault,
+                    request,
+                    previous,
+                    text,
+                    min_reply_bytes,
+                    nth,
+                    duration,
+                });
+                return duration;
+            }
+            AimedFault::End(Moment { nodes, file_operation: Some(nth), delay, .. }, fault) => {
+                for node in &nodes {
+                    self.act(Action::FileFault {
+                        node: *node,
+                        fault,
+                        nth,
+                        counts_all: true,
+                        after_growth: false,
+                    });
+                }
+                // A driver that has to wait for the one before reaches the operation later.
+                for wait in [whole_micros(delay) + outage, length + outage * 4] {
+                    self.starting_at(self.schedule.now + wait, |run| run.act(Action::Restart(nodes.clone())));
+                }
+            }
+            AimedFault::End(Moment { nodes, delay, .. }, fault) => {
+                self.wait(whole_micros(delay));
+                self.begin_for(if fault == FileFault::Kill { &KILL } else { &POWER_LOSS }, &nodes, outage);
+            }
+            AimedFault::PowerLossAfterwards => {
+                self.wait(length + BEFORE_POWER_LOSS);
+                self.begin_for(&POWER_LOSS, &self.nodes_for(&POWER_LOSS), outage);
+            }
+        }
+        outage
+    }
+}

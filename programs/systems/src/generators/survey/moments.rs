@@ -1,0 +1,151 @@
+//! Lists the moments at which the end of a service can split its work, other than its exchanges: around each write to its own
+//! files, and while it keeps accepted work in memory. Also lists the writes of its first start.
+
+use crate::generators::parts::ServerRun;
+use crate::generators::parts::survey_results::{ExchangePoint, FirstStart, Moment};
+use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::time::Span;
+use seaworthy_engine::scenarios::exchange::{Effect, Exchange, words};
+use seaworthy_engine::scenarios::model::{CrashPoint, FileFault};
+use seaworthy_engine::scenarios::scalar::Target;
+use seaworthy_engine::scenarios::survey_event::{SurveyEvent, SurveyEventKind};
+use seaworthy_printed::log_template::is_among;
+use seaworthy_servers::machine::countdown::Countdown;
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+/// The most moments of one kind for one node.
+const MOMENTS_MAX: usize = 12;
+
+/// A kill at a fixed time is likely to hit a gap of this length.
+const GAP_MIN: Span = Span::millis(20);
+
+/// The first words of the statements that change a schema, or end a transaction that may have.
+const MIGRATION_VERBS: &str = "CREATE ALTER DROP COMMIT END";
+
+/// How many words name a statement of a migration.
+const NAME_WORDS: usize = 6;
+
+/// The moments of a driver that starts at the beginning of `times`.
+pub(super) fn moments_of_driver(
+    run: &ServerRun<'_>,
+    driver: usize,
+    events: &[SurveyEvent],
+    times: &Range<Span>,
+) -> Vec<Moment> {
+    let events = Vec::from_iter(events.iter().filter(|it| times.contains(&it.at.since_start())));
+    let mut moments = Vec::new();
+    for node in storing_nodes(events.iter().copied()) {
+        let own = events.iter().copied().filter(|it| it.node == node);
+        let in_memory = gaps_before_writes(run, node, &events).into_iter().map(|at| (None, at));
+        let at_files = around_writes(own).into_iter().map(|(nth, at)| (Some(nth), at));
+        moments.extend(in_memory.chain(at_files).map(|(file_operation, at)| Moment {
+            driver,
+            nodes: run.service_of(node.into()),
+            file_operation,
+            delay: at - times.start,
+        }));
+    }
+    moments
+}
+
+/// `events` are those of a start, whose setup ends when its first test begins.
+pub(super) fn first_start(run: &ServerRun<'_>, events: &[SurveyEvent]) -> FirstStart {
+    let setup = &events[..events.iter().position(|it| it.kind == SurveyEventKind::TestBegan).unwrap_or(0)];
+    let exchanges = Vec::from_iter(setup.iter().filter_map(exchange_in).filter(|it| it.is_decoded));
+    let mut start = FirstStart {
+        length: setup.last().map_or(Span::ZERO, |it| it.at.since_start()),
+        ..FirstStart::default()
+    };
+    // A database is not the application's own code, and its first start is often not meant to be interrupted.
+    let is_database =
+        |node| events.iter().filter_map(exchange_in).any(|it| it.is_decoded && it.callee == node);
+    for node in storing_nodes(setup).into_iter().filter(|node| !is_database(*node)) {
+        let installed = setup.iter().rposition(|it| it.node == node && it.kind == SurveyEventKind::Installed);
+        let own = setup[installed.unwrap_or(0)..].iter().filter(|it| it.node == node);
+        start.moments.extend(around_writes(own).into_iter().map(|(nth, delay)| Moment {
+            driver: 0,
+            nodes: vec![node.into()],
+            file_operation: Some(nth),
+            delay,
+        }));
+    }
+    let is_migration = |it: &Exchange| {
+        let verb = String::from_utf8_lossy(words(&it.text).next().unwrap_or_default()).into_owned();
+        it.effect == Effect::Write || is_among(&verb, MIGRATION_VERBS)
+    };
+    for (position, exchange) in
+        exchanges.iter().enumerate().filter(|(_, it)| is_migration(it)).take(MOMENTS_MAX)
+    {
+        let name = Vec::from_iter(words(&exchange.text).take(NAME_WORDS)).join(&b' ');
+        let text = String::from_utf8_lossy(&name).into_owned();
+        let is_alike = |it: &&&Exchange| it.caller == exchange.caller && it.has_words("", "", &text);
+        start.exchanges.push(ExchangePoint {
+            callers: run.service_of(exchange.caller.into()),
+            callees: run.service_of(exchange.callee.into()),
+            nth: exchanges[..=position].iter().filter(is_alike).count() as u32,
+            text,
+            has_reply: true,
+            ..ExchangePoint::default()
+        });
+    }
+    start
+}
+
+fn exchange_in(event: &SurveyEvent) -> Option<&Exchange> {
+    if let SurveyEventKind::Exchange(exchange) = &event.kind { Some(exchange) } else { None }
+}
+
+fn is_write(event: &SurveyEvent) -> bool {
+    event.kind == SurveyEventKind::Stored || exchange_in(event).is_some_and(|it| it.effect == Effect::Write)
+}
+
+fn storing_nodes<'a>(events: impl IntoIterator<Item = &'a SurveyEvent>) -> BTreeSet<NodeId> {
+    events.into_iter().filter(|it| is_write(it)).map(|it| it.node).collect()
+}
+
+/// The numbers by which a `file_fault` finds the end of each write of one node, and then the beginning, each with its time.
+fn around_writes<'a>(events: impl Iterator<Item = &'a SurveyEvent>) -> Vec<(u32, Span)> {
+    let mut countdown = Countdown::new(FileFault::Kill, u32::MAX, true);
+    let (mut ends, mut beginnings) = (Vec::new(), Vec::new());
+    let (mut before_last_point, mut beginning) = (0, None);
+    for event in events {
+        match &event.kind {
+            SurveyEventKind::FilePoint(point, path) => {
+                before_last_point = countdown.count;
+                countdown.reach(*point, path);
+                if matches!(point, CrashPoint::AfterCreate | CrashPoint::BeforeAppend) {
+                    beginning.get_or_insert((countdown.count, event.at.since_start()));
+                }
+            }
+            SurveyEventKind::Stored => {
+                ends.push((before_last_point + 1, event.at.since_start()));
+                beginnings.extend(beginning.take());
+            }
+            _ => {}
+        }
+    }
+    // A write without a sync ends where the next one begins, and the last one may have no point after it.
+    let mut known = BTreeSet::new();
+    ends.extend(beginnings);
+    ends.retain(|(nth, _)| *nth <= countdown.count && known.insert(*nth));
+    ends.truncate(MOMENTS_MAX);
+    ends
+}
+
+/// The middle of each pause between a node's answer to a test's write and the node's own next write.
+fn gaps_before_writes(run: &ServerRun<'_>, node: NodeId, events: &[&SurveyEvent]) -> Vec<Span> {
+    let is_accepted = |it: &&Exchange| {
+        it.callee == node && it.effect == Effect::Write && run.has_test_commands_at(Target::from(it.caller))
+    };
+    let answers =
+        events.iter().filter_map(|it| exchange_in(it)).filter(is_accepted).filter_map(|it| it.replied);
+    let middle = |(answered_at, _)| {
+        let write = events.iter().find(|it| it.node == node && answered_at < it.at && is_write(it))?;
+        let gap = write.at - answered_at;
+        let is_for_request = |it: &Exchange| is_accepted(&it) && (answered_at..=write.at).contains(&it.at);
+        let is_deferred = !events.iter().filter_map(|it| exchange_in(it)).any(is_for_request);
+        (GAP_MIN <= gap && is_deferred).then(|| (answered_at + gap / 2).since_start())
+    };
+    answers.filter_map(middle).take(MOMENTS_MAX).collect()
+}
