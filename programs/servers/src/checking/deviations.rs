@@ -34,7 +34,7 @@ impl<R: Replica> ServerJudge<'_, R> {
             Effect::Missing => (
                 Some("missing"),
                 format!("answered `{work}` with success, but never made {writes}"),
-                format!("{arrival}, and one of its calls failed"),
+                format!("{arrival}, and a fault kept it from reaching another service"),
             ),
             Effect::Doubled => (
                 Some("doubled"),

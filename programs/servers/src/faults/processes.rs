@@ -82,7 +82,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         machine.process = Process::default();
         machine.disarm();
         self.release_locks_of(node);
-        self.servers().requests.on_end_of(id.into());
+        self.show_end_to_requests(id);
         self.lose_tests_of(id);
         self.remove_names_of(id);
         if replica.is_none() {

@@ -34,6 +34,7 @@ impl Step {
 impl Requests {
     /// Announces the streams on which the current step sends, before any of its calls.
     pub(crate) fn expect_sends(&mut self, host: HostId, streams: impl Iterator<Item = u64>) {
+        self.down.remove(&host);
         let links =
             streams.filter_map(|stream| self.link_of(host, stream)).filter(|(_, is_caller)| !is_caller);
         self.step.answered = links.filter_map(|(link, _)| self.links[&link].turn.request).collect();

@@ -197,7 +197,7 @@ impl Turn {
     fn follow_request_text(&mut self, decoded: &mut Decoded) {
         let text = self.request_text.as_ref();
         self.label = Some(text.map(|text| text.kind.clone()).unwrap_or_default());
-        decoded.settle(self.write.take(), Outcome::NoEffect);
+        decoded.settle(self.write.take(), Outcome::Superseded);
         self.write = text.and_then(|text| text.change.clone()).map(|change| decoded.add(change));
         decoded.committing.extend(self.write);
         self.effect = match (self.write, text.is_some_and(|text| text.is_http)) {

@@ -58,6 +58,8 @@ pub(crate) struct Requests {
     calm: Option<Calm>,
     /// The longest lifetime of the keys of each pattern in each store, if they expire.
     lifetimes: BTreeMap<(Rc<str>, String), Span>,
+    /// The nodes of services that have ended since the first test, and have not started again.
+    down: BTreeMap<HostId, Rc<str>>,
     files: FileUse,
     /// The writes that a power loss may still destroy.
     at_risk: VecDeque<usize>,
@@ -93,6 +95,8 @@ struct Request {
     awaited_link: Option<usize>,
     /// How many writes the run had seen when one of its calls first failed.
     broken_after: Option<usize>,
+    /// The services that were down at some time while it was open. Their names may not have resolved, which no call shows.
+    absent: BTreeSet<Rc<str>>,
     /// How it ended, and how many writes the run had seen by then.
     end: Option<(End, usize)>,
     /// How often the request has made each call.
@@ -276,7 +280,11 @@ impl Requests {
     }
 
     /// The processes of a node have ended.
-    pub(crate) fn on_end_of(&mut self, host: HostId) {
+    pub(crate) fn on_end_of(&mut self, Party { host, service }: Party) {
+        if let Some(service) = service.filter(|_| !self.rounds.is_empty()) {
+            self.open.iter().for_each(|it| _ = self.requests[*it].absent.insert(service.clone()));
+            self.down.insert(host, service);
+        }
         let ended = Vec::from_iter(self.open.extract_if(.., |it| self.requests[*it].host == host));
         for position in ended {
             self.requests[position].end = Some((End::ServiceEnded, self.writes.len()));
@@ -343,6 +351,7 @@ impl Requests {
                 active_at: now,
                 awaited_link: None,
                 broken_after: None,
+                absent: self.down.values().cloned().collect(),
                 end: None,
                 calls: BTreeMap::new(),
             });

@@ -1,4 +1,4 @@
-use super::half_done::WriteCount;
+use super::deviations::{Deviation, Effect, WriteCount};
 use super::*;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::engine::report::ExchangeChoice;
@@ -9,6 +9,8 @@ const API: u64 = 2;
 const REDIS: u64 = 3;
 
 const ORDER: [&str; 3] = ["HSET order:1 a 1", "DECR stock", "RPUSH jobs 1"];
+
+const ENQUEUE: &str = "RPUSH jobs 1";
 
 /// An API between its tests and Redis. Each request and each command has its own connection.
 #[derive(Default)]
@@ -21,6 +23,10 @@ fn host(number: u64) -> HostId {
     NodeId::new(number).into()
 }
 
+fn party(node: u64) -> Party {
+    Party { host: host(node), service: [None, Some("api"), Some("redis")][node as usize - 1].map(Rc::from) }
+}
+
 /// The streams of a connection, at its caller and at its callee.
 fn streams(link: usize) -> [u64; 2] {
     [2 * link as u64 + 1, 2 * link as u64 + 2]
@@ -31,10 +37,6 @@ impl Application {
     fn send(&mut self, [from, to]: [u64; 2], data: &str) -> usize {
         let link = self.links;
         self.links += 1;
-        let party = |node| Party {
-            host: host(node),
-            service: [None, Some("api"), Some("redis")][node as usize - 1].map(Rc::from),
-        };
         self.requests.on_connect(
             Time::ZERO,
             link,
@@ -73,14 +75,17 @@ impl Application {
         self.receive(API, streams(link)[0]);
     }
 
-    /// A command is lost if it begins with `!`, and gets no reply if it begins with `?`.
+    /// A command is lost if it begins with `!`, gets no reply if it begins with `?`, and loses its reply if it begins with `~`.
     fn execute(&mut self, commands: &[&str]) {
         for command in commands {
-            let link = self.call(command.trim_start_matches(['!', '?']));
-            if command.starts_with('?') {
+            let link = self.call(command.trim_start_matches(['!', '?', '~']));
+            if command.starts_with(['?', '~']) {
                 self.receive(REDIS, streams(link)[1]);
             }
-            match command.starts_with(['!', '?']) {
+            if command.starts_with('~') {
+                self.requests.on_send(Time::ZERO, host(REDIS), streams(link)[1], b":1\r\n", true);
+            }
+            match command.starts_with(['!', '?', '~']) {
                 true => {
                     self.step(API, HostEvent::Failed { stream: streams(link)[0], error: StreamError::Reset })
                 }
@@ -107,15 +112,35 @@ impl Application {
         application
     }
 
-    /// For each half-done request, its kind and its missing writes.
+    /// For each deviation, its work, what has happened unless it is half done, and its writes.
     fn verdict(&mut self) -> Vec<String> {
         let labels =
             |writes: &[WriteCount]| Vec::from_iter(writes.iter().map(|it| it.label.as_str())).join(", ");
-        self.requests
-            .half_done(Time::ZERO)
-            .iter()
-            .map(|it| format!("{}: {}", it.kind, labels(&it.missing)))
-            .collect()
+        let (deviations, counts) = self.requests.deviations(Time::ZERO, true);
+        self.requests.counts = counts;
+        let text = |it: Deviation| match it.effect {
+            Effect::HalfDone { .. } => format!("{}: {}", it.work, labels(&it.writes)),
+            effect => format!("{}: {effect:?} {}", it.work, labels(&it.writes)),
+        };
+        deviations.into_iter().map(text).collect()
+    }
+
+    /// Executes commands that no request has caused.
+    fn work(&mut self, commands: &[&str]) -> &mut Self {
+        self.requests.end_step();
+        self.execute(commands);
+        self
+    }
+
+    /// Two rounds of tests without faults, in each of which a request adds a job that the `worker` then does.
+    fn with_jobs(worker: &[&str]) -> Self {
+        let mut application = Self::default();
+        for _ in 0..2 {
+            application.requests.begin_round();
+            application.handle("POST /jobs", &[ENQUEUE], 200).work(worker);
+        }
+        application.requests.end_calm(false);
+        application
     }
 }
 
@@ -147,7 +172,7 @@ fn each_call_belongs_to_the_request_whose_packet_caused_it() {
     application.call("GET notes");
     application.complete(of_order);
     application.execute(&ORDER[1..2]);
-    application.requests.on_end_of(host(API));
+    application.requests.on_end_of(party(API));
     assert_eq!(application.verdict(), ["POST /orders/#: RPUSH jobs"]);
 }
 
@@ -203,7 +228,7 @@ fn only_a_write_that_no_request_makes_shows_background_work() {
         application.verdict();
         let gaps = application.requests.counts.gaps(ExchangeChoice::Random);
         assert_eq!(
-            gaps.iter().any(|gap| gap.what.ends_with("half-done jobs: api")),
+            gaps.iter().any(|gap| gap.what.ends_with("were not checked: api")),
             is_reported,
             "{command}"
         );
@@ -266,4 +291,106 @@ fn a_post_with_the_name_of_a_read_is_a_write_if_the_service_stores_something_for
         let writes = &application.requests.writes;
         assert_eq!(writes.iter().any(|write| write.change.label.starts_with("POST")), is_write, "{request}");
     }
+}
+
+#[test]
+fn a_successful_request_must_make_each_write_once() {
+    let [insert, take, push] = ORDER;
+    for (commands, expected) in [
+        (&[insert, "!DECR stock", push][..], Some("Missing DECR stock")),
+        (&[insert, "!DECR stock", take, push], None),
+        (&[insert, "~DECR stock", take, push], Some("Doubled DECR stock")),
+        (&[insert, "?DECR stock", take, push], None),
+        (&["~HSET order:1 a 1", insert, take, push], None),
+        (&[insert, "!DECR stock", "SADD later 1", push], None),
+        (&[insert, push], None),
+    ] {
+        let verdict = Application::with_one_order().handle("POST /orders/2", commands, 200).verdict();
+        assert_eq!(
+            verdict,
+            Vec::from_iter(expected.map(|it| format!("POST /orders/#: {it}"))),
+            "{commands:?}"
+        );
+    }
+}
+
+#[test]
+fn a_key_that_expires_soon_needs_no_removal() {
+    for (fill, is_missed) in [("SET price:1 5 EX 30", false), ("SETEX price:1 86400 5", true)] {
+        let mut application = Application::default();
+        application.handle("GET /prices/1", &[fill], 200).handle(
+            "PUT /prices/1",
+            &["HSET item:1 a 1", "DEL price:1"],
+            200,
+        );
+        application.handle("PUT /prices/2", &["HSET item:2 a 1", "!DEL price:2"], 200);
+        assert_eq!(application.verdict().len(), usize::from(is_missed), "{fill}");
+    }
+}
+
+#[test]
+fn a_failed_request_that_has_only_emptied_a_cache_is_not_half_done() {
+    let mut application = Application::default();
+    application.handle("GET /prices/1", &["SET price:1 5 EX 86400"], 200);
+    application.handle("PUT /prices/1", &["DEL price:1", "HSET item:1 a 1"], 200);
+    assert!(
+        application.handle("PUT /prices/2", &["DEL price:2", "!HSET item:2 a 1"], 500).verdict().is_empty()
+    );
+}
+
+#[test]
+fn each_job_must_be_done_once() {
+    let worker @ [take, result, done] = ["LMOVE jobs taken LEFT LEFT", "INCRBY total 1", "LREM taken 1 1"];
+    let again = "LMOVE taken jobs LEFT LEFT";
+    for (commands, expected) in [
+        (&worker[..], None),
+        (&[take], Some("UnfinishedJob INCRBY total, LREM taken")),
+        (&[take, again, take, result, done], None),
+        (&[take, result, again, take, result, done], Some("RepeatedJob INCRBY total")),
+        (&[take, "SADD failed 1"], None),
+    ] {
+        let mut application = Application::with_jobs(&worker);
+        application.handle("POST /jobs", &[ENQUEUE], 200).work(commands);
+        let verdict = application.handle("POST /jobs", &[ENQUEUE], 200).work(&worker).verdict();
+        assert_eq!(verdict, Vec::from_iter(expected.map(|it| format!("RPUSH jobs: {it}"))), "{commands:?}");
+    }
+}
+
+#[test]
+fn a_job_that_is_enqueued_twice_must_still_be_done_once() {
+    let worker = ["LPOP jobs", "INCRBY total 1"];
+    for (second, expected) in
+        [(&worker[..], &["RPUSH jobs: RepeatedJob INCRBY total"][..]), (&worker[..1], &[])]
+    {
+        let mut application = Application::with_jobs(&worker);
+        application.handle("POST /jobs", &["~RPUSH jobs 1", ENQUEUE], 200).work(&worker).work(second);
+        assert_eq!(application.verdict(), expected);
+    }
+}
+
+#[test]
+fn one_write_may_finish_a_batch_of_jobs() {
+    for (usual, batch) in [("SADD done 1", "SADD done 2 3"), ("SET cursor 1", "SET cursor 3")] {
+        let mut application = Application::with_jobs(&["LPOP jobs", usual]);
+        application.handle("POST /jobs", &[ENQUEUE], 200).handle("POST /jobs", &[ENQUEUE], 200);
+        assert!(application.work(&["LPOP jobs", "LPOP jobs", batch]).verdict().is_empty(), "{batch}");
+    }
+}
+
+#[test]
+fn a_request_that_cannot_even_resolve_a_name_is_no_example_of_success() {
+    let mut application = Application::with_one_order();
+    application.requests.begin_round();
+    application.requests.on_end_of(party(REDIS));
+    let verdict = application.handle("POST /orders/2", &[], 200).verdict();
+    assert_eq!(verdict, ["POST /orders/#: Missing DECR stock, HSET order:*, RPUSH jobs"]);
+}
+
+#[test]
+fn a_request_whose_body_follows_its_headers_is_one_write() {
+    let mut application = Application::default();
+    let link = application.send([TESTS, API], "POST /orders HTTP/1.1\r\n\r\n");
+    application.requests.on_send(Time::ZERO, host(TESTS), streams(link)[0], b"{}", true);
+    let outcomes = Vec::from_iter(application.requests.writes.iter().map(|write| write.outcome));
+    assert_eq!(outcomes, [Outcome::Superseded, Outcome::Sent]);
 }

@@ -91,6 +91,13 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         }
     }
 
+    pub(crate) fn show_end_to_requests(&mut self, node: NodeId) {
+        if self.world.declaration.has_services() {
+            let party = self.party(node.into());
+            self.servers().requests.on_end_of(party);
+        }
+    }
+
     /// Whether a fault has hit the application. One that waits for its moment has not.
     fn has_struck(&self) -> bool {
         !self.world.holds_faults_back() && self.has_had_fault()

@@ -1,5 +1,6 @@
 //! A Raft in another process gets the whole command line, and a verdict for whatever it does wrong.
 
+mod accepted_work;
 mod batches;
 mod code_coverage;
 mod container_dns;

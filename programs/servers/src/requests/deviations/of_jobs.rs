@@ -240,7 +240,7 @@ impl<'a> Series<'a> {
         let is_tried = |write: &Write| match write.outcome {
             Outcome::Done | Outcome::Possible => write.destroyed_at.is_none(),
             Outcome::NoEffect => !is_poll,
-            Outcome::Sent | Outcome::Refused => false,
+            Outcome::Sent | Outcome::Refused | Outcome::Superseded => false,
         };
         let entry = |(number, write): (usize, &Write)| {
             let is_large = write.change.size.is_none_or(|size| 5 * usual_size < 4 * size);

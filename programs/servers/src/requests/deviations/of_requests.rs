@@ -63,16 +63,19 @@ impl<'a> Comparison<'a> {
         Ok((!missing.is_empty()).then_some((Effect::HalfDone { failure, made, possible }, missing)))
     }
 
-    /// Data can keep any request from a write, so this takes a call that has failed.
+    /// Data can keep any request from a write, so this takes a call that has failed or a store that was down.
     fn missing_despite_success(&self, position: usize, kind: Kind<'a>) -> Option<(Effect, Tally<'a>)> {
         let request = &self.all.requests[position];
-        if !has_succeeded(request) || request.is_read || request.broken_after.is_none() {
+        let has_failed_call = request.broken_after.is_some();
+        if !has_succeeded(request) || request.is_read || !has_failed_call && request.absent.is_empty() {
             return None;
         }
         // A write that has changed nothing may be the retry of one that is done.
         let missing =
             self.missing(position, kind, &[Outcome::Done, Outcome::Possible, Outcome::NoEffect]).ok()?;
-        (!missing.is_empty()).then_some((Effect::Missing, missing))
+        let is_explained =
+            missing.keys().any(|(store, _)| has_failed_call || request.absent.contains(*store));
+        is_explained.then_some((Effect::Missing, missing))
     }
 
     /// The usual writes that a request has not made with one of these outcomes, unless something has made up for them.

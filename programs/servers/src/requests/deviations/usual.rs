@@ -49,7 +49,10 @@ impl<'a> Comparison<'a> {
         for (position, request) in all.requests.iter().enumerate() {
             // A request that does nothing, such as a health check, must not hide what all the others have in common.
             let does_something = !request.calls.is_empty() || !comparison.writes[position].is_empty();
-            let is_typical = request.broken_after.is_none() && does_something && has_succeeded(request);
+            let is_typical = request.broken_after.is_none()
+                && request.absent.is_empty()
+                && does_something
+                && has_succeeded(request);
             if let Some(kind) = kind_of(request).filter(|_| is_typical) {
                 comparison.examples.entry(kind).or_default().push(position);
             }
@@ -92,6 +95,9 @@ impl<'a> Comparison<'a> {
     /// Logs and caches hold no data of the application, and a key that soon expires needs no removal.
     pub(super) fn matters(&self, write: &Write) -> bool {
         let object = &write.change.object;
+        if write.outcome == Outcome::Superseded {
+            return false;
+        }
         if write.is_to_own_disk() {
             return !self.all.files.logs.contains(object)
                 && !self.filled_by_reads.contains(&(&*write.callee, &**object));
@@ -106,6 +112,10 @@ impl<'a> Comparison<'a> {
         let (store, object) = (&write.callee, &write.change.object);
         match write.change.nature {
             Nature::NewFile => true,
+            Nature::Call => write.handled_by.is_some_and(|position| {
+                let mut natures = self.writes_of(position).map(|(_, it)| it.change.nature).peekable();
+                natures.peek().is_some() && natures.all(|nature| nature == Nature::NewFile)
+            }),
             Nature::Removal => {
                 self.filled_by_reads.contains(&(&**store, &**object))
                     || self.all.lifetimes.contains_key(&(store.clone(), object.clone()))
@@ -181,7 +191,13 @@ impl<'a> Comparison<'a> {
     pub(super) fn traces_of(&self, write: &'a Write) -> Vec<&'a Write> {
         let (mut traces, mut level) = (Vec::new(), vec![write]);
         for _ in 0..CALL_DEPTH_MAX {
-            let is_kept = |it: &&Write| it.outcome == Outcome::Done && it.destroyed_at.is_none();
+            // A request that fails may leave a temporary file behind.
+            let is_abandoned = |it: &Write| {
+                let request = it.owner.map(|owner| &self.all.requests[owner.request]);
+                it.change.nature == Nature::NewFile && request.is_some_and(|it| !has_succeeded(it))
+            };
+            let is_kept =
+                |it: &&Write| it.outcome == Outcome::Done && it.destroyed_at.is_none() && !is_abandoned(it);
             traces.extend(level.iter().copied().filter(is_kept).filter(|it| it.change.nature.accumulates()));
             let calls = level.iter().filter_map(|it| it.handled_by);
             level = calls.flat_map(|position| self.writes_of(position).map(|(_, write)| write)).collect();

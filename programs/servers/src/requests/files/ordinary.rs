@@ -130,7 +130,7 @@ impl Requests {
             |first: &usize| matches!(self.writes[*first].change.nature, Nature::NewFile) || 1 < own.len();
         if own.first().is_some_and(is_whole) {
             for number in own {
-                self.writes[number].outcome = Outcome::NoEffect;
+                self.writes[number].outcome = Outcome::Superseded;
                 stored_by.append(&mut self.writes[number].stored_by);
             }
             self.files.latest_writes.remove(&call.id_of(file));

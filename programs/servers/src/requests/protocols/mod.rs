@@ -88,6 +88,8 @@ pub(super) enum Outcome {
     Refused,
     /// The request found nothing to change.
     NoEffect,
+    /// Another write stands for it, as when the body of a request follows its headers, or a temporary file gets its real name.
+    Superseded,
 }
 
 /// One thing that a client asks a database to do.

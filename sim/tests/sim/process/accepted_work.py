@@ -1,0 +1,118 @@
+"""A shop with one kind of request, whose way of doing the work is chosen by `WORK`. With `FIXED`, each way is correct."""
+
+import contextlib
+import os
+import queue
+import socket
+import sqlite3
+import sys
+import threading
+import time
+
+FIXED = bool(os.environ.get("FIXED"))
+WORK = os.environ["WORK"]
+JOBS = queue.Queue()
+
+
+def sql(script):
+    with contextlib.closing(sqlite3.connect("/data/shop.db", isolation_level=None)) as db:
+        db.executescript(script)
+
+
+def rows(query):
+    with contextlib.closing(sqlite3.connect("/data/shop.db")) as db:
+        return [row[0] for row in db.execute(query)]
+
+
+def call(host, request):
+    with socket.create_connection((host, 80), timeout=2) as connection:
+        connection.sendall(f"{request} HTTP/1.0\r\n\r\n".encode())
+        if b" 200 " not in connection.recv(100):
+            raise ConnectionError(request)
+
+
+def two_commits(order):
+    writes = f"INSERT INTO orders VALUES ({order}); INSERT INTO items VALUES ({order});"
+    sql(f"BEGIN; {writes} COMMIT;" if FIXED else writes)
+
+
+def unsynced(order):
+    with open("/data/orders", "a") as file:
+        file.write(f"{order}\n")
+        file.flush()
+        if FIXED:
+            os.fsync(file.fileno())
+
+
+def retry(order):
+    for _ in range(20):
+        with contextlib.suppress(OSError):
+            return call("bank", f"POST /charges/{order}")
+        time.sleep(0.2)
+    raise ConnectionError
+
+
+def swallowed(order):
+    sql(f"BEGIN; INSERT INTO orders VALUES ({order}); INSERT INTO outbox VALUES ({order}); COMMIT;")
+    with contextlib.suppress(OSError):
+        publish(order)
+
+
+def publish(order):
+    call("bank", f"POST /charges/{order}")
+    sql(f"DELETE FROM outbox WHERE id = {order}")
+
+
+def relay():
+    while not time.sleep(120):
+        for order in rows("SELECT id FROM outbox"):
+            publish(order)
+
+
+def job(order):
+    if FIXED:
+        sql(f"INSERT INTO outbox VALUES ({order})")
+    JOBS.put(order)
+
+
+def worker():
+    for order in rows("SELECT id FROM outbox"):
+        JOBS.put(order)
+    while order := JOBS.get():
+        time.sleep(0.2)
+        sql(f"BEGIN; INSERT INTO items VALUES ({order}); DELETE FROM outbox WHERE id = {order}; COMMIT;")
+
+
+def migration(order):
+    sql(f"INSERT INTO orders VALUES ({order})")
+
+
+def charge(order):
+    is_idempotent = FIXED or WORK != "retry"
+    condition = f"WHERE {order} NOT IN charges" if is_idempotent else ""
+    sql(f"INSERT INTO charges SELECT {order} {condition}")
+
+
+def create_tables():
+    if rows("PRAGMA user_version") == [0]:
+        tables = "".join(f"CREATE TABLE {name} (id INTEGER);" for name in ["orders", "items", "outbox", "charges"])
+        script = f"{tables} PRAGMA user_version = 1;"
+        sql(script if WORK == "migration" and not FIXED else f"BEGIN; {script} COMMIT;")
+    sql(f"PRAGMA journal_mode = {os.environ['JOURNAL']}")
+
+
+def serve(handle):
+    listener = socket.create_server(("", 80))
+    while True:
+        connection, _ = listener.accept()
+        with connection, contextlib.suppress(OSError):
+            connection.settimeout(1)
+            if words := connection.recv(1000).split():
+                handle(int(words[1].split(b"/")[-1]))
+                connection.sendall(b"HTTP/1.0 200 OK\r\n\r\n")
+
+
+create_tables()
+if sys.argv[1] == "api" and (WORK == "job" or (WORK == "swallowed" and FIXED)):
+    threading.Thread(target=worker if WORK == "job" else relay).start()
+serve(globals()[WORK] if sys.argv[1] == "api" else charge)

@@ -1,0 +1,133 @@
+//! The first runs of a sweep report each everyday way to lose or double accepted work, and say nothing once it is fixed.
+
+use super::test_commands::Suite;
+use crate::amount::is_left_to_gate;
+use std::fs;
+
+const SYSTEM: &str = r#"
+name = "shop"
+unsupported_faults = ["stall"]
+variables = { VARIABLES }
+
+[[roles]]
+name = "api"
+count = 1
+restart = "always"
+start = "exec /usr/bin/python3 -S shop.py api"
+ready = "bash -c '</dev/tcp/127.0.0.1/80'"
+OF_API
+
+[[roles]]
+name = "tests"
+count = 1
+after = { api = "ready" }
+start = "echo ready >/proc/seaworthy; exec sleep 1000000"
+suite = "bash order.sh"
+"#;
+
+const BANK: &str = r#"
+[[roles]]
+name = "bank"
+count = 1
+restart = "always"
+start = "exec /usr/bin/python3 -S shop.py bank"
+ready = "bash -c '</dev/tcp/127.0.0.1/80'"
+"#;
+
+/// It checks nothing but the status, and leaves a job the time to finish.
+const ORDER: &str = r#"exec 3<>/dev/tcp/api/80 && printf 'POST /orders/1%s HTTP/1.0\r\n\r\n' $RANDOM$RANDOM >&3 &&
+    read -t 9 reply <&3 && [[ $reply == *200* ]] && sleep 0.4"#;
+
+/// `variables` are further ones for the shop, and `of_api` further keys of its role.
+fn shop(work: &str, variables: &str, of_api: &str) -> Suite {
+    let journal = if variables.contains("JOURNAL") { "" } else { ", JOURNAL = 'delete'" };
+    let system = SYSTEM
+        .replace("VARIABLES", &format!("WORK = '{work}'{journal}{variables}"))
+        .replace("OF_API", of_api);
+    let shop = Suite::new(&(system + if ["retry", "swallowed"].contains(&work) { BANK } else { "" }), &[]);
+    fs::write(shop.0.path("shop.py"), include_str!("accepted_work.py")).unwrap();
+    fs::write(shop.0.path("order.sh"), ORDER).unwrap();
+    shop
+}
+
+const FIRST_RUN: &str = "sweep first-faults --seeds 1 --jobs 1";
+
+#[track_caller]
+fn is_reported_until_fixed(work: &str, variables: &str, account: &str) {
+    shop(work, variables, "").expect(FIRST_RUN, 3, &[account]);
+    shop(work, &format!("{variables}, FIXED = '1'"), "").expect(FIRST_RUN, 0, &[]);
+}
+
+#[test]
+fn two_commits_to_sqlite_can_be_left_half_done() {
+    require!(linux_host);
+    let account = "left `POST /orders/#` half done: it made `INSERT INTO orders` in shop.db of api, but not `INSERT INTO items`";
+    is_reported_until_fixed("two_commits", "", account);
+    if !is_left_to_gate() {
+        is_reported_until_fixed("two_commits", ", JOURNAL = 'wal'", account);
+    }
+}
+
+#[test]
+fn a_power_loss_destroys_an_answered_write_unless_the_system_file_allows_that() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let runs = "sweep first-faults --seeds 5 --jobs 1";
+    shop("unsynced", "", "").expect(runs, 3, &["a power loss then destroyed `write /data/orders` in api"]);
+    shop("unsynced", ", FIXED = '1'", "").expect(runs, 0, &[]);
+    shop("unsynced", "", "unsupported_faults = ['lost_writes']").expect(runs, 0, &[]);
+}
+
+#[test]
+fn a_retry_after_a_lost_reply_doubles_the_write_of_another_service() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    is_reported_until_fixed("retry", "", "`INSERT INTO charges` (2 times) in shop.db of bank");
+}
+
+#[test]
+fn a_missing_write_is_no_suspect_if_a_relay_makes_it_minutes_later() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    is_reported_until_fixed("swallowed", "", "half done");
+    let lose_charge = r#"{"interrupt_exchange": {"callers": [1], "callees": [3], "fault": "lose_request", "nth": 1, "for": "1s"}}"#;
+    for (variables, code, part) in
+        [("", 3, "answered `POST /orders/#` with success, but never made"), (", FIXED = '1'", 0, "")]
+    {
+        let shop = shop("swallowed", variables, "");
+        shop.scenario(&[(0, "suite"), (9, lose_charge), (9, "suite")]);
+        shop.0.replace("x.json", r#""nodes": 2"#, r#""nodes": 3"#);
+        shop.expect("run x.json", code, &[part]);
+    }
+}
+
+#[test]
+fn a_job_in_memory_is_lost_with_its_process() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    is_reported_until_fixed(
+        "job",
+        "",
+        "never finished a job: without faults, each `POST /orders/#` is followed by `INSERT INTO items`",
+    );
+}
+
+#[test]
+fn the_first_start_is_killed_between_its_migrations() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let runs = "sweep first-faults --seeds 2 --jobs 1";
+    shop("migration", "", "").expect(runs, 1, &["table orders already exists"]);
+    shop("migration", ", FIXED = '1'", "").expect(runs, 0, &[]);
+    shop("migration", "", "unsupported_faults = ['interrupt_start']").expect(runs, 0, &[]);
+}
