@@ -164,6 +164,11 @@ impl Write {
         }
     }
 
+    /// Whether it has taken effect, and no power loss has destroyed it.
+    fn is_kept(&self) -> bool {
+        self.outcome == Outcome::Done && self.destroyed_at.is_none()
+    }
+
     fn is_to_own_disk(&self) -> bool {
         self.host == self.store
     }
@@ -176,6 +181,16 @@ impl Requests {
 
     pub(crate) fn is_calm(&self) -> bool {
         self.calm.is_none()
+    }
+
+    /// The number of the first write after the first test has begun.
+    fn end_of_setup(&self) -> usize {
+        self.rounds.first().copied().unwrap_or(usize::MAX)
+    }
+
+    /// The number of the first write after the first fault.
+    fn end_of_calm(&self) -> usize {
+        self.calm.map_or(usize::MAX, |calm| calm.writes)
     }
 
     /// The first fault has struck. `is_in_round` says whether a test command is running.

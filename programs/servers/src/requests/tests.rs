@@ -394,3 +394,18 @@ fn a_request_whose_body_follows_its_headers_is_one_write() {
     let outcomes = Vec::from_iter(application.requests.writes.iter().map(|write| write.outcome));
     assert_eq!(outcomes, [Outcome::Superseded, Outcome::Sent]);
 }
+
+#[test]
+fn a_lost_message_does_no_harm_if_the_worker_finds_the_job_by_itself() {
+    let (request, result) = (["HSET order:1 a 1", ENQUEUE], "SADD shipped 1");
+    for (later, is_reported) in [(&[result][..], false), (&[], true)] {
+        let mut application = Application::default();
+        for _ in 0..2 {
+            application.requests.begin_round();
+            application.handle("POST /orders", &request, 200).work(&["LPOP jobs", result]);
+        }
+        application.requests.end_calm(false);
+        application.handle("POST /orders", &[request[0], "!RPUSH jobs 2"], 200).work(later);
+        assert_eq!(!application.verdict().is_empty(), is_reported);
+    }
+}

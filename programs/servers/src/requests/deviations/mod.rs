@@ -6,6 +6,7 @@
 mod usual;
 mod of_requests;
 mod of_jobs;
+mod balance;
 
 use super::{Requests, Write};
 use seaworthy_engine::base::time::Time;

@@ -5,6 +5,7 @@
 //! must still have its share of those, and no more. Who makes a write, and when, doesn't matter, so a relay or a second delivery
 //! settles the account like any other.
 
+use super::balance::{Entry, Series, balance, ratio};
 use super::usual::Comparison;
 use super::{Deviation, Effect, Tally, WriteName, counts_of, has_same_object, name_of};
 use crate::requests::Write;
@@ -17,18 +18,11 @@ use std::ops::Range;
 /// A write that a service makes so many times after the last cause has a timer of its own.
 const PERIODIC_WRITES: u64 = 4;
 
+/// A write that is made more often than this is routine, such as a heartbeat.
+const GIVEN_UP_JOBS_MAX: usize = 10;
+
 /// The service that makes a write, and the name of the write.
 type SeriesName<'a> = (&'a str, WriteName<'a>);
-
-/// All writes of one name by one service, each with its number. It is never empty.
-struct Series<'a>(Vec<(usize, &'a Write)>);
-
-/// Without faults, so many `causes` are followed by so many `effects`.
-#[derive(Clone, Copy)]
-struct Ratio {
-    causes: u64,
-    effects: u64,
-}
 
 /// A background write, and how it has turned out.
 struct Account<'a> {
@@ -42,34 +36,14 @@ struct Account<'a> {
     surplus_at: Option<Time>,
 }
 
-/// The result of paying each cause with its effects.
-#[derive(Default)]
-struct Balance {
-    owed_since: Option<Time>,
-    first_surplus: Option<Time>,
-    /// The surplus effects since the last cause.
-    trailing: u64,
-}
-
 impl<'a> Comparison<'a> {
     /// Also counts the services whose background work has no known cause.
     pub(super) fn of_jobs(&self, counts: &mut ExchangeCounts) -> Vec<Deviation> {
-        let mut series = BTreeMap::<SeriesName<'a>, Series<'a>>::new();
-        let writes = self.all.writes.iter().enumerate().filter(|(_, write)| self.matters(write));
-        for (number, write) in writes {
-            series.entry(series_of(write)).or_insert(Series(Vec::new())).0.push((number, write));
-        }
-        let rounds = self.calm_rounds();
-        let in_background = |numbers: Range<usize>| {
-            let writes = self.done_in_background().filter(move |(number, _)| numbers.contains(number));
-            BTreeSet::from_iter(writes.map(|(_, write)| series_of(write)))
-        };
-        let start = self.all.rounds.first().copied().unwrap_or(usize::MAX);
-        let deferred = in_background(start..self.all.calm.map_or(usize::MAX, |calm| calm.writes));
+        let (series, rounds, deferred) = (self.series(), self.calm_rounds(), self.deferred());
         let causes =
             Vec::from_iter(series.iter().filter(|(name, _)| !deferred.contains(name)).map(|(_, it)| it));
         let mut accounts = Vec::new();
-        for name in in_background(start..usize::MAX) {
+        for name in self.series_in_background(self.all.end_of_setup()..usize::MAX) {
             let effects = &series[&name];
             match deferred.contains(&name).then(|| self.account(effects, &causes, &rounds)).flatten() {
                 Some(account) => accounts.push(account),
@@ -78,20 +52,47 @@ impl<'a> Comparison<'a> {
                 None => counts.note_background_writes(name.0),
             }
         }
-        // Without faults, nobody has to mark a job as failed.
-        let calm = self.all.calm.map_or(usize::MAX, |calm| calm.writes);
-        let gives_up_jobs = series.values().any(|it| {
-            let is_lasting = |(_, write): &(usize, &Write)| {
-                write.outcome == Outcome::Done && write.change.nature != Nature::Take
-            };
-            it.0.iter().find(|it| is_lasting(it)).is_some_and(|(number, _)| calm <= *number)
-                && !self.is_made_for_requests(it)
-        });
+        let gives_up_jobs = series.values().any(|it| self.may_give_up_job(it));
         let of_services = accounts.chunk_by(|one, other| one.effect.caller == other.effect.caller);
-        of_services
-            .flat_map(|accounts| [unfinished(accounts).filter(|_| !gives_up_jobs), repeated(accounts)])
-            .flatten()
-            .collect()
+        let found = of_services.flat_map(|it| [unfinished(it).filter(|_| !gives_up_jobs), repeated(it)]);
+        found.flatten().collect()
+    }
+
+    /// Whether workers have done all the work that follows writes like `cause`, as when they also poll for jobs whose message is lost.
+    pub(super) fn has_no_open_jobs(&self, cause: &'a Write) -> bool {
+        let (series, rounds) = (self.series(), self.calm_rounds());
+        let results = self.deferred().into_iter().map(|name| &series[&name]);
+        let results = results.filter(|it| it.first().change.nature != Nature::Take);
+        let mut accounts = results.filter_map(|it| self.account(it, &[&series[&series_of(cause)]], &rounds));
+        accounts.any(|account| account.missing_since.is_none())
+    }
+
+    fn series(&self) -> BTreeMap<SeriesName<'a>, Series<'a>> {
+        let mut series = BTreeMap::new();
+        for (number, write) in self.all.writes.iter().enumerate().filter(|(_, write)| self.matters(write)) {
+            series.entry(series_of(write)).or_insert(Series(Vec::new())).0.push((number, write));
+        }
+        series
+    }
+
+    fn series_in_background(&self, numbers: Range<usize>) -> BTreeSet<SeriesName<'a>> {
+        let writes = self.done_in_background().filter(|(number, _)| numbers.contains(number));
+        writes.map(|(_, write)| series_of(write)).collect()
+    }
+
+    /// The background writes while the tests run without faults.
+    fn deferred(&self) -> BTreeSet<SeriesName<'a>> {
+        self.series_in_background(self.all.end_of_setup()..self.all.end_of_calm())
+    }
+
+    /// A rare background write that only faults bring about may be how the application marks a job as failed.
+    fn may_give_up_job(&self, series: &Series<'a>) -> bool {
+        let done = Vec::from_iter(series.0.iter().filter(|(_, write)| write.outcome == Outcome::Done));
+        let is_new = done.first().is_some_and(|(number, _)| self.all.end_of_calm() <= *number);
+        is_new
+            && done.len() <= GIVEN_UP_JOBS_MAX
+            && series.first().change.nature != Nature::Take
+            && !self.is_made_for_requests(series)
     }
 
     /// The numbers of the writes in each round of tests that has ended before the first fault.
@@ -153,7 +154,7 @@ impl<'a> Comparison<'a> {
     fn certain(&self, causes: &Series<'a>, since: usize) -> Vec<Entry> {
         let is_certain = |(number, write): &(usize, &Write)| {
             let is_known = write.is_confirmed || write.change.nature != Nature::Call;
-            is_kept(write) && is_known && !self.is_in_background(*number)
+            write.is_kept() && is_known && !self.is_in_background(*number)
         };
         causes.without_retried(since).filter(is_certain).map(Entry::of).collect()
     }
@@ -166,7 +167,7 @@ impl<'a> Comparison<'a> {
         is_on_queue: bool,
         cause: &Write,
     ) -> Vec<Entry> {
-        let is_made_at_start = effects.0.iter().any(|(number, write)| *number < since && is_kept(write));
+        let is_made_at_start = effects.0.iter().any(|(number, write)| *number < since && write.is_kept());
         let is_harmful = |write: &'a Write| match write.change.nature {
             // The state of a job changes whenever it is delivered.
             Nature::Rewrite | Nature::NewFile if is_on_queue => false,
@@ -182,113 +183,6 @@ impl<'a> Comparison<'a> {
             .map(Entry::of)
             .collect()
     }
-}
-
-/// A write in an account.
-#[derive(Clone, Copy)]
-struct Entry {
-    number: usize,
-    at: Time,
-    /// Whether it may be the effect of all earlier causes together.
-    is_batch: bool,
-}
-
-impl Entry {
-    fn of((number, write): (usize, &Write)) -> Self {
-        Self { number, at: write.at, is_batch: false }
-    }
-}
-
-impl<'a> Series<'a> {
-    fn first(&self) -> &'a Write {
-        self.0[0].1
-    }
-
-    fn done_in(&self, numbers: &Range<usize>) -> impl Iterator<Item = (usize, &'a Write)> {
-        let is_done = |write: &Write| matches!(write.outcome, Outcome::Done | Outcome::Possible);
-        self.0.iter().copied().filter(move |(number, write)| numbers.contains(number) && is_done(write))
-    }
-
-    /// The writes from number `since` on, without those that their request has repeated because it got no reply.
-    fn without_retried(&self, since: usize) -> impl Iterator<Item = (usize, &'a Write)> {
-        let is_retried = move |position: usize, write: &Write| {
-            let request = |it: &Write| it.owner.map(|owner| owner.request);
-            let is_retry = |(_, later): &(usize, &Write)| request(later) == request(write) && is_kept(later);
-            !write.is_confirmed && write.owner.is_some() && self.0[position + 1..].iter().any(is_retry)
-        };
-        let writes = self.0.iter().copied().enumerate();
-        writes
-            .filter(move |(position, (number, write))| since <= *number && !is_retried(*position, write))
-            .map(|(_, it)| it)
-    }
-
-    /// The causes that may have given a worker something new to do.
-    fn possible(&self, since: usize) -> Vec<Entry> {
-        let writes = self.without_retried(since);
-        writes
-            .filter(|(_, write)| matches!(write.outcome, Outcome::Done | Outcome::Possible))
-            .map(Entry::of)
-            .collect()
-    }
-
-    /// The effects that may have been made. One that changes nothing counts too, unless it is a poll.
-    fn tried(&self, since: usize, rounds: &[Range<usize>]) -> Vec<Entry> {
-        let calm = since..rounds.last().map_or(since, |round| round.end);
-        let is_poll =
-            self.0.iter().any(|(number, write)| *number < calm.end && write.outcome == Outcome::NoEffect);
-        let usual_size = self.done_in(&calm).filter_map(|(_, write)| write.change.size).max().unwrap_or(0);
-        let is_tried = |write: &Write| match write.outcome {
-            Outcome::Done | Outcome::Possible => write.destroyed_at.is_none(),
-            Outcome::NoEffect => !is_poll,
-            Outcome::Sent | Outcome::Refused | Outcome::Superseded => false,
-        };
-        let entry = |(number, write): (usize, &Write)| {
-            let is_large = write.change.size.is_none_or(|size| 5 * usual_size < 4 * size);
-            Entry { is_batch: is_large && write.outcome != Outcome::NoEffect, ..Entry::of((number, write)) }
-        };
-        self.0
-            .iter()
-            .copied()
-            .filter(|(number, write)| since <= *number && is_tried(write))
-            .map(entry)
-            .collect()
-    }
-}
-
-/// `None` unless each calm round has both writes in the same ratio, and no effect comes before its cause.
-fn ratio(causes: &Series<'_>, effects: &Series<'_>, rounds: &[Range<usize>]) -> Option<Ratio> {
-    let entries = |round| [causes, effects].map(|it| Vec::from_iter(it.done_in(round).map(Entry::of)));
-    let all = Vec::from_iter(rounds.iter().map(entries));
-    let [causes, effects] =
-        all.iter().rfind(|[_, effects]| !effects.is_empty())?.each_ref().map(|it| it.len() as u64);
-    let ratio = Ratio { causes, effects };
-    let holds = |[causes, effects]: &[Vec<Entry>; 2]| {
-        causes.len() as u64 * ratio.effects == effects.len() as u64 * ratio.causes
-            && balance(causes, effects, ratio).first_surplus.is_none()
-    };
-    (0 < causes && all.iter().all(holds)).then_some(ratio)
-}
-
-/// An effect that nothing is owed for pays no later cause, so a job that is done twice cannot hide a later one that is lost.
-fn balance(causes: &[Entry], effects: &[Entry], ratio: Ratio) -> Balance {
-    let (mut balance, mut owed) = (Balance::default(), 0);
-    let mut causes = causes.iter().peekable();
-    for effect in effects.iter().map(Some).chain([None]) {
-        while let Some(cause) = causes.next_if(|cause| effect.is_none_or(|it| cause.number < it.number)) {
-            owed += ratio.effects;
-            balance.owed_since.get_or_insert(cause.at);
-            balance.trailing = 0;
-        }
-        if let Some(effect) = effect {
-            if owed == 0 {
-                balance.first_surplus.get_or_insert(effect.at);
-                balance.trailing += 1;
-            }
-            owed = if effect.is_batch { 0 } else { owed.saturating_sub(ratio.causes) };
-        }
-        balance.owed_since.take_if(|_| owed < ratio.causes);
-    }
-    balance
 }
 
 /// A repeatable write outside the queue may be a cursor or a summary, which one write brings up to date for many jobs. So it counts
@@ -328,8 +222,4 @@ fn deviation<'s, 'a: 's>(
 
 fn series_of(write: &Write) -> SeriesName<'_> {
     (&write.caller, name_of(write))
-}
-
-fn is_kept(write: &Write) -> bool {
-    write.outcome == Outcome::Done && write.destroyed_at.is_none()
 }

@@ -108,7 +108,9 @@ impl<'a> Comparison<'a> {
         }
         let missing = candidates.into_iter().min_by_key(|it| it.values().sum::<u32>()).ok_or(NoComparison)?;
         let is_made_up = !missing.is_empty()
-            && (self.is_retried(position, &missing) || self.is_repaired(position, &missing));
+            && (self.is_retried(position, &missing)
+                || self.is_repaired(position, &missing)
+                || self.is_done_without_message(position, &missing));
         Ok(if is_made_up { Tally::new() } else { missing })
     }
 
@@ -185,8 +187,10 @@ impl<'a> Comparison<'a> {
     fn is_retried(&self, position: usize, missing: &Tally<'a>) -> bool {
         let failed = &self.all.requests[position];
         let later = self.all.requests.iter().enumerate().skip(position + 1);
+        // A test that runs again makes the same request anew, whereas a service may retry at any time.
+        let is_from_service = self.all.links[&failed.link].caller.service.is_some();
         let mut retries = later
-            .take_while(|(_, it)| it.round == failed.round)
+            .take_while(|(_, it)| is_from_service || it.round == failed.round)
             .filter(|(_, it)| it.content == failed.content && it.service == failed.service);
         retries.any(|(retry, _)| {
             let made = self.tally(retry, &[Outcome::Done]);
@@ -214,6 +218,15 @@ impl<'a> Comparison<'a> {
         };
         missing.keys().all(|name| later.clone().any(|(_, write)| name_of(write) == *name))
             || later.clone().any(|(_, write)| is_cleanup(write))
+    }
+
+    /// Whether only messages to a worker are missing, and the worker has found the job by itself.
+    fn is_done_without_message(&self, position: usize, missing: &Tally<'a>) -> bool {
+        let is_message = |name| {
+            self.all.writes.iter().find(|it| name_of(it) == name).is_some_and(|it| self.is_message(it))
+        };
+        missing.keys().copied().all(is_message)
+            && self.made_by(position).any(|(_, it)| self.has_no_open_jobs(it))
     }
 
     /// The background work, and the writes that were only guessed to belong to a request that doesn't usually make so many.

@@ -4,10 +4,14 @@ use super::{Tally, WriteName, name_of, tally_of};
 use crate::requests::protocols::plain_text::Answer;
 use crate::requests::protocols::{Nature, Outcome};
 use crate::requests::{End, REPAIR_TIME, Request, Requests, Write};
+use seaworthy_printed::log_template::is_among;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// With fewer kinds of requests, a write that they all make may well be their purpose.
 const KINDS_FOR_BOOKKEEPING: usize = 3;
+
+/// A key, a table or a file with one of these words in its name only measures the application.
+const METRIC_WORDS: &str = "metric metrics stats statistics";
 
 /// The most services through which a call is followed.
 const CALL_DEPTH_MAX: u32 = 8;
@@ -76,8 +80,7 @@ impl<'a> Comparison<'a> {
             })
         };
         // A timer may continue a request or a job, so a write that jobs make without faults is taken for a job's.
-        let calm =
-            all.rounds.first().copied().unwrap_or(usize::MAX)..all.calm.map_or(usize::MAX, |it| it.writes);
+        let calm = all.end_of_setup()..all.end_of_calm();
         let of_jobs = writes.iter().filter(|it| calm.contains(&it.0) && !is_for_request(**it));
         let of_jobs = BTreeSet::from_iter(of_jobs.map(|(_, write)| (&write.caller, name_of(write))));
         for (number, write) in writes {
@@ -92,10 +95,11 @@ impl<'a> Comparison<'a> {
         }
     }
 
-    /// Logs and caches hold no data of the application, and a key that soon expires needs no removal.
+    /// Logs, metrics and caches hold no data of the application, and a key that soon expires needs no removal.
     pub(super) fn matters(&self, write: &Write) -> bool {
         let object = &write.change.object;
-        if write.outcome == Outcome::Superseded {
+        let mut words = object.split(|it: char| !it.is_alphabetic());
+        if write.outcome == Outcome::Superseded || words.any(|word| is_among(word, METRIC_WORDS)) {
             return false;
         }
         if write.is_to_own_disk() {
@@ -196,8 +200,7 @@ impl<'a> Comparison<'a> {
                 let request = it.owner.map(|owner| &self.all.requests[owner.request]);
                 it.change.nature == Nature::NewFile && request.is_some_and(|it| !has_succeeded(it))
             };
-            let is_kept =
-                |it: &&Write| it.outcome == Outcome::Done && it.destroyed_at.is_none() && !is_abandoned(it);
+            let is_kept = |it: &&Write| it.is_kept() && !is_abandoned(it);
             traces.extend(level.iter().copied().filter(is_kept).filter(|it| it.change.nature.accumulates()));
             let calls = level.iter().filter_map(|it| it.handled_by);
             level = calls.flat_map(|position| self.writes_of(position).map(|(_, write)| write)).collect();

@@ -172,8 +172,10 @@ fn words_of(path: &str) -> impl Iterator<Item = &str> {
 fn is_log_line(path: &str, data: &[u8]) -> bool {
     let is_among_logs = path.split('/').any(|name| is_among(name, "log logs"));
     let text = String::from_utf8_lossy(&data[..data.len().min(LINE_BYTES)]);
-    is_among_logs
-        || words_of(path).any(|word| is_among(word, "log out err")) && LogLine::read(&text).level.is_some()
+    let begins_with_date =
+        matches!(text.trim_start_matches('[').as_bytes(), [b'1' | b'2', _, _, _, b'-' | b'/', ..]);
+    let is_named_like_log = words_of(path).any(|word| is_among(word, "log out err"));
+    is_among_logs || is_named_like_log && (begins_with_date || LogLine::read(&text).level.is_some())
 }
 
 /// `/data/orders/*.json` for `/data/orders/17.json`.
