@@ -6,7 +6,7 @@ use super::anomaly::Anomaly;
 use super::keys::{Object, Searched, searched};
 use super::operation::{Answer, Command};
 use super::promises::Workload;
-use super::record::{Ending, Record, last_before};
+use super::record::{Ending, Record, last_before, remove_operation};
 use super::row::{AnswerKind, OperationType as Type, WorkloadRow};
 use super::rule::Rule;
 use crate::models::{self, CounterCommand};
@@ -30,13 +30,19 @@ pub(super) const ROW: WorkloadRow = WorkloadRow {
     needs_settle: |promises| promises.stale_counter_reads,
 };
 
+/// With more possible sums than this, any sum is taken for possible.
+const SUMS_MAX: usize = 4_096;
+
 #[derive(Debug, Default)]
 pub(super) struct Counter {
     /// The sum of the acknowledged additions.
     acknowledged: i128,
     /// The sum of the sizes of the additions that are open, or whose outcome is unknown.
     uncertain: i128,
-    last_acknowledged: Option<usize>,
+    /// In the order of their ends.
+    acknowledged_additions: Vec<usize>,
+    /// The additions that are open, or whose outcome is unknown.
+    uncertain_additions: Vec<usize>,
     /// Whether an addition was negative, or the sum may have wrapped around.
     can_shrink: bool,
     /// In the order of time.
@@ -66,11 +72,13 @@ struct Read {
     ceiling: i128,
 }
 
-/// Reads were below their floors, and no later one was not.
+/// Reads were below their floors, and no later one has included what they missed.
 #[derive(Clone, Copy, Debug)]
 struct Doubt {
     first_read: usize,
     last_read: usize,
+    /// A read after these whose sum is high enough only because of other additions.
+    lifted_read: Option<usize>,
 }
 
 impl Object for Counter {
@@ -85,6 +93,7 @@ impl Object for Counter {
     fn call(&mut self, record: &Record, operation: usize) {
         if let Some(amount) = amount(record, operation) {
             self.uncertain += amount.abs();
+            self.uncertain_additions.push(operation);
             self.can_shrink |= amount < 0 || i128::from(i64::MAX) < self.acknowledged + self.uncertain;
         }
     }
@@ -99,7 +108,7 @@ impl Object for Counter {
             }
             (Some(amount), _) if record.is_refused(operation) => self.refuse(record, operation, amount),
             (None, Some(sum)) => {
-                let is_test = sum != 0 || self.last_acknowledged.is_some();
+                let is_test = sum != 0 || !self.acknowledged_additions.is_empty();
                 return Ending { is_behind: self.end_read(record, operation, sum), is_test };
             }
             _ => {}
@@ -112,10 +121,19 @@ impl Object for Counter {
     }
 
     fn decide_doubt(&self, record: &Record) -> Option<Anomaly> {
-        let read = self.doubt?.last_read;
+        let Doubt { last_read: read, lifted_read, .. } = self.doubt?;
         record.report(Rule::CounterLost, || {
-            let miss = self.miss_text(record, read, record.call(read));
-            sentence!("{}. No later read returned the full sum, so an addition is lost", miss)
+            let later = match lifted_read {
+                Some(later) => sentence!(
+                    "{} later returned {}, but that sum cannot include all the acknowledged additions",
+                    record.name(later),
+                    sum(record, later).unwrap_or(0)
+                ),
+                None => sentence!("No later read returned the full sum"),
+            };
+            let since = record.call(read);
+            let (miss, suspect) = (self.miss_text(record, read, since), self.suspect(record, read, since));
+            sentence!("{}. {}, so an addition is lost{}", miss, later, suspect)
         });
         None
     }
@@ -169,7 +187,8 @@ impl Counter {
     fn acknowledge(&mut self, record: &Record, addition: usize, amount: i128) {
         self.uncertain -= amount.abs();
         self.acknowledged += amount;
-        self.last_acknowledged = Some(addition);
+        remove_operation(&mut self.uncertain_additions, addition);
+        self.acknowledged_additions.push(addition);
         let (last, time) = (self.floor(u64::MAX), record.end(addition));
         let is_after_base = last.base.is_none_or(|base| record.end(base) < record.call(addition));
         let raised = if is_after_base { last.sum + amount } else { last.sum };
@@ -183,6 +202,7 @@ impl Counter {
     /// The reads during the addition cannot have seen it after all.
     fn refuse(&mut self, record: &Record, addition: usize, amount: i128) {
         self.uncertain -= amount.abs();
+        remove_operation(&mut self.uncertain_additions, addition);
         let first = self.reads.partition_point(|read| record.end(read.operation) < record.call(addition));
         for place in first..self.reads.len() {
             self.reads[place].ceiling -= amount;
@@ -194,7 +214,7 @@ impl Counter {
     fn end_read(&mut self, record: &Record, read: usize, sum: i128) -> bool {
         if self.can_shrink {
             let is_quiet =
-                self.last_acknowledged.is_some_and(|addition| record.end(addition) < record.call(read));
+                self.acknowledged_additions.last().is_some_and(|last| record.end(*last) < record.call(read));
             return is_quiet && self.uncertain < (sum - self.acknowledged).abs();
         }
         self.reads.push(Read { operation: read, ceiling: self.acknowledged + self.uncertain });
@@ -207,8 +227,10 @@ impl Counter {
         if is_below(self, record.settled_before(read)) {
             self.is_wrong = true;
             record.report(Rule::CounterLost, || {
-                let miss = self.miss_text(record, read, record.settled_before(read));
-                sentence!("{}. The system had time to settle, so an addition is lost", miss)
+                let since = record.settled_before(read);
+                let (miss, suspect) =
+                    (self.miss_text(record, read, since), self.suspect(record, read, since));
+                sentence!("{}. The system had time to settle, so an addition is lost{}", miss, suspect)
             });
         }
         let is_behind = is_below(self, record.call(read));
@@ -216,7 +238,10 @@ impl Counter {
             _ if Self::allows_stale_reads(record) => {}
             doubt if is_behind => {
                 let first_read = doubt.map_or(read, |doubt| doubt.first_read);
-                self.doubt = Some(Doubt { first_read, last_read: read });
+                self.doubt = Some(Doubt { first_read, last_read: read, lifted_read: None });
+            }
+            Some(doubt) if !self.can_be_whole(record, read, sum) => {
+                self.doubt = Some(Doubt { lifted_read: Some(read), ..doubt });
             }
             Some(Doubt { first_read, .. }) if record.end(first_read) < record.call(read) => {
                 record.report(Rule::CounterStale, || {
@@ -232,6 +257,43 @@ impl Counter {
             _ => {}
         }
         is_behind
+    }
+
+    /// Whether `sum` can consist of every addition that was acknowledged before its read began, and any of the others.
+    fn can_be_whole(&self, record: &Record, read: usize, sum: i128) -> bool {
+        let size = |addition: &usize| amount(record, *addition).unwrap_or(0);
+        let acknowledged = self.acknowledged_additions.iter().rev();
+        let during = acknowledged.take_while(|addition| record.call(read) < record.end(**addition));
+        let rest = sum - self.acknowledged + during.clone().map(size).sum::<i128>();
+        let mut sums = FxHashSet::from_iter([0]);
+        for optional in during.chain(&self.uncertain_additions).map(size) {
+            if sums.contains(&rest) || SUMS_MAX < sums.len() {
+                return true;
+            }
+            let raised = Vec::from_iter(sums.iter().map(|sum| sum + optional).filter(|sum| *sum <= rest));
+            sums.extend(raised);
+        }
+        sums.contains(&rest)
+    }
+
+    /// A sentence about the only addition that is exactly what a read lacks, and about another one that it may have raced with.
+    fn suspect(&self, record: &Record, read: usize, since: u64) -> Sentence {
+        let missing = self.floor(since).sum - sum(record, read).unwrap_or(0);
+        let earlier = || self.acknowledged_additions.iter().copied().filter(|it| record.end(*it) < since);
+        let [suspect] = Vec::from_iter(earlier().filter(|it| amount(record, *it) == Some(missing)))[..]
+        else {
+            return Sentence::default();
+        };
+        let is_concurrent = |other: &usize| {
+            *other != suspect
+                && record.call(*other) < record.end(suspect)
+                && record.call(suspect) < record.end(*other)
+        };
+        let mut text = sentence!(". The difference matches {}", record.name(suspect));
+        if let Some(other) = earlier().find(is_concurrent) {
+            text.push(sentence!(", which was concurrent with {}", record.name(other)));
+        }
+        text
     }
 
     fn judge_excess(&mut self, record: &Record, place: usize) {
