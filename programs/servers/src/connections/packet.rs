@@ -1,6 +1,6 @@
 //! What travels between two hosts.
 
-use seaworthy_engine::base::short_text::printable;
+use crate::requests::wording::readable;
 use seaworthy_engine::interface::replica::MessageFacts;
 use seaworthy_terms::HostId;
 
@@ -71,7 +71,7 @@ impl Packet {
         Some(MessageFacts::named(self.from.0.node()?, self.to.0.node()?, self.kind))
     }
 
-    /// `:40001 to :2380, 52 bytes: SET · a · 7`, where `data` is its beginning.
+    /// `:40001 to :2380, 52 bytes: SET a 7`, where `data` is its beginning.
     pub(crate) fn text(&self, data: &[u8]) -> String {
         let ports = format!(":{} to :{}", self.from.1, self.to.1);
         match (self.bytes, readable(data, TEXT_MAX)) {
@@ -79,25 +79,5 @@ impl Packet {
             (bytes, text) if text.is_empty() => format!("{ports}, {bytes} bytes"),
             (bytes, text) => format!("{ports}, {bytes} bytes: {text}"),
         }
-    }
-}
-
-/// The text among some bytes. In binary data, a few printable bytes in a row are chance.
-pub fn readable(data: &[u8], characters_max: usize) -> String {
-    let is_printable = |byte: &u8| matches!(byte, b' '..=b'~');
-    let is_text = data.iter().all(|byte| is_printable(byte) || byte.is_ascii_whitespace());
-    let parts =
-        data.split(|byte| !is_printable(byte)).filter(|part| if is_text { 0 } else { 3 } < part.len());
-    printable(&Vec::from_iter(parts.map(String::from_utf8_lossy)).join(" · "), characters_max)
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn a_packet_shows_its_text() {
-        let readable = |data: &[u8]| super::readable(data, 70);
-        assert_eq!(readable(b"*2\r\n$3\r\nGET\r\n$1\r\na\r\n"), "*2 · $3 · GET · $1 · a");
-        assert_eq!(readable(b"\0\x01a\x1b[2J!\xff2343821\x02"), "[2J! · 2343821");
-        assert_eq!(readable(&[0, 7, b'x', 200]), "");
     }
 }

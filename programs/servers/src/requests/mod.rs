@@ -15,6 +15,7 @@ use attribution::Step;
 use link::Link;
 pub(crate) use link::Party;
 use protocols::plain_text::Answer;
+pub(crate) use protocols::wording;
 use protocols::{Change, Decoded, Outcome};
 use seaworthy_engine::base::short_text::printable;
 use seaworthy_engine::base::time::Time;

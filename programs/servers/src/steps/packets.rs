@@ -2,9 +2,10 @@
 
 use super::calls::mistake;
 use crate::ServerRun;
-use crate::connections::packet::{Packet, Payload, SEGMENT, TEXT_MAX, readable};
+use crate::connections::packet::{Packet, Payload, SEGMENT, TEXT_MAX};
 use crate::connections::{Alarm, Output};
 use crate::event::ServerEvent;
+use crate::requests::wording::{readable, readable_with_headers};
 use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::host_fault::HostFault;
 use seaworthy_engine::base::randomness::Stream;
@@ -260,8 +261,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if !self.world.declaration.has_services() {
             return None;
         }
-        let text = readable(&self.servers().streams.data_of(packet, WHOLE_BYTES + 1), WHOLE_BYTES);
-        (TEXT_MAX < text.len() || SHOWN_BYTES < packet.bytes && !text.is_empty()).then_some(text)
+        let data = self.servers().streams.data_of(packet, WHOLE_BYTES + 1);
+        let text = readable_with_headers(&data, WHOLE_BYTES);
+        (text != readable(&data[..data.len().min(SHOWN_BYTES)], TEXT_MAX)).then_some(text)
     }
 
     /// Lets the packets arrive that were held back. Those of links that are still clogged are held again.

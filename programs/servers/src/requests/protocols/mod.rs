@@ -6,6 +6,8 @@ mod sql;
 mod redis;
 mod redis_commands;
 mod reader;
+mod text_in_bytes;
+pub(crate) mod wording;
 
 #[cfg(test)]
 mod tests;

@@ -1,5 +1,7 @@
 //! Follows a connection to PostgreSQL, in the simple and in the extended protocol, to learn which writes it commits.
 
+pub(super) mod wording;
+
 use super::reader::Reader;
 use super::sql::{Sql, SqlKind, statements};
 use super::{Decoded, Outcome, Statement};

@@ -1,5 +1,7 @@
 //! Follows a connection to Redis, to learn which writes it carries out.
 
+pub(super) mod wording;
+
 use super::reader::Reader;
 use super::redis_commands::{ARGUMENT_BYTES_MAX, Command, Reply};
 use super::{Change, Decoded, Statement};
