@@ -39,8 +39,8 @@ pub mod recording;
 pub mod inspection;
 mod inspected;
 
-pub use connections::packet::readable;
 pub use machine::countdown::count_file_operations;
+pub use requests::wording::{is_error_reply, readable};
 
 use checking::{Checks, ServerJudge, ServerSituation};
 use connections::Streams;
@@ -120,6 +120,8 @@ pub struct Servers<R: Replica> {
     unsupported: Option<String>,
     /// See [`Settings::hides_refusals`](seaworthy_engine::engine::world::Settings::hides_refusals).
     hides_refusals: bool,
+    /// See [`Settings::keeps_unsynced_writes`](seaworthy_engine::engine::world::Settings::keeps_unsynced_writes).
+    keeps_unsynced_writes: bool,
     survey_events: Vec<SurveyEvent>,
     /// The values that clients have sent to Linux programs, at which damage aims.
     values: KnownValues,

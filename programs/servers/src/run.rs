@@ -130,6 +130,7 @@ impl<R: Replica> Servers<R> {
             awaited_exchanges: Vec::new(),
             unsupported: None,
             hides_refusals: settings.hides_refusals,
+            keeps_unsynced_writes: settings.keeps_unsynced_writes,
             survey_events: Vec::new(),
             values: KnownValues::default(),
             logs: RecentLogs::default(),

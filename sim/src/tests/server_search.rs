@@ -64,7 +64,8 @@ fn assert_finds(generator: &Generator, runs: u64, commands: &[&str], bug: &str, 
         report.violation.is_some().then_some((scenario, report))
     };
     let (scenario, report) = (0..runs).find_map(failure).expect("a run fails");
-    let detail = report.violation.unwrap().detail;
+    let found = report.violation.unwrap();
+    let detail = format!("{} {}", found.detail, found.evidence.circumstances().unwrap_or_default());
     assert!(detail.contains(text), "{detail}");
     let control = simulator.run(&scenario.without_bugs(), report.seed);
     assert_eq!(control.verdict, Verdict::Ok, "{}\n{scenario}", headline(&control).1);
@@ -72,7 +73,7 @@ fn assert_finds(generator: &Generator, runs: u64, commands: &[&str], bug: &str, 
 
 #[test]
 fn a_failed_sync_of_a_file_other_than_the_log_is_found() {
-    assert_finds(&FILE_FAULTS, 60, &["rewrite"], "ignores-failed-rewrite", "A sync had failed.");
+    assert_finds(&FILE_FAULTS, 60, &["rewrite"], "ignores-failed-rewrite", "after a failed sync");
 }
 
 #[test]

@@ -6,16 +6,22 @@ use seaworthy_engine::base::property::{About, Quoted, Violation, rule};
 use seaworthy_engine::base::short_text::{first_items, printable};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::interface::replica::Replica;
-use seaworthy_printed::cause::{failed_tests, templates_of_exit, templates_of_failed_tests};
+use seaworthy_printed::cause::{
+    failed_assertion, failed_tests, templates_of_exit, templates_of_failed_tests,
+};
 use seaworthy_printed::log_template::{DualTemplates, template};
 use seaworthy_printed::{TestTally, without_colors};
 use seaworthy_terms::{SUITE, TestKind};
 use seaworthy_wire::test_commands::{SUITE_OUTPUT_BYTES_MAX, is_whole_output};
 use std::fmt;
 
-/// The end of the output of a command that a violation quotes.
-const QUOTED_BYTES_MAX: usize = 400;
-const QUOTED_CHARACTERS_MAX: usize = 1_000;
+/// How much of a command's output a sentence quotes, if that shows no failed assertion.
+const QUOTED_LINES_MAX: usize = 3;
+const QUOTED_CHARACTERS_MAX: usize = 400;
+
+/// How much of the output the evidence keeps.
+const KEPT_LINES_MAX: usize = 16;
+const LINE_CHARACTERS_MAX: usize = 200;
 
 /// Of the name of one test of a suite.
 const NAME_CHARACTERS_MAX: usize = 200;
@@ -155,12 +161,15 @@ impl<R: Replica> ServerJudge<'_, R> {
         (failure, output): (&TestFailure, &str),
     ) -> Result<(), Violation> {
         self.on_assertion(run, node.into(), SUITE.to_owned(), Some("")).map_err(|violation| {
-            let detail = format!(
-                "the suite passed before the faults, and {}. It {failure} on {}{}",
+            let history = format!(
+                "suite passed before the faults, and {}. It {failure} on {}",
                 attempts.text(&|node| run.name_of(node.into())),
-                run.name_of(node.into()),
-                failures_of_suite(output)
+                run.name_of(node.into())
             );
+            let detail = match failing_test(output) {
+                Some(test) => format!("{test}\nThe {history}.{}", list_of_tests(output)),
+                None => format!("the {history}{}{}", quoted(output), list_of_tests(output)),
+            };
             Violation { detail, ..with_output_of_suite(violation, output) }
         })
     }
@@ -204,8 +213,8 @@ impl<R: Replica> ServerJudge<'_, R> {
         let detail = format!(
             "the test command `{command}` did not finish within {limit} on {name}{circumstances}{output_text}"
         );
-        rule.violation(node, detail.about(&[&node, &Quoted(&output_text)]))
-            .with_dual_templates(templates_of_exit(output).after(command))
+        let violation = rule.violation(node, detail.about(&[&node, &Quoted(&output_text)]));
+        with_output(violation, output).with_dual_templates(templates_of_exit(output).after(command))
     }
 }
 
@@ -215,55 +224,87 @@ fn with_output_of_command(violation: Violation, output: &str) -> Violation {
     let mut tests = templates_of_failed_tests(output).current;
     tests.retain(|name| !templates.current.iter().any(|line| line.contains(name)));
     templates.current.extend(tests);
-    violation.with_dual_templates(templates)
+    with_output(violation, output).with_dual_templates(templates)
 }
 
 /// Adds a suite's failed tests to the evidence, or its last lines if it names none.
 fn with_output_of_suite(violation: Violation, output: &str) -> Violation {
     let tests = templates_of_failed_tests(output);
     let last_lines = templates_of_exit(output);
-    violation.with_dual_templates(DualTemplates {
+    with_output(violation, output).with_dual_templates(DualTemplates {
         current: if tests.current.is_empty() { last_lines.current } else { tests.current },
         released: if tests.released.is_empty() { last_lines.released } else { tests.released },
     })
+}
+
+fn with_output(mut violation: Violation, output: &str) -> Violation {
+    violation.evidence.output = kept_lines(output);
+    violation
 }
 
 fn end_of_suite(end: Result<&TestFailure, Span>) -> String {
     end.map_or_else(|limit| format!("did not finish within {limit}"), TestFailure::to_string)
 }
 
-/// The end of a sentence about a suite that has printed this.
+/// The end of a sentence about a suite that has failed without a fault. Such a run gets no explanation, so its output follows here.
 fn failures_of_suite(output: &str) -> String {
+    let gist = failing_test(output).map_or_else(|| quoted(output), |test| format!(": {test}"));
+    let lines = String::from_iter(kept_lines(output).iter().map(|line| format!("\n> {line}")));
+    format!("{gist}{}{lines}", list_of_tests(output))
+}
+
+/// Such as `test_runs fails: AssertionError: 409 != 200 (test_api.py:7)`. `None` if the output names no failed test.
+fn failing_test(output: &str) -> Option<String> {
+    let tests = failed_tests(output);
+    let name = printable(tests.first()?, NAME_CHARACTERS_MAX);
+    let assertion = failed_assertion(output).map(|text| printable(&text, QUOTED_CHARACTERS_MAX));
+    Some(match (tests.len() - 1, assertion) {
+        (0, Some(assertion)) => format!("{name} fails: {assertion}"),
+        (0, None) => format!("{name} fails"),
+        (more, Some(assertion)) => format!("{name} and {more} more fail, the last one with: {assertion}"),
+        (more, None) => format!("{name} and {more} more fail"),
+    })
+}
+
+/// The further lines about a suite in which several tests have failed, or may have.
+fn list_of_tests(output: &str) -> String {
     let tests = Vec::from_iter(failed_tests(output).iter().map(|name| printable(name, NAME_CHARACTERS_MAX)));
-    let text = match tests.len() {
-        0 => quoted(output),
-        1 => format!("{}\nThis test fails: {}", quoted(output), tests[0]),
-        _ => format!(
-            "{}\nThese tests fail: {}",
-            quoted(output),
-            first_items(&tests, NAMES_CHARACTERS_MAX, "result.json")
-        ),
-    };
-    if is_whole_output(output) {
-        return text;
+    let mut text = String::new();
+    if 1 < tests.len() {
+        text += &format!("\nThese tests fail: {}", first_items(&tests, NAMES_CHARACTERS_MAX, "result.json"));
     }
-    format!(
-        "{text}\nOnly the last {} KiB of the output are searched for failed tests",
-        SUITE_OUTPUT_BYTES_MAX >> 10
-    )
+    if !is_whole_output(output) {
+        let size = SUITE_OUTPUT_BYTES_MAX >> 10;
+        text += &format!("\nOnly the last {size} KiB of the output are searched for failed tests");
+    }
+    text
 }
 
 /// The end of a sentence about a command that has printed this.
 pub(super) fn quoted(output: &str) -> String {
-    let lines = Vec::from_iter(last_lines(output).lines().map(str::trim).filter(|line| !line.is_empty()));
-    match printable(&without_colors(&lines.join(" | ")), QUOTED_CHARACTERS_MAX) {
+    let text = failed_assertion(output).unwrap_or_else(|| {
+        let lines = last_lines(output, QUOTED_LINES_MAX);
+        Vec::from_iter(lines.iter().map(|line| line.trim())).join(" | ")
+    });
+    match printable(&text, QUOTED_CHARACTERS_MAX) {
         text if text.is_empty() => ", and has printed nothing".into(),
         text => format!(": {text}"),
     }
 }
 
-/// Whole lines, unless the last one is too long.
-fn last_lines(output: &str) -> &str {
-    let end = &output[output.ceil_char_boundary(output.len().saturating_sub(QUOTED_BYTES_MAX))..];
-    end.split_once('\n').filter(|_| end.len() < output.len()).map_or(end, |(_, whole_lines)| whole_lines)
+/// The end of the output, unless a sentence already quotes all of it.
+fn kept_lines(output: &str) -> Vec<String> {
+    let lines = last_lines(output, KEPT_LINES_MAX);
+    let is_quoted = lines.len() <= QUOTED_LINES_MAX
+        && failed_assertion(output).is_none()
+        && failed_tests(output).is_empty();
+    if is_quoted { Vec::new() } else { lines }
+}
+
+/// The last lines that aren't blank.
+fn last_lines(output: &str, count: usize) -> Vec<String> {
+    let lines = output.lines().rev().map(without_colors).filter(|line| !line.trim().is_empty());
+    let mut lines = Vec::from_iter(lines.take(count).map(|line| printable(&line, LINE_CHARACTERS_MAX)));
+    lines.reverse();
+    lines
 }

@@ -32,8 +32,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn crash(&mut self, node: usize) -> Step {
         self.world.observers.steps += 1;
         let id = self.world.hosts[node].id;
+        let keeps_writes = self.keeps_unsynced_writes(id);
         let files = &mut self.world.nodes.machines[node].files;
-        if self.world.declaration.roles.deployment_of(id).rules_out(FaultKind::LostWrites) {
+        if keeps_writes {
             files.sync(0, u64::MAX, None);
         }
         let mut losses =
@@ -58,6 +59,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             self.note_host(id, |_| TraceEvent::Loss(loss));
         }
         Ok(())
+    }
+
+    pub(crate) fn keeps_unsynced_writes(&self, node: NodeId) -> bool {
+        self.world.nodes.keeps_unsynced_writes
+            || self.world.declaration.roles.deployment_of(node).rules_out(FaultKind::LostWrites)
     }
 
     /// Ends the process of a node. Its host keeps the files, and closes the sockets.

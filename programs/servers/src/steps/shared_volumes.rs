@@ -4,7 +4,6 @@ use super::calls::mistake;
 use crate::ServerRun;
 use crate::machine::files::{Losses, ServerFiles, SharedVolume};
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::fault::FaultKind;
 use seaworthy_engine::base::randomness::Stream;
 use seaworthy_engine::engine::host::position;
 use seaworthy_engine::engine::world::Stop;
@@ -175,7 +174,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn cut_power_of_volumes(&mut self, node: usize, losses: &mut Losses) {
         let id = self.world.hosts[node].id;
         let now = self.world.now;
-        if self.world.declaration.roles.deployment_of(id).rules_out(FaultKind::LostWrites) {
+        if self.keeps_unsynced_writes(id) {
             self.sync_volumes_of(node);
         }
         for volume in self.volumes_of(node) {

@@ -1,21 +1,18 @@
-//! Says which request a fault has interrupted, and where: with the exchanges of the same service before and after it.
+//! Finds the request that a fault has interrupted, and puts exchanges into words.
 
-use super::lines::seconds;
 use seaworthy_core::types::NodeId;
-use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::host::position;
-use seaworthy_engine::engine::trace::{Ending, HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
+use seaworthy_engine::engine::trace::{Record, Recording, TraceLine};
 use seaworthy_engine::scenarios::exchange::{Effect, Exchange, words};
-use seaworthy_engine::scenarios::model::ExchangeFault;
 use seaworthy_servers::readable;
 
-/// Of more interruptions, the report tells only the one that control runs point to.
-pub(crate) const TOLD_INTERRUPTIONS_MAX: usize = 2;
+/// The most characters of a call together with its reply, and of the reply.
+const CALL_MAX: usize = 82;
+const REPLY_MAX: usize = 24;
 
-/// The most characters of a request and of a reply.
-const REQUEST_MAX: usize = 120;
-const REPLY_MAX: usize = 40;
+/// Long names of services leave at least this many characters for a request.
+const REQUEST_MIN: usize = 30;
 
 /// An exchange that is further away belongs to other work.
 const NEAR: Span = Span::seconds(40);
@@ -23,163 +20,121 @@ const NEAR: Span = Span::seconds(40);
 /// A service counts as busy for so long after it has sent a request or got a reply.
 const BUSY: Span = Span::millis(100);
 
-/// A fault that has met a service at work.
-pub(crate) struct Interruption {
-    pub(crate) at: Time,
-    pub(crate) note: String,
-}
+/// Calls in the background count as one piece of work for so long before and after a fault.
+const BACKGROUND_WORK: Span = Span::seconds(2);
 
-impl Interruption {
-    pub(crate) fn time_text(&self) -> String {
-        seconds(self.at)
-    }
-}
-
-pub(super) fn notes(recording: &Recording) -> Vec<String> {
-    let all = interruptions(recording);
-    if TOLD_INTERRUPTIONS_MAX < all.len() {
-        return vec![format!(
-            "Faults interrupted {} requests. `shrink` keeps only the ones that matter.",
-            all.len()
-        )];
-    }
-    all.into_iter().map(|it| it.note).collect()
-}
-
-/// The aimed ones, or else those by chance, in the order of the run. Only an application has any.
-pub(crate) fn interruptions(recording: &Recording) -> Vec<Interruption> {
-    let all = &recording.exchanges[..];
-    let names = &recording.services[..];
-    if names.is_empty() {
-        return Vec::new();
-    }
-    let teller = Teller { all, names };
-    let mut found = Vec::from_iter(all.iter().filter_map(|exchange| teller.aimed(exchange)));
-    if found.is_empty() {
-        found.extend(recording.trace.iter().filter_map(|line| teller.by_chance(line)));
-    }
-    found.sort_shared_by_key(|it| it.at);
-    // One fault can end several services, or cut several links.
-    found.dedup_by(|later, first| {
-        let is_same_fault = later.at == first.at;
-        if is_same_fault {
-            first.note = format!("{} {}", first.note, later.note);
-        }
-        is_same_fault
-    });
-    found
-}
-
-struct Teller<'a> {
-    all: &'a [Exchange],
+/// The exchanges of an application. Any other system has none.
+pub(super) struct Exchanges<'a> {
+    pub(super) all: &'a [Exchange],
     names: &'a [String],
 }
 
-impl Teller<'_> {
-    fn aimed(&self, exchange: &Exchange) -> Option<Interruption> {
-        let (at, fault) = exchange.interruption?;
-        let what = match fault {
-            ExchangeFault::LoseReply => "the request arrived, but its reply was lost",
-            ExchangeFault::KillCaller => "the request arrived, but the caller was killed before the reply",
-            ExchangeFault::DelayReply => "the request arrived, but its reply was delayed",
-            ExchangeFault::LoseRequest => "the request was lost",
-        };
-        Some(self.of_exchange(exchange, at, what))
+/// What a service was doing when a fault met it.
+#[derive(Clone, Copy)]
+pub(super) struct Work<'a> {
+    pub(super) node: NodeId,
+    /// The request that it was handling. `None` for background work.
+    pub(super) request: Option<&'a Exchange>,
+    /// Its own call that the fault met.
+    pub(super) call: Option<&'a Exchange>,
+}
+
+impl<'a> Exchanges<'a> {
+    pub(super) fn of(recording: &'a Recording) -> Self {
+        let all = if recording.services.is_empty() { &[] } else { &recording.exchanges[..] };
+        Self { all, names: &recording.services }
     }
 
-    /// A fault that has met a service at work, or a link on which a reply was due.
-    fn by_chance(&self, line: &TraceLine) -> Option<Interruption> {
-        let (at, is_open) = (line.at, |it: &&Exchange| is_open(it, line.at));
-        let what = match (line.event(), &line.record) {
-            (Some(TraceEvent::Ended(Ending::PowerLoss)), _) => "lost power",
-            (Some(TraceEvent::Ended(Ending::Killed)), _) => "was killed",
-            (Some(TraceEvent::Fault(HostFaultEvent::Reset(_))), _) => "lost its connections",
-            (_, Some(Record::Paused { .. })) => "was paused",
-            (_, Some(Record::Cut { from, to, .. })) => {
-                let due =
-                    self.all.iter().filter(is_open).rfind(|it| (it.callee, it.caller) == (*from, *to))?;
-                return Some(self.of_exchange(due, at, "the request arrived, and then the link was cut"));
+    /// The work that a fault interrupted. `lines` are the fault's lines, which all have the time `at`.
+    pub(super) fn interrupted_work(&self, at: Time, lines: &[&TraceLine]) -> Option<Work<'a>> {
+        let aimed = self.all.iter().find(|it| it.interruption.is_some_and(|(time, _)| time == at));
+        aimed
+            .map(|call| self.work_of(call))
+            .or_else(|| lines.iter().find_map(|line| self.met_by_chance(line)))
+    }
+
+    /// The work of a service that a fault has met, or the call whose reply was due on a link.
+    fn met_by_chance(&self, line: &TraceLine) -> Option<Work<'a>> {
+        let (at, node) = (line.at, line.node?);
+        if let Some(Record::Cut { from, to, .. }) = line.record {
+            let due = self.all.iter().rfind(|it| (it.callee, it.caller) == (from, to) && is_open(it, at));
+            return due.map(|call| self.work_of(call));
+        }
+        let calls = || self.all.iter().rev().filter(|it| it.caller == node && it.at <= at);
+        let mut causes = calls().take_while(|it| at <= it.at + NEAR).filter_map(|it| self.cause_of(it));
+        if let Some(request) = causes.find(|it| is_open(it, at)) {
+            return Some(Work { node, request: Some(request), call: None });
+        }
+        match self.all.iter().rfind(|it| it.callee == node && is_open(it, at)) {
+            Some(call) if call.cause.is_some() => Some(self.work_of(call)),
+            Some(request) => Some(Work { node, request: Some(request), call: None }),
+            None => {
+                let is_recent = |time: Time| time <= at && at <= time + BUSY;
+                let last =
+                    calls().find(|it| is_recent(it.at) || it.replied.is_some_and(|it| is_recent(it.0)))?;
+                Some(Work { call: None, ..self.work_of(last) })
             }
-            _ => return None,
-        };
-        let node = line.node?;
-        let has_just_called = |it: &Exchange| {
-            let mut times = [it.at].into_iter().chain(it.replied.map(|(at, _)| at));
-            it.caller == node && times.any(|time| time <= at && at <= time + BUSY)
-        };
-        let is_busy = self.handled_at(node, at).is_some() || self.all.iter().any(has_just_called);
-        is_busy.then(|| {
-            let (name, place) = (self.name(node), self.place(node, at, None));
-            Interruption { at, note: format!("Interrupted at {}: {name} {what}.{place}", seconds(at)) }
-        })
+        }
     }
 
-    fn of_exchange(&self, exchange: &Exchange, at: Time, what: &str) -> Interruption {
-        let (text, place) = (self.text(exchange), self.place(exchange.caller, at, Some(exchange)));
-        Interruption { at, note: format!("Interrupted at {}: {text}; {what}.{place}", seconds(at)) }
+    fn work_of(&self, call: &'a Exchange) -> Work<'a> {
+        Work { node: call.caller, request: self.cause_of(call), call: Some(call) }
     }
 
-    fn cause_of(&self, exchange: &Exchange) -> Option<&Exchange> {
+    fn cause_of(&self, exchange: &Exchange) -> Option<&'a Exchange> {
         let number = exchange.cause.as_ref()?.exchange;
         Some(&self.all[self.all.binary_search_by_key(&number, |it| it.number).ok()?])
     }
 
-    /// Among the requests that a node has not answered at this time, the one for which it has last made a call, or else the newest.
-    fn handled_at(&self, node: NodeId, at: Time) -> Option<&Exchange> {
-        let calls = self.all.iter().rev().filter(|it| it.caller == node && it.at <= at);
-        let mut causes = calls.take_while(|it| at <= it.at + NEAR).filter_map(|it| self.cause_of(it));
-        causes
-            .find(|it| is_open(it, at))
-            .or_else(|| self.all.iter().rfind(|it| it.callee == node && is_open(it, at)))
-    }
-
-    /// The sentences about what a node was doing. `own` is the interrupted exchange.
-    fn place(&self, node: NodeId, at: Time, own: Option<&Exchange>) -> String {
-        let outer = own.map_or_else(|| self.handled_at(node, at), |own| self.cause_of(own));
-        let is_other = |it: &&Exchange| it.caller == node && own.is_none_or(|own| own.number != it.number);
-        let calls = || self.all.iter().filter(is_other).filter(|it| it.effect != Effect::Preparation);
-        let is_for_outer =
-            |it: &&Exchange| it.cause.as_ref().map(|it| it.exchange) == outer.map(|it| it.number);
-        let is_earlier = |it: &&Exchange| it.at <= at && (outer.is_some() || at <= it.at + NEAR);
-        let earlier = calls().rev().filter(is_earlier).filter(is_for_outer);
-        let mut before = Vec::from_iter(earlier.take(2).map(|it| self.text(it)));
-        before.reverse();
-        // If the request makes no further call, the next one may belong to a retry or to the service's recovery.
-        let later = || calls().filter(|it| at < it.at && it.at <= at + NEAR);
-        let after = later().find(is_for_outer).or_else(|| later().next());
-        let sentences = [
-            outer.map(|it| format!(" {} was handling {}.", self.name(node), self.text(it))),
-            (!before.is_empty()).then(|| format!(" Before: {}.", before.join("; "))),
-            after.map(|it| format!(" After, at {}: {}.", seconds(it.at), self.text(it))),
-        ];
-        sentences.into_iter().flatten().collect()
-    }
-
-    /// `api → db "INSERT INTO orders" (reply "INSERT 0 1")`
-    fn text(&self, exchange: &Exchange) -> String {
-        let quoted = |data: &[u8], most| match readable(data, most) {
-            text if text.is_empty() => "without text".to_owned(),
-            text => format!("\"{text}\""),
+    /// The calls that belong to the work, apart from those that execute nothing. Background work ends near the time `at`.
+    pub(super) fn calls_of(&self, work: Work<'_>, at: Time) -> Vec<&'a Exchange> {
+        let belongs = |it: &&Exchange| match (work.request, &it.cause) {
+            (Some(request), Some(cause)) => cause.exchange == request.number,
+            (None, None) => at <= it.at + BACKGROUND_WORK && it.at <= at + BACKGROUND_WORK,
+            _ => false,
         };
-        let reply = exchange
-            .replied
-            .map_or_else(String::new, |_| format!(" (reply {})", quoted(&exchange.reply, REPLY_MAX)));
-        // The bytes that execute a prepared statement do not say which one it is.
-        let request = if exchange.is_decoded && !shows_statement(exchange) {
-            &exchange.text
-        } else {
-            &exchange.request
-        };
-        format!(
-            "{} → {} {}{reply}",
-            self.name(exchange.caller),
-            self.name(exchange.callee),
-            quoted(request, REQUEST_MAX)
-        )
+        let calls = self.all.iter().filter(|it| it.caller == work.node && it.effect != Effect::Preparation);
+        calls.filter(belongs).collect()
     }
 
-    fn name(&self, node: NodeId) -> &str {
+    /// `api → db  INSERT INTO orders VALUES (7) ⇨ INSERT 0 1`
+    pub(super) fn call_text(&self, call: &Exchange) -> String {
+        let way = format!("{} → {}  ", self.name(call.caller), self.name(call.callee));
+        let reply = match readable(&call.reply, REPLY_MAX) {
+            text if text.is_empty() => text,
+            text => format!(" ⇨ {text}"),
+        };
+        let room = CALL_MAX.saturating_sub(way.chars().count() + reply.chars().count());
+        format!("{way}{}{reply}", request_text(call, room))
+    }
+
+    /// `api handles POST /orders`
+    pub(super) fn arrival_text(&self, request: &Exchange) -> String {
+        let start = format!("{} handles ", self.name(request.callee));
+        format!("{start}{}", request_text(request, CALL_MAX.saturating_sub(start.chars().count())))
+    }
+
+    /// `api answers 409 Conflict`
+    pub(super) fn answer_text(&self, request: &Exchange) -> String {
+        let start = format!("{} answers ", self.name(request.callee));
+        format!("{start}{}", readable(&request.reply, CALL_MAX.saturating_sub(start.chars().count())))
+    }
+
+    pub(super) fn name(&self, node: NodeId) -> &str {
         &self.names[position(node)]
+    }
+}
+
+fn request_text(exchange: &Exchange, room: usize) -> String {
+    // The bytes that execute a prepared statement do not say which one it is, and long headers push out a body.
+    let has_better_text = match exchange.is_decoded {
+        true => !shows_statement(exchange),
+        false => exchange.request.len() < exchange.text.len(),
+    };
+    let data = if has_better_text { &exchange.text } else { &exchange.request };
+    match readable(data, room.max(REQUEST_MIN)) {
+        text if text.is_empty() => "a request without text".to_owned(),
+        text => text,
     }
 }
 

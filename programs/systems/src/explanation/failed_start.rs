@@ -1,8 +1,10 @@
-//! For a node that fails after a restart: what had happened to its files when it went down.
+//! For a node that fails after a restart: what had happened to its files when it went down. It names only the faults that
+//! control runs have shown the failure to need.
 
 use super::exit_loops::ExitLoop;
 use super::lead::Lead;
-use super::lines::{ending, file_call, is_loss_of_disk, is_lossy_crash, is_power_loss, losses, time};
+use super::lines::{ending, file_call, is_loss_of_disk, is_lossy_crash, is_power_loss, time};
+use super::lost_files::telling_losses;
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::base::history::{Completion, HistoryEvent};
 use seaworthy_engine::base::property::Property;
@@ -10,11 +12,12 @@ use seaworthy_engine::base::time::Span;
 use seaworthy_engine::engine::report::FoundViolation;
 use seaworthy_engine::engine::trace::{HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
 use seaworthy_search::output::explanation::summary::rounded;
+use seaworthy_servers::recording::{Needs, ServerRecording};
 use std::collections::BTreeMap;
 use std::ops::Range;
 
 /// The most losses that are named.
-const NAMED_MAX: usize = 2;
+const NAMED_MAX: usize = 3;
 
 pub(super) fn lead(
     found: &FoundViolation,
@@ -37,18 +40,25 @@ pub(super) fn lead(
     let (start, earlier) = (starts.next()?, starts.next()?);
     let before = Vec::from_iter((earlier..start).rev().filter(own));
     let mut lead = Lead::default();
-    let mut faults = faults_of_files(trace, &before);
+    let needs = &ServerRecording::of(recording).needs;
+    let mut faults = faults_of_files(trace, &before, needs, &found.detail);
+    let has_lost_writes = faults.iter().any(|(line, _)| is_lossy_crash(trace, *line));
+    let needs_end = match needs {
+        Needs::NoFault => false,
+        Needs::Faults(needed) => (trace[earlier].at..=trace[start].at).contains(&needed.last),
+        Needs::Unknown | Needs::RandomFaults { .. } => failed_at == trace[start].at,
+    };
     // An end that has harmed no file explains nothing about a node that has worked since.
-    if faults.is_empty() && !has_served(recording, trace, node, start) {
+    if faults.is_empty() && needs_end && !has_served(recording, trace, node, start) {
         faults.extend(last_call(trace, &before, node, &mut lead.lines));
     }
-    let old_failed_sync = failed_sync_of_earlier_process(trace, node, earlier..start);
+    let old_failed_sync = failed_sync_of_earlier_process(trace, node, earlier..start)
+        .filter(|(line, _)| needs.fault_at(trace[*line].at));
     faults.first().or(old_failed_sync.as_ref())?;
     lead.sentences.push(match failed_at - trace[start].at {
         Span::ZERO => format!("{node} failed while restarting."),
         time => format!("{node} failed {} after restarting.", rounded(time)),
     });
-    let has_lost_writes = faults.iter().any(|(line, _)| is_lossy_crash(trace, *line));
     for (position, (line, what)) in faults.into_iter().enumerate() {
         let when = if position == 0 { "Before that start, at" } else { "At" };
         lead.sentences.push(format!("{when} {}, {what}.", time(&trace[line])));
@@ -69,21 +79,28 @@ pub(super) fn lead(
 }
 
 /// What has harmed the files of a node at these lines, which are in reverse order. Each clause comes with its line.
-fn faults_of_files(trace: &[TraceLine], lines: &[usize]) -> Vec<(usize, String)> {
-    let events = || lines.iter().filter_map(|line| Some((*line, trace[*line].event()?)));
-    let damage = events().find_map(|(line, event)| match event {
+fn faults_of_files(
+    trace: &[TraceLine],
+    lines: &[usize],
+    needs: &Needs,
+    failure: &str,
+) -> Vec<(usize, String)> {
+    let needed = || lines.iter().copied().filter(|line| needs.fault_at(trace[*line].at));
+    let damage = needed().find_map(|line| match trace[line].event()? {
         TraceEvent::Damage(damage) => Some((line, format!("its disk was damaged ({damage})"))),
         _ => None,
     });
-    let failed_sync = lines.iter().rev().find_map(|line| failed_sync(trace, *line));
+    let failed_sync = needed().rev().find_map(|line| failed_sync(trace, line));
     // Damage comes with a power loss.
-    let power_loss =
-        lines.iter().find(|line| damage.is_none() && is_lossy_crash(trace, **line)).map(|crash| {
-            let lost = Vec::from_iter(losses(trace, *crash).map(|(_, loss)| loss.to_string()));
-            let more = if NAMED_MAX < lost.len() { ", and more" } else { "" };
-            let named = lost[..lost.len().min(NAMED_MAX)].join("; ");
-            (*crash, format!("a power loss undid what it had not synced: {named}{more}"))
-        });
+    let is_cause = |line: &&usize| {
+        damage.is_none() && is_lossy_crash(trace, **line) && needs.losses_at(trace[**line].at)
+    };
+    let power_loss = lines.iter().find(is_cause).map(|crash| {
+        let lost = Vec::from_iter(telling_losses(trace, *crash, failure).iter().map(|it| it.1.to_string()));
+        let more = if NAMED_MAX < lost.len() { ", and more" } else { "" };
+        let named = lost[..lost.len().min(NAMED_MAX)].join("; ");
+        (*crash, format!("a power loss undid what it had not synced: {named}{more}"))
+    });
     [failed_sync, power_loss, damage].into_iter().flatten().collect()
 }
 

@@ -14,6 +14,7 @@ use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::Recording;
 use seaworthy_history::workloads::Rule;
 use seaworthy_servers::data_flow::long_values::long_value;
+use seaworthy_servers::recording::{Needs, ServerRecording};
 
 /// The sentences, and what they rest on.
 #[derive(Default)]
@@ -24,6 +25,8 @@ pub(super) struct Lead<'a> {
     pub(super) lines: Vec<usize>,
     /// Whether the sentences explain how the update was destroyed.
     pub(super) tells_loss: bool,
+    /// Whether the recording shows that a fault destroyed it.
+    pub(super) shows_destroying_fault: bool,
 }
 
 /// What is wrong with an answer.
@@ -72,6 +75,8 @@ pub(super) fn lead<'a>(
         of_others.filter(is_meant).partition(|value| wrong.returned.contains(value));
     let mut missed = case.missed_updates(&absent, others);
     let loss = missed.iter().enumerate().find_map(|(position, missed)| Some((position, case.loss(missed)?)));
+    let needs_no_fault = ServerRecording::of(recording).needs == Needs::NoFault;
+    let loss = loss.filter(|(_, told)| !(told.is_by_fault && needs_no_fault));
     let lacks_update = matches!(mistake, Mistake::Lacks { .. }) && !missed.is_empty();
     let missed = loss
         .as_ref()
@@ -80,6 +85,7 @@ pub(super) fn lead<'a>(
         .map(|at| missed.swap_remove(at));
     if let Some((_, told)) = loss {
         (lead.sentences, lead.lines, lead.tells_loss) = (told.sentences, told.lines, true);
+        lead.shows_destroying_fault = told.is_by_fault;
     }
     let returned = match &missed {
         Some(_) => wrong.returned.first().filter(|_| wrong.reads_register),

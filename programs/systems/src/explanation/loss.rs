@@ -2,16 +2,23 @@
 
 use super::case::{Case, Missed};
 use super::lines::{ending, file_call, is_loss_of_disk, losses, lossy_crashes};
+use super::lost_files::telling_losses;
 use super::trail::{CopyLife, Trail, keeps_writes};
 use seaworthy_core::types::NodeId;
 use seaworthy_engine::checking::list_nodes;
 use seaworthy_engine::engine::trace::{Ending, FileCall, HostFaultEvent, Loss, SyncTarget, TraceEvent};
+use seaworthy_servers::recording::ServerRecording;
+
+/// The most changes that are shown of a power loss after which a server destroyed its data.
+const LOSSES_MAX: usize = 3;
 
 /// The sentences, and further lines of the trace that they mention.
 #[derive(Default)]
 pub(super) struct ToldLoss {
     pub(super) sentences: Vec<String>,
     pub(super) lines: Vec<usize>,
+    /// Whether a fault itself destroyed the update, and not the server.
+    pub(super) is_by_fault: bool,
 }
 
 impl Case<'_> {
@@ -45,6 +52,7 @@ impl Case<'_> {
             return None;
         }
         let destruction = self.destruction(trail, copy, gone, &mut told.lines)?;
+        told.is_by_fault = file_call(&self.trace[gone]).is_none();
         told.sentences.push(self.acknowledgement(missed, copy, &mut told.lines));
         let reached = trail.value.and_then(|value| self.nodes_reached(value, usize::MAX));
         if reached.is_some_and(|nodes| nodes.iter().all(|node| *node == copy.node)) {
@@ -66,7 +74,7 @@ impl Case<'_> {
             format!("{node} answered before any node had written {} to a file.", trail.name),
             format!("At {}, its process ended ({how}).", self.time(ends)),
         ];
-        Some(ToldLoss { sentences, lines: Vec::new() })
+        Some(ToldLoss { sentences, lines: Vec::new(), is_by_fault: true })
     }
 
     /// How safe the update was when a client learned of it.
@@ -178,17 +186,20 @@ impl Case<'_> {
         })
     }
 
-    /// When a node destroyed its own copy, and the power loss that may have led it to do so.
+    /// When a node destroyed its own copy, and the power loss without whose losses it would not have done so.
     fn time_of_own_destruction(&self, copy: &CopyLife, gone: usize, lines: &mut Vec<usize>) -> String {
         let at = self.time(gone);
         // A server is right to discard a temporary file. Its mistake is the rename that it never synced.
         if let Some(cause) = self.undone_rename(copy, gone, lines) {
             return format!("But {cause} At {at}");
         }
-        let Some(crash) = lossy_crashes(self.trace, copy.node, copy.written..gone).next() else {
+        let needs = &ServerRecording::of(self.recording).needs;
+        let mut crashes = lossy_crashes(self.trace, copy.node, copy.written..gone);
+        let Some(crash) = crashes.find(|crash| needs.losses_at(self.trace[*crash].at)) else {
             return format!("At {at}");
         };
         lines.push(crash);
+        lines.extend(telling_losses(self.trace, crash, "").iter().take(LOSSES_MAX).map(|(line, _)| line));
         format!("At {at}, after the power loss at {}", self.time(crash))
     }
 

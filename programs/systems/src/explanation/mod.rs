@@ -2,12 +2,13 @@
 //!
 //! The report follows the data. `operations` has those that contradict each other, `trail` finds their values in packets and files,
 //! `lead` and `loss` say what became of them, and `data_path` lists their way. To that come the faults, the stalls, and from the server's
-//! `logs` the rare lines.
+//! `logs` the rare lines. If the data tells no cause, `narrative` tells the fault that the control runs have found to be decisive.
 
 mod lines;
 mod operations;
 mod trail;
 mod case;
+mod lost_files;
 mod loss;
 mod disk_faults;
 mod duplicates;
@@ -19,17 +20,21 @@ mod repeated_lines;
 mod failed_start;
 mod data_path;
 mod stalls;
+mod actions;
+mod blame;
 mod exchanges;
+mod narrative;
+mod opening;
 mod logs;
 mod client_errors;
-mod suite_retries;
 mod debugging;
 
 #[cfg(test)]
 mod tests;
 
-pub(crate) use exchanges::{TOLD_INTERRUPTIONS_MAX, interruptions};
+pub(crate) use blame::Candidates;
 
+use actions::actions;
 use exit_loops::{ExitLoop, exit_loops};
 use lead::Lead;
 use lines::{file_call, is_lossy_crash, is_of_files, lines_until_failure, losses, nodes_in};
@@ -44,12 +49,12 @@ use seaworthy_engine::engine::report::RunReport;
 use seaworthy_engine::engine::trace::{
     Detail, FileCall, Note, Record, Recording, TestEvent, TraceEvent, TraceLine,
 };
-use seaworthy_engine::scenarios::model::Action;
 use seaworthy_printed::without_stacks;
 use seaworthy_search::output::explanation::{
-    Explanation, LEAD, ShownStep, Subjects, line_with_names, omission, with_names,
+    Explanation, ShownStep, Subjects, line_with_names, subjects_of, with_names,
 };
-use seaworthy_terms::{ADVICE_ON_MARKS, TestKind};
+use seaworthy_servers::recording::{Needs, ServerRecording};
+use seaworthy_terms::TestKind;
 use stalls::{is_stall, is_yield, remove_ended_stalls};
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -62,7 +67,6 @@ const YIELDS_MAX: usize = 3;
 const LEADERS_MAX: usize = 3;
 const LOOPS_MAX: usize = 3;
 const NAMES_MAX: usize = 6;
-const TEST_LINES_MAX: usize = 12;
 const RARE_LINES_MAX: usize = 18;
 const PRINTS_PER_NODE: usize = 4;
 const PRINTS_OF_CLIENTS: usize = 2;
@@ -96,6 +100,12 @@ fn follow<'a>(
     (operations, lead)
 }
 
+/// Whether the recording alone shows which fault destroyed the update that an answer lacks.
+pub(crate) fn shows_destroying_fault(report: &RunReport, recording: &Recording) -> bool {
+    let (_, lead) = follow(report, recording, &subjects_of(report, recording));
+    lead.is_some_and(|lead| lead.shows_destroying_fault)
+}
+
 /// The line of the trace at which the failure first showed. A later fault did not cause it, unless shrinking has kept that fault.
 fn end_of_causes(report: &RunReport, recording: &Recording) -> usize {
     let signs = operations(recording, &report.evidence().first_signs);
@@ -110,13 +120,7 @@ pub(super) fn explain(
     recording: &Recording,
     subjects: &Subjects,
 ) -> Explanation {
-    let advised = ADVICE_ON_MARKS.iter().filter(|(mark, ..)| report.reached.marks.contains_key(*mark));
-    notes.extend(advised.map(|(.., advice)| (*advice).to_owned()));
-    let settings = recording.settings.join(", ");
-    notes.extend((!settings.is_empty()).then(|| format!("Settings for this run: {settings}.")));
-    notes.extend(lasting_errors::notes(report.evidence()));
-    notes.extend(client_errors::note(report, recording));
-    notes.extend(recording.needed_faults.iter().cloned().chain(omission(recording)));
+    notes.extend(opening::circumstances(report, recording));
     let trace = lines_until_failure(report, recording);
     let nodes = subjects.nodes.iter().copied().collect();
     let mut story = Story { trace, chosen: SortedMap::new(), nodes, loops: exit_loops(recording, trace) };
@@ -133,34 +137,24 @@ pub(super) fn explain(
     story.add_operations(&operations);
     story.add_disagreement(recording);
     story.add_late_answer(report.evidence().late_answer_at);
-    let failed_command = story.add_test_commands();
+    let failed_command = story.add_failed_command();
     notes.extend(failed_command.and_then(|(command, end)| advice_on_driver(command, &trace[..end])));
     let first = operations.iter().map(|operation| operation.began).min().unwrap_or(0);
-    if !lead.tells_loss {
-        lead.sentences.extend(stalls::cut_short(&trace[first..], &story.nodes));
-    }
-    if !lead.sentences.is_empty() {
-        notes.insert(0, format!("{LEAD}{}", with_names(&lead.sentences.join(" "), names)));
-    }
+    let needs = &ServerRecording::of(recording).needs;
+    lead.sentences.extend(stalls::cut_short(trace, needs).filter(|_| !lead.tells_loss));
+    notes.splice(..0, opening::notes(&lead.sentences, report, recording, trace));
     // What came before an update is no cause of its loss, unless shrinking has kept it, or it has harmed the disk.
     let since = if lead.tells_loss && !recording.is_shrunk { trace[first].at } else { Time::ZERO };
     let end = end_of_causes(report, recording).min(trace.len());
     story.last(end, FAULTS_MAX, &|line| since <= line.at && is_fault(line));
     story.add_disk_faults(&lead, first);
-    if recording.is_shrunk || !lead.tells_loss {
-        story.add_stalls(if recording.is_shrunk || operations.is_empty() {
-            STALLS_MAX
-        } else {
-            STALLS_MAX / 2
-        });
-    }
-    if recording.is_shrunk {
-        story.add_yields();
-    }
+    story.add_scheduling(recording.is_shrunk, &lead, &operations);
     story.last(trace.len(), LEADERS_MAX, &|line| {
         matches!(line.record, Some(Record::Became { role: Role::Leader, .. }))
     });
-    story.add_losses(&lead);
+    if *needs != Needs::NoFault {
+        story.add_losses(&lead, report.violation.as_ref().map_or("", |found| &found.detail));
+    }
     let wrong = operations.first().and_then(Operation::answered);
     if let Some((line, node)) = wrong.filter(|_| !lead.trails.is_empty()) {
         story.add_changes_of_names(node, first..line);
@@ -168,11 +162,14 @@ pub(super) fn explain(
     story.add_logs(recording, &lead, wrong.map(|(line, _)| first..line));
     story.add_operations(&operations::operations(recording, report.evidence().unanswered.as_slice()));
     story.leave_out_setup(recording);
+    if !names.is_empty() {
+        story.leave_out_quoted_output(report);
+    }
     let mut steps =
         Vec::from_iter(story.chosen.iter().map(|(line, is_fact)| story.step(*line, *is_fact, names)));
     steps.extend(actions(recording).into_iter().filter(|step| step.line <= trace.len()));
     steps.sort_shared_by_key(|step| (step.line, !step.lines.is_empty()));
-    notes.extend(exchanges::notes(recording).into_iter().chain(note_of_names(names)));
+    notes.extend(note_of_names(names));
     Explanation {
         statement,
         notes,
@@ -204,7 +201,7 @@ fn note_of_names(names: &[String]) -> Option<String> {
 fn advice_on_driver(command: &str, before_end: &[TraceLine]) -> Option<String> {
     let advice =
         "If this driver expects an answer even during a fault, make it a `suite` (see `explain suites`).";
-    let kind = TestKind::of(command).filter(|kind| *kind != TestKind::Suite)?;
+    let kind = TestKind::of(command)?;
     (kind.is_driver() && before_end.iter().any(is_fault)).then(|| advice.to_owned())
 }
 
@@ -238,21 +235,15 @@ impl<'a> Story<'a> {
         }
     }
 
-    /// The last starts and ends. Those of a command that has just failed are the facts. Returns that command and the line of its end.
-    fn add_test_commands(&mut self) -> Option<(&'a str, usize)> {
+    /// The start and the end of a test command that has just failed. Returns that command and the line of its end. A suite runs
+    /// many times, so its starts and ends say nothing.
+    fn add_failed_command(&mut self) -> Option<(&'a str, usize)> {
         let trace = self.trace;
-        let retries = suite_retries::crowding_lines(trace);
-        let is_wanted = |line: &usize| {
-            matches!(trace[*line].event(), Some(TraceEvent::Test(_)))
-                && !retries.contains(line)
-                && !self.is_repetition(*line)
-        };
-        let lines = Vec::from_iter((0..trace.len()).rev().filter(is_wanted).take(TEST_LINES_MAX));
-        self.add(lines.iter().copied());
-        let end = *lines.first()?;
+        let end = trace.iter().rposition(|line| matches!(line.event(), Some(TraceEvent::Test(_))))?;
         let TraceEvent::Test(TestEvent::Ended { id, command, code: Some(1..) }) = trace[end].event()? else {
             return None;
         };
+        TestKind::of(command).filter(|kind| *kind != TestKind::Suite)?;
         let began = TraceEvent::Test(TestEvent::Began { id: *id, command: command.clone() });
         self.add_facts(trace.iter().rposition(|line| line.event() == Some(&began)).into_iter().chain([end]));
         Some((command, end))
@@ -280,6 +271,16 @@ impl<'a> Story<'a> {
                 .position(|line| (line.step, line.node) == place && line.event() == Some(&event));
             self.add_facts(line);
             self.nodes.insert(statement.node);
+        }
+    }
+
+    /// The stalls and yields of threads. In a shrunk run, each of them matters.
+    fn add_scheduling(&mut self, is_shrunk: bool, lead: &Lead, operations: &[Operation]) {
+        if is_shrunk || !lead.tells_loss {
+            self.add_stalls(if is_shrunk || operations.is_empty() { STALLS_MAX } else { STALLS_MAX / 2 });
+        }
+        if is_shrunk {
+            self.add_yields();
         }
     }
 
@@ -311,7 +312,7 @@ impl<'a> Story<'a> {
 
     /// What a node did with its files before a power loss shows which sync was missing or late. If the update's own loss is known, the
     /// other files do not matter.
-    fn add_losses(&mut self, lead: &Lead) {
+    fn add_losses(&mut self, lead: &Lead, failure: &str) {
         let trace = self.trace;
         let is_crash = |line: &usize| is_lossy_crash(trace, *line);
         if lead.tells_loss {
@@ -329,9 +330,8 @@ impl<'a> Story<'a> {
             return;
         }
         for line in (0..trace.len()).rev().filter(is_crash).take(LOSSES_MAX) {
-            self.add(
-                [line].into_iter().chain(losses(trace, line).map(|(line, _)| line).take(LINES_PER_LOSS)),
-            );
+            let lost = lost_files::telling_losses(trace, line, failure);
+            self.add([line].into_iter().chain(lost.iter().map(|(line, _)| *line).take(LINES_PER_LOSS)));
             self.last(line, CALLS_PER_LOSS, &|call| call.node == trace[line].node && is_of_files(call));
         }
     }
@@ -420,6 +420,19 @@ impl<'a> Story<'a> {
         }
     }
 
+    /// The notes quote what a failed test has printed, and its earlier attempts add nothing to that.
+    fn leave_out_quoted_output(&mut self, report: &RunReport) {
+        let Some(found) = report.violation.as_ref().filter(|found| !found.evidence.output.is_empty()) else {
+            return;
+        };
+        let is_output = |line: &usize| {
+            let line = &self.trace[*line];
+            line.node == found.node && matches!(line.event(), Some(TraceEvent::Print(_)))
+        };
+        let lines = Vec::from_iter(self.chosen.keys().copied().filter(is_output));
+        lines.iter().for_each(|line| _ = self.chosen.remove(line));
+    }
+
     fn step(&self, line: usize, is_fact: bool, names: &[String]) -> ShownStep {
         let TraceLine { at, step: number, node, .. } = self.trace[line];
         let text = line_with_names(&self.trace[line], &logs::shown_text(&self.trace[line]), names);
@@ -457,37 +470,4 @@ fn is_fault(line: &TraceLine) -> bool {
         ),
         None => matches!(line.event(), Some(TraceEvent::Fault(_) | TraceEvent::Ended(_))),
     }
-}
-
-/// The last actions on links and on the speed of disks, whose lines say too little or too much.
-fn actions(recording: &Recording) -> Vec<ShownStep> {
-    let places = recording.details.iter().filter(|placed| matches!(placed.detail, Detail::Action));
-    let steps = places.zip(&recording.applied).filter_map(|(placed, applied)| {
-        use Action::*;
-        let is_wanted = matches!(
-            applied.action,
-            Partition { .. }
-                | Cut { .. }
-                | Sever { .. }
-                | Isolate(_)
-                | Clog(_)
-                | Loss(_)
-                | Duplicate(_)
-                | Latency(_)
-                | SlowDisk { .. }
-        );
-        Some(ShownStep {
-            at: placed.at,
-            number: placed.step,
-            node: None,
-            is_fact: false,
-            text: with_names(&applied.action.text().filter(|_| is_wanted)?, &recording.services),
-            message: None,
-            logged: Vec::new(),
-            line: placed.lines_before.min(recording.trace.len().saturating_sub(1)),
-            lines: Vec::new(),
-        })
-    });
-    let mut steps = Vec::from_iter(steps);
-    steps.split_off(steps.len().saturating_sub(FAULTS_MAX / 2))
 }

@@ -1,29 +1,36 @@
 //! The notes of a runtime about the threads that it holds up.
 
 use super::lines::{ending, ends_process, time};
-use seaworthy_core::types::NodeId;
+use seaworthy_engine::base::time::Time;
 use seaworthy_engine::engine::trace::{Note, Stall, TraceEvent, TraceLine};
-use std::collections::BTreeSet;
+use seaworthy_servers::recording::Needs;
 
-/// The last stall of one of these nodes that its process has not outlived, in words. What that thread had begun was never finished.
-pub(super) fn cut_short(trace: &[TraceLine], nodes: &BTreeSet<NodeId>) -> Option<String> {
-    (0..trace.len()).rev().find_map(|end| {
-        let node = trace[end].node.filter(|node| nodes.contains(node))?;
-        let how = ending(&trace[end], node)?.short_text();
+/// The lines of the last stall that a process had not outlived when it ended at this time, and of that end.
+pub(super) fn cut_short_at(trace: &[TraceLine], at: Time) -> Option<(usize, usize)> {
+    (0..trace.len()).rev().filter(|end| trace[*end].at == at).find_map(|end| {
+        let node = trace[end].node.filter(|node| ends_process(&trace[end], *node))?;
         let start = trace[..end].iter().rposition(|line| ends_process(line, node)).unwrap_or(0);
         let mut stalls = Vec::from_iter(
             (start..end).filter(|line| trace[*line].node == Some(node) && is_stall(&trace[*line])),
         );
         remove_ended_stalls(trace, &mut stalls);
-        let stall = &trace[*stalls.last()?];
-        let place = &begun(stall)?.place;
-        Some(format!(
-            "When the process of {node} ended at {} ({how}), one of its threads had been stalled since {} at \
-             {place}, while the others kept running.",
-            time(&trace[end]),
-            time(stall)
-        ))
+        Some((*stalls.last()?, end))
     })
+}
+
+/// That stall in words, if the failure needs both it and the end of its process. What the thread had begun was never finished.
+pub(super) fn cut_short(trace: &[TraceLine], needs: &Needs) -> Option<String> {
+    let Needs::Faults(faults) = needs else { return None };
+    let (stall, end) = cut_short_at(trace, faults.last)?;
+    let (stall, end) = (&trace[stall], &trace[end]);
+    let (node, place) = (end.node?, &begun(stall).filter(|_| faults.earlier.contains(&stall.at))?.place);
+    Some(format!(
+        "When the process of {node} ended at {} ({}), one of its threads had been stalled since {} at \
+         {place}, while the others kept running.",
+        time(end),
+        ending(end, node)?.short_text(),
+        time(stall)
+    ))
 }
 
 fn begun(line: &TraceLine) -> Option<&Stall> {
@@ -56,7 +63,9 @@ pub(super) fn is_stall(line: &TraceLine) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use seaworthy_core::types::NodeId;
     use seaworthy_engine::engine::trace::{Ending, Record, TraceLine};
+    use seaworthy_servers::recording::NeededFaults;
 
     #[test]
     fn a_stall_that_has_not_ended_stays() {
@@ -75,11 +84,13 @@ mod tests {
         let mut lines = Vec::from_iter(0..trace.len());
         remove_ended_stalls(&trace, &mut lines);
         assert_eq!(lines, [0, 2, 4]);
-        let nodes = BTreeSet::from_iter(line.node);
-        assert_eq!(cut_short(&trace, &nodes), None);
+        let needs = |earlier| Needs::Faults(NeededFaults { earlier, ..NeededFaults::default() });
+        assert_eq!(cut_short(&trace, &needs(vec![line.at])), None);
         let record = Some(Record::Crashed { node: NodeId::new(1), pending: 0 });
         let kill = TraceLine { record, ..with_event(TraceEvent::Ended(Ending::Killed)) };
-        let text = cut_short(&[&trace[..], &[kill]].concat(), &nodes).unwrap();
+        let trace = [&trace[..], &[kill]].concat();
+        assert_eq!(cut_short(&trace, &needs(Vec::new())), None, "no control run has blamed the stall");
+        let text = cut_short(&trace, &needs(vec![line.at])).unwrap();
         assert!(
             text.contains("(killed), one of its threads had been stalled since 0.000s at b.go:2,"),
             "{text}"

@@ -6,7 +6,9 @@
 pub mod entry;
 mod failing_code;
 mod failed_tests;
+mod assertion;
 
+pub use assertion::failed_assertion;
 pub use entry::messages;
 pub use failed_tests::{failed_tests, templates_of_failed_tests};
 

@@ -10,8 +10,9 @@ use crate::simulator::Simulator;
 pub struct Controls {
     /// Whether a run has any that may take seconds each.
     pub are_slow: fn(&Simulator, &Scenario, &RunReport) -> bool,
-    /// Makes them, and returns a sentence about each thing that the failure needs.
-    pub compare: fn(&Simulator, &Scenario, &RunReport, &Recording) -> Vec<String>,
+    /// Makes them, and returns a sentence about each thing that the failure needs. What the explanation has to know goes into the
+    /// recording.
+    pub compare: fn(&Simulator, &Scenario, &RunReport, &mut Recording) -> Vec<String>,
 }
 
 /// Whether the system is a server in other processes, whose runs may take seconds each.

@@ -146,15 +146,17 @@ impl<'a> ExaminedRun<'a> {
     }
 
     /// Adds the controls, and returns the sentences that the explanation has gained. A control that was cut short proves
-    /// nothing, so all are dropped after an interruption.
+    /// nothing, so their sentences are dropped after an interruption.
     pub fn add_late_controls(&mut self, is_interrupted: fn() -> bool) -> Vec<String> {
+        let notes = |run: &Self| run.explained().map(|it| it.notes.clone()).unwrap_or_default();
+        let known = notes(self);
         self.add_controls();
         let Some(added) = self.recording.as_mut() else { return Vec::new() };
         if is_interrupted() {
             added.with_one_version.clear();
             added.needed_faults.clear();
         }
-        [&added.with_one_version[..], &added.needed_faults].concat()
+        notes(self).into_iter().filter(|note| !known.contains(note)).collect()
     }
 
     /// Saves a failing run below `out`, also if its repetition has not ended. This computes its explanation, so print its verdict

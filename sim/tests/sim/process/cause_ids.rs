@@ -259,7 +259,7 @@ fn a_disk_fault_after_the_first_wrong_answer_is_not_part_of_the_cause() {
     let without_fault = program.ids();
     program.scenario(1, &format!(r#"{clients}, "timeline": [{{"at": "950ms", "do": {{"fill_disk": 1}}}}]"#));
     assert_eq!(program.ids(), without_fault);
-    assert!(!program.sweep(&[], "", 1).contains("had been full"));
+    assert!(!program.sweep(&[], "", 1).contains("after a full disk"));
     program.sweep(&[OF_LOSS_AND_FULL_DISK], "", 0);
 }
 

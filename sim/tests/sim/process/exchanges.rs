@@ -58,7 +58,7 @@ fn write_scenario(shop: &Suite, timeline: &[(u32, &str)]) {
 }
 
 #[test]
-fn a_pause_names_the_request_that_it_has_met() {
+fn the_kill_that_left_a_request_half_done_is_told_and_no_pause() {
     require!(linux_host);
     let shop = shop(true, 1);
     let timeline = [
@@ -69,7 +69,11 @@ fn a_pause_names_the_request_that_it_has_met() {
         (29, "finally_balanced"),
     ];
     write_scenario(&shop, &timeline);
-    shop.expect("sweep x.json --seeds 1", 1, &["api was paused. api was handling tester → api \"ORDER"]);
+    let report = shop.0.run("run x.json").expect(1, "").stdout;
+    let (_, story) = report.split_once("What happened:").expect(&report);
+    let (story, _) = story.split_once("This seed passes without the faults from 7.000s on").expect(&report);
+    let steps = ["api handles ORDER", "api → ledger  DEBIT", "7.000s  api is killed"];
+    assert!(steps.iter().all(|step| story.contains(step)) && !story.contains("paused"), "{report}");
 }
 
 #[test]
@@ -83,11 +87,8 @@ fn no_interruption_is_blamed_for_a_failure_that_needs_none() {
         &SHOP.replace("COUNTED", "1"),
         &[("serial_driver_order", order), ("finally_fails", "false")],
     );
-    shop.expect(
-        "sweep windows/exchanges --seeds 1",
-        1,
-        &["which interruption matters. Here is the last one: Interrupted at"],
-    );
+    let report = shop.0.run("run windows/exchanges").expect(1, "fails without any scheduled fault").stdout;
+    assert!(!report.contains("What happened"), "{report}");
 }
 
 #[test]
@@ -100,14 +101,14 @@ fn each_exchange_is_tried_and_the_report_names_the_interrupted_request() {
     shop(true, 99).expect("sweep --exchanges --jobs 1", 0, &[list, "finally_balanced 11 of 11"]);
     let parts = [
         "2 debits, 1 credits",
-        "api → ledger \"DEBIT",
-        "the caller was killed",
-        "api was handling tester → api \"ORDER",
+        "api → ledger DEBIT",
+        "api is killed before it reads the reply",
+        "api handles ORDER",
     ];
     let half = shop(true, 1);
     half.expect("sweep --exchanges --jobs 1 --max-failures 1", 1, &parts);
     half.expect("replay each-exchange --seed 0", 1, &parts);
-    let of_window = ["Faults interrupted", "this seed does not fail. Interrupted at", parts[1], parts[2]];
+    let of_window = ["This seed passes without the faults from", parts[1], parts[2]];
     half.expect("sweep windows/exchanges --seeds 2 --jobs 1 --max-failures 1", 1, &of_window);
 }
 
@@ -126,7 +127,7 @@ fn only_a_lost_reply_makes_a_retry_do_its_work_twice() {
     require!(linux_host);
     let shop = shop(false, 1);
     for (fault, request, code, part) in [
-        ("lose_reply", "CREDIT", 1, "Before: api → ledger \"DEBIT"),
+        ("lose_reply", "CREDIT", 1, "the reply never reaches api"),
         ("lose_request", "CREDIT", 0, "finally_balanced 1 of 1"),
         ("delay_reply", "CREDIT", 0, "finally_balanced 1 of 1"),
         ("lose_reply", "REFUND", 4, "no test command was exposed to a fault"),

@@ -67,10 +67,9 @@ fn a_failure_is_reported_before_its_controls_and_outlasts_them() {
     let hook = "echo >>starts; [ $(wc -l <starts) != 5 ] || { cp out early; cp -r seaworthy.out saved; kill -INT $PPID; }";
     directory.shell(&format!("{} sweep x.json --seeds 1 >out", with_hook(&directory, hook))).expect(1, "");
     directory.shell("grep Replay: early && ls saved/*/trace.* && cat out").expect(0, "1 FAILED");
-    for command in ["sweep x.json --seeds 1", "run x.json"] {
-        let printed = directory.run(command).expect(1, "Replay:").stdout;
-        assert!(printed.find("Replay:") < printed.find("Without the fault `leftovers`"), "{printed}");
-    }
+    let printed = directory.run("sweep x.json --seeds 1").expect(1, "Replay:").stdout;
+    assert!(printed.find("Replay:") < printed.find("Without the fault `leftovers`"), "{printed}");
+    directory.run("run x.json").expect(1, "Without the fault `leftovers`");
     directory.run("sweep x.json --seeds 1 --format json").expect(1, "Without the fault `leftovers`");
 }
 

@@ -116,7 +116,7 @@ fn a_lasting_error_is_reported_with_its_rate() {
     let broken_worker = after_outage("[ $((later % 4)) != 0 ]");
     broken_worker.expect(SWEEP, 1, &["fails 1 in 4 after them"]);
     let report = broken_worker.0.run("replay").stdout;
-    assert!(report.matches("suite begins").count() <= 5 && report.contains("store crashed"), "{report}");
+    assert!(!report.contains("suite begins") && report.contains("store crashed"), "{report}");
 }
 
 #[test]

@@ -31,11 +31,29 @@ fn a_suite_is_load_during_the_faults_and_a_verdict_after_them() {
         0,
         &["passed after the faults in 1 of 1 run;", "failed 1 of 2 times during the faults"],
     );
-    let parts = ["VIOLATION \"suite\"", "It exits with 3", "This test fails: test_store.py::test_count"];
+    let parts = ["VIOLATION \"suite\"", "It exits with 3", "test_store.py::test_count fails"];
     suite.expect("sweep x.json --seeds 1 --inject forgets", 1, &parts);
     suite.expect("sweep x.json --seeds 1 --inject forgets --without suite", 4, &["never reached a verdict"]);
     suite.expect("process check", 0, &["ok suite"]);
     suite.expect("sweep windows walk --seeds 1 --jobs 1", 0, &["passed after the faults in 2 of 2 runs"]);
+}
+
+#[test]
+fn the_headline_of_a_suite_has_the_assertion_and_its_traceback_stays_in_lines() {
+    require!(linux_host);
+    let output = r#"printf '%s\n' 'Traceback (most recent call last):' '  File "/t/test_store.py", line 7, in test_count' \
+        'AssertionError: 1 != 2' 'FAILED test_store.py::test_count'"#;
+    let suite = with_suite(&format!("{ASK} || {{ {output}; exit 1; }}"));
+    let report = suite.scenario(&OUTAGE).0.run("run x.json --inject forgets").expect(1, "").stdout;
+    let headline = report.lines().next().unwrap();
+    assert!(
+        headline.ends_with(": test_store.py::test_count fails: AssertionError: 1 != 2 (test_store.py:7)"),
+        "{report}"
+    );
+    assert!(
+        report.contains("\n  > Traceback (most recent call last):\n  >   File \"/t/test_store.py\""),
+        "{report}"
+    );
 }
 
 #[test]
@@ -110,7 +128,7 @@ fn reports_and_pages_speak_of_services() {
     require!(linux_host);
     let request = "a-long-request-".repeat(30);
     let suite = with_suite(&format!("echo {request}end >/dev/tcp/10.0.0.1/7000; {ASK}"));
-    let parts = ["exits with 142 on tester", "store crashed", "tester test: #", "store is n1, tester is n2"];
+    let parts = ["exits with 142 on tester", "store crashed", "store is n1, tester is n2"];
     suite.scenario(&OUTAGE).expect("sweep x.json --seeds 1 --inject forgets --html s.html", 1, &parts);
     let page = std::fs::read_to_string(suite.0.path("s.html")).unwrap();
     for part in [
@@ -124,7 +142,7 @@ fn reports_and_pages_speak_of_services() {
         );
     }
     let report = suite.0.run("replay --html r.html").stdout;
-    assert!(!report.contains("#1 suite begins"), "{report}");
+    assert!(!report.contains("suite begins"), "{report}");
     let page = std::fs::read_to_string(suite.0.path("r.html")).unwrap();
     let data = page.split_once("id=\"run\">").unwrap().1.split_once("</script>").unwrap().0;
     let data: serde_json::Value = serde_json::from_str(data).unwrap();

@@ -7,7 +7,9 @@ use seaworthy_engine::base::declaration::Declaration;
 use seaworthy_engine::base::randomness::Randomness;
 use seaworthy_engine::engine::run::run_replica;
 use seaworthy_engine::engine::specification::TestedApplication;
+use seaworthy_engine::engine::trace::{Ending, TraceEvent};
 use seaworthy_engine::engine::world::Settings;
+use seaworthy_servers::recording::{NeededFaults, Needs, ServerRecording};
 use seaworthy_sim::ServerDesign;
 use seaworthy_sim::internal::output::Explanation;
 use seaworthy_sim::internal::trace::Recording;
@@ -93,7 +95,7 @@ pub(super) fn stage(script: &'static [&'static str]) -> serde_json::Value {
     })
 }
 
-/// Makes one recorded run, without the control runs that a `Simulator` would add.
+/// Makes one recorded run. A script fails whatever the faults are, so no control runs are made, and all its faults count as needed.
 pub(super) fn run_recorded(scenario: &serde_json::Value, seed: u64) -> (RunReport, Recording) {
     let (scenario, declaration) =
         (serde_json::from_value(scenario.clone()).unwrap(), Declaration::of::<Server>());
@@ -107,12 +109,23 @@ pub(super) fn run_recorded(scenario: &serde_json::Value, seed: u64) -> (RunRepor
         settings,
     );
     seaworthy_search::subject::set_subject(&mut recording, seaworthy_systems::subject_of(&declaration));
+    let is_fault =
+        |event: &TraceEvent| matches!(event, TraceEvent::Ended(Ending::PowerLoss | Ending::Killed));
+    if let Some(last) =
+        recording.trace.iter().rfind(|line| line.event().is_some_and(is_fault)).map(|it| it.at)
+    {
+        let earlier = recording.trace.iter().map(|line| line.at).collect();
+        let faults = NeededFaults { last, earlier, lost_writes: true, is_confirmed: true };
+        ServerRecording::of_mut(&mut recording).needs = Needs::Faults(faults);
+    }
     (report, recording)
 }
 
+/// The sentences about the data. `None` also if a report tells only the steps of a fault.
 pub(super) fn what_happened(report: &RunReport, recording: &Recording) -> Option<String> {
     let notes = Explanation::new(report, recording).notes;
-    notes.iter().find_map(|note| note.strip_prefix("What happened: ")).map(str::to_owned)
+    let lead = notes.iter().find_map(|note| note.strip_prefix("What happened: "));
+    lead.filter(|text| !text.starts_with('\n')).map(str::to_owned)
 }
 
 #[test]
@@ -132,6 +145,26 @@ fn each_way_to_lose_an_update_has_its_sentences() {
         table += &format!("{name}\n{}", String::from_iter(rows));
     }
     insta::assert_snapshot!(table);
+}
+
+#[test]
+fn no_fault_is_named_unless_control_runs_show_that_the_failure_needs_it() {
+    let told = |name: &str, needs: Needs| {
+        let scenario = stage(SCRIPTS.iter().find(|(own, _)| *own == name).unwrap().1);
+        String::from_iter(SEEDS.filter_map(|seed| {
+            let (report, mut recording) = run_recorded(&scenario, seed);
+            ServerRecording::of_mut(&mut recording).needs = needs.clone();
+            report.violation.as_ref().and_then(|_| what_happened(&report, &recording))
+        }))
+    };
+    let failed_start = told("a start fails after a power loss", Needs::Unknown);
+    assert!(
+        failed_start.contains("failed while restarting") && !failed_start.contains("undid"),
+        "{failed_start}"
+    );
+    let own_act = told("a start after a power loss cuts off the log", Needs::Unknown);
+    assert!(own_act.contains("itself destroyed") && !own_act.contains("power loss"), "{own_act}");
+    assert!(!told("no sync", Needs::NoFault).contains("power loss"));
 }
 
 #[test]

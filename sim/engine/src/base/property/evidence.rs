@@ -77,13 +77,17 @@ pub struct Evidence {
     /// Whether the text of the violation quotes the input at which a process has failed.
     #[serde(skip)]
     pub quotes_input: bool,
+    /// The last lines that a failed test command printed.
+    #[serde(skip)]
+    pub output: Vec<String>,
     /// Whether no operation leads to the wrong answer.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub never_written: bool,
     /// Whether a failed suite passes again in a run with a much longer wait.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub recovers_late: bool,
-    /// The gravest fault of a server's disk before a wrong answer or a failed test command.
+    /// The gravest fault of a server's disk before a wrong answer or a failed test command. It only tells failures apart:
+    /// whether it caused one takes a control run.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disk_fault: Option<DiskFault>,
     /// The key of two facts that differ, with `#` for what varies: `the leader of term #`.
@@ -203,6 +207,7 @@ impl Evidence {
         value: None,
         request: None,
         quotes_input: false,
+        output: Vec::new(),
         never_written: false,
         recovers_late: false,
         disk_fault: None,
@@ -255,7 +260,7 @@ impl Evidence {
     pub fn circumstances(&self) -> Option<String> {
         let value = self.never_written.then_some("with a value that was never written");
         let late = self.recovers_late.then_some("until a late recovery");
-        let disk_fault = self.disk_fault.map(|fault| fault.words().1);
+        let disk_fault = self.disk_fault.map(DiskFault::words);
         let words = Vec::from_iter([value, disk_fault, late].into_iter().flatten());
         (!words.is_empty()).then(|| words.join(", "))
     }
@@ -276,15 +281,14 @@ impl DiskFault {
         kinds.into_iter().find(|(kind, _)| has_happened(kind)).map(|(_, fault)| fault)
     }
 
-    /// A sentence for the text of a violation, and the words for its cause.
-    pub(crate) fn words(self) -> (&'static str, &'static str) {
+    fn words(self) -> &'static str {
         match self {
-            Self::Damage => ("A disk had been damaged.", "after damage to a disk"),
-            Self::LostDisk => ("A disk had been lost.", "after the loss of a disk"),
-            Self::FailedSync => ("A sync had failed.", "after a failed sync"),
-            Self::FailedRead => ("A read of a file had failed.", "after a failed read"),
-            Self::FullDisk => ("A disk had been full.", "after a full disk"),
-            Self::PowerLoss => ("A power loss had undone unsynced changes.", "after a power loss"),
+            Self::Damage => "after damage to a disk",
+            Self::LostDisk => "after the loss of a disk",
+            Self::FailedSync => "after a failed sync",
+            Self::FailedRead => "after a failed read",
+            Self::FullDisk => "after a full disk",
+            Self::PowerLoss => "after a power loss",
         }
     }
 }

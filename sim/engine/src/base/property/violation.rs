@@ -111,11 +111,9 @@ impl Violation {
         self
     }
 
-    /// Adds a fault that came before it, to its evidence and to its text.
+    /// Adds the fault to the evidence, but not to the text, because nothing shows yet that the failure needs it.
     pub fn add_disk_fault(&mut self, fault: DiskFault) {
         self.evidence.disk_fault = Some(fault);
-        let stop = if self.detail.ends_with('.') { "" } else { "." };
-        self.detail += &format!("{stop} {}", fault.words().0);
     }
 
     /// Keeps the declaration of its rule only if that would allow these events.

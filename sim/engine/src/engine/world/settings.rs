@@ -31,6 +31,8 @@ pub struct Settings<'a> {
     /// Whether the refusals of datagrams travel as usual, but no program hears of them. Each takes random numbers of the network, so
     /// a run without them differs even for a program that never notices one.
     pub hides_refusals: bool,
+    /// Whether the files of servers survive each power loss, as if they had just been synced.
+    pub keeps_unsynced_writes: bool,
 }
 
 /// Where a system in another process gets the outputs of a run. Other systems ignore it.
@@ -59,6 +61,7 @@ impl<'a> Settings<'a> {
             limit: None,
             process_use: ProcessUse::NewToRecord,
             hides_refusals: false,
+            keeps_unsynced_writes: false,
         }
     }
 

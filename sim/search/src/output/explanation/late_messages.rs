@@ -48,7 +48,7 @@ impl Selection<'_> {
         let message = steps[received].received()?;
         let when = if received < arrived { "before the read arrived" } else { "while the read was waiting" };
         Some(format!(
-            "A late message may have led to this answer: {} sent {} at {}, and {} received it at {}, {when}.",
+            "A message arrived late before this answer: {} sent {} at {}, and {} received it at {}, {when}.",
             message.from,
             steps[received].received_name()?,
             clock(steps[sent].at),

@@ -67,7 +67,7 @@ const STEP_LINES_MAX: usize = 32;
 /// matter.
 const OWN_STEP_LINES_MAX: usize = 64;
 
-/// How the note begins that says what became of the data of a server.
+/// How the note begins that tells the cause of a server's failure.
 pub const LEAD: &str = "What happened: ";
 
 /// The column at which lines are wrapped.
@@ -78,7 +78,8 @@ const WIDTH: usize = 120;
 pub struct Explanation {
     /// The definition of the violated property, or the missed expectation.
     pub statement: Option<String>,
-    /// Sentences about the circumstances, such as which node gave a wrong answer.
+    /// Sentences about the circumstances, such as which node gave a wrong answer. If a note has further lines, they are
+    /// steps or quoted output, and must not be wrapped or joined.
     pub notes: Vec<String>,
     /// The selected steps, in the order of the run.
     pub steps: Vec<ShownStep>,
@@ -230,7 +231,7 @@ impl Explanation {
         let (lead, notes) =
             self.notes.split_at(self.notes.iter().take_while(|note| note.starts_with(LEAD)).count());
         let sentences = lead.iter().chain(&self.statement).chain(notes);
-        let mut lines: Vec<String> = sentences.flat_map(|text| wrapped("  ", 2, text)).collect();
+        let mut lines: Vec<String> = sentences.flat_map(|text| lines_of_note(text)).collect();
         if self.steps.iter().any(|step| step.is_fact) {
             lines.push(format!(
                 "  The conflicting steps (*) and the steps that led to them ({} more not shown):",
@@ -294,6 +295,13 @@ pub fn omission(recording: &Recording) -> Option<String> {
     Some(format!(
         "This is a long run, so before {until} only the most recent faults and operations were kept."
     ))
+}
+
+fn lines_of_note(note: &str) -> Vec<String> {
+    let mut lines = note.lines();
+    let mut shown = wrapped("  ", 2, lines.next().unwrap_or_default());
+    shown.extend(lines.map(|line| format!("  {line}")));
+    shown
 }
 
 /// `text` after `start`, broken after a semicolon where that suffices, and otherwise between words.

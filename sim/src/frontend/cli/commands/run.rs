@@ -6,14 +6,14 @@ use crate::engine::report::RunReport;
 use crate::engine::trace::{Recording, RecordingLimit, TraceLine};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
 use crate::frontend::cli::formats::failure::{
-    announce_controls, announce_failure, complete, print, save, save_first,
+    announce_controls, announce_failure, complete, save, save_first,
 };
 use crate::frontend::cli::formats::kept_tests::note_single_run;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
+use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::artifact::long_runs::{WHOLE_HISTORY, WHOLE_TRACE, for_each_line, is_long};
 use crate::output::viewer;
@@ -187,24 +187,17 @@ fn show_verdict_first(
     Ok(true)
 }
 
-/// Only text for people can be continued, so any other format waits for the controls.
+/// The explanation waits for the controls, because it names a fault only if they show that the failure needs it.
 fn report_with_controls(
     run: &mut ExaminedRun<'_>,
     arguments: &RunArguments,
     how: SingleRun,
     output: &mut Output,
 ) -> Result<(), Error> {
-    let reporter = arguments.outcome.format.reporter();
-    if !reporter.explains_causes() {
-        complete(run, &arguments.outcome.out);
-    }
-    reporter.single_run(output, run, how)?;
     output.flush()?;
-    let added = complete(run, &arguments.outcome.out);
-    if !is_quiet() {
-        print(output, added)?;
-    }
-    Ok(())
+    complete(run, &arguments.outcome.out);
+    arguments.outcome.format.reporter().single_run(output, run, how)?;
+    Ok(output.flush()?)
 }
 
 fn print_interruption(source: &Source, seed: u64, outcome: &Outcome) {

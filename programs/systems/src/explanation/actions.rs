@@ -1,0 +1,40 @@
+//! The steps for actions on links and on the speed of disks, whose lines in the trace say too little or too much.
+
+use seaworthy_engine::engine::trace::{Detail, Recording};
+use seaworthy_engine::scenarios::model::Action;
+use seaworthy_search::output::explanation::{ShownStep, with_names};
+
+const ACTIONS_MAX: usize = 12;
+
+/// The last of these actions.
+pub(super) fn actions(recording: &Recording) -> Vec<ShownStep> {
+    let places = recording.details.iter().filter(|placed| matches!(placed.detail, Detail::Action));
+    let steps = places.zip(&recording.applied).filter_map(|(placed, applied)| {
+        use Action::*;
+        let is_wanted = matches!(
+            applied.action,
+            Partition { .. }
+                | Cut { .. }
+                | Sever { .. }
+                | Isolate(_)
+                | Clog(_)
+                | Loss(_)
+                | Duplicate(_)
+                | Latency(_)
+                | SlowDisk { .. }
+        );
+        Some(ShownStep {
+            at: placed.at,
+            number: placed.step,
+            node: None,
+            is_fact: false,
+            text: with_names(&applied.action.text().filter(|_| is_wanted)?, &recording.services),
+            message: None,
+            logged: Vec::new(),
+            line: placed.lines_before.min(recording.trace.len().saturating_sub(1)),
+            lines: Vec::new(),
+        })
+    });
+    let mut steps = Vec::from_iter(steps);
+    steps.split_off(steps.len().saturating_sub(ACTIONS_MAX))
+}
