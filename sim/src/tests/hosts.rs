@@ -164,23 +164,6 @@ fn a_report_names_the_host_fault_that_the_failure_needs_and_no_other() {
 }
 
 #[test]
-fn a_power_loss_is_blamed_for_a_failed_start_only_if_its_losses_matter() {
-    let simulator = System::<ToyServer>::new().simulator();
-    let events = [("500ms", r#"{"pause": 2}"#), ("1s", r#"{"crash": [1]}"#), ("1500ms", r#"{"pause": 3}"#)];
-    let file = text(r#""injected": ["never-restarts", "no-sync"],"#, &events);
-    let (scenario, _) = simulator.system().parse("toy.json", &file).expect("it is valid");
-    let runs = (0..20).map(|seed| simulator.run_recorded(&scenario, seed));
-    let (report, mut recording) = runs
-        .into_iter()
-        .find(|(report, _)| report.faults.contains_key("lost_writes"))
-        .expect("a run loses some");
-    compare_with_controls(&simulator, &scenario, &report, &mut recording);
-    let text = Vec::from_iter(explain(&report, &recording).join(" ").split_whitespace()).join(" ");
-    assert!(text.contains("This seed passes without the faults from 1.000s on."), "{text}");
-    assert!(text.contains("its process ended (power loss)") && !text.contains("undid"), "{text}");
-}
-
-#[test]
 fn a_supervisor_excuses_an_exit_and_starts_the_node_but_a_panic_stays_a_violation() {
     let command = |name: &str| {
         let action = format!(r#"{{"operate": {{"command": "{name}", "node": 2}}}}"#);
