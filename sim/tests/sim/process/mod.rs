@@ -60,6 +60,7 @@ mod shared_mappings;
 mod situations;
 mod survey;
 mod requests;
+mod needed_faults;
 mod search_first;
 mod machine;
 mod memory_limits;
