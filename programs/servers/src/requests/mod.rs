@@ -21,6 +21,7 @@ use files::FileUse;
 use link::Link;
 pub(crate) use link::Party;
 use protocols::plain_text::Answer;
+pub(crate) use protocols::wording;
 use protocols::{Change, Decoded, Outcome};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::engine::report::ExchangeCounts;
