@@ -3,9 +3,9 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { drawn, pageTest, scratch, seaworthy, shows, writeScenario } from "./browser.js";
+import { drawn, pageTest, scratch, seaworthy, shows, writeScenario } from "../browser.js";
 
-const STALE_READ = fileURLToPath(new URL("../../stale-read.json", import.meta.url));
+const STALE_READ = fileURLToPath(new URL("../../../stale-read.json", import.meta.url));
 
 // Returns the report of the command line.
 async function open(page, scenario, fragment = "") {

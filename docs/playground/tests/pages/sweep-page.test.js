@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { pageTest, scratch, seaworthy, shows } from "./browser.js";
+import { pageTest, scratch, seaworthy, shows } from "../browser.js";
 
 const HOSTILE = `</title></pre>"'><img src=x onerror=alert(1)><script>alert(2)</script>&lt;<!--`;
 const [BROKEN, KEPT, UNREACHED, MARK, MISSED] = ["a", "b", "c", "d", "e"].map((letter) => letter + HOSTILE);

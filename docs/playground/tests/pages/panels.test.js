@@ -5,7 +5,7 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath, pathToFileURL } from "node:url";
-import { drawn, pageTest, scratch, seaworthy, shows, writeScenario } from "./browser.js";
+import { drawn, pageTest, scratch, seaworthy, shows, writeScenario } from "../browser.js";
 
 const HOSTILE = "</script><img src=x onerror=alert(1)><!--{data}&amp;";
 const KEY = "<img src=x>";
@@ -32,7 +32,7 @@ async function openPage(page, ...words) {
 
 async function openServer(page, mistake, timeline) {
   writeScenario(JSON.stringify({ name: "hostile", claim: HOSTILE, duration: "41s", cluster: { nodes: 2 }, timeline }));
-  const system = `env 'PYTHONPATH=${pathOf("../../../sdk/python")}' python3 '${pathOf("hostile_server.py")}' ${mistake} '${HOSTILE}'`;
+  const system = `env 'PYTHONPATH=${pathOf("../../../../sdk/python")}' python3 '${pathOf("hostile_server.py")}' ${mistake} '${HOSTILE}'`;
   await openPage(page, "--system", system, "run", "scenario.json", "--seed", SEED);
 }
 
