@@ -53,6 +53,9 @@ pub fn merge(results: &[(String, ShardResult)]) -> Result<(&Plan, Summary), Vec<
         whole.reached.add(&summary.reached);
         whole.interrupted |= summary.interrupted;
         whole.stopped_undecided |= summary.stopped_undecided;
+        // A shard does not record its `--max-failures`, but without a time limit nothing else stops it unannounced.
+        let is_cut_short = summary.tally.runs < summary.planned && plan.time_limit.is_none();
+        whole.reached_max_failures |= is_cut_short && !summary.interrupted && summary.early_stop().is_none();
         whole.changed_files.extend(summary.changed_files.iter().cloned());
         whole.explanations.extend(summary.explanations.clone());
         whole.steps_of_missed_expectations.extend(&summary.steps_of_missed_expectations);

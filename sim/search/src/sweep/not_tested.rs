@@ -212,7 +212,7 @@ impl Summary {
         // Other shards run what this one leaves out.
         let idle = self.scenarios.iter().filter(|figures| figures.tally.runs == 0 && self.shard.is_none());
         let idle = lists.of(idle.map(|figures| shown(&figures.argument))).map(|names| {
-            Gap::new(format!("the sweep ended before any run of {names}"), "Raise --runs or --for.")
+            Gap::new(format!("the sweep ended before any run of {names}"), self.remedy_for_early_end())
         });
         let beyond_runs = (0 < self.scenarios_beyond_runs).then(|| {
             let count = grouped(self.scenarios_beyond_runs);
@@ -231,6 +231,15 @@ impl Summary {
             )
         });
         [idle, beyond_runs, skipped].into_iter().flatten()
+    }
+
+    fn remedy_for_early_end(&self) -> &'static str {
+        match self.early_stop() {
+            _ if self.interrupted => "Let the sweep run to its end.",
+            _ if self.reached_max_failures => "Fix the failures, or raise --max-failures.",
+            Some(_) => "Fix what stopped the sweep, and sweep again.",
+            None => "Raise --runs or --for.",
+        }
     }
 
     /// The checks that no run could judge, apart from those that have a gap of their own.

@@ -59,6 +59,9 @@ pub struct Summary {
     /// The number of scenarios and generators for which `--runs` left no run.
     #[serde(default)]
     pub scenarios_beyond_runs: u64,
+    /// Whether `--max-failures` stopped the sweep.
+    #[serde(skip)]
+    pub reached_max_failures: bool,
     /// Whether the sweep stopped early because all its runs were undecided for the same reason.
     #[serde(default)]
     pub(super) stopped_undecided: bool,
@@ -229,6 +232,7 @@ impl Summary {
             undecided: Vec::new(),
             skipped_scenarios: BTreeMap::new(),
             scenarios_beyond_runs: 0,
+            reached_max_failures: false,
             stopped_undecided: false,
             changed_files: BTreeSet::new(),
             known_causes: BTreeMap::new(),
