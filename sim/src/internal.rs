@@ -27,7 +27,7 @@ pub mod scenarios {
 
 pub mod output {
     pub use crate::output::explanation::{Explanation, explain};
-    pub use crate::output::viewer::{data, page};
+    pub use crate::output::viewer::{Origin, data, page};
 }
 
 pub mod artifact {

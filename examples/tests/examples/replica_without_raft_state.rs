@@ -180,7 +180,9 @@ fn descriptions_stay_text_and_do_not_change_a_run() {
     }
     assert!(recording.trace.iter().all(|line| !line.text.contains(char::is_control)));
     assert_eq!(
-        seaworthy_sim::internal::output::page(&scenario, &report, &recording).matches("</script>").count(),
+        seaworthy_sim::internal::output::page(&scenario, &report, &recording, Default::default())
+            .matches("</script>")
+            .count(),
         2
     );
 }

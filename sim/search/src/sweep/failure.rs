@@ -79,6 +79,11 @@ impl Failure {
         }
     }
 
+    /// Whether the scenario was piped in, so that its argument cannot select it again.
+    pub fn is_of_standard_input(&self) -> bool {
+        self.argument.split('#').next() == Some("-")
+    }
+
     /// What the failure rests on.
     pub fn evidence(&self) -> &Evidence {
         match &self.cause {

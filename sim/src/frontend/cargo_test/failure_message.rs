@@ -1,6 +1,7 @@
 //! The message of a test that fails, and the files that it names.
 
 use super::crash_notice::CrashNotice;
+use crate::base::program::test_command;
 use crate::base::property::Unchecked;
 use crate::base::safe_text::{path_argument, shell_quoted};
 use crate::engine::report::{Verdict, headline, run_identity};
@@ -131,10 +132,10 @@ fn save_shrunk(
                 .to_owned(),
         );
     }
-    lines.push(format!(
-        "View:    {}",
-        save("shrunk.html", OutputKind::Page, viewer::page(&regression, &report, &recording))?
-    ));
+    // The test may have checks of its own, so only the test is sure to find the failure again.
+    let origin = viewer::Origin { commands: Vec::from_iter(test_command(seed)), sweep: None };
+    let page = viewer::page(&regression, &report, &recording, origin);
+    lines.push(format!("View:    {}", save("shrunk.html", OutputKind::Page, page)?));
     lines.push(format!(
         "Keep:    copy {}, and test it with Sweep::file",
         save("shrunk.json", OutputKind::ShrunkScenario, regression.to_short_json())?

@@ -35,6 +35,7 @@ use crate::simulator::Simulator;
 use advice::TypedCommand;
 use arguments::definition::{definition, parse, with_examples, with_short_help};
 use clap::ArgMatches;
+use commands::run_page::set_program_of_pages;
 use exit_code::Exit;
 use jobs::threads;
 use std::io;
@@ -134,10 +135,14 @@ impl crate::frontend::run::Simulator {
                 if let Some(advice) = advice::for_unused_system(&typed, &matches) {
                     output::note(format_args!("without --system, this tests the built-in Raft. {advice}"));
                 }
-                let name = variable("SEAWORTHY_SYSTEM_COMMAND")
-                    .unwrap_or_else(|| name.clone() + &arguments.system.as_options())
-                    + &arguments.system.upgrade_option();
-                set_program(format!("{name}{}", arguments.without.as_options()));
+                let with_options = |name: String| {
+                    variable("SEAWORTHY_SYSTEM_COMMAND")
+                        .unwrap_or_else(|| name + &arguments.system.as_options())
+                        + &arguments.system.upgrade_option()
+                        + &arguments.without.as_options()
+                };
+                set_program(with_options(name.clone()));
+                set_program_of_pages(with_options(variable("SEAWORTHY_COMMAND").unwrap_or_else(path)));
                 let result = catch_panic(|| commands::dispatch(self, arguments))
                     .unwrap_or_else(|panic| Err(Error::Internal(panic.to_string())));
                 report_result(result, &typed, &matches)

@@ -1,5 +1,6 @@
 //! The output for other programs: JSON, JUnit, GitHub's annotations, HTML, and pipes.
 
+use super::sweep_pages::split_origin;
 use crate::test_directory::{TestDirectory, json, keys};
 use serde_json::Value;
 use std::fs;
@@ -139,7 +140,7 @@ fn a_run_and_its_replay_write_the_same_html_page() {
     assert_eq!(directory.run(&format!("replay {} --html again.html", artifact.display())).code, 1);
     let [page, again] =
         ["run.html", "again.html"].map(|name| fs::read_to_string(directory.path(name)).unwrap());
-    assert_eq!(page, again);
+    assert_eq!(split_origin(&page).0, split_origin(&again).0);
     assert!(page.starts_with("<!doctype html>") && page.contains("EXPECTATION missed: "));
 
     assert_eq!(directory.run("run calm.json --html calm.html").code, 0);

@@ -1,4 +1,4 @@
-//! The files of `sweep --html` and `merge --html`. `docs/playground/tests` opens them in a browser.
+//! The files of `sweep --html` and `merge --html`. `docs/playground/tests/pages` opens them in a browser.
 
 use crate::test_directory::TestDirectory;
 use std::fs;
@@ -9,10 +9,20 @@ fn read(directory: &TestDirectory, file: &str) -> String {
     fs::read_to_string(directory.path(file)).unwrap()
 }
 
+/// The page of a sweep up to its last section, which has real times.
+fn without_cost(page: &str) -> &str {
+    page.split_once("<section id=\"cost\">").unwrap().0
+}
+
 /// The page from the table of the checks on.
 fn tables(page: &str) -> &str {
-    let (_, rest) = page.split_once("<section id=\"checks\">").unwrap();
-    rest.rsplit_once("</html>").unwrap().0
+    without_cost(page).split_once("<section id=\"checks\">").unwrap().1
+}
+
+/// The page of a run up to the commands that repeat it, and those commands.
+pub(super) fn split_origin(page: &str) -> (&str, &str) {
+    let (run, rest) = page.rsplit_once(r#","origin":"#).unwrap();
+    (run, rest.split_once("</script>").unwrap().0)
 }
 
 #[test]
@@ -22,7 +32,7 @@ fn the_pages_do_not_depend_on_the_jobs_and_replace_those_of_an_earlier_sweep() {
         directory.run(&format!("{SWEEP} --jobs {jobs} --html seaworthy.out/sweep.html")).expect(1, "wrote ");
         ["sweep.html", "sweep-causes/1.html"].map(|file| read(&directory, &format!("seaworthy.out/{file}")))
     });
-    assert!(one == three);
+    assert!(without_cost(&one[0]) == without_cost(&three[0]) && one[1] == three[1]);
     assert!(one[0].contains("href=\"sweep-causes/1.html\">Open its timeline") && one[1].contains("<canvas"));
     assert!(one[0].contains("violated on purpose (3)"), "{}", one[0]);
     directory.run("replay").expect(1, "same missed expectation");
@@ -48,7 +58,10 @@ fn merge_has_the_tables_of_the_whole_sweep_and_repeats_the_runs_that_it_can() {
     };
     let (page, cause) = merged();
     assert_eq!(tables(&page), tables(&read(&directory, "whole.html")));
-    assert!(cause == read(&directory, "whole-causes/1.html"));
+    let (run, origin) = split_origin(&cause);
+    assert!(run == split_origin(&read(&directory, "whole-causes/1.html")).0);
+    assert!(origin.contains(" replay failing.json --seed ") && !origin.contains("seaworthy.out"), "{origin}");
+    assert!(origin.contains("../merged.html#cause-1"), "{origin}");
     assert!(
         page.contains("failing.json seed 0, run 3 of the sweep")
             && page.contains("shrink failing.json --seed ")

@@ -121,7 +121,8 @@ mod tests {
         let limit = RecordingLimit { lines: 1000, ..RecordingLimit::END_ONLY };
         let (report, end) = simulator.execute(RunRequest::new(&scenario, 0).recorded_within(limit));
         let explanation = Explanation::new(&report, &end).text_lines().join("\n");
-        let page = viewer::page(&scenario, &report, &simulator.run_recorded(&scenario, 0).1);
+        let page =
+            viewer::page(&scenario, &report, &simulator.run_recorded(&scenario, 0).1, Default::default());
         for part in ["cut off from n2, n3 since 1.000000s", "n1 isolated", "asks SET a v", "is a long run"] {
             assert!(explanation.contains(part) && page.contains(part), "no {part:?} in {explanation}");
         }

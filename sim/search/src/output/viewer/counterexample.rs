@@ -84,6 +84,7 @@ impl PageData {
             version: VERSION,
             scenario: name.to_owned(),
             claim: String::new(),
+            remarks: Vec::new(),
             start: None,
             seed: String::new(),
             fingerprint: Fingerprint(0),

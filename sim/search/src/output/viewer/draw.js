@@ -49,10 +49,8 @@ const messageInk = (said) => ink[MESSAGE_INK.get(said) ?? "vote"];
 
 // ---- Geometry -----------------------------------------------------------------------------------------------
 
-function size(target) {
+function size(target, width = target.clientWidth, height = target.clientHeight) {
   const scale = window.devicePixelRatio || 1;
-  const width = target.clientWidth,
-    height = target.clientHeight;
   if (target.width !== Math.round(width * scale) || target.height !== Math.round(height * scale)) {
     target.width = Math.round(width * scale);
     target.height = Math.round(height * scale);
@@ -314,9 +312,8 @@ function stateOf(node, line) {
   const [absence, band, progress] = ["absences", "bands", "progress"].map((name) =>
     latest(model.byNode[name][node], line),
   );
-  // An absence that lasts to the end of the run includes that end.
-  const away =
-    absence !== undefined && absence.line > band?.line && (atLine(line) < absence.until || absence.until === run.end);
+  // Only a new band ends a crash.
+  const away = absence?.line > band?.line && (!absence.paused || absence.is_open || atLine(line) < absence.until);
   if (away && !absence.paused) return ["down", ""];
   if (band === undefined) return ["", ""];
   if (!model.hasTerms) return [away ? "paused" : "up", progress?.applied ? `applied ${progress.applied}` : ""];

@@ -108,6 +108,8 @@ overview.addEventListener("pointercancel", () => {
 });
 
 list.addEventListener("scroll", () => {
+  if (run === null || !list.checkVisibility()) return;
+  state.scrollTop = list.scrollTop;
   if (!state.why) drawRows();
 });
 list.addEventListener("click", (event) => {
@@ -116,11 +118,21 @@ list.addEventListener("click", (event) => {
 });
 
 const search = byId("search");
-search.addEventListener("input", () => {
-  state.search = search.value.toLowerCase();
+function searchFor(text) {
+  search.value = text;
+  state.search = text.toLowerCase();
   refilter();
   list.scrollTop = 0;
-});
+  if (state.shown.includes(state.selected)) scrollToLine(state.selected);
+  document.dispatchEvent(new Event("searchchange"));
+}
+search.addEventListener("input", () => searchFor(search.value));
+
+// A key stands for a button, and does nothing while that button is hidden or disabled.
+const pressing = (id) => () => press(byId(id));
+function press(button) {
+  if (button.checkVisibility()) button.click();
+}
 
 const keys = {
   ArrowDown: () => step(1),
@@ -133,36 +145,32 @@ const keys = {
   End: () => step(run.lines.length),
   ArrowLeft: () => pan(-0.2),
   ArrowRight: () => pan(0.2),
-  "+": () => zoom(0.6),
-  "=": () => zoom(0.6),
-  "-": () => zoom(1 / 0.6),
-  0: lookAtAll,
-  v: toFocus,
-  d: switchTheme,
-  w: () => byId("show-why").click(),
-  l: () => byId("show-logs").click(),
-  "?": () => byId("show-legend").click(),
+  "+": pressing("in"),
+  "=": pressing("in"),
+  "-": pressing("out"),
+  0: pressing("to-all"),
+  ...Object.fromEntries(KINDS.map((_, i) => [i + 1, () => press(byId("kinds").children[i])])),
+  v: pressing("to-focus"),
+  d: pressing("theme"),
+  w: pressing("show-why"),
+  l: pressing("show-logs"),
+  "?": pressing("show-legend"),
   m: () => {
     if (model.otherEnd.has(state.selected)) select(model.otherEnd.get(state.selected));
   },
   "/": () => search.focus(),
-  Escape: () => select(null),
+  Escape: () => (state.search === "" ? select(null) : searchFor("")),
 };
 byId("viewer").addEventListener("keydown", (event) => {
-  if (run === null || event.ctrlKey || event.metaKey || event.altKey) return;
-  if (event.target === search) {
-    if (event.key === "Escape" || event.key === "Enter") {
-      if (event.key === "Escape") search.value = state.search = "";
-      refilter();
-      list.focus();
-      event.preventDefault();
-    }
-    return;
-  }
-  const kind = KINDS[Number(event.key) - 1];
-  if (kind) byId("kinds").children[Number(event.key) - 1].click();
-  else if (Object.hasOwn(keys, event.key)) keys[event.key]();
-  else return;
+  if (run === null || event.defaultPrevented || event.ctrlKey || event.metaKey || event.altKey) return;
+  if (event.target !== search) {
+    if (!Object.hasOwn(keys, event.key)) return;
+    keys[event.key]();
+  } else if (event.key === "Escape" || event.key === "Enter") {
+    if (event.key === "Escape") searchFor("");
+    search.blur();
+    list.focus();
+  } else return;
   event.preventDefault();
 });
 
@@ -204,9 +212,26 @@ function showPanel(id, isShown) {
   repaint();
 }
 
-function switchTheme() {
-  document.documentElement.dataset.theme = isDark ? "light" : "dark";
+const THEME_KEY = "seaworthy-theme";
+
+// A browser may refuse its storage to a page. Then the theme lasts only until the page is closed.
+function withStorage(use) {
+  try {
+    return use(localStorage);
+  } catch {
+    return null;
+  }
+}
+
+function setTheme(theme) {
+  if (theme !== null) document.documentElement.dataset.theme = theme;
   repaint();
+}
+
+function switchTheme() {
+  const theme = isDark ? "light" : "dark";
+  withStorage((storage) => storage.setItem(THEME_KEY, theme));
+  setTheme(theme);
 }
 
 function repaint() {
@@ -216,7 +241,9 @@ function repaint() {
   redraw();
 }
 
-byId("show-why").addEventListener("click", () => setWhy(!state.why));
+byId("show-why").addEventListener("click", () => switchView(byId("show-why").ariaPressed !== "true"));
+byId("previous-step").addEventListener("click", () => step(-1));
+byId("next-step").addEventListener("click", () => step(1));
 byId("to-focus").addEventListener("click", toFocus);
 byId("to-all").addEventListener("click", lookAtAll);
 byId("in").addEventListener("click", () => zoom(0.6));
@@ -225,7 +252,8 @@ byId("theme").addEventListener("click", switchTheme);
 for (const id of ["logs", "legend"]) byId("show-" + id).addEventListener("click", () => showPanel(id, byId(id).hidden));
 matchMedia("(prefers-color-scheme: dark)").addEventListener("change", repaint);
 new ResizeObserver(redraw).observe(canvas);
-new ResizeObserver(drawRows).observe(list);
+new ResizeObserver(restorePlaceInList).observe(list);
+setTheme(withStorage((storage) => storage.getItem(THEME_KEY)));
 
 // Shows a run in place of the one before. `place` is a fragment such as `why` or `t=3.52`.
 function showRun(data, place = "") {
@@ -233,10 +261,11 @@ function showRun(data, place = "") {
   const identity = isHistory() ? "" : `seed ${run.seed} · fingerprint ${run.fingerprint} · `;
   byId("name").textContent = run.scenario;
   byId("identity").textContent = `${identity}seaworthy ${run.version}`;
-  byId("claim").textContent = run.claim;
-  byId("verdict").textContent = run.headline.replace(/^ok (?=expected)/, "");
+  const claim = run.claim === "" ? [] : ["The claim under test: ", element("q", "", ...prose(run.claim)), " "];
+  byId("claim").replaceChildren(...claim, (run.remarks ?? []).join(" "));
+  byId("verdict").replaceChildren(...statement(run.headline.replace(/^ok (?=expected)/, "")));
   byId("verdict").className = run.focus === null ? run.verdict : "violation";
-  byId("notes").textContent = run.why?.notes.join("\n") ?? "";
+  byId("notes").replaceChildren(...paragraphs(run.why?.notes ?? []));
   byId("kinds").replaceChildren(...KINDS.map((kind, i) => chip(KIND_WORDS[i], state.kinds, KINDS, kind)));
   byId("lanes").replaceChildren(...model.lanes.map((lane) => chip(laneName(lane), state.lanes, model.lanes, lane)));
   byId("to-focus").disabled = run.focus === null;

@@ -78,7 +78,8 @@ function drawLegend() {
     samples = items.map(() => element("canvas", ""));
   byId("legend").replaceChildren(...items.map(([words], i) => element("li", "", samples[i], words)));
   items.forEach(([, drawSample], i) => {
-    const { context } = size(samples[i]);
+    // The legend may be hidden at the moment, and then its samples measure nothing.
+    const { context } = size(samples[i], 24, 18);
     context.textAlign = "center";
     drawSample(context);
   });

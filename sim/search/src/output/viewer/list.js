@@ -14,11 +14,12 @@ function traceRows() {
     const line = run.lines[index];
     const time = isHistory()
       ? (run.sources[index]?.place ?? String(index)).padStart(10)
-      : `${seconds(line[AT]).padStart(10)} ${String(line[STEP]).padStart(6)}`;
+      : seconds(line[AT]).padStart(10);
+    const number = isHistory() ? "" : element("span", "", String(line[STEP]).padStart(7));
     const row = option(
       index,
       `row ${line[KIND]}${index === run.focus ? " focus" : ""}`,
-      element("time", "", time),
+      element("time", "", time, number),
       line[TEXT],
     );
     row.hidden = state.present < line[AT];
@@ -31,7 +32,7 @@ function explanationRows() {
   return run.why.steps.flatMap((step, index) => {
     if (!showsStep(step)) return [];
     const time = step.times ?? `${seconds(step.at)} · step ${step.number}`,
-      text = element("span", "", element("time", "", time), step.text);
+      text = element("span", "", element("time", "", time), ...statement(step.text));
     if (step.message !== null) text.append(element("small", "", step.message));
     return option(step.line, step.is_fact ? "step fact" : "step", element("b", "", index + 1), text);
   });
@@ -49,8 +50,23 @@ function option(line, className, ...children) {
   return row;
 }
 
+// The size of the list changes with the window and with the parts around it, also while the page opens.
+function restorePlaceInList() {
+  if (run === null || !list.checkVisibility()) return;
+  list.scrollTop = state.scrollTop;
+  if (state.selected !== null) scrollToLine(state.selected);
+  drawRows();
+}
+
+// Scrolls only the list, so that the window stays where its reader has put it.
 function scrollToLine(line) {
-  if (state.why) return byId("line-" + line)?.scrollIntoView({ block: "nearest" });
+  if (state.why) {
+    const row = byId("line-" + line);
+    if (row === null) return;
+    const least = row.offsetTop + row.offsetHeight - list.clientHeight;
+    list.scrollTop = Math.min(Math.max(list.scrollTop, least), row.offsetTop);
+    return;
+  }
   const top = firstAt(state.shown.length, (i) => state.shown[i] >= line) * ROW;
   if (top < list.scrollTop + ROW || top > list.scrollTop + list.clientHeight - 2 * ROW)
     list.scrollTop = top - list.clientHeight / 2;

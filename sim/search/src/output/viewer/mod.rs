@@ -1,6 +1,6 @@
 //! Shows a recorded run as one self-contained HTML page: a timeline with a lane per node and client, and the trace.
 //!
-//! The page is a function of the run, and loads nothing from elsewhere. The texts of a scenario are not trusted: they
+//! The page is a function of the run and its [`Origin`], and loads nothing from elsewhere. The texts of a scenario are not trusted: they
 //! are embedded as escaped JSON, and the page shows them as text, never as markup.
 //!
 //! The playground uses the same scripts: it has the elements of `page.html`, and calls `showRun` as often as it likes. They
@@ -12,6 +12,7 @@ mod line_kinds;
 mod counterexample;
 mod cycle;
 mod logs;
+mod remarks;
 mod states;
 mod why;
 
@@ -46,12 +47,22 @@ const SCRIPT: &str = concat!(
     include_str!("panels/cycle.js"),
     include_str!("panels/plots.js"),
     include_str!("panels/output.js"),
+    include_str!("panels/origin.js"),
     include_str!("start.js")
 );
 
+/// How the reader of a page gets back to its run.
+#[derive(Debug, Default, serde::Serialize)]
+pub struct Origin {
+    /// Each of these shell commands repeats the run. The preferred one comes first.
+    pub commands: Vec<String>,
+    /// The relative address of the page of the sweep that found the run.
+    pub sweep: Option<String>,
+}
+
 /// The page of a run of `scenario`. The timeline needs a trace that was recorded in this process: one that was read
 /// from a file is only shown as text. Of a long run, the page shows the end.
-pub fn page(scenario: &Scenario, report: &RunReport, recording: &Recording) -> String {
+pub fn page(scenario: &Scenario, report: &RunReport, recording: &Recording, origin: Origin) -> String {
     let mut bytes = 0;
     let too_many = recording.trace.iter().rposition(|line| {
         bytes += BYTES_PER_LINE + line.text.len();
@@ -64,7 +75,7 @@ pub fn page(scenario: &Scenario, report: &RunReport, recording: &Recording) -> S
     });
     let data = PageData::new(scenario, report, end.as_ref().unwrap_or(recording));
     drop(end);
-    page_of(data)
+    page_of(data, origin)
 }
 
 /// The data of that page, which `showRun` takes as JSON.
@@ -73,11 +84,18 @@ pub fn data(scenario: &Scenario, report: &RunReport, recording: &Recording) -> i
 }
 
 pub fn history_page(history: &BrokenHistory<'_>) -> String {
-    page_of(PageData::of_history(history))
+    page_of(PageData::of_history(history), Origin::default())
 }
 
 /// The data takes megabytes, so each form of it is freed as soon as the next one exists.
-fn page_of(data: PageData) -> String {
+fn page_of(run: PageData, origin: Origin) -> String {
+    #[derive(serde::Serialize)]
+    struct WithOrigin {
+        #[serde(flatten)]
+        run: PageData,
+        origin: Origin,
+    }
+    let data = WithOrigin { run, origin };
     let mut json = serde_json::to_string(&data).expect("the keys of the data are strings");
     drop(data);
     json = escaped(&json);

@@ -67,6 +67,20 @@ function element(tag, className, ...children) {
   return made;
 }
 
+// The parts of a sentence, in which what stands between backticks is set as code.
+const prose = (text) =>
+  text
+    .split(/(?<=^|[ \n(])`([^`]+)`(?![\p{L}\p{N}])/u)
+    .map((part, i) => (i % 2 === 0 ? part : element("code", "", part)));
+
+// A sentence, and the lines below it, such as a traceback.
+function statement(text) {
+  const [first, ...rest] = text.split("\n");
+  return rest.length === 0 ? prose(first) : [...prose(first + "\n"), element("samp", "", ...prose(rest.join("\n")))];
+}
+
+const paragraphs = (texts) => texts.map((text) => element("p", "", ...statement(text)));
+
 function loadRun(data) {
   run = data;
   const spans = (items) =>
@@ -115,6 +129,8 @@ function loadRun(data) {
     kinds: new Set(KINDS),
     lanes: new Set(model.lanes),
     search: "",
+    // A hidden list forgets how far it was scrolled.
+    scrollTop: 0,
     shown: [],
     hits: [],
   };
@@ -209,19 +225,23 @@ function fromAxis(position) {
 
 const shows = (kind) => state.kinds.has(FILTER_OF[kind] ?? kind);
 const passesWhy = (line) => !state.why || model.whyLines.has(line);
-const matchesSearch = (text) => state.search === "" || text.toLowerCase().includes(state.search);
+const matchesSearch = (text) => state.search === "" || (text ?? "").toLowerCase().includes(state.search);
+// The whole text of the packet that a line sends or delivers, if the line lacks some.
+const packetOf = (line) => model.packets.get(line) ?? model.packets.get(model.otherEnd.get(line));
+const lineMatches = (line) => matchesSearch(run.lines[line][TEXT]) || matchesSearch(packetOf(line));
 
 function passesFilters(line) {
   const lanes = model.lanesOf[line];
   return shows(run.lines[line][KIND]) && (lanes.length === 0 || lanes.some((lane) => state.lanes.has(lane)));
 }
 
-const showsStep = (step) => matchesSearch(step.text) && (step.lines.length === 0 || step.lines.some(passesFilters));
+const stepMatches = (step) => matchesSearch(step.text) || matchesSearch(step.message) || step.lines.some(lineMatches);
+const showsStep = (step) => stepMatches(step) && (step.lines.length === 0 || step.lines.some(passesFilters));
 
 function refilter() {
   state.shown = state.why
     ? [...new Set(run.why.steps.filter(showsStep).map((step) => step.line))]
-    : [...run.lines.keys()].filter((line) => passesFilters(line) && matchesSearch(run.lines[line][TEXT]));
+    : [...run.lines.keys()].filter((line) => passesFilters(line) && lineMatches(line));
   drawRows();
   redraw();
 }

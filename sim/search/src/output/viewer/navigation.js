@@ -49,9 +49,6 @@ function select(index) {
   document.dispatchEvent(new Event("cursorchange"));
 }
 
-// The whole text of the packet that a line sends or delivers, if the line lacks some.
-const packetOf = (index) => model.packets.get(index) ?? model.packets.get(model.otherEnd.get(index));
-
 function detailOf(index) {
   const line = run.lines[index],
     source = run.sources?.[index];
@@ -121,6 +118,21 @@ function setWhy(wanted) {
   else toFault();
 }
 
+// Like `setWhy`, but the selected line stays selected if the other view has it.
+function switchView(isWhy) {
+  if (isWhy === state.why) return;
+  const selected = state.selected;
+  setWhy(isWhy);
+  if (selected !== null && (!state.why || state.shown.includes(selected))) showLine(selected);
+}
+
+// Selects a line, and zooms to the lines around it.
+function showLine(line) {
+  if (!state.why && line !== state.selected)
+    look(atLine(Math.max(0, line - 80)), atLine(Math.min(run.lines.length - 1, line + 80)));
+  select(line);
+}
+
 // Shows the fault that matters to an application, with the lines around it.
 function toFault() {
   if (state.why) lookAtAll();
@@ -128,20 +140,26 @@ function toFault() {
   select(run.fault);
 }
 
-// The fragment for the current view, such as `why&t=3.52`.
+const firstLineAt = (at) => firstAt(run.lines.length, (i) => atLine(i) >= at);
+const opensOnWhy = () => run.is_of_server === true || isHistory();
+
+// The fragment for the current view, such as `why&t=3.52&event=2`. A time alone names the last event at that time.
 function fragment() {
-  const moment = state.selected === null ? [] : ["t=" + (atLine(state.selected) / 1e9).toFixed(9)];
-  return [...(state.why ? ["why"] : []), ...moment].join("&");
+  if (state.selected === null) return state.why ? "why" : opensOnWhy() ? "timeline" : "";
+  const at = atLine(state.selected),
+    fields = state.why ? ["why"] : [];
+  fields.push("t=" + (at / 1e9).toFixed(9));
+  if (state.selected !== lineAt(at)) fields.push("event=" + (state.selected - firstLineAt(at) + 1));
+  return fields.join("&");
 }
 
 function showFragment(text) {
   const fields = new URLSearchParams(text),
     written = /^\d+(?:\.(\d*))?/.exec(fields.get("t") ?? "");
-  setWhy(fields.has("why") || (written === null && (run.is_of_server || isHistory())));
+  setWhy(fields.has("why") || (written === null && !fields.has("timeline") && opensOnWhy()));
   if (written === null || run.lines.length === 0) return;
   // Reports leave out the nanoseconds.
-  const line = lineAt(Math.round(Number(written[0]) * 1e9) + (written[1]?.length > 6 ? 0 : 999));
-  if (!state.why && line !== state.selected)
-    look(atLine(Math.max(0, line - 80)), atLine(Math.min(run.lines.length - 1, line + 80)));
-  select(line);
+  const last = lineAt(Math.round(Number(written[0]) * 1e9) + (written[1]?.length > 6 ? 0 : 999)),
+    event = Number.parseInt(fields.get("event"));
+  showLine(event >= 1 ? Math.min(firstLineAt(atLine(last)) + event - 1, last) : last);
 }

@@ -1,13 +1,13 @@
 // The lanes of the network and of the nodes: cut links, roles, absences and marks.
 
 // A period that lasts to the end of the run is drawn beyond it, so that one which the last step begins can be seen.
-const endX = (until) => (until === run.end ? view.width : view.x(until));
+const endX = ({ until, is_open = until === run.end }) => (is_open ? view.width : view.x(until));
 
 function drawCuts(c, bottom) {
   if (!shows("fault")) return;
   model.cuts.each(state.start, state.end, (cut) => {
     const x = view.x(cut.from),
-      w = Math.max(1.5, endX(cut.until) - x);
+      w = Math.max(1.5, endX(cut) - x);
     c.fillStyle = ink.cut;
     c.globalAlpha = 0.35;
     c.fillRect(x, AXIS + NETWORK, w, bottom - AXIS - NETWORK);
@@ -30,7 +30,7 @@ function drawBands(c) {
     const place = view.places.get(nodeLane(band.node));
     if (!place) return;
     const x = view.x(band.from),
-      w = Math.max(1, endX(band.until) - x);
+      w = Math.max(1, endX(band) - x);
     const h = Math.min(place.height, 48) * ROLE_HEIGHTS[band.role],
       y = place.middle - h / 2;
     drawBand(c, band, x, y, w, h);
@@ -53,7 +53,7 @@ function drawBands(c) {
     const place = view.places.get(nodeLane(absence.node));
     if (!place) return;
     const x = Math.max(view.x(absence.from), GUTTER),
-      w = Math.max(2, Math.min(endX(absence.until), view.width) - x);
+      w = Math.max(2, Math.min(endX(absence), view.width) - x);
     const h = Math.min(place.height, 48) * 0.5,
       y = place.middle - h / 2;
     drawAbsence(c, absence, x, y, w, h);

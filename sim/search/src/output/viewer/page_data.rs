@@ -3,9 +3,11 @@
 use super::cycle::{Member, cycle};
 use super::line_kinds::{Kind, kind_of_event};
 use super::logs::{LogChange, Progress, log_changes, progress};
+use super::remarks::remarks;
 use super::states::{StateChange, state_changes};
 use super::why::{Order, Why};
 use crate::base::history::OperationId;
+use crate::base::property::Property;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::base::workloads::{answer_words, command_words};
@@ -14,7 +16,7 @@ use crate::engine::trace::arrows::{DrawnArrow, arrows};
 use crate::engine::trace::{HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
 use crate::output::artifact::{HistoryKind, HistoryRecord};
 use crate::output::cut_links::{CutPeriod, cut_periods};
-use crate::output::explanation::{Explanation, line_with_names, omission, subjects_of};
+use crate::output::explanation::{Explanation, line_with_names, subjects_of};
 use crate::scenarios::Scenario;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
@@ -30,6 +32,9 @@ pub(super) struct PageData {
     pub(super) version: &'static str,
     pub(super) scenario: String,
     pub(super) claim: String,
+    /// Sentences that follow the claim. Left out if there are none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(super) remarks: Vec<String>,
     /// As text, since a number in JavaScript cannot represent every seed.
     pub(super) seed: String,
     pub(super) fingerprint: Fingerprint,
@@ -117,6 +122,8 @@ pub(super) struct Band {
     node: u64,
     from: u64,
     until: u64,
+    /// Whether it outlasts the run. A period that the last step ends also has the run's end as `until`.
+    is_open: bool,
     role: &'static str,
     term: u64,
     line: usize,
@@ -128,6 +135,8 @@ pub(super) struct Absence {
     node: u64,
     from: u64,
     until: u64,
+    /// Whether it outlasts the run.
+    is_open: bool,
     paused: bool,
     line: usize,
 }
@@ -182,6 +191,7 @@ impl PageData {
                 (None, Some(node)) => builder.described(line, node),
             }
         }
+        builder.end_with(report);
         let (word, rest) = headline(report);
         let failed = matches!(report.verdict, Verdict::Violation | Verdict::Expectation);
         let last_step = report.violation.as_ref().map_or(u64::MAX, |found| found.step);
@@ -210,8 +220,8 @@ impl PageData {
             schema_version: SCHEMA_VERSION,
             version: VERSION,
             scenario: report.scenario.clone(),
-            claim: omission(recording)
-                .map_or_else(|| scenario.claim.clone(), |note| format!("{} {note}", scenario.claim)),
+            claim: scenario.claim.clone(),
+            remarks: remarks(scenario, recording, &operations),
             seed: report.seed.to_string(),
             fingerprint: Fingerprint(report.fingerprint),
             verdict: report.verdict,
@@ -422,6 +432,14 @@ impl PageDataBuilder {
         self.line(traced, Kind::Client);
     }
 
+    /// The death of a process ends the run before a line can record it.
+    fn end_with(&mut self, report: &RunReport) {
+        let panic = report.violation.as_ref().filter(|found| found.property == Property::NoPanic);
+        if let Some(node) = panic.and_then(|found| found.node) {
+            self.end_band(node, self.end);
+        }
+    }
+
     fn call(&mut self, client: u32, node: NodeId, what: &'static str) -> Kind {
         self.calls.push(Call { client, node: node.get(), what, line: self.lines.len() });
         Kind::Client
@@ -434,6 +452,7 @@ impl PageDataBuilder {
             node: node.get(),
             from: at.0,
             until: self.end.0,
+            is_open: true,
             role: role.name(),
             term,
             line: self.lines.len(),
@@ -443,18 +462,20 @@ impl PageDataBuilder {
     fn end_band(&mut self, node: NodeId, at: Time) {
         if let Some(band) = self.current_band.remove(&node.get()) {
             self.bands[band].until = at.0;
+            self.bands[band].is_open = false;
         }
     }
 
     fn start_absence(&mut self, node: NodeId, at: Time, paused: bool) {
         self.current_absence.insert(node.get(), self.absences.len());
         let (from, until, line) = (at.0, self.end.0, self.lines.len());
-        self.absences.push(Absence { node: node.get(), from, until, paused, line });
+        self.absences.push(Absence { node: node.get(), from, until, is_open: true, paused, line });
     }
 
     fn end_absence(&mut self, node: NodeId, at: Time) {
         if let Some(absence) = self.current_absence.remove(&node.get()) {
             self.absences[absence].until = at.0;
+            self.absences[absence].is_open = false;
         }
     }
 

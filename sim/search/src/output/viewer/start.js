@@ -6,28 +6,52 @@ let isSequenceWhole = false;
 function showSequence() {
   const isShown = state.why && run.is_of_server === true;
   document.body.classList.toggle("in-sequence", isShown);
-  byId("sequence").hidden = byId("to-timeline").hidden = !isShown;
-  if (!isShown) return;
+  byId("sequence").hidden = !isShown;
+  showViewButtons();
+  // The diagram shows its rows whatever the search.
+  if (isShown && enlarged === "" && state.search !== "") return searchFor("");
+  if (!isShown || enlarged !== "") return;
   state.shown = [...new Set(drawSequence(run, run.why, isSequenceWhole))].sort((a, b) => a - b);
   markChosenRow();
+}
+
+// Each button leads to its view from any other.
+function showViewButtons() {
+  byId("to-timeline").hidden = byId("sequence").hidden && enlarged === "";
+  byId("show-why").setAttribute("aria-pressed", String(state.why && enlarged === ""));
 }
 
 function markChosenRow() {
   for (const row of byId("hops").children) row.classList.toggle("chosen", Number(row.dataset.line) === state.selected);
 }
 
-// The panel that fills the page: "output", "plots", or "" for none.
+// The one of `PANELS` that fills the page, or "" for none.
+const PANELS = ["output", "plots"];
+let enlarged = "";
 function enlarge(panel) {
-  document.body.dataset.large = panel;
-  for (const id of ["output", "plots"]) byId("show-" + id).setAttribute("aria-pressed", String(id === panel));
+  document.body.dataset.large = enlarged = panel;
+  for (const id of PANELS) byId("show-" + id).setAttribute("aria-pressed", String(id === panel));
   byId("output").hidden = panel !== "output";
-  if (panel === "output") drawOutput(run, byId("search").value);
+  showViewButtons();
+  if (panel === "output") drawOutput(run);
+  updateAddress();
+}
+
+// The diagram has only a few of the events, and the plots have none, so a search goes on to the timeline.
+function followSearch() {
+  if (enlarged === "output") drawOutput(run);
+  else if (state.search === "") showSequence();
+  else {
+    enlarge("");
+    if (!byId("sequence").hidden) switchView(false);
+  }
 }
 
 function showOnTimeline(line) {
   enlarge("");
-  showFragment("t=" + (atLine(line) / 1e9).toFixed(9));
-  select(line);
+  switchView(false);
+  if (!lineMatches(line)) searchFor("");
+  showLine(line);
 }
 
 const onRow = (handle) => (event) => {
@@ -38,10 +62,11 @@ const onRow = (handle) => (event) => {
 document.addEventListener("whychange", showSequence);
 document.addEventListener("cursorchange", () => {
   markChosenRow();
-  if (!byId("sequence").hidden) document.querySelector(".hop.chosen")?.scrollIntoView({ block: "nearest" });
+  document.querySelector(".hop.chosen")?.scrollIntoView({ block: "nearest" });
+  updateAddress();
 });
 new ResizeObserver(showSequence).observe(byId("sequence"));
-byId("to-timeline").addEventListener("click", () => setWhy(false));
+byId("to-timeline").addEventListener("click", () => switchView(false));
 byId("hops").addEventListener("click", onRow(select));
 byId("hops").addEventListener("dblclick", onRow(showOnTimeline));
 byId("more-rows").addEventListener("click", () => {
@@ -49,10 +74,11 @@ byId("more-rows").addEventListener("click", () => {
   showSequence();
 });
 
-for (const id of ["output", "plots"])
-  byId("show-" + id).addEventListener("click", () => enlarge(document.body.dataset.large === id ? "" : id));
+for (const id of PANELS) byId("show-" + id).addEventListener("click", () => enlarge(enlarged === id ? "" : id));
 for (const id of ["show-why", "to-timeline"]) byId(id).addEventListener("click", () => enlarge(""));
-byId("search").addEventListener("input", () => enlarge(document.body.dataset.large ?? ""));
+document.addEventListener("searchchange", followSearch);
+// This captures the keys before they move the cursor of the hidden list.
+document.addEventListener("keydown", (event) => enlarged === "output" && event.target !== search && scrollOutput(event), true);
 byId("output").addEventListener("dblclick", onRow(showOnTimeline));
 
 // The plots show the whole run, so only a new size or new colours change them.
@@ -67,18 +93,37 @@ byId("plots").addEventListener("click", ({ offsetX, target }) =>
   showOnTimeline(lineAt(plottedTime(run, offsetX, target.clientWidth))),
 );
 
+// In a low window the page scrolls, but the list ends at the window's edge, so that its last lines can be seen.
+const placeList = new ResizeObserver(() =>
+  document.body.style.setProperty("--above-list", byId("side").parentElement.offsetTop + "px"),
+);
+for (const part of document.querySelectorAll("header, nav, #cycle")) placeList.observe(part);
+
+const writeAddress = () => history.replaceState(null, "", "#" + [fragment(), enlarged].filter(Boolean).join("&"));
+document.addEventListener("click", writeAddress);
+
+// Browsers limit how often the address may change, and a key that is held down would exceed that.
+let addressTimer = 0;
+function updateAddress() {
+  clearTimeout(addressTimer);
+  addressTimer = setTimeout(writeAddress, 300);
+}
+
+function showPanelOfAddress() {
+  const fields = new URLSearchParams(location.hash.slice(1));
+  enlarge(PANELS.find((id) => fields.has(id) && !byId("show-" + id).hidden) ?? "");
+}
+
 showRun(JSON.parse(byId("run").textContent), location.hash.slice(1));
+drawOrigin(run.origin);
 drawCycle(run);
 byId("plots").hidden = isHistory() || !run.operations.some((operation) => operation.outcome !== null);
 byId("show-plots").hidden = byId("plots").hidden;
 byId("show-output").hidden = outputByNode(run).size === 0;
 document.body.classList.toggle("of-history", isHistory());
 document.title = isHistory() ? run.scenario : `${run.scenario} · seed ${run.seed}`;
-window.addEventListener("hashchange", () => showFragment(location.hash.slice(1)));
-
-// Browsers limit how often the address may change, and a key that is held down would exceed that.
-let addressTimer = 0;
-document.addEventListener("cursorchange", () => {
-  clearTimeout(addressTimer);
-  addressTimer = setTimeout(() => history.replaceState(null, "", "#" + fragment()), 300);
+showPanelOfAddress();
+window.addEventListener("hashchange", () => {
+  showFragment(location.hash.slice(1));
+  showPanelOfAddress();
 });

@@ -27,7 +27,7 @@ fn shown_by(simulator: &Simulator, text: &str) -> (RunReport, Recording, String)
     let scenario = parse("test.json", text).unwrap();
     let (report, recording) = simulator.run_recorded(&scenario, 7);
     assert_eq!(simulator.run(&scenario, 7), report);
-    let page = page(&scenario, &report, &recording);
+    let page = page(&scenario, &report, &recording, Origin::default());
     (report, recording, page)
 }
 
@@ -211,6 +211,7 @@ fn the_data_has_the_documented_fields() {
           "absences": [
             {
               "from": 0,
+              "is_open": true,
               "line": 0,
               "node": 0,
               "paused": false,
@@ -233,6 +234,7 @@ fn the_data_has_the_documented_fields() {
           "bands": [
             {
               "from": 0,
+              "is_open": false,
               "line": 0,
               "node": 0,
               "role": "follower",
@@ -317,6 +319,10 @@ fn the_data_has_the_documented_fields() {
             }
           ],
           "orders": [],
+          "origin": {
+            "commands": [],
+            "sweep": null
+          },
           "processes": null,
           "progress": [
             {

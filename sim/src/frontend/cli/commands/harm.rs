@@ -1,6 +1,6 @@
 //! `seaworthy harm`: follows a broken rule to a wrong answer, lost data or a standstill.
 
-use super::run::write_page;
+use super::run_page::{RunPage, program_of_pages};
 use super::shrink::{
     ShrunkRun, next_commands, save_in, shrink_within, without_needless_bugs, without_result, write_result,
 };
@@ -173,7 +173,8 @@ fn write_harm(
     let file = arguments.output.clone().or_else(|| save_in(&arguments.failure.out, &shrunk.scenario));
     let file = file.as_deref().map(Path::to_string_lossy);
     let run = ShrunkRun::of(by_harms, shrunk);
-    write_page(arguments.html.as_deref(), &shrunk.scenario, &run.report, &run.recording)?;
+    RunPage { argument: file.as_deref(), ..RunPage::new(&shrunk.scenario, &run.report, &run.recording) }
+        .write_for(&format!("{} --harms-only", program_of_pages()), arguments.html.as_deref())?;
     let is_unrelated = !object.rules.contains(&object.rule);
     if arguments.format == HumanOrJson::Json {
         let failed = run.as_failure();

@@ -1,8 +1,8 @@
 //! `seaworthy merge`: joins the results of the shards of a sweep.
 
+use super::run_page::{RunPage, program_of_pages};
 use super::sweep::PROGRESS_FOLDER;
 use super::{programs, sweep_pages};
-use crate::base::program::program;
 use crate::base::short_text::printable;
 use crate::frontend::cli::arguments::MergeArguments;
 use crate::frontend::cli::formats::failure::warn_of_known;
@@ -14,7 +14,6 @@ use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, report_error};
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::artifact::{self, RESULT, SCENARIO};
-use crate::output::viewer;
 use crate::search::sweep::{
     self, Failure, Plan, ShardResult, Source, Summary, catch_panic, compare_with_controls,
 };
@@ -100,31 +99,33 @@ fn write_pages(
 ) -> Result<(), Error> {
     let has_system = plan.system == simulator.system().name_with_unchecked();
     let of_shards = summary.checks.as_ref().filter(|_| !has_system);
-    let program = of_shards.map_or(program(), |checks| checks.program.as_str());
+    let program = of_shards.map_or(program_of_pages(), |checks| checks.program.as_str());
     let causes = summary.causes();
     let page = SweepPage { system: &plan.system, version: &plan.version, program, summary, causes: &causes };
-    let timeline = |cause: usize| {
+    let timeline = |cause: usize, sweep: String| {
         let may_run = has_system && !interrupted.load(Ordering::SeqCst);
-        may_run.then(|| repeated(simulator, &summary.failures[causes[cause].failures[0]]))?
+        may_run.then(|| repeated(simulator, &summary.failures[causes[cause].failures[0]], sweep))?
     };
     sweep_pages::write(path, &page, &timeline).map(note)
 }
 
 /// The page of a failing run; `None` if its scenario is missing here, or gives another run.
-fn repeated(simulator: &Simulator, failure: &Failure) -> Option<String> {
+fn repeated(simulator: &Simulator, failure: &Failure, sweep: String) -> Option<String> {
     let (system, seed, fingerprint) = (simulator.system(), failure.seed, failure.fingerprint?);
     let saved = failure.artifact.as_ref().and_then(|folder| artifact::read(folder, system).ok());
+    let folder = failure.artifact.as_deref().filter(|_| saved.is_some());
+    // Standard input had the scenario only on the machine of the shard.
+    let argument = Some(&*failure.argument).filter(|_| !failure.is_of_standard_input());
     let scenario = match saved {
         Some(saved) => saved.scenario,
-        // Standard input had the scenario only on the machine of the shard.
-        None if failure.argument.split('#').next() == Some("-") => return None,
-        None => Source::find(&failure.argument, system).ok()?.scenario(seed).into_owned(),
+        None => Source::find(argument?, system).ok()?.scenario(seed).into_owned(),
     };
     let run = || simulator.execute(RunRequest::new(&scenario, seed).recorded_within(WHOLE_HISTORY));
     let (report, mut recording) = catch_panic(run).ok()?;
     (report.fingerprint == fingerprint.0 && report.fails()).then(|| {
         compare_with_controls(simulator, &scenario, &report, &mut recording);
-        viewer::page(&scenario, &report, &recording)
+        RunPage { saved: folder, argument, ..RunPage::new(&scenario, &report, &recording) }
+            .text(program_of_pages(), Some(sweep))
     })
 }
 

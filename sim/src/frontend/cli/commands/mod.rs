@@ -4,6 +4,7 @@ mod run;
 mod sweep;
 mod merge;
 mod sweep_pages;
+pub(super) mod run_page;
 #[cfg_attr(not(feature = "process"), path = "../without_programs/program_commands.rs")]
 mod programs;
 mod bugs;

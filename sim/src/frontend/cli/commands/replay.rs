@@ -2,7 +2,8 @@
 
 use super::replay_similar::{Likeness, SimilarRuns};
 use super::replayed_run::{ReplayedRun, compare_versions, panicked, record, show};
-use super::run::{sources_to_run, write_page};
+use super::run::sources_to_run;
+use super::run_page::{RunPage, lasting_argument};
 use crate::base::program::program;
 use crate::base::property::Property;
 use crate::base::safe_text::path_argument;
@@ -108,7 +109,7 @@ fn by_seed(
     if arguments.format == HumanOrJson::Json {
         RunObject::new(&run.report, run.explanation(), None).print(output)?;
     }
-    run.write_page()?;
+    run.write_page(None, lasting_argument(source))?;
     output.flush()?;
     note_single_run(source, &run.report);
     Ok(Exit::from(&run.report))
@@ -179,8 +180,8 @@ fn by_artifact(
     if awaits_comparison {
         difference = first_difference(&artifact, arguments, &run)?;
     }
+    let dir = pack.filter(|pack| pack.folder == dir).map_or(dir, |pack| Path::new(&pack.argument));
     if arguments.format == HumanOrJson::Json {
-        let dir = pack.filter(|pack| pack.folder == dir).map_or(dir, |pack| Path::new(&pack.argument));
         let mut object = RunObject::new(&run.report, run.explanation(), Some(dir));
         object.similar_runs = similar.map(|similar| serde_json::json!(similar));
         object.replay = Some(outcome_name(outcome));
@@ -192,7 +193,7 @@ fn by_artifact(
     }
     output.flush()?;
     warn_of_changes();
-    run.write_page()?;
+    run.write_page(Some(dir), None)?;
     Ok(Exit::from(&run.report))
 }
 
@@ -274,12 +275,13 @@ fn show_similar(
         output.line(format_args!(
             "{BAD}same {what}{BAD:#}, found in {tried}: the saved run no longer shows it"
         ))?;
-        if let Some(folder) = folder {
+        if let Some(folder) = &folder {
             output.line(format_args!("Replay:  {} replay {}", program(), path_argument(folder)))?;
         }
     }
     output.flush()?;
-    write_page(arguments.trace.html.as_deref(), scenario, &report, &recording)?;
+    RunPage { saved: folder.as_deref(), ..RunPage::new(scenario, &report, &recording) }
+        .write(arguments.trace.html.as_deref())?;
     Ok(Exit::Failed)
 }
 

@@ -1,7 +1,8 @@
 //! `seaworthy replay` for the input of a fuzz target.
 
 use super::replayed_run::{panicked, show};
-use super::run::{recording_limit, write_page};
+use super::run::recording_limit;
+use super::run_page::RunPage;
 use crate::engine::report::Verdict;
 use crate::frontend::cli::arguments::{HumanOrJson, ReplayArguments};
 use crate::frontend::cli::formats::failure;
@@ -51,7 +52,8 @@ pub(crate) fn replay(
         }
     };
     show(arguments, None, (&report, &recording), output)?;
-    write_page(arguments.trace.html.as_deref(), &run.scenario, &report, &recording)?;
+    RunPage { saved: Some(path), ..RunPage::new(&run.scenario, &report, &recording) }
+        .write(arguments.trace.html.as_deref())?;
     let mut folder = None;
     if report.verdict == Verdict::Violation {
         let output = if is_json { &mut Output::stderr() } else { &mut *output };

@@ -1,6 +1,7 @@
 //! Repeats and prints a run for `replay`, whatever has named it.
 
-use super::run::{print_trace, recording_limit, warn_of_missing_page, write_page};
+use super::run::{print_trace, recording_limit, warn_of_missing_page};
+use super::run_page::RunPage;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::Recording;
 use crate::engine::world::Options;
@@ -15,6 +16,7 @@ use crate::scenarios::model::Expectation;
 use crate::search::sweep::{Failure, Outcome, Panic, Source, catch_panic, compare_with_controls};
 use crate::simulator::{RunRequest, Simulator};
 use std::ops::ControlFlow;
+use std::path::Path;
 
 /// A run that `replay` has made.
 pub(super) struct ReplayedRun<'a> {
@@ -105,14 +107,15 @@ impl<'a> ReplayedRun<'a> {
         explanation_text(&self.report, self.recording.as_ref()?)
     }
 
-    /// Writes the HTML page, if `--html` is given.
-    pub(super) fn write_page(&self) -> Result<(), Error> {
+    /// Writes the HTML page, if `--html` is given. See [`RunPage`] for the arguments.
+    pub(super) fn write_page(&self, saved: Option<&Path>, argument: Option<&str>) -> Result<(), Error> {
         let trace = &self.arguments.trace;
         let Some(recording) = &self.recording else {
             warn_of_missing_page(trace);
             return Ok(());
         };
-        write_page(trace.html.as_deref(), self.scenario, &self.report, recording)
+        RunPage { scenario: self.scenario, report: &self.report, recording, saved, argument }
+            .write(trace.html.as_deref())
     }
 
     fn shows_recording(&self) -> bool {

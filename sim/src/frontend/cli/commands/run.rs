@@ -1,8 +1,8 @@
 //! `seaworthy run`: one run per scenario.
 
+use super::run_page::{RunPage, lasting_argument};
 use crate::base::interruption::{has_ended_a_run, sparing_runs};
 use crate::base::time::Time;
-use crate::engine::report::RunReport;
 use crate::engine::trace::{Recording, RecordingLimit, TraceLine};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
 use crate::frontend::cli::formats::failure::{
@@ -10,17 +10,14 @@ use crate::frontend::cli::formats::failure::{
 };
 use crate::frontend::cli::formats::kept_tests::note_single_run;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
-use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::artifact::long_runs::{WHOLE_HISTORY, WHOLE_TRACE, for_each_line, is_long};
-use crate::output::viewer;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{Batch, ExaminedRun, Outcome, Seeds, Source, Summary, run_seed};
 use crate::simulator::{RunRequest, Simulator};
-use std::path::Path;
 use std::sync::atomic::Ordering;
 use std::time::Instant;
 
@@ -150,12 +147,7 @@ fn run_one(
     save(&mut run, &arguments.outcome.out);
     summary.count(position, seed, &run.outcome);
     report_with_controls(&mut run, arguments, SingleRun { is_traced, wall }, output)?;
-    match (&run.outcome, whole.as_ref().or(run.recording.as_ref())) {
-        (Outcome::Finished(report), Some(recording)) => {
-            write_page(arguments.trace.html.as_deref(), &source.scenario(seed), report, recording)?;
-        }
-        _ => warn_of_missing_page(&arguments.trace),
-    }
+    write_page(&run, whole.as_ref().or(run.recording.as_ref()), &arguments.trace)?;
     if let Outcome::Finished(report) = &run.outcome {
         output.flush()?;
         note_single_run(source, report);
@@ -221,16 +213,17 @@ pub(crate) fn recording_limit(arguments: &TraceArguments) -> RecordingLimit {
 }
 
 /// Writes the HTML page of a run, if `--html` is given.
-pub(crate) fn write_page(
-    path: Option<&Path>,
-    scenario: &Scenario,
-    report: &RunReport,
-    recording: &Recording,
+fn write_page(
+    run: &ExaminedRun<'_>,
+    recording: Option<&Recording>,
+    trace: &TraceArguments,
 ) -> Result<(), Error> {
-    let Some(path) = path else { return Ok(()) };
-    OutputKind::Page.write(path, &viewer::page(scenario, report, recording))?;
-    note(format_args!("wrote {}; open it in a browser", path.display()));
-    Ok(())
+    let (Outcome::Finished(report), Some(recording)) = (&run.outcome, recording) else {
+        warn_of_missing_page(trace);
+        return Ok(());
+    };
+    let (scenario, argument) = (&run.source.scenario(run.seed), lasting_argument(run.source));
+    RunPage { scenario, report, recording, saved: run.folder(), argument }.write(trace.html.as_deref())
 }
 
 pub(super) fn warn_of_missing_page(arguments: &TraceArguments) {

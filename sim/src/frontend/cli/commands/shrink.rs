@@ -1,6 +1,6 @@
 //! `seaworthy shrink`: finds a small scenario that still fails in the same way.
 
-use super::run::write_page;
+use super::run_page::RunPage;
 use crate::base::catch_panic::catch_panic;
 use crate::base::interruption::sparing_runs;
 use crate::base::program::program;
@@ -195,7 +195,8 @@ fn write(
             run.print_report(stderr)?;
         }
         stderr.flush()?;
-        write_page(arguments.html.as_deref(), scenario, &run.report, &run.recording)?;
+        RunPage { argument: file.as_deref(), ..RunPage::new(scenario, &run.report, &run.recording) }
+            .write(arguments.html.as_deref())?;
     } else {
         stderr.line(summary(shrunk))?;
         stderr.line(format_args!(

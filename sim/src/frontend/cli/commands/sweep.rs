@@ -10,8 +10,8 @@ mod further_processes;
 #[cfg_attr(not(feature = "process"), path = "../without_programs/observation.rs")]
 mod observation;
 
+use super::run_page::program_of_pages;
 use super::{programs, sweep_pages};
-use crate::base::program::program;
 use crate::engine::report::VERSION;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::failure::{complete, print};
@@ -21,11 +21,9 @@ use crate::frontend::cli::formats::sweep_page::SweepPage;
 use crate::frontend::cli::formats::{cpu_time_output, not_tested_output};
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
-use crate::output::viewer;
 use crate::search::generators::EACH_EXCHANGE;
 use crate::search::sweep::{
-    Batch, ExaminedRun, Mix, Outcome, Plan, PlannedRuns, ScenarioFigures, Source, Summary, bundled_sources,
-    find_sources, runs,
+    Batch, Mix, Plan, PlannedRuns, ScenarioFigures, Source, Summary, bundled_sources, find_sources, runs,
 };
 use crate::simulator::Simulator;
 use counted_runs::CountedRuns;
@@ -116,6 +114,7 @@ pub(crate) fn sweep(
     // Shards only merge if their plans are equal, so a resumed one states its first time limit.
     let time_limit = budget.time_limit.or(arguments.time_limit.filter(|_| !counted.is_complete(arguments)));
     counted.summary.scenarios_beyond_runs = scenarios_beyond_runs;
+    counted.summary.reached_max_failures = arguments.max_failures.get() <= counted.failed;
     if arguments.time_limit.is_some() && is_endless {
         counted.summary.planned = planned_of_endless_sweep(&counted.summary, &batches);
     }
@@ -175,15 +174,14 @@ fn report(
     let page = SweepPage {
         system: &system,
         version: VERSION,
-        program: program(),
+        program: program_of_pages(),
         summary: &summary,
         causes: &causes,
     };
     // The result is printed even if the page cannot be written.
-    let written = arguments
-        .html
-        .as_ref()
-        .map(|path| sweep_pages::write(path, &page, &|cause| timeline(explaining[cause]?)));
+    let written = arguments.html.as_ref().map(|path| {
+        sweep_pages::write(path, &page, &|cause, sweep| sweep_pages::timeline(explaining[cause]?, sweep))
+    });
     let lcov = arguments.lcov.as_ref().map(|path| programs::write_lcov(path, &summary));
     match arguments.shard {
         Some(shard) => reporter.shard(output, plan, shard, summary)?,
@@ -192,12 +190,6 @@ fn report(
     output.flush()?;
     written.into_iter().chain(lcov).try_for_each(|line| line.map(note))?;
     Ok(exit)
-}
-
-/// The page of a run; `None` if it was not recorded.
-fn timeline(run: &ExaminedRun<'_>) -> Option<String> {
-    let Outcome::Finished(report) = &run.outcome else { return None };
-    Some(viewer::page(&run.source.scenario(run.seed), report, run.recording.as_ref()?))
 }
 
 /// The scenarios and seeds of all shards. Reads all scenarios, so that a mistake is reported before the first run.

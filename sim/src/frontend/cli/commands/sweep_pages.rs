@@ -1,9 +1,11 @@
 //! The files of `sweep --html` and `merge --html`: `NAME.html`, and `NAME-causes/1.html` and so on beside it. The links between them
 //! are relative, so that they can be moved together.
 
+use super::run_page::{RunPage, lasting_argument, program_of_pages};
 use crate::frontend::cli::Error;
-use crate::frontend::cli::formats::sweep_page::{CAUSES_MAX, Link, SweepPage};
+use crate::frontend::cli::formats::sweep_page::{CAUSES_MAX, Link, SweepPage, address_of_cause};
 use crate::frontend::cli::output_file::{OutputFile, OutputKind, cannot_write, is_stream};
+use crate::search::sweep::{ExaminedRun, Outcome};
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf, absolute};
@@ -32,23 +34,31 @@ pub(super) fn check(path: &Path, inputs: &[String], out: Option<&Path>) -> Resul
     }
 }
 
-/// Writes all pages, and returns the line that says so. `timeline` gives the page of the run that explains the cause at a position.
-/// Without one, the cause gets a page with its report.
-pub(super) fn write(
-    path: &Path,
-    page: &SweepPage<'_>,
-    timeline: &dyn Fn(usize) -> Option<String>,
-) -> Result<String, Error> {
-    let links = folder_of(path).map_or(Ok(Vec::new()), |folder| write_causes(&folder, page, timeline));
+/// Gives the page of the run that explains the cause at a position, with a link to the given address.
+type Timeline<'a> = &'a dyn Fn(usize, String) -> Option<String>;
+
+/// Writes all pages, and returns the line that says so. A cause without a timeline gets a page with its report.
+pub(super) fn write(path: &Path, page: &SweepPage<'_>, timeline: Timeline<'_>) -> Result<String, Error> {
+    let links = folder_of(path).map_or(Ok(Vec::new()), |folder| write_causes(path, &folder, page, timeline));
     OutputKind::Page.write(path, &page.text(links.as_deref().unwrap_or_default()))?;
     links.map(|_| format!("wrote {}; open it in a browser", path.display()))
 }
 
+/// The page of a run of this process; `None` if the run was not recorded.
+pub(super) fn timeline(run: &ExaminedRun<'_>, sweep: String) -> Option<String> {
+    let Outcome::Finished(report) = &run.outcome else { return None };
+    let (scenario, recording) = (&run.source.scenario(run.seed), run.recording.as_ref()?);
+    let page =
+        RunPage { scenario, report, recording, saved: run.folder(), argument: lasting_argument(run.source) };
+    Some(page.text(program_of_pages(), Some(sweep)))
+}
+
 /// Replaces the pages of an earlier sweep.
 fn write_causes(
+    path: &Path,
     folder: &Path,
     page: &SweepPage<'_>,
-    timeline: &dyn Fn(usize) -> Option<String>,
+    timeline: Timeline<'_>,
 ) -> Result<Vec<Link>, Error> {
     let count = page.causes.len().min(CAUSES_MAX);
     for old in (count..CAUSES_MAX).map(|cause| folder.join(name_of(cause))).filter(|old| old.exists()) {
@@ -62,9 +72,10 @@ fn write_causes(
         fs::create_dir_all(folder).map_err(|error| cannot_write(folder, &error))?;
     }
     let write_cause = |cause| {
-        let timeline = timeline(cause);
+        let sweep = address_of_cause(path.file_name().unwrap_or_default(), cause);
+        let timeline = timeline(cause, sweep.clone());
         let link = Link::new(folder.file_name().unwrap_or_default(), &name_of(cause), timeline.is_some());
-        let text = timeline.unwrap_or_else(|| page.text_of_cause(cause));
+        let text = timeline.unwrap_or_else(|| page.text_of_cause(cause, &sweep));
         OutputKind::Page.write(&folder.join(name_of(cause)), &text).map(|()| link)
     };
     (0..count).map(write_cause).collect()

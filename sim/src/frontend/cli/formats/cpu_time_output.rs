@@ -16,7 +16,7 @@ pub(crate) fn print_as_note(seconds: &CpuSeconds) {
 }
 
 /// Each as its title, and the parts between which a line may break.
-fn rows(seconds: &CpuSeconds) -> Vec<(String, Vec<String>)> {
+pub(super) fn rows(seconds: &CpuSeconds) -> Vec<(String, Vec<String>)> {
     let total: f64 = seconds.values().sum();
     let share = |(part, own): (&CpuPart, &f64)| format!("{} {:.0}%,", words(*part).0, 100.0 * own / total);
     let mut shares = Vec::from_iter(seconds.iter().filter(|(_, own)| 0.0 < **own).map(share));

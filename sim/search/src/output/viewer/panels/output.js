@@ -1,9 +1,11 @@
 // What each node has printed, side by side, between its crashes and starts.
 
-/* global byId, element, seconds */
+/* global byId, element, lineMatches, seconds */
 
 // A browser takes seconds to lay out more lines.
 const OUTPUT_LINES_MAX = 5000;
+// In pixels.
+const OUTPUT_ROW = 18;
 
 /**
  * The positions of the lines of each node; empty if no node has printed any.
@@ -23,11 +25,11 @@ function outputByNode({ lines, client_lines }) {
 }
 
 /**
+ * Shows the lines that match the search.
  * @param {import("./shared").Run} run
- * @param {string} search Only lines with this text are shown.
  */
 // eslint-disable-next-line no-unused-vars -- the page has all its scripts in one scope
-function drawOutput(run, search) {
+function drawOutput(run) {
   const row = (/** @type {number} */ line) => {
     const [at, , , kind, text] = run.lines[line],
       made = element("p", "of-" + kind, element("time", "", seconds(at)), element("span", "", text));
@@ -37,12 +39,33 @@ function drawOutput(run, search) {
   const columns = [...outputByNode(run)]
     .sort(([one], [other]) => one - other)
     .map(([node, all]) => {
-      const lines = all.filter((line) => run.lines[line][4].toLowerCase().includes(search.toLowerCase())),
+      const lines = all.filter(lineMatches),
         shown = lines.slice(-OUTPUT_LINES_MAX),
         count = `${shown.length < lines.length ? "the last " : ""}${shown.length} of ${all.length} lines`;
       const name = run.services ? `${run.services[node - 1]} ` : `n${node} `;
-      return element("div", "", element("h2", "", name, element("small", "", count)), ...shown.map(row));
+      const column = element("div", "", element("h2", "", name, element("small", "", count)), ...shown.map(row));
+      column.tabIndex = 0;
+      return column;
     });
   byId("output").replaceChildren(...columns);
   for (const column of columns) column.scrollTop = column.scrollHeight;
+}
+
+/**
+ * Lets a key scroll the column that has the focus, or else all of them.
+ * @param {KeyboardEvent} event
+ */
+// eslint-disable-next-line no-unused-vars -- the page has all its scripts in one scope
+function scrollOutput(event) {
+  const all = [...byId("output").children],
+    focused = all.filter((column) => column === event.target);
+  for (const column of focused.length === 0 ? all : focused) {
+    const [row, page, whole] = [OUTPUT_ROW, column.clientHeight * 0.85, column.scrollHeight];
+    /** @type {Record<string, number | undefined>} */
+    const distances = { ArrowUp: -row, k: -row, ArrowDown: row, j: row, PageUp: -page, PageDown: page, Home: -whole, End: whole };
+    const distance = distances[event.key];
+    if (distance === undefined) return;
+    column.scrollTop += distance;
+    event.preventDefault();
+  }
 }

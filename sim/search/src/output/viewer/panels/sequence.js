@@ -1,7 +1,7 @@
 // The sequence diagram of a server's failure. Time runs down, one row per event, because the events are microseconds
 // or seconds apart. It is made of elements, so that its texts wrap and can be copied.
 
-/* global byId, element, isNodeLane, lengthText, seconds, sequenceRows */
+/* global byId, element, isNodeLane, lengthText, paragraphs, prose, seconds, sequenceRows, statement */
 /** @typedef {import("./shared").Row} SequenceRow */
 /** @typedef {import("./shared").Span} Span */
 
@@ -9,8 +9,6 @@
 const LANE_WIDTH_MAX = 104,
   LANE_WIDTH_MIN = 36,
   LANE_MARGIN = 24;
-// The part of the width that the lanes may take.
-const LANES_SHARE = 0.42;
 const VALUE_COLOURS = 3;
 // The styles of spans, each with its words in the key.
 const SPAN_WORDS = { unsynced: "not synced", down: "down", paused: "paused", cut: "links cut", open: "operation" };
@@ -26,9 +24,9 @@ function drawSequence(run, why, isWhole) {
   const { rows, spans } = sequenceRows(run, why),
     diagram = byId("diagram"),
     ends = run.lines.filter(([, , , kind]) => kind === "end").map(([, , , , text]) => text);
-  byId("lead").textContent = why.lead.join(" ");
-  byId("circumstances").textContent = why.notes.join(run.services ? "\n" : " ");
-  byId("ends").replaceChildren(...ends.map((text) => element("li", "", text)));
+  byId("lead").replaceChildren(...statement(why.lead.join(" ")));
+  byId("circumstances").replaceChildren(...paragraphs(why.notes));
+  byId("ends").replaceChildren(...ends.map((text) => element("li", "", ...prose(text))));
   const drawn = fillDiagram(rows, spans, run.services);
   let excess = diagram.scrollHeight - diagram.clientHeight;
   const kept = new Set(rows);
@@ -66,10 +64,12 @@ function fillDiagram(rows, spans, services) {
   const diagram = byId("diagram"),
     lanes = lanesOfRows(rows),
     values = [...new Set(rows.flatMap((row) => row.value ?? []))];
-  const share = (diagram.clientWidth * LANES_SHARE) / Math.max(1, lanes.length),
+  const room = diagram.clientWidth * Number(getComputedStyle(diagram).getPropertyValue("--lanes-share")),
+    share = room / Math.max(1, lanes.length),
     width = Math.round(Math.min(Math.max(share, LANE_WIDTH_MIN), LANE_WIDTH_MAX));
   const x = (/** @type {string} */ lane) => LANE_MARGIN + (lanes.indexOf(lane) + 0.5) * width;
   diagram.style.setProperty("--lanes", `${Math.max(lanes.length, 1) * width + 2 * LANE_MARGIN}px`);
+  diagram.style.setProperty("--lane-width", `${width}px`);
   byId("lane-names").replaceChildren(
     ...lanes.map((lane) => placed(lane.endsWith(" disk") ? "host of-disk" : "host", x(lane), name(lane))),
   );
@@ -79,7 +79,8 @@ function fillDiagram(rows, spans, services) {
     drawing.append(...shapesOfRow(row, x));
     drawing.classList.toggle("cut", styleAt(spans, null, row.line + 0.5) === "cut");
     const time = element("time", "", seconds(row.at), element("small", "", gap));
-    const made = element("div", `hop is-${row.shape}`, time, drawing, element("p", "", row.text));
+    const text = element("p", "", ...(row.shape === "print" ? [row.text] : statement(row.text)));
+    const made = element("div", `hop is-${row.shape}`, time, drawing, text);
     if (row.value !== undefined) made.classList.add(`value-${values.indexOf(row.value) % VALUE_COLOURS}`);
     made.dataset.line = String(row.line);
     return made;

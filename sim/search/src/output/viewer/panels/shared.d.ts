@@ -77,6 +77,11 @@ export interface Run {
   sources?: ({ place: string; time: string | null; text: string } | null)[];
 }
 
+export interface Origin {
+  commands: string[];
+  sweep: string | null;
+}
+
 /** A row of the sequence diagram. */
 export interface Row {
   at: number;
@@ -111,6 +116,10 @@ declare global {
   const ink: Record<string, string>;
   function byId(id: string): Box;
   function element(tag: string, className: string, ...children: (Node | string)[]): Box;
+  function prose(text: string): (Node | string)[];
+  function statement(text: string): (Node | string)[];
+  function paragraphs(texts: string[]): Box[];
+  function lineMatches(line: number): boolean;
   function firstAt(length: number, holds: (position: number) => boolean): number;
   function size(canvas: Canvas): { context: CanvasRenderingContext2D; width: number; height: number };
   function seconds(at: number): string;

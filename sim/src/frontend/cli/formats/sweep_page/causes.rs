@@ -1,7 +1,7 @@
 //! The causes of the failures, each with its runs, its commands and a link to its page.
 
 use super::SweepPage;
-use super::markup::{LINE_MAX, NAME_MAX, Text, first_within, left_out};
+use super::markup::{LINE_MAX, NAME_MAX, Prose, REPORT_MAX, Text, command, first_within, left_out};
 use crate::base::safe_text::path_argument;
 use crate::base::short_text::grouped;
 use crate::frontend::cli::formats::human_output::counted;
@@ -13,8 +13,6 @@ use std::ffi::OsStr;
 pub(crate) const CAUSES_MAX: usize = 200;
 const IDS_MAX: usize = 20;
 const BYTES_MAX: usize = 2_500_000;
-/// The most characters of a report on the page of the sweep.
-const REPORT_MAX: usize = 10_000;
 
 /// The link to the page of a cause.
 pub(crate) struct Link {
@@ -25,13 +23,21 @@ pub(crate) struct Link {
 impl Link {
     /// The link to `file` in a folder beside the page of the sweep.
     pub(crate) fn new(folder: &OsStr, file: &str, has_timeline: bool) -> Self {
-        let encoded = |byte: &u8| match byte {
-            _ if byte.is_ascii_alphanumeric() || b"-_.".contains(byte) => char::from(*byte).to_string(),
-            _ => format!("%{byte:02X}"),
-        };
-        let folder = String::from_iter(folder.as_encoded_bytes().iter().map(encoded));
-        Self { address: format!("{folder}/{file}"), has_timeline }
+        Self { address: format!("{}/{file}", percent_encoded(folder)), has_timeline }
     }
+}
+
+/// The address that leads from the page of the cause at `position` back to its place in the sweep's `file`.
+pub(crate) fn address_of_cause(file: &OsStr, position: usize) -> String {
+    format!("../{}#cause-{}", percent_encoded(file), position + 1)
+}
+
+fn percent_encoded(name: &OsStr) -> String {
+    let encoded = |byte: &u8| match byte {
+        _ if byte.is_ascii_alphanumeric() || b"-_.".contains(byte) => char::from(*byte).to_string(),
+        _ => format!("%{byte:02X}"),
+    };
+    name.as_encoded_bytes().iter().map(encoded).collect()
 }
 
 /// The section, and the number of causes in it. `numbers` has the number of runs before each failure.
@@ -48,10 +54,10 @@ pub(super) fn section(page: &SweepPage<'_>, links: &[Link], numbers: Option<&[u6
 }
 
 /// The body of the page of a cause without a timeline.
-pub(super) fn report(page: &SweepPage<'_>, position: usize) -> String {
+pub(super) fn report(page: &SweepPage<'_>, position: usize, sweep: &str) -> String {
     let failure = &page.summary.failures[page.causes[position].failures[0]];
     let steps =
-        page.summary.explanation_of(failure).map(|text| format!("<pre>{}</pre>\n", Text(text, usize::MAX)));
+        page.summary.explanation_of(failure).map(|text| format!("<pre>{}</pre>\n", Prose(text, usize::MAX)));
     let why = match failure.fingerprint {
         Some(_) => {
             "The run was not repeated here, so this page has no timeline. Use the View command to create one."
@@ -59,9 +65,9 @@ pub(super) fn report(page: &SweepPage<'_>, position: usize) -> String {
         None => "The run has no reproducible verdict, so this page has no timeline.",
     };
     format!(
-        "<h1>{}</h1>\n<p class=\"violation\">{}</p>\n<p>{}</p>\n{}{}<p class=\"faint\">{why}</p>\n",
+        "<p><a href=\"{sweep}\">Back to the sweep</a></p>\n<h1>{}</h1>\n<p class=\"violation\">{}</p>\n<p>{}</p>\n{}{}<p class=\"faint\">{why}</p>\n",
         title(page, position),
-        Text(&failure.headline(), usize::MAX),
+        Prose(&failure.headline(), usize::MAX),
         run_name(failure),
         steps.unwrap_or_default(),
         commands(page.program, failure),
@@ -97,7 +103,7 @@ fn article(page: &SweepPage<'_>, position: usize, link: Option<&Link>, numbers: 
     let report = summary.explanation_of(smallest).map_or_else(String::new, |text| {
         format!(
             "<details><summary>The steps that led to it</summary><pre>{}</pre></details>\n",
-            Text(text, REPORT_MAX)
+            Prose(text, REPORT_MAX)
         )
     });
     let ids = String::from_iter(
@@ -108,18 +114,18 @@ fn article(page: &SweepPage<'_>, position: usize, link: Option<&Link>, numbers: 
     );
     let relation = page.causes[position].relation();
     let relation = relation
-        .map_or_else(String::new, |text| format!("<dt>Related</dt><dd>{}</dd>\n", Text(&text, LINE_MAX)));
+        .map_or_else(String::new, |text| format!("<dt>Related</dt><dd>{}</dd>\n", Prose(&text, LINE_MAX)));
     format!(
-        "<article id=\"cause-{}\"><h3>{}{link}</h3>\n<p class=\"violation\">{}</p>\n{report}<dl>\n{ids}{relation}\
+        "<article id=\"cause-{}\"><h3><span>{}</span>{link}</h3>\n<p class=\"violation\">{}</p>\n{report}<dl>\n{ids}{relation}\
          <dt>Shortest run</dt><dd>{}{steps}{}</dd>\n\
          <dt>First run</dt><dd class=\"first\">{}{place}<pre>{}</pre></dd>\n</dl></article>\n",
         position + 1,
         title(page, position),
-        Text(&smallest.headline(), LINE_MAX),
+        Prose(&smallest.headline(), REPORT_MAX),
         run_name(smallest),
         commands(page.program, smallest),
         run_name(first),
-        Text(&command_by_seed(page.program, first), LINE_MAX),
+        command(&command_by_seed(page.program, first)),
     )
 }
 
@@ -131,11 +137,14 @@ fn seed_target(failure: &Failure) -> String {
     format!("{} --seed {}", path_argument(&failure.argument), failure.seed)
 }
 
-/// The command that repeats a run without its saved folder.
+/// The command that repeats a run without its saved folder, if that is possible.
 fn command_by_seed(program: &str, failure: &Failure) -> String {
     match failure.cause {
         FailureCause::NotDeterministic(_) => {
             format!("{program} run {} --verify-determinism", seed_target(failure))
+        }
+        _ if let Some(folder) = failure.artifact.as_ref().filter(|_| failure.is_of_standard_input()) => {
+            format!("{program} replay {}", path_argument(folder))
         }
         _ => format!("{program} replay {}", seed_target(failure)),
     }
@@ -151,8 +160,6 @@ fn commands(program: &str, failure: &Failure) -> String {
             vec![("Replay:", command_by_seed(program, failure))]
         }
     };
-    let line = |(label, command): &(&str, String)| {
-        format!("<span class=\"label\">{label:8} </span><code>{}</code>", Text(command, LINE_MAX))
-    };
-    format!("<pre class=\"commands\">{}</pre>", Vec::from_iter(commands.iter().map(line)).join("\n"))
+    let line = |(label, text): &(&str, String)| format!("<dt>{label}</dt><dd>{}</dd>\n", command(text));
+    format!("<dl class=\"commands\">{}</dl>", String::from_iter(commands.iter().map(line)))
 }

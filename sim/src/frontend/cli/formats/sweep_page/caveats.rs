@@ -1,10 +1,11 @@
-//! The two sections that qualify the verdict: the suspects, and what was not tested.
+//! The sections that qualify the verdict: the suspects, hidden failures, and what was not tested.
 
 use super::SweepPage;
-use super::markup::{LINE_MAX, NAME_MAX, Text, list_within};
+use super::markup::{LINE_MAX, NAME_MAX, Prose, REPORT_MAX, Text, command, list_within};
 use crate::engine::report::{Gap, Suspect};
+use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::{not_tested_output, suspects_output};
-use crate::search::sweep::{Lists, SuspectText};
+use crate::search::sweep::{Lists, Summary, SuspectText};
 
 /// The limit for each section.
 const BYTES_MAX: usize = 120_000;
@@ -12,14 +13,13 @@ const BYTES_MAX: usize = 120_000;
 pub(super) fn suspects(page: &SweepPage<'_>) -> String {
     let item = |suspect: &Suspect| {
         let text = SuspectText { suspect, program: page.program, runs: page.summary.tally.runs };
-        let known = suspect.known.iter().map(|reason| ("Known:", reason.clone()));
-        let rows = text.commands().into_iter().chain([("Suspect:", suspect.id.clone())]).chain(known);
-        let rows = rows.map(|(label, value)| {
-            format!("<dt>{label}</dt><dd><code>{}</code></dd>", Text(&value, LINE_MAX))
-        });
+        let commands = text.commands().into_iter().map(|(label, text)| (label, command(&text)));
+        let known = suspect.known.iter().map(|reason| ("Known:", Prose(reason, LINE_MAX).to_string()));
+        let rows = commands.chain([("Suspect:", id(&suspect.id))]).chain(known);
+        let rows = rows.map(|(label, value)| format!("<dt>{label}</dt><dd>{value}</dd>"));
         format!(
             "<li><b>{}</b> <span class=\"faint\">{}</span>\n<dl class=\"commands\">{}</dl></li>\n",
-            Text(&suspect.headline, LINE_MAX),
+            Prose(&suspect.headline, LINE_MAX),
             Text(&text.frequency(), NAME_MAX),
             String::from_iter(rows)
         )
@@ -34,15 +34,42 @@ pub(super) fn suspects(page: &SweepPage<'_>) -> String {
     list_within(BYTES_MAX, &start, items.into_iter(), "</ol></section>")
 }
 
+/// The failures that runs only reach after a false assertion.
+pub(super) fn hidden_failures(page: &SweepPage<'_>) -> String {
+    let items = page.summary.hidden_failures().map(|(cause, hidden)| {
+        format!(
+            "<li><p class=\"violation\">{} <span class=\"count\">{}</span></p>\n\
+             <dl class=\"commands\"><dt>Run:</dt><dd>{}</dd><dt>Cause:</dt><dd>{}</dd></dl></li>\n",
+            Prose(&hidden.headline, LINE_MAX),
+            counted(hidden.runs, "run"),
+            command(&hidden.command),
+            id(cause),
+        )
+    });
+    let start = "<section id=\"hidden\"><h2>Failures after a false assertion</h2>\n<ul>";
+    list_within(BYTES_MAX, start, Vec::from_iter(items).into_iter(), "</ul></section>")
+}
+
+fn id(text: &str) -> String {
+    format!("<span class=\"id\">{}</span>", Text(text, NAME_MAX))
+}
+
 pub(super) fn not_tested(page: &SweepPage<'_>) -> String {
-    // If no run passed, the failures are the reason for the gaps.
-    let has_passed = 0 < page.summary.tally.ok || page.summary.tally.failed() == 0;
-    let gaps = if has_passed { page.summary.not_tested(Lists::Short) } else { Vec::new() };
+    let Summary { tally, planned, reached_max_failures, .. } = page.summary;
+    let gaps = page.summary.not_tested(Lists::Whole);
+    let reason = if *reached_max_failures && tally.runs < *planned {
+        "<p>The sweep stopped early, which explains many of these gaps. First fix the failures, or raise \
+         <code>--max-failures</code>.</p>\n"
+    } else if tally.ok == 0 && 0 < tally.failed() {
+        "<p>No run passed, and a run ends at its failure, which explains many of these gaps. First fix the failures.</p>\n"
+    } else {
+        ""
+    };
     let item = |Gap { what, remedy }: &Gap| {
-        format!("<li><b>{}</b>. {}</li>\n", Text(what, LINE_MAX), Text(remedy, LINE_MAX))
+        format!("<li><b>{}</b>. {}</li>\n", Prose(what, REPORT_MAX), Prose(remedy, LINE_MAX))
     };
     let start = format!(
-        "<section id=\"not-tested\"><h2>{}</h2>\n<ul id=\"gaps\" class=\"warnings\">",
+        "<section id=\"not-tested\"><h2>{}</h2>\n{reason}<ul id=\"gaps\" class=\"warnings\">",
         not_tested_output::TITLE
     );
     list_within(BYTES_MAX, &start, gaps.iter().map(item), "</ul></section>")

@@ -2,7 +2,7 @@
 
 use super::SweepPage;
 use super::application::test_counts;
-use super::markup::{NAME_MAX, Text, list_within};
+use super::markup::{NAME_MAX, Prose, Text, list_within};
 use crate::base::missing_checks::MissingChecks;
 use crate::base::property::TABLE;
 use crate::base::serialized_name::serialized_name;
@@ -18,7 +18,7 @@ const BYTES_MAX: usize = 400_000;
 const LINKS_MAX: usize = 10;
 
 const HEAD: &str = "<table><thead><tr><th>Name</th><th>Result</th><th class=\"number\">Held</th><th class=\"number\">Violated</th>\
-                    <th class=\"number\">Not judged</th><th>Remarks</th></tr></thead><tbody>";
+                    <th class=\"number\">Not judged</th><th class=\"remarks\">Remarks</th></tr></thead><tbody>";
 
 /// The result over all runs, in the order of the rows.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -82,7 +82,7 @@ pub(super) fn section(page: &SweepPage<'_>, shown: usize) -> String {
         .summary
         .missing_checks()
         .iter()
-        .map(|group| format!("<li>{}</li>\n", Text(&group.text(), usize::MAX)));
+        .map(|group| format!("<li>{}</li>\n", Prose(&group.text(), usize::MAX)));
     let head = format!("<p>The {}:</p>\n<ul id=\"missing\">", MissingChecks::TITLE);
     let missing = list_within(BYTES_MAX, &head, missing, "</ul>");
     format!(
@@ -119,12 +119,11 @@ fn row(page: &SweepPage<'_>, result: &CheckResult<'_>, shown: usize) -> String {
         Verdict::Held => ("good", "held"),
     };
     let statement = statement(page, result).unwrap_or_else(|| "A check defined by the system.".to_owned());
-    let statement = Text(&statement, usize::MAX);
     // Most checks hold, and their rows should be short.
     let below = if Verdict::of(result) == Verdict::Held {
         String::new()
     } else {
-        format!("<small>{statement}</small>")
+        format!("<small>{}</small>", Prose(&statement, usize::MAX))
     };
     let is_counted = page.summary.reached.not_judged.is_counted();
     let counts =
@@ -136,11 +135,17 @@ fn row(page: &SweepPage<'_>, result: &CheckResult<'_>, shown: usize) -> String {
             },
         );
     format!(
-        "<tr><th><span class=\"name\" title=\"{statement}\">{}</span>{below}</th><td class=\"{class}\">{word}</td>{}<td class=\"remarks\">{}</td></tr>\n",
+        "<tr><th><span class=\"name\" title=\"{}\">{}</span>{below}</th><td class=\"{class}\">{word}</td>{}<td class=\"remarks\">{}</td></tr>\n",
+        tooltip(&statement),
         Text(result.name, NAME_MAX),
         counts.concat(),
         remarks(page, result, shown).join(", "),
     )
+}
+
+/// A tooltip cannot set a name as code.
+fn tooltip(text: &str) -> String {
+    Text(&text.replace('`', ""), usize::MAX).to_string()
 }
 
 /// The causes that violate a check, its expected violations, and its excuses.
@@ -161,7 +166,7 @@ fn remarks(page: &SweepPage<'_>, result: &CheckResult<'_>, shown: usize) -> Vec<
 
         format!(
             "<span title=\"{}\">{} ({})</span>",
-            Text(&hint, usize::MAX),
+            tooltip(&hint),
             Text(excuse.words(), usize::MAX),
             grouped(*runs)
         )

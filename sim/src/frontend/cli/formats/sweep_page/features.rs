@@ -1,7 +1,7 @@
 //! The sections about what the programs of a system file have shown.
 
 use super::SweepPage;
-use super::markup::{LINE_MAX, NAME_MAX, Text, list_within};
+use super::markup::{LINE_MAX, NAME_MAX, Prose, Text, command, list_within};
 use crate::base::short_text::grouped;
 use crate::frontend::cli::formats::code_output::{self, UNDER_FAULTS, UNREACHED};
 use crate::frontend::cli::formats::log_lines_output::{OF_SAMPLE, TITLE, name_of, place_of};
@@ -18,13 +18,13 @@ pub(super) fn log_lines(page: &SweepPage<'_>) -> String {
     let row = |line: &LineUnderFaults<'_>| {
         format!(
             "<tr><td class=\"number\">{}</td><td class=\"number\">{}</td><td><span class=\"name\">{}</span><small>{}: {}</small>\
-             <small><code>{}</code></small></td></tr>\n",
+             <small>{}</small></td></tr>\n",
             name_of(line.severity),
             grouped(line.seen.runs),
             Text(line.template, LINE_MAX),
             Text(&place_of(line, page.summary), LINE_MAX),
             Text(&line.seen.first.line, LINE_MAX),
-            Text(&line.command(page.program), LINE_MAX),
+            command(&line.command(page.program)),
         )
     };
     let sample = if features.lines.is_sample() { format!("; {OF_SAMPLE}") } else { String::new() };
@@ -65,7 +65,7 @@ pub(super) fn code(page: &SweepPage<'_>) -> String {
 }
 
 fn paragraphs(texts: &[String]) -> String {
-    texts.iter().map(|text| format!("<p>{}</p>\n", Text(text, LINE_MAX))).collect()
+    texts.iter().map(|text| format!("<p>{}</p>\n", Prose(text, LINE_MAX))).collect()
 }
 
 fn functions(bytes: usize, title: &str, functions: &[FunctionReport<'_>]) -> String {

@@ -1,16 +1,12 @@
-//! The sections that list what a sweep has tried and reached: undecided runs, faults, marks and scenarios.
+//! The sections that list what a sweep has tried and reached: undecided runs, known causes, programs, faults and marks.
 
 use super::SweepPage;
-use super::markup::{LINE_MAX, NAME_MAX, Text, list_within};
+use super::markup::{LINE_MAX, NAME_MAX, Prose, Text, command, counts, list_within};
 use crate::base::safe_text::path_argument;
-use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::grouped;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::scenarios::UsedImage;
-use crate::search::sweep::{
-    CountedAs, KnownCause, ScenarioFigures, Summary, TestedFile, UndecidedRun, fault_name_for,
-    injected_faults,
-};
+use crate::search::sweep::{CountedAs, KnownCause, Summary, TestedFile, UndecidedRun, fault_name_for};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Of each list.
@@ -19,13 +15,18 @@ const BYTES_MAX: usize = 120_000;
 pub(super) fn undecided(page: &SweepPage<'_>) -> String {
     let summary = page.summary;
     let item = |run: &UndecidedRun| {
-        let command = format!("{} replay {} --seed {}", page.program, path_argument(&run.argument), run.seed);
-        format!("<li>{}<pre>{}</pre></li>\n", Text(run.reason(), LINE_MAX), Text(&command, LINE_MAX))
+        let replay = format!("{} replay {} --seed {}", page.program, path_argument(&run.argument), run.seed);
+        format!("<li>{}<pre>{}</pre></li>\n", Prose(run.reason(), LINE_MAX), command(&replay))
     };
+    let detail = summary
+        .reached
+        .cutoff_detail
+        .iter()
+        .map(|text| format!(" In one of them, {}.", Prose(text, LINE_MAX)));
     let start = format!(
-        "<section id=\"undecided\"><h2>Undecided runs</h2>\n<p>{} reached a limit{}. The first ones:</p><ul>",
+        "<section id=\"undecided\"><h2>Undecided runs</h2>\n<p>{} reached a limit.{} The first ones:</p><ul>",
         counted(summary.tally.cutoffs, "run"),
-        summary.early_stop().map_or_else(String::new, |text| format!("; {text}")),
+        String::from_iter(detail),
     );
     list_within(BYTES_MAX, &start, summary.undecided.iter().map(item), "</ul></section>")
 }
@@ -35,17 +36,17 @@ pub(super) fn known_causes(page: &SweepPage<'_>) -> String {
         let runs = cause.absence(id).map_or_else(|| grouped(cause.runs), str::to_owned);
         let forms = cause.lines_of_forms(id);
         let forms =
-            String::from_iter(forms.iter().map(|line| format!("<small>{}</small>", Text(line, LINE_MAX))));
-        let command = cause.shortest.as_ref().map(|run| {
-            format!("{} replay {} --seed {}", page.program, path_argument(&run.argument), run.seed)
+            String::from_iter(forms.iter().map(|line| format!("<small>{}</small>", Prose(line, LINE_MAX))));
+        let replay = cause.shortest.as_ref().map(|run| {
+            command(&format!("{} replay {} --seed {}", page.program, path_argument(&run.argument), run.seed))
         });
         format!(
             "<tr><th><span class=\"id\">{}</span><small>{}</small></th><td class=\"number\">{runs}</td>\
-             <td>{}<small><code>{}</code></small>{forms}</td></tr>\n",
+             <td>{}<small>{}</small>{forms}</td></tr>\n",
             Text(id, NAME_MAX),
             Text(&Vec::from_iter(cause.places.iter().cloned()).join(", "), NAME_MAX),
-            Text(&cause.reason, LINE_MAX),
-            Text(&command.unwrap_or_default(), LINE_MAX),
+            Prose(&cause.reason, LINE_MAX),
+            replay.unwrap_or_default(),
         )
     };
     let start = "<section id=\"known\"><h2>Known causes</h2>\n\
@@ -128,50 +129,13 @@ pub(super) fn marks(summary: &Summary) -> String {
         }
         _ => "",
     };
+    let [_, checked] =
+        summary.reached.sdk.as_ref().map(|sdk| zeros_and_others(&sdk.assertions)).unwrap_or_default();
     format!(
-        "<section id=\"marks\"><h2>Marks</h2>\n{remark}{}{}</section>\n",
+        "<section id=\"marks\"><h2>Marks</h2>\n{remark}{}{}{}</section>\n",
         counts("marks-missed", "Never reached", "unsure", &missed),
         counts("marks-reached", "Reached, and how often", "", &reached),
-    )
-}
-
-pub(super) fn scenarios(summary: &Summary) -> String {
-    let mut all = Vec::from_iter(&summary.scenarios);
-    all.sort_shared_by_key(|figures| (figures.tally.failed() == 0, figures.tally.cutoffs == 0));
-    let row = |ScenarioFigures { scenario, argument, tally, .. }: &ScenarioFigures| {
-        let cell = |count| format!("<td class=\"number\">{}</td>", grouped(count));
-        let cells = [
-            tally.runs,
-            tally.failed() + tally.known(),
-            tally.cutoffs,
-            tally.operations.ok,
-            injected_faults(&tally.faults),
-        ]
-        .map(cell);
-        let file = if scenario == argument {
-            String::new()
-        } else {
-            format!("<small>{}</small>", Text(argument, NAME_MAX))
-        };
-        format!(
-            "<tr><th><span class=\"name\">{}</span>{file}</th>{}</tr>\n",
-            Text(scenario, NAME_MAX),
-            cells.concat()
-        )
-    };
-    let headings = ["Runs", "Failed", "Undecided", "Answers", "Faults"]
-        .map(|text| format!("<th class=\"number\">{text}</th>"));
-    let start = format!("<table><thead><tr><th>Name</th>{}</tr></thead><tbody>", headings.concat());
-    let skipped = match summary.skipped_scenarios.values().copied().fold(0, u64::saturating_add) {
-        0 => String::new(),
-        count => format!("; skipped {} for other designs", counted(count, "bundled scenario")),
-    };
-    format!(
-        "<section id=\"scenarios\"><h2>Scenarios and generators</h2>\n<details><summary>{} of {} were run{skipped}</summary>\n{}\
-         </details></section>\n",
-        grouped(all.iter().filter(|figures| 0 < figures.tally.runs).count() as u64),
-        grouped(all.len() as u64),
-        list_within(BYTES_MAX, &start, all.into_iter().map(row), "</tbody></table>"),
+        counts("assertions-checked", "Assertions checked, and in how many runs", "", &checked),
     )
 }
 
@@ -179,18 +143,4 @@ fn zeros_and_others(counts: &BTreeMap<String, u64>) -> [Vec<(&str, u64)>; 2] {
     let all = counts.iter().map(|(name, count)| (name.as_str(), *count));
     let (zeros, others) = all.partition(|(_, count)| *count == 0);
     [zeros, others]
-}
-
-/// Names in columns, each with its count unless that is 0. Empty if there are none.
-fn counts(id: &str, title: &str, class: &str, counts: &[(&str, u64)]) -> String {
-    let item = |(name, count): &(&str, u64)| {
-        let count = if *count == 0 {
-            String::new()
-        } else {
-            format!(" <span class=\"number\">{}</span>", grouped(*count))
-        };
-        format!("<li><span class=\"name\">{}</span>{count}</li>\n", Text(name, NAME_MAX))
-    };
-    let start = format!("<h3 class=\"{class}\">{title}</h3>\n<ul id=\"{id}\" class=\"counts\">");
-    list_within(BYTES_MAX, &start, counts.iter().map(item), "</ul>")
 }

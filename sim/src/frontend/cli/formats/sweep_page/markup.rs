@@ -3,9 +3,11 @@
 use crate::base::short_text::{grouped, printable_character};
 use std::fmt::{self, Write};
 
-/// The most characters of a name, and those of a line such as a command.
+/// The most characters of a name, and those of a line.
 pub(super) const NAME_MAX: usize = 200;
 pub(super) const LINE_MAX: usize = 2_000;
+/// The most characters of a report, or of a sentence that lists names.
+pub(super) const REPORT_MAX: usize = 10_000;
 
 /// How each page begins.
 const START: &str =
@@ -29,6 +31,39 @@ impl fmt::Display for Text<'_> {
         }
         characters.next().map_or(Ok(()), |_| f.write_char('…'))
     }
+}
+
+/// Like [`Text`], for sentences: what they quote between backticks is set as code. It must not be used in an attribute.
+pub(super) struct Prose<'a>(pub(super) &'a str, pub(super) usize);
+
+impl fmt::Display for Prose<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let escaped = Text(self.0, self.1).to_string();
+        let mut rest = &*escaped;
+        while let Some((before, after)) = rest.split_once('`') {
+            let may_open = before.is_empty() || before.ends_with([' ', '\n', '(']);
+            let is_closed =
+                |(code, next): &(&str, &str)| !code.is_empty() && !next.starts_with(char::is_alphanumeric);
+            rest = match after.split_once('`').filter(|parts| may_open && is_closed(parts)) {
+                Some((code, next)) => write!(f, "{before}<code>{code}</code>").map(|()| next)?,
+                None => write!(f, "{before}`").map(|()| after)?,
+            };
+        }
+        f.write_str(rest)
+    }
+}
+
+/// A shell command, which one click selects. It is never shortened, because it would no longer work.
+pub(super) fn command(text: &str) -> String {
+    format!("<code class=\"command\">{}</code>", Text(text, usize::MAX))
+}
+
+pub(super) fn number_heading(text: &str) -> String {
+    format!("<th class=\"number\">{}</th>", Text(text, NAME_MAX))
+}
+
+pub(super) fn number_cell(count: u64) -> String {
+    format!("<td class=\"number{}\">{}</td>", if count == 0 { " faint" } else { "" }, grouped(count))
 }
 
 /// A whole page. Both arguments are markup.
@@ -66,6 +101,21 @@ pub(super) fn list_within(
     let all = items.len();
     let (text, shown) = first_within(bytes, items);
     if all == 0 { String::new() } else { format!("{start}\n{text}{end}\n{}", left_out(all - shown)) }
+}
+
+/// Names in columns, each with its count unless that is 0. Empty if there are none.
+pub(super) fn counts(id: &str, title: &str, class: &str, counts: &[(impl AsRef<str>, u64)]) -> String {
+    const BYTES_MAX: usize = 120_000;
+    let items = counts.iter().map(|(name, count)| {
+        let count = if *count == 0 {
+            String::new()
+        } else {
+            format!(" <span class=\"number\">{}</span>", grouped(*count))
+        };
+        format!("<li><span class=\"name\">{}</span>{count}</li>\n", Text(name.as_ref(), NAME_MAX))
+    });
+    let start = format!("<h3 class=\"{class}\">{title}</h3>\n<ul id=\"{id}\" class=\"counts\">");
+    list_within(BYTES_MAX, &start, items, "</ul>")
 }
 
 /// The line about so many items that the page has no room for.

@@ -1,7 +1,7 @@
 //! The result of a sweep as one HTML page, without a script and without a request to a network.
 //!
-//! The page is a function of the runs: it has no real time. Each text of a user goes through [`Text`], and each list has a limit
-//! in bytes, so that the page stays under 5 MB.
+//! It contains everything that `--all-rows` prints. Apart from the section on its cost, it is a function of the runs. Each text of
+//! a user goes through [`Text`], and each list has a limit in bytes, so that the page stays under 5 MB.
 
 mod markup;
 mod causes;
@@ -11,17 +11,20 @@ mod application;
 mod situations;
 mod checks;
 mod lists;
+mod scenarios;
+mod coverage;
 #[cfg_attr(not(feature = "process"), path = "../../without_programs/page_features.rs")]
 mod features;
 
 #[cfg(test)]
 mod tests;
 
-use super::human_output::{counted, short_duration, verdict_of};
+use super::cpu_time_output;
+use super::human_output::{counted, grouped, rate, short_duration, short_number, verdict_of};
 use crate::frontend::cli::terminal::output::{BAD, GOOD};
 use crate::search::sweep::{CauseGroup, Summary};
-pub(crate) use causes::{CAUSES_MAX, Link};
-use markup::{LINE_MAX, NAME_MAX, Text, document};
+pub(crate) use causes::{CAUSES_MAX, Link, address_of_cause};
+use markup::{LINE_MAX, NAME_MAX, Prose, Text, document};
 
 /// A sweep, with what its summary does not know.
 pub(crate) struct SweepPage<'a> {
@@ -45,6 +48,7 @@ impl SweepPage<'_> {
             self.header(),
             self.lacks(),
             causes,
+            caveats::hidden_failures(self),
             caveats::suspects(self),
             caveats::not_tested(self),
             lists::known_causes(self),
@@ -55,19 +59,22 @@ impl SweepPage<'_> {
             features::log_lines(self),
             features::code(self),
             application::faults_of_services(self),
+            application::excused_exits(self),
             situations::section(self),
-            lists::scenarios(self.summary),
+            coverage::section(self),
+            scenarios::section(self),
             lists::programs(self),
             lists::faults(self),
             lists::marks(self.summary),
+            self.cost(),
         ];
         let (_, word, _) = verdict_of(self.summary);
         document(&format!("{word}, {}", Text(self.system, NAME_MAX)), &sections.concat())
     }
 
-    /// The page of the cause at this position, for a run that has no timeline.
-    pub(crate) fn text_of_cause(&self, position: usize) -> String {
-        document(&format!("cause {}", position + 1), &causes::report(self, position))
+    /// The page of the cause at this position, for a run that has no timeline. It links to the address `sweep`.
+    pub(crate) fn text_of_cause(&self, position: usize, sweep: &str) -> String {
+        document(&format!("cause {}", position + 1), &causes::report(self, position, sweep))
     }
 
     /// For each failure, the number of runs before it; `None` for the shards of a release that has not noted that.
@@ -104,14 +111,34 @@ impl SweepPage<'_> {
             (0, Some(_)) => String::new(),
             (answers, _) => format!(" and {}", counted(answers, "answer")),
         };
+        let doubt = summary.reached.suspects.doubt().filter(|_| summary.tally.failed() == 0);
+        let reasons = doubt.map(|doubt| doubt.to_string()).into_iter().chain(summary.early_stop());
+        let reasons = String::from_iter(reasons.map(|text| format!("<p>{}</p>\n", Prose(&text, LINE_MAX))));
         format!(
-            "<header><h1>Sweep of {}</h1>\n<p id=\"verdict\"><b class=\"{class}\">{word}</b>{rest}{causes}</p>\n\
+            "<header><h1>Sweep of {}</h1>\n<p id=\"verdict\"><b class=\"{class}\">{word}</b>{}{causes}</p>\n{reasons}\
              <p class=\"faint\">{}{answers} in {} of virtual time · fingerprint {} · seaworthy {}</p></header>\n",
             Text(self.system, LINE_MAX),
+            Prose(&rest, LINE_MAX),
             counted(summary.tally.steps, "step"),
             short_duration(summary.tally.virtual_time),
             summary.fingerprint,
             Text(self.version, NAME_MAX),
+        )
+    }
+
+    /// The only section that depends on the machine.
+    fn cost(&self) -> String {
+        let Summary { speed, cpu_seconds, tally, .. } = self.summary;
+        let cpu_time = cpu_time_output::rows(cpu_seconds).into_iter().map(|(title, parts)| {
+            format!("<p>{} {}</p>\n", title.trim_start(), Prose(&parts.join(" "), LINE_MAX))
+        });
+        format!(
+            "<section id=\"cost\"><h2>Cost</h2>\n<p>Simulated {} in {:.1}s: {} times real time, {} steps/s</p>\n{}</section>\n",
+            short_duration(tally.virtual_time),
+            speed.wall_seconds,
+            rate(speed.virtual_per_wall, grouped),
+            rate(speed.steps_per_second, short_number),
+            String::from_iter(cpu_time),
         )
     }
 

@@ -6,9 +6,8 @@ use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::grouped;
 use crate::frontend::cli::formats::human_output::counted;
 
-/// The edges of the two panels, in pixels.
-const LEFT: u64 = 64;
-const WIDTH: u64 = 856;
+/// Heights are pixels, but horizontal positions are parts of this width, so that the plot fits any window without scaling its text.
+const WIDTH: u64 = 1_000;
 const CAUSES: Panel = Panel { bottom: 144, height: 112 };
 const FAILURES: Panel = Panel { bottom: 260, height: 80 };
 
@@ -33,24 +32,24 @@ impl Panel {
         let level = |value| {
             let y = self.y(value, top);
             format!(
-                "<path class=\"grid\" d=\"M{LEFT} {y}h{WIDTH}\"/><text class=\"end\" x=\"{}\" y=\"{}\">{}</text>\n",
-                LEFT - 12,
+                "<line class=\"grid\" x2=\"100%\" y1=\"{y}\" y2=\"{y}\"/><text class=\"end\" x=\"-10\" y=\"{}\">{}</text>\n",
                 y + 4,
                 grouped(value)
             )
         };
         let y = self.bottom - self.height - 14;
-        format!(
-            "<text class=\"title\" x=\"{LEFT}\" y=\"{y}\">{title}</text>\n{}{}",
-            level(0),
-            level(top.max(1))
-        )
+        format!("<text class=\"title\" y=\"{y}\">{title}</text>\n{}{}", level(0), level(top.max(1)))
     }
 }
 
 /// `value` on a scale on which `top` has this `length`.
 fn scaled(value: u64, top: u64, length: u64) -> u64 {
     (u128::from(value) * u128::from(length) / u128::from(top.max(1))) as u64
+}
+
+/// A part of `WIDTH` as a length of SVG.
+fn percent(x: u64) -> String {
+    format!("{}.{}%", x / 10, x % 10)
 }
 
 /// `numbers` has the number of runs before each failure. The first `shown` causes are on the page.
@@ -66,7 +65,7 @@ pub(super) fn section(page: &SweepPage<'_>, numbers: &[u64], shown: usize) -> St
     let chart = match numbers {
         [] => String::new(),
         _ => format!(
-            "<svg viewBox=\"0 0 960 300\" role=\"group\" aria-label=\"New causes and failures over the runs\">\n{}{}{}</svg>",
+            "<svg height=\"300\" role=\"group\" aria-label=\"New causes and failures over the runs\">\n{}{}{}</svg>",
             axis(runs),
             bars(numbers, runs),
             steps(page, &firsts, shown),
@@ -132,14 +131,15 @@ fn axis(runs: u64) -> String {
     let mut round = (0..19).flat_map(|power| [1, 2, 5].map(|digit| digit * 10_u64.pow(power)));
     let step = round.find(|step| runs / step < 8).unwrap_or(runs);
     let tick = |run: u64| {
-        let (x, y) = (LEFT + scaled(run, runs, WIDTH), FAILURES.bottom);
+        let (x, y) = (percent(scaled(run, runs, WIDTH)), FAILURES.bottom);
         format!(
-            "<path class=\"grid\" d=\"M{x} {y}v5\"/><text x=\"{x}\" y=\"{}\">{}</text>\n",
+            "<g class=\"tick\"><line class=\"grid\" x1=\"{x}\" x2=\"{x}\" y1=\"{y}\" y2=\"{}\"/><text x=\"{x}\" y=\"{}\">{}</text></g>\n",
+            y + 5,
             y + 18,
             grouped(run)
         )
     };
-    let title = format!("<text x=\"{}\" y=\"296\">runs</text>\n", LEFT + WIDTH / 2);
+    let title = "<text x=\"50%\" y=\"296\">runs</text>\n".to_owned();
     (0..=runs / step).map(|count| tick(count * step)).chain([title]).collect()
 }
 
@@ -150,13 +150,14 @@ fn bars(numbers: &[u64], runs: u64) -> String {
     let top = counts.iter().copied().max().unwrap_or(0);
     let bar = |(position, count): (u64, &u64)| {
         let (start, end) = (position * size, runs.min((position + 1) * size));
-        let [left, right] = [start, end].map(|run| LEFT + scaled(run, runs, WIDTH));
+        let [left, right] = [start, end].map(|run| scaled(run, runs, WIDTH));
         // A single failure must be visible beside thousands.
         let height = scaled(*count, top, FAILURES.height).max(2);
         format!(
-            "<rect x=\"{left}\" y=\"{}\" width=\"{}\" height=\"{height}\"><title>runs {} to {}: {} failed</title></rect>\n",
+            "<rect x=\"{}\" y=\"{}\" width=\"{}\" height=\"{height}\"><title>runs {} to {}: {} failed</title></rect>\n",
+            percent(left),
             FAILURES.bottom - height,
-            (right - left).max(3) - 1,
+            percent((right - left).max(6) - 1),
             grouped(start + 1),
             grouped(end),
             grouped(*count),
@@ -173,12 +174,13 @@ fn steps(page: &SweepPage<'_>, firsts: &[(u64, usize)], shown: usize) -> String 
     let (runs, top) = (page.summary.tally.runs, firsts.len() as u64);
     // A run takes a part of the axis, and this is its middle.
     let point = |(count, (run, _)): (u64, &(u64, usize))| {
-        (LEFT + scaled(2 * run - 1, 2 * runs, WIDTH), CAUSES.y(count, top))
+        (scaled(2 * run - 1, 2 * runs, WIDTH), CAUSES.y(count, top))
     };
     let points = Vec::from_iter((1..).zip(firsts).map(point));
     let columns = points.chunk_by(|one, next| one.0 == next.0).filter_map(<[_]>::last);
     let line = String::from_iter(columns.map(|(x, y)| format!("H{x}V{y}")));
     let dot = |((x, y), (run, position)): (&(u64, u64), &(u64, usize))| {
+        let x = percent(*x);
         let title = page.causes[*position].title();
         let (name, run, number) = (Text(&title, NAME_MAX), grouped(*run), position + 1);
         let (radius, label) = match firsts.len() <= NUMBERED_MAX {
@@ -191,10 +193,9 @@ fn steps(page: &SweepPage<'_>, firsts: &[(u64, usize)], shown: usize) -> String 
         )
     };
     format!(
-        "{}<path class=\"steps\" d=\"M{LEFT} {}{line}H{}\"/>\n{}",
+        "{}<svg viewBox=\"0 0 {WIDTH} 300\" preserveAspectRatio=\"none\"><path class=\"steps\" d=\"M0 {}{line}H{WIDTH}\"/></svg>\n{}",
         CAUSES.frame("Causes found so far", top),
         CAUSES.bottom,
-        LEFT + WIDTH,
         String::from_iter(points.iter().zip(firsts).filter(|(_, (_, position))| *position < shown).map(dot)),
     )
 }

@@ -109,6 +109,17 @@ fn the_outlook_follows_from_when_and_how_often_the_causes_came() {
     }
 }
 
+#[test]
+fn only_a_pair_of_backticks_around_words_becomes_code() {
+    for (text, markup) in [
+        ("set `a <b>` (`c`).", "set <code>a &lt;b&gt;</code> (<code>c</code>)."),
+        ("it`s `x`", "it`s <code>x</code>"),
+        ("`` ` `open", "`` ` `open"),
+    ] {
+        assert_eq!(Prose(text, LINE_MAX).to_string(), markup);
+    }
+}
+
 /// Every text is as long as it is shown, and grows the most when it is escaped.
 #[test]
 fn the_page_of_a_million_runs_with_many_failures_stays_under_5_mb() {

@@ -1,0 +1,84 @@
+//! The HTML page of a single run, and the commands with which its reader repeats the run.
+
+use crate::base::safe_text::{path_argument, shell_quoted};
+use crate::engine::report::{Fingerprint, RunReport};
+use crate::engine::trace::Recording;
+use crate::frontend::cli::Error;
+use crate::frontend::cli::output_file::{OutputFile, OutputKind, is_stream};
+use crate::frontend::cli::terminal::output::note;
+use crate::output::link::Link;
+use crate::output::viewer::{self, Origin};
+use crate::scenarios::Scenario;
+use crate::search::sweep::Source;
+use std::path::Path;
+use std::sync::OnceLock;
+
+static PROGRAM: OnceLock<String> = OnceLock::new();
+
+/// Notes how the user started this program, including the options that select the system.
+pub(crate) fn set_program_of_pages(command: String) {
+    PROGRAM.get_or_init(|| command);
+}
+
+/// What the commands on a page begin with. The terminal abbreviates the path of our own program to `seaworthy`, but a page
+/// keeps the path, because the program may not be installed.
+pub(super) fn program_of_pages() -> &'static str {
+    PROGRAM.get().map_or("seaworthy", String::as_str)
+}
+
+/// A recorded run, and the names under which `replay` finds it.
+pub(super) struct RunPage<'a> {
+    pub(super) scenario: &'a Scenario,
+    pub(super) report: &'a RunReport,
+    pub(super) recording: &'a Recording,
+    /// A saved failure, a pack or the input of a fuzzer.
+    pub(super) saved: Option<&'a Path>,
+    /// The argument that selects the scenario.
+    pub(super) argument: Option<&'a str>,
+}
+
+impl<'a> RunPage<'a> {
+    /// The page of a run that has no name yet.
+    pub(super) fn new(scenario: &'a Scenario, report: &'a RunReport, recording: &'a Recording) -> Self {
+        Self { scenario, report, recording, saved: None, argument: None }
+    }
+
+    /// Writes the page, if `--html` is given.
+    pub(super) fn write(&self, path: Option<&Path>) -> Result<(), Error> {
+        self.write_for(program_of_pages(), path)
+    }
+
+    /// Like `write`, for a run that needs other options than the current command.
+    pub(super) fn write_for(&self, program: &str, path: Option<&Path>) -> Result<(), Error> {
+        let Some(path) = path else { return Ok(()) };
+        OutputKind::Page.write(path, &self.text(program, None))?;
+        note(format_args!("wrote {}; open it in a browser", path.display()));
+        Ok(())
+    }
+
+    /// `sweep` is the relative address of the page that links to this one.
+    pub(super) fn text(&self, program: &str, sweep: Option<String>) -> String {
+        let commands = self.targets().iter().map(|target| format!("{program} replay {target}")).collect();
+        viewer::page(self.scenario, self.report, self.recording, Origin { commands, sweep })
+    }
+
+    /// The seed also works for a reader who got the page without the saved failure. If the run has neither name, a link
+    /// carries its whole scenario.
+    fn targets(&self) -> Vec<String> {
+        let RunReport { seed, fingerprint, .. } = *self.report;
+        let by_seed = self.argument.map(|argument| format!("{} --seed {seed}", path_argument(argument)));
+        let mut targets = Vec::from_iter(self.saved.map(path_argument).into_iter().chain(by_seed));
+        if targets.is_empty() {
+            let (scenario, fingerprint) = (self.scenario.to_short_json(), Some(Fingerprint(fingerprint)));
+            targets.push(shell_quoted(&Link { scenario, seed, fingerprint }.fragment()));
+        }
+        targets
+    }
+}
+
+/// The argument that selects `source` again; `None` if its text came from a pipe or a link, or if it was made in code.
+pub(super) fn lasting_argument(source: &Source) -> Option<&str> {
+    let is_lasting = matches!(source, Source::Generated(_))
+        || source.file().is_some_and(|file| !is_stream(Path::new(file)));
+    is_lasting.then(|| source.argument())
+}
