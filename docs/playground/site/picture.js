@@ -16,8 +16,8 @@ export const isShown = ({ scenario, seed }) => shown?.scenario === scenario && s
 // `place` is a fragment of the viewer, such as `why`.
 export async function show(wanted, place = "") {
   showRun(await simulator.ask("draw", wanted), place);
-  const { className, textContent } = byId("verdict");
-  verdict = [className, textContent === "ok" ? "✓ The checkers have found no violation." : textContent];
+  if (byId("verdict").textContent === "ok") byId("verdict").textContent = "✓ The checkers have found no violation.";
+  verdict = byId("verdict").cloneNode(true);
   shown = wanted;
   byId("viewer").classList.remove("no-run");
 }
@@ -52,9 +52,12 @@ export function stopAnimation() {
 
 document.addEventListener("draw", () => {
   const isUnfinished = state.present < run.end;
-  const [className, textContent] = isUnfinished ? ["ok", "✓ The checkers have found no violation so far."] : verdict;
+  const wanted = isUnfinished ? element("p", "ok", "✓ The checkers have found no violation so far.") : verdict;
   byId("viewer").classList.toggle("unfinished", isUnfinished);
-  if (byId("verdict").textContent !== textContent) Object.assign(byId("verdict"), { className, textContent });
+  if (byId("verdict").textContent !== wanted.textContent) {
+    byId("verdict").className = wanted.className;
+    byId("verdict").replaceChildren(...wanted.cloneNode(true).childNodes);
+  }
   drawCluster();
 });
 byId("verdict").setAttribute("aria-live", "polite");
