@@ -221,7 +221,7 @@ impl PageData {
             version: VERSION,
             scenario: report.scenario.clone(),
             claim: scenario.claim.clone(),
-            remarks: remarks(scenario, recording, &operations),
+            remarks: remarks(scenario, recording, operations.iter().map(|operation| operation.client)),
             seed: report.seed.to_string(),
             fingerprint: Fingerprint(report.fingerprint),
             verdict: report.verdict,

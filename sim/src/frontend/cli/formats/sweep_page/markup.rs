@@ -41,7 +41,8 @@ impl fmt::Display for Prose<'_> {
         let escaped = Text(self.0, self.1).to_string();
         let mut rest = &*escaped;
         while let Some((before, after)) = rest.split_once('`') {
-            let may_open = before.is_empty() || before.ends_with([' ', '\n', '(']);
+            let preceding = &escaped[..escaped.len() - after.len() - 1];
+            let may_open = preceding.is_empty() || preceding.ends_with([' ', '\n', '(']);
             let is_closed =
                 |(code, next): &(&str, &str)| !code.is_empty() && !next.starts_with(char::is_alphanumeric);
             rest = match after.split_once('`').filter(|parts| may_open && is_closed(parts)) {
