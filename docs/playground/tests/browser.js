@@ -78,4 +78,8 @@ export const shownFingerprint = async (page) => fingerprintIn(await shows(page, 
 export const seaworthy = (...words) =>
   spawnSync(SEAWORTHY, words, { cwd: scratch, encoding: "utf8", maxBuffer: Infinity });
 
+// Runs a line as a user would who has pasted it into a terminal.
+export const shell = (line, env = {}) =>
+  spawnSync("sh", ["-c", line], { cwd: scratch, encoding: "utf8", env: { ...process.env, ...env } });
+
 export const writeScenario = (text) => writeFileSync(join(scratch, "scenario.json"), text);

@@ -1,49 +1,12 @@
-// The pages of servers and of recorded histories. Each has hostile text wherever a user or a server can put it.
+// The pages of servers and of recorded histories.
 
 /* global clientLane, run, state, view */
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { fileURLToPath, pathToFileURL } from "node:url";
-import { drawn, pageTest, scratch, seaworthy, shows, writeScenario } from "../browser.js";
+import { drawn, pageTest, shows } from "../browser.js";
+import { HOSTILE, KEY, READ, WRITE, invoke, openHistory, openServer, powerLoss, texts } from "./samples.js";
 
-const HOSTILE = "</script><img src=x onerror=alert(1)><!--{data}&amp;";
-const KEY = "<img src=x>";
-// With this seed, the power loss destroys the write that is not synced.
-const SEED = "0";
 const SCREEN = { viewport: { width: 1400, height: 1000 } };
-const pathOf = (name) => fileURLToPath(new URL(name, import.meta.url));
 
-const invoke = (at, client, command) => ({ at, do: { invoke: { client, node: 1, command } } });
-const WRITE = invoke("10ms", 1, { type: "write", key: KEY, value: 123456789 });
-const READ = invoke("40s", 2, { type: "read", key: KEY });
-const powerLoss = (second, node) => [
-  { at: `${second}s`, do: { crash: [node] } },
-  { at: `${second}.5s`, do: { restart: [node] } },
-];
-
-async function openPage(page, ...words) {
-  const { status, stdout, stderr } = seaworthy(...words, "--html", "page.html");
-  assert.equal(status, 1, stdout + stderr);
-  await page.goto(pathToFileURL(join(scratch, "page.html")).href);
-  assert.equal(await page.locator("img").count(), 0);
-  assert.equal(await page.locator("script").count(), 2);
-}
-
-async function openServer(page, mistake, timeline) {
-  writeScenario(JSON.stringify({ name: "hostile", claim: HOSTILE, duration: "41s", cluster: { nodes: 2 }, timeline }));
-  const system = `env 'PYTHONPATH=${pathOf("../../../../sdk/python")}' python3 '${pathOf("hostile_server.py")}' ${mistake} '${HOSTILE}'`;
-  await openPage(page, "--system", system, "run", "scenario.json", "--seed", SEED);
-}
-
-async function openHistory(page, lines, ...flags) {
-  const name = `${HOSTILE.replaceAll("/", "")}.txt`;
-  writeFileSync(join(scratch, name), lines.join("\n") + "\n");
-  await openPage(page, "check", name, ...flags);
-  await shows(page, "#name", name);
-}
-
-const texts = (page, selector) => page.locator(selector).allTextContents();
 const needsScrolling = (page) => page.$eval("#diagram", (diagram) => diagram.scrollHeight > diagram.clientHeight);
 
 // The lane on which a shape is drawn. For an arrow, those of its left and its right end.
@@ -105,10 +68,11 @@ screenTest("the plots have the answers over the shaded faults", async (page) => 
   const rectangles = (colour, isShade) =>
     calls.filter((it) => !it.text && it.colour === colour && it.alpha < 1 === isShade);
   assert.equal(rectangles("#c2182b", true).length, 1);
-  assert.equal(rectangles("#17753a", false).length, 1);
+  // The write, and the later read that finds its value at the other node.
+  assert.equal(rectangles("#17753a", false).length, 2);
   assert.ok(calls.some(({ text }) => text === "down"));
-  // The highest bar has one answer in a tenth of the run.
-  const rate = (1e10 / (await page.evaluate(() => run.end))).toPrecision(3);
+  // The highest bar has both reads in a tenth of the run.
+  const rate = (2e10 / (await page.evaluate(() => run.end))).toPrecision(3);
   assert.ok((await drawn(page, "rate")).some(({ text }) => Number(text) === Number(rate)));
 });
 

@@ -3,8 +3,8 @@
 import assert from "node:assert/strict";
 import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { pageTest, scratch, seaworthy, shows } from "../browser.js";
+import { PHONE, openFile as open, scrollsSideways, texts } from "./samples.js";
 
 const HOSTILE = `</title></pre>"'><img src=x onerror=alert(1)><script>alert(2)</script>&lt;<!--`;
 const [BROKEN, KEPT, UNREACHED, MARK, MISSED] = ["a", "b", "c", "d", "e"].map((letter) => letter + HOSTILE);
@@ -32,7 +32,6 @@ function sweepHostile(...options) {
   return seaworthy("--system", "node server.cjs", "sweep", FILE, "--seeds", "6", "--jobs", "1", ...options);
 }
 
-const open = (page, ...path) => page.goto(pathToFileURL(join(scratch, ...path)).href);
 const cells = (page, name) =>
   page.locator("#checks tr", { has: page.getByText(name, { exact: true }) }).locator("td").allTextContents();
 
@@ -45,7 +44,7 @@ async function assertHostileTextIsText(page) {
   assert.deepEqual(await page.locator("#scenarios small").allTextContents(), [FILE]);
   assert.deepEqual(await page.locator("#marks-missed .name").allTextContents(), [MISSED]);
   assert.deepEqual(await page.locator("#marks-reached .name").allTextContents(), [MARK]);
-  await shows(page, "#gaps li:first-child", "no answer was checked: no client sent a request. Add a `workload`");
+  await shows(page, "#gaps li:first-child", "no answer was checked: no client sent a request. Add a workload");
   const failed = parseInt(await shows(page, "#verdict b", "FAILED"));
   assert.deepEqual(await cells(page, BROKEN), ["violated", `${6 - failed}`, `${failed}`, "0", "cause 1"]);
   assert.deepEqual(await cells(page, KEPT), ["held", "6", "0", "0", ""]);
@@ -62,6 +61,8 @@ pageTest("hostile names stay text, and the link to a cause works after the folde
   await assertHostileTextIsText(page);
   await page.getByRole("link", { name: "Open its timeline" }).click();
   await shows(page, "#verdict", HOSTILE);
+  await page.click("#to-sweep");
+  await shows(page, "article:target", HOSTILE);
 });
 
 pageTest("a machine without the system and the saved failures merges to the same tables", async (page) => {
@@ -77,6 +78,8 @@ pageTest("a machine without the system and the saved failures merges to the same
   await shows(page, ".violation", HOSTILE);
   await shows(page, ".commands", `--system 'node server.cjs' replay '${FILE}' --seed `);
   assert.equal(await page.locator("img, script").count(), 0);
+  await page.getByRole("link", { name: "Back to the sweep" }).click();
+  await shows(page, "article:target", HOSTILE);
 });
 
 pageTest(
@@ -95,8 +98,37 @@ pageTest(
       await dot.click();
       await shows(page, "article:target", `run ${first} of the sweep`);
     }
-    assert.equal(await page.evaluate(() => document.documentElement.scrollWidth), 400);
+    await page.$$eval("details", (all) => all.forEach((details) => (details.open = true)));
+    assert.equal(await scrollsSideways(page, "html, section, pre"), false);
+    const { x, width } = await page.locator("#plot rect").last().boundingBox();
+    assert.ok(x + width < 400);
+    assert.ok((await page.locator("#cause-1 .violation").boundingBox()).width > 320);
     assert.doesNotMatch(readFileSync(join(scratch, "sweep.html"), "utf8"), /https?:|<script/);
   },
-  { viewport: { width: 400, height: 800 } },
+  PHONE,
 );
+
+pageTest("a sweep that stopped at its first failure lists its gaps, and blames --max-failures", async (page) => {
+  const expect = [{ that: { elections_at_least: 99 } }];
+  writeFileSync(join(scratch, "failing.json"), JSON.stringify({ name: "failing", claim: "No.", duration: "1s", expect }));
+  const limits = ["--max-failures", "1", "--jobs", "1"];
+  seaworthy("sweep", "failing.json", "replication/figure-8", ...limits, "--html", "stopped.html");
+  await open(page, "stopped.html");
+  await shows(page, "#verdict", "1 run, 0 ok");
+  assert.match(await shows(page, "#gaps li", "before any run of replication/figure-8"), /raise --max-failures/);
+  assert.ok((await texts(page, "#gaps code")).includes("explain NAME"));
+  assert.doesNotMatch(await page.textContent("body"), /`|Raise --runs/);
+});
+
+pageTest("the page has the gaps and the figures of --all-rows", async (page) => {
+  const sweep = ["sweep", "elections", "--seeds", "1", "--coverage", "--all-rows", "--html", "all.html"];
+  const { stdout } = seaworthy(...sweep);
+  await open(page, "all.html");
+  const plain = (text) => text.replaceAll(/[`\s]/g, "");
+  const content = plain(await page.textContent("body"));
+  const gaps = stdout.match(/(?<=^ {2}- ).*(\n {4}.*)*/gm).flatMap((gap) => gap.split("\n"));
+  const names = stdout.match(/(?<=^ ?)\S+(?= +[\d,]+ +[\d,]+ )/gm);
+  assert.ok(gaps.length > 3 && names.length > 10 && names.includes("AppendEntries"), stdout);
+  for (const text of [...gaps, ...names, /^simulated (.*)/m.exec(stdout)[1]]) assert.ok(content.includes(plain(text)), text);
+  for (const heading of ["Steps", "Time", "Elections"]) assert.ok((await texts(page, "#scenarios th")).includes(heading));
+});
