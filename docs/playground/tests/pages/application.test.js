@@ -14,7 +14,7 @@ assert.equal(sweep.status, 1, sweep.stdout + sweep.stderr);
 pageTest("the output of the suite keeps its lines", async (page) => {
   await openFile(page, "seaworthy.out/sweep-causes/1.html");
   const output = await page.locator("samp:visible", { hasText: "Traceback" }).first().innerText();
-  assert.match(output, /^\s*Traceback \(most recent call last\):$/m);
+  assert.match(output, /^[> ]*Traceback \(most recent call last\):$/m);
 });
 
 pageTest("the copied command repeats the run of an application", async (page) => {
