@@ -211,7 +211,7 @@ fn the_data_has_the_documented_fields() {
           "absences": [
             {
               "from": 0,
-              "is_open": true,
+              "is_open": false,
               "line": 0,
               "node": 0,
               "paused": false,
