@@ -27,6 +27,7 @@ pub fn with_times(scenario: &Scenario, moved: &dyn Fn(Span) -> Span) -> Scenario
 }
 
 /// `scenario` with one or two gaps between its events longer or shorter. A fault that counts file operations may hit a nearby one.
+/// The events keep their order. Each gap is either scaled by a factor between 0 and 2, or extended by up to 5 s.
 pub fn with_varied_times(scenario: &Scenario, seed: u64) -> Scenario {
     let (mut varied, mut draw) = (Scenario { varied_times: false, ..scenario.clone() }, Draw::seeded(seed));
     // A race may need the exact times, and only another seed. An expectation holds only for the times that its author has chosen.

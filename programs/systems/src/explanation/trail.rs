@@ -1,4 +1,8 @@
 //! The packets and the copies in files by which one update can be followed through a run.
+//!
+//! Clients normally write a different value each time, so an update is found by its value, as decimal digits or as a 32-bit
+//! integer. The same digits in a key don't count. That fails for a value that is compressed, encrypted, shorter than six digits
+//! or stored by two operations, and for deletes and counters. The report then follows what the node wrote while it handled the update.
 
 use super::lines::is_power_loss;
 use super::operations::Operation;

@@ -29,7 +29,8 @@ pub(crate) const FINAL_READS_TIME_LIMIT: Span = Span::seconds(60);
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Requests {
-    /// The client opens a session first, and retries each request, at any node, until it gets an answer.
+    /// The client opens a session first, and retries each request, at any node, until it gets an answer or reaches its
+    /// `operation_timeout`.
     #[default]
     InSessions,
     /// The client retries without a session. Use this if the system detects duplicate requests itself, or can safely
@@ -37,6 +38,10 @@ pub enum Requests {
     Retried,
     /// The client sends each request once, without a session. If no answer arrives, the outcome is unknown. The client
     /// retries only after a refusal, which promises that the request had no effect.
+    ///
+    /// The client waits for twice its `attempt_timeout`, and `Refusal::Unknown` also leaves the outcome unknown. A node can
+    /// still receive the request twice, because the network may duplicate a message that forwards it, unless the system
+    /// declares `assumes_no_duplicates`.
     AtMostOnce,
 }
 

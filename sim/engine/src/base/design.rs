@@ -22,6 +22,21 @@ use std::time::Duration;
 /// ```
 ///
 /// If the design is invalid, Seaworthy panics before the first run with a message that explains the mistake.
+///
+/// # What needs no declaration
+/// | topic | the checkers accept that a node |
+/// |---|---|
+/// | votes | stores its term and its vote in two writes, if the term comes first. The disk may keep the previous term's vote until the node votes again. |
+/// | received snapshots | loads a snapshot on arrival, once it is durable, or later, even if its log already contains the snapshot's entries. Until then it may keep applying older entries, and its commit index need not advance to the snapshot. |
+/// | its own snapshots | takes a snapshot one entry late, waits until the previous one is durable, or trims its log in a second write |
+/// | restarts | loads its snapshot some time after it starts, or continues from a state machine on its disk |
+/// | leaders | names any node as the likely leader until it knows the leader of its term |
+/// | replication | resets a follower's match index to 0, unless that follower lost its disk |
+/// | a new term | appends a copy of the current configuration as its first entry as leader |
+/// | entries before a membership change | commits them with the old configuration's quorum |
+/// | consecutive membership changes | commits a change, appends the next one and commits with the new quorum, all in one step |
+/// | joint consensus | enters or leaves a joint configuration before it has committed an entry of its own term |
+/// | its own removal | steps down when it applies the change, and takes no more snapshots |
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 #[must_use]
@@ -78,6 +93,9 @@ impl Design {
     ///
     /// The two quorums must overlap, so their sum must exceed `voters`. Clusters of other sizes use majorities.
     ///
+    /// The cluster must make progress whenever enough nodes are healthy to form both quorums. Membership changes are still
+    /// judged by majorities: every majority of the old configuration must overlap every majority of the new one.
+    ///
     /// ```
     /// # use seaworthy_engine::base::design::Design;
     /// // With four voters, an election needs three, but a commit needs only two.
@@ -116,6 +134,10 @@ impl Design {
 
     /// Declares that nodes block while they sync. After a step that writes to disk, the node receives no input and its
     /// replies are held back until the writes are durable.
+    ///
+    /// The checkers tolerate the elections and delays that a slow disk causes. A message that doesn't wait for the sync still
+    /// leaves immediately, so Seaworthy can find a missing sync. A node that needs nobody's agreement, such as the only voter,
+    /// may write and commit an entry in one step. That step's sync completes instantly, so no crash comes in between.
     ///
     /// ```
     /// # use seaworthy_engine::base::design::Design;
@@ -177,6 +199,9 @@ impl Design {
     /// Promises that no two nodes ever lead the same term. This enables the `election_safety` property for a system
     /// that reports only `role` and `term` in its [`view`](crate::interface::replica::Replica::view).
     ///
+    /// A second leader in a term then violates `election_safety.one_leader`, even if the first one has crashed. Without this
+    /// declaration it is only a suspect, and two leaders in term 0 are ignored.
+    ///
     /// ```
     /// # use seaworthy_engine::base::design::Design;
     /// let design = Design::new().one_leader_per_term();
@@ -226,6 +251,11 @@ impl Design {
     ///
     /// The values must satisfy 1 ms ≤ `heartbeat_interval` < `election_timeout_min` ≤ `election_timeout_max` ≤ 120 s.
     ///
+    /// For example, if your `election_timeout_min` is ten times the scenario's, its latencies and faults last ten times as long.
+    /// Your own scenario files keep their times, but your timeouts replace theirs. Their `liveness.within` grows by the factor
+    /// by which your `election_timeout_max` exceeds the file's, and never shrinks. It stays as written only in a file that
+    /// changes it from its default and leaves the three timeouts at theirs.
+    ///
     /// ```
     /// # use seaworthy_engine::base::design::Design;
     /// use std::time::Duration;
@@ -258,6 +288,9 @@ impl Design {
 
     /// Restricts the number of voters to the sizes that the system supports, from 1 to 15. Membership changes stay
     /// within these sizes too. Unless the system is a server, at least one size must be greater than 1.
+    ///
+    /// Seaworthy rejects a scenario file with any other number of voters. If the system doesn't support learners, the operator
+    /// also avoids changes that would leave a learner in the cluster.
     ///
     /// ```
     /// # use seaworthy_engine::base::design::Design;

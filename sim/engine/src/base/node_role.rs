@@ -37,6 +37,15 @@ fn is_well_formed(name: &str) -> bool {
 
 /// A job that some of the nodes do for a whole run. Roles are assigned in order, starting with node 1.
 ///
+/// Every cluster includes at least one node of each role, and `min_voters` can require more. The fixed roles may use at most
+/// four nodes in total, except in a system file. A system with roles can't declare `Feature::MinorityDown` or
+/// `Feature::MembershipChanges`, because their scenarios treat all nodes alike.
+///
+/// In a scenario file, `"storage"` means all nodes with that role, and `"storage 2"` the second one. A message rule, or an
+/// action that takes one node, is repeated for each node of the role. Seaworthy converts the names to numbers when it reads
+/// the file, as `Sweep::file` does, so traces and shrunk scenarios show numbers. The JSON Schema doesn't know your roles, so
+/// an editor may mark them as invalid.
+///
 /// ```
 /// # mod seaworthy_sim { pub use seaworthy_engine::base::node_role::NodeRole; }
 /// use seaworthy_sim::NodeRole;
@@ -82,11 +91,12 @@ impl NodeRole {
     }
 
     /// Declares that the role's nodes hold no copy of the replicated state, so they don't have to converge.
+    /// They need not apply entries either. The convergence functions and `Cluster::members` leave them out.
     pub const fn without_state(self) -> Self {
         Self { has_state: false, ..self }
     }
 
-    /// Stops clients from sending requests to the role's nodes.
+    /// Stops clients from sending requests to the role's nodes. An `invoke` that names one goes to another node.
     pub const fn without_clients(self) -> Self {
         Self { has_clients: false, ..self }
     }

@@ -2,6 +2,10 @@
 //!
 //! It is a tar archive, compressed with zstd: first the [`Index`], then the files of the saved failure, then the bytes of each input,
 //! named by a number. Paths and links are only data in the index, from which hosts answer. So unpacking creates none of them.
+//!
+//! Besides the files that the run opened, a pack records the paths that it only listed or inspected, with their sizes, permissions and
+//! link targets, and the paths that it didn't find. To collect them, `pack` repeats the saved failure, and warns if that run differs. It
+//! then replays the new pack, and keeps it only if the fingerprint matches. A larger or damaged pack is rejected with exit code 2.
 
 mod collection;
 mod unpacking;

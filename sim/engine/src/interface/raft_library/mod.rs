@@ -23,6 +23,17 @@ use std::fmt::{self, Debug};
 /// You pass each [`Event`] to your library, and carry out the library's outputs through [`Io`]. Seaworthy supplies the
 /// key-value store, the clients, the ticks and the disk, and checks all of Raft's properties after every step. To run
 /// your library, name it as [`RaftNode<YourLibrary>`](RaftNode). See `docs/your-raft.md` for a guide.
+///
+/// # What Seaworthy does for you
+/// - It reconstructs each node's log from its writes, and can't see the entries in memory. If your library changes an entry
+///   without writing it, reports show the old entry, and say that the new one was never written.
+/// - It answers a write when the entry is applied, and tells the client if the leader is deposed first.
+/// - It refuses a read that is meant for the leader but arrives at another node, or that isn't confirmed within an election
+///   timeout. Declare [`Design::answers_every_request`], but not [`Design::no_early_reads`], to decide on every read yourself.
+/// - It delivers the ticks that a node missed during a pause or a slow write before the node's next event. Fewer ticks per
+///   heartbeat make runs faster, but leave fewer values for the election timeouts.
+/// - It warns you if your nodes ignore every [`Event::Campaign`], because scenarios choose their leaders with it.
+/// - It starts a node that joins later with an empty log and the founders' configuration.
 pub trait RaftLibrary: Sized + 'static {
     /// The system's name, such as `raft-rs 0.7`. It is stored in saved runs.
     const SYSTEM: &'static str;
@@ -51,7 +62,9 @@ pub trait RaftLibrary: Sized + 'static {
     /// Returns the library's current state. Report its own values, because a correction here would hide a bug.
     fn state(&self) -> State;
 
-    /// Returns the term that a message carries, and the message's counterpart in the Raft paper.
+    /// Returns the term that a message carries, and the message's counterpart in the Raft paper. The checkers conclude from
+    /// this what the message promises, and therefore what must be durable before it is sent. `PreVote` and its reply
+    /// promise nothing, so they may carry a term that the sender hasn't entered.
     fn describe(message: &Self::Message) -> (Term, RaftMessage);
 
     /// Declares how the library differs from the Raft paper.

@@ -122,6 +122,7 @@ impl<R: Replica> Effects<R> {
     /// and tests and scenarios can require them. A mark has no effect on the run or its fingerprint.
     ///
     /// If you list the name in [`Replica::MARKS`], a sweep also tells you when no run reached it.
+    /// A run can use up to 1,000 different marks, and `RunReport::reached` contains their counts.
     pub fn mark(&mut self, name: &'static str) {
         self.mark_by_text(name);
     }
@@ -138,6 +139,8 @@ impl<R: Replica> Effects<R> {
     ///
     /// Like a message, a fact counts only once the node's earlier writes are durable. Values are compared by their
     /// `Debug` output. A fact has no effect on the run or its fingerprint.
+    ///
+    /// If a crash loses one of those writes, the fact is dropped too. A node may repeat a fact, and traces omit the repeats.
     pub fn fact(&mut self, key: impl Display, value: impl Debug) {
         self.facts.push((self.last_write(), key.to_string(), format!("{value:?}")));
     }
@@ -146,6 +149,12 @@ impl<R: Replica> Effects<R> {
     ///
     /// In a random scenario, each fault point is either disabled for the whole run or fires occasionally. Other
     /// scenarios control this with their `fault_points` key. Fault points never fire after the faults have ended.
+    ///
+    /// A point is disabled in half of the random scenarios, and fires on 1, 5, 25 or 50% of its calls in the others. That choice
+    /// depends only on the seed and the point's name, so adding a point doesn't affect the others.
+    ///
+    /// Each firing counts as a fault, so the cluster gets time to recover from it. A node may also lag behind for as long as a
+    /// point that has fired can fire on it again.
     ///
     /// # Panics
     /// Panics if `name` isn't listed in [`Replica::FAULT_POINTS`], because it could then never fire.

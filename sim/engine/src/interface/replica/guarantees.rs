@@ -25,7 +25,7 @@ type AreEqual<R> = dyn Fn([&R; 2]) -> bool;
 type Contains<R, A> = dyn Fn(&R, &<A as Application>::Command, &<A as Application>::Answer) -> bool;
 type UpdateId<A> = dyn Fn(CommandAndAnswer<'_, A>) -> Option<String>;
 
-/// The consistency guarantees that a system declares in [`Replica::guarantees`]. See `docs/other-guarantees.md` for a
+/// The consistency guarantees that a system declares in [`Replica::guarantees`]. See `docs/your-protocol.md` for a
 /// guide.
 #[must_use]
 pub struct Guarantees<R: Replica> {
@@ -67,6 +67,22 @@ impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
     /// `contains` receives a node, an update and the update's answer. It should return true if the node's state
     /// includes the effect of that update, or of a later one that overrides it. If you need a version or timestamp to
     /// decide, include it in the answer.
+    ///
+    /// Once `contains` is true, it must stay true as more updates arrive. Testing whether a key still has the written value
+    /// would make every overwritten update look lost.
+    ///
+    /// | data type | the answer to an update | a node contains the update if |
+    /// |---|---|---|
+    /// | grow-only set | anything | its set includes the element |
+    /// | counter | the answering node, and that node's count after the update | its count for that node is at least as high |
+    /// | counter with decrements | the answering node, the direction, and that node's number of updates in this direction | its number for that node and direction is at least as high |
+    /// | last-writer-wins map | the timestamp, and the node id that breaks ties | its timestamp for the key is higher, or both the timestamp and the value match. A deleted key must keep its timestamp. |
+    /// | set with removal | the update's version, and the additions that it removes | it has seen that version, and holds none of those additions |
+    /// | log of operations | the operation's id | its log includes that id |
+    ///
+    /// When `liveness.within` is over, an update that no node contains violates `no_lost_updates`. An update that only some
+    /// nodes contain, or two different values, violate `convergence`. In half of the runs, each workload client also sends a
+    /// read, an update and another read after the faults, to check that the system still answers.
     pub fn convergence<V: PartialEq + Debug + 'static>(
         value: fn(&R) -> V,
         contains: fn(&R, &A::Command, &A::Answer) -> bool,
@@ -104,6 +120,7 @@ impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
     ///
     /// This catches losses that `contains` would miss. For example, a node that loses its fifth update may reuse that
     /// number for the next one, so it appears to contain both.
+    /// A repeated id violates `no_lost_updates` immediately.
     pub fn unique_ids<I: Debug + 'static>(self, id: fn(&A::Command, &A::Answer) -> Option<I>) -> Self {
         let text =
             move |(update, answer): CommandAndAnswer<'_, A>| Some(format!("{:?}", id(update, answer)?));
@@ -111,6 +128,10 @@ impl<A: Application, R: Replica<Application = A>> Guarantees<R> {
     }
 
     /// Promises that every read reflects the same client's earlier updates.
+    ///
+    /// Clients may contact any node. To keep this promise, route a client's requests to one node by `request.session`, or track
+    /// what each client has seen. Seaworthy compares each read with the latest 1,000 acknowledged updates, and exempts reads in
+    /// `stale` mode. The same holds for [`monotonic_reads`](Self::monotonic_reads).
     pub fn read_your_writes(self, reflects: Reflects<A>) -> Self {
         Self { read_your_writes: Some(reflects), ..self }
     }

@@ -87,8 +87,42 @@ use std::ops::AddAssign;
 /// Most Rafts can implement the smaller `RaftLibrary` trait instead. To check Raft's own properties without it, declare [`Shows::RaftState`](crate::base::capabilities::Shows::RaftState) and
 /// implement [`view`](Self::view), [`describe_message`](Self::describe_message),
 /// [`describe_write`](Self::describe_write) and [`describe_durable`](Self::describe_durable). If you use leases, also
-/// implement [`lease_until`](Self::lease_until). See `docs/replica.md` for a guide. A system that reports only `role`
-/// and `term` can still declare [`Design::one_leader_per_term`].
+/// implement [`lease_until`](Self::lease_until). A system that reports only `role` and `term` can still declare
+/// [`Design::one_leader_per_term`].
+///
+/// Such a Raft imports `seaworthy_sim::raft_state::*`, and reports each applied entry in [`Effects::applied`]. Its `view`
+/// shows the role, term, vote, commit index, last entry, followers, snapshot and membership, and [`RaftMessage::facts`]
+/// describes its messages. Equal entries must have equal hashes, and a no-op must hash to 0. Its
+/// [`founding_disk`](Self::founding_disk) holds a snapshot of the empty log that lists the founding members.
+///
+/// # Wrapping a library
+/// - Compute a deadline with `now + duration`, and a `Duration` with `now.since(earlier)`.
+/// - If the library's log holds bytes, store `token.0` together with `request.encode().to_vec()`. Read them back with
+///   `Token(number)` and `Request::decode`.
+/// - If the library stores nothing, use `()` for `Write` and `DurableState`. Its nodes then restart blank, unless you rule
+///   out crashes in [`Capabilities::unsupported_faults`].
+/// - To recognize a node's first start, write a flag to its disk in `boot`. Another node can't remember this for you,
+///   because all nodes can crash at once.
+/// - If your wrapper decides when the library sends, wait for a random time before each send. Sending after every input
+///   hides the bugs that need several inputs in a row.
+///
+/// # Instructions from the operator
+/// [`Input::Instruct`] is a request from the simulated operator, and arrives only for the features that you declare. For
+/// example, `Feature::Snapshots` brings [`Instruction::TakeSnapshot`], and sets `config.snapshot_interval`. Reply with
+/// `Outcome::Done` or a refusal.
+///
+/// Without PreVote or CheckQuorum, a removed node could disrupt the others, so the operator shuts down some of the nodes
+/// that it removes. It never adds such a node again, and Seaworthy warns about a scenario that tries to.
+///
+/// # Elections on demand
+/// A scenario chooses the next leader by sending [`Input::Campaign`]. If your node ignores it, Seaworthy moves the node's
+/// clock to its deadline and delivers a timeout. It repeats this until the node starts an election, or until the clock has
+/// moved by `election_timeout_max`. Seaworthy leaves the clock alone in these cases, so you must handle the input yourself:
+///
+/// - `unsupported_faults` includes `ClockJump`, as it should if your system's safety depends on clocks.
+/// - The scenario enables leases with `cluster.lease_drift`.
+/// - Your system declares `Shows::RaftState`.
+/// - The node reports `Role::Leader`, or its deadline is more than 20 election timeouts away.
 pub trait Replica: Sized + 'static {
     /// The system's name, such as `raft-rs 0.7`. It is stored in saved runs, which can only be replayed by a program
     /// that includes the same system.
@@ -188,7 +222,7 @@ pub trait Replica: Sized + 'static {
 
     /// Summarizes the node's state in one line, which traces, reports and the viewer display. This is only called in
     /// recorded runs, after each step. Anything after a blank line, such as a stack, is shown only at the end of the
-    /// run.
+    /// run. Separate the parts with commas, so that a report can show only the parts that a step changed.
     ///
     /// ```
     /// # struct Node { view: u64, log: Vec<u64> }

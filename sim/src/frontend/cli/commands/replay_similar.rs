@@ -25,9 +25,13 @@ use std::path::{Path, PathBuf};
 /// The result of the search. In JSON, it is the field `similar_runs`.
 #[derive(Default, Serialize)]
 pub(super) struct SimilarRuns {
+    /// The number of similar runs.
     pub(super) tried: u64,
+    /// How many of them passed.
     passed: u64,
+    /// How many were undecided.
     undecided: u64,
+    /// How many failed in another way than the saved run.
     other_failures: u64,
     /// The first run that breaks the saved rule, or else the first that violates the saved property.
     #[serde(skip)]
@@ -48,12 +52,13 @@ pub(super) struct SimilarRuns {
 /// The similar runs that fail for one cause, which is not the saved one.
 #[derive(Serialize)]
 struct OtherCause {
-    /// `None` for a panic of the simulator.
+    /// The cause's id, or `None` for a panic of the simulator.
     id: Option<String>,
-    /// The first run's headline. The remaining fields also describe that run.
+    /// The headline of the first run with this cause.
     headline: String,
+    /// The number of runs with this cause.
     runs: u64,
-    /// `None` until the run is saved, and if that fails.
+    /// The folder in which the first run was saved, or `None`.
     artifact: Option<PathBuf>,
     #[serde(skip)]
     run: (Scenario, u64),
@@ -66,6 +71,10 @@ const OTHER_FAILURES: &str = "other-failures";
 const LINE_MAX: usize = 400;
 
 /// How much of a saved failure a run shows.
+///
+/// A run reproduces the failure if it violates the same property, or misses the same expectation. Unrelated bugs can all end
+/// in a panic, an exit or a failed test command, so those must also happen at the same place in the source, or have the same
+/// exit code and log patterns. In the second case, stack traces with source lines must name the same function.
 #[derive(PartialEq, Eq)]
 pub(super) enum Likeness {
     Nothing,

@@ -41,6 +41,12 @@ use undecided_runs::UndecidedRuns;
 /// The argument is a [`System`](crate::System) or a [`Simulator`](crate::run::Simulator). The fuzzer mutates random
 /// scenarios: it reorders, drops and duplicates their messages, and adds faults between them. It is guided by the
 /// branches and marks in your code. See the repository's `docs/fuzzing.md` for a guide.
+///
+/// The target passes `-use_counters=0` and `-entropic=0` to libFuzzer, which would otherwise spend much of its time on
+/// bookkeeping. You can override both on the command line.
+///
+/// An input that fails with a cause listed in `SEAWORTHY_KNOWN` is left out of the corpus. The fuzzer prints the number of
+/// such inputs as it goes, and when it stops at `-max_total_time` or `-runs`. It skips an invalid input with a warning.
 #[macro_export]
 macro_rules! fuzz_message_orders {
     ($system:expr) => {
