@@ -1,4 +1,4 @@
-"""raft.py with ten classic mistakes, which docs/ten-mistakes.md explains. Each class replaces one rule.
+"""raft.py with ten classic mistakes, which docs/tutorial.md explains. Each class replaces one rule.
 
 Find them with: seaworthy --system 'python3 mistakes.py' bugs
 """

@@ -1,4 +1,4 @@
-// raft.ts with ten classic mistakes, which docs/ten-mistakes.md explains. Each class replaces one rule.
+// raft.ts with ten classic mistakes, which docs/tutorial.md explains. Each class replaces one rule.
 // Find them with: seaworthy --system 'node dist/mistakes.js' bugs
 import { serve, type Entry, type RaftStart } from "seaworthy-sim";
 import { Node, type Body, type Message, type RequestVote } from "./raft";
