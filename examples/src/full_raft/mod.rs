@@ -1,5 +1,5 @@
 //! Connects a Raft with reads, snapshots, membership changes and leadership transfer to the simulator.
-//! `docs/raft-features.md` explains this file. Like the Raft starter, it depends only on `seaworthy-sim`.
+//! `docs/your-raft.md` explains this file. Like the Raft starter, it depends only on `seaworthy-sim`.
 
 pub mod raft;
 

@@ -1,4 +1,4 @@
-//! The glue of `docs/raft-features.md` works, hides none of its Raft's bugs, and leads to reports that show their causes.
+//! The glue of `docs/your-raft.md` works, hides none of its Raft's bugs, and leads to reports that show their causes.
 
 use crate::command_line::run;
 use crate::own_words::{assert_contains, folder_with};

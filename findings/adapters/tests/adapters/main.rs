@@ -41,7 +41,9 @@ fn a_run_is_a_function_of_scenario_and_seed() {
 #[test]
 fn the_sources_contain_the_code_that_the_readme_quotes() {
     let sources = concat!(
+        include_str!("../../src/raft_rs/mod.rs"),
         include_str!("../../src/raft_rs/library.rs"),
+        include_str!("../../src/raft_rs/message_facts.rs"),
         include_str!("../../src/raft_rs/outputs.rs"),
         include_str!("../../src/bin/raft-rs.rs"),
         include_str!("raft_rs.rs")
