@@ -1,4 +1,4 @@
-//! The code of `docs/proptest-and-insta.md`, and what that page says about it.
+//! Sweeps with proptest and insta, as `docs/cargo-test.md` describes them.
 
 use proptest::prelude::*;
 use proptest::test_runner::{TestError, TestRunner};
