@@ -11,6 +11,7 @@ mod exchanges;
 mod facts_and_properties;
 mod conformance;
 mod folders;
+mod manual;
 mod images;
 mod changed_programs;
 mod packs;
