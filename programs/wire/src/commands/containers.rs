@@ -21,13 +21,48 @@ pub struct Container {
 
     /// The file system that programs see as /. This can be a saved Docker or OCI image, either as an archive or as a folder, or a
     /// plain folder. By default, programs see the real machine's files.
+    ///
+    /// An archive is a tar file, and it and its layers can be compressed with gzip or zstd. The output of `docker export` is not
+    /// an image, so unpack it and name the folder. With a plain folder, programs can also read the system file's folder.
+    ///
+    /// Seaworthy unpacks each image once, into `~/.cache/seaworthy/images-1` or under $XDG_CACHE_HOME. Concurrent runs share this
+    /// cache. It is never cleaned, but you can delete it between runs. Seaworthy verifies each layer's checksum, and rejects an
+    /// image with more than 32 GiB, more than 2,000,000 files, or far more directories than its layers have entries. An image's
+    /// paths, links, owners and modes exist only in the simulation, so no entry can write outside the cache.
+    ///
+    /// The whole root is writable, including /tmp, /run and /data. Changes go to the node's disk, so they survive a restart, and
+    /// a power loss can undo the unsynced ones. A file from the image takes disk space only once it is opened for writing, and
+    /// faults never damage an unchanged one. The host provides /proc, /sys and /dev, and `hosts`, `hostname`, `resolv.conf` and
+    /// `mtab` in /etc.
+    ///
+    /// Unlike in Docker, extended attributes and file capabilities are dropped, and device files become empty files. `mount` and
+    /// namespace calls fail, and a `chroot` into another directory makes the run undecided. An upgrade keeps all changes to the
+    /// root, not only the volumes. As on overlayfs, a change through one hard link is not visible through the others, and each
+    /// link becomes a separate file in a volume.
     #[schemars(length(min = 1), extend("examples" = ["images.tar"]))]
     pub root: Option<PathBuf>,
     /// The name of the image to use, if `root` contains several. By default, `root` must contain exactly one image.
+    ///
+    /// You can omit `docker.io/library/`, `localhost/` and `:latest`, unless that makes the name ambiguous. Of several platforms,
+    /// Seaworthy uses `linux/amd64`.
+    ///
+    /// `variables` override the image's Env. Seaworthy adds $ID, $IP and its other variables unless the image sets them, and
+    /// takes $HOME from /etc/passwd. A missing WorkingDir is created, and so is a directory for each of the image's Volumes that
+    /// has no mount. If such a volume lies inside another mount, it becomes a separate volume of that node.
     #[schemars(length(min = 1), extend("examples" = ["postgres:15"]))]
     pub image: Option<String>,
     /// The user that commands run as: a name from /etc/passwd or a number, optionally followed by a colon and a group. Setting
     /// this key makes the whole root writable. The default is the image's user, or 1000 without an image.
+    ///
+    /// An image without a user runs as root. Root has the capabilities that Docker gives a container, so `chown`, `gosu`,
+    /// `setpriv`, `su` and `chroot --userspec=USER /` work. Permissions, groups, the sticky bit and set-user-ID programs behave
+    /// as on Linux. All of this is simulated, and the real processes keep running as you.
+    ///
+    /// Without an image, this user owns /data, the volumes and every file that is not world-readable, and root owns the rest.
+    ///
+    /// Unlike on Linux, any user can listen on any port and attach any System V shared memory segment. A change of owner is
+    /// durable immediately, and a write does not clear a file's set-user-ID bit. `SO_PEERCRED` reports the peer's current user,
+    /// /proc/net the user who reads it, and `SIGCHLD` user 1000.
     #[schemars(length(min = 1), extend("examples" = ["root"]))]
     pub user: Option<String>,
     /// The directory that commands start in. The default is the image's working directory, or the system file's folder without an
@@ -35,6 +70,9 @@ pub struct Container {
     #[schemars(length(min = 1), extend("examples" = ["/app"]))]
     pub working_dir: Option<String>,
     /// The signal that asks a node to stop. The default is the image's stop signal, or SIGTERM if it has none.
+    ///
+    /// Traces and reports always call this signal SIGTERM. If a container's first process has no handler for it, or raises it
+    /// again, the process ends immediately. Docker would let it run until it is killed 10s later.
     #[schemars(length(min = 1), extend("examples" = ["SIGINT"]))]
     pub stop_signal: Option<String>,
     /// How long a node may take to stop before it is killed. The default is 30 s.
@@ -55,10 +93,18 @@ pub struct Container {
     pub command: Option<Vec<String>>,
     /// Whether to run an init process as PID 1, like `docker run --init`. By default, the node's own first process is PID 1, as
     /// long as the node uses an image and its `start` is either omitted or a list.
+    ///
+    /// PID 1 adopts orphans, except those of health checks and test commands. It ignores signals from inside the node for which
+    /// it has no handler, except a SIGABRT that it sends to itself. On a node with a writable root, /proc/1 points to the first
+    /// process even if that is not PID 1.
     #[schemars(extend("examples" = [true]))]
     pub init: Option<bool>,
     /// Files and folders to mount into the file system that programs see. Each mount takes its contents from a `source`, a
     /// `volume`, a `tmpfs` or a `file`. Setting this key makes that whole file system writable. By default, there are no mounts.
+    ///
+    /// A role can have up to 200 mounts, and can mount each volume once. The role's user owns the files from a `source`. `replay
+    /// --export` writes the changes to the root into `data/root`, those to the Nth mount into `data/mount.N`, and each volume
+    /// into `data/volume.NAME`. It omits unchanged image files, and absolute links do not work there.
     #[schemars(extend("examples" = [[{"target": "/app", "source": "app"}, {"target": "/var/lib/app", "volume": "data"}]]))]
     pub mounts: Option<Vec<Mount>>,
 }
@@ -75,6 +121,19 @@ pub struct Mount {
     pub source: Option<PathBuf>,
     /// The name of a volume to mount, which is shared by all nodes that mount it. The volume starts with the files from `source`,
     /// or otherwise with the root's files at `target`. Without it, the mount needs `source`, `tmpfs` or `file`.
+    ///
+    /// Every system call sees all earlier changes from other nodes. `flock` and `fcntl` locks, inotify and shared mappings work
+    /// across nodes, so services can share a spool directory, a log or an SQLite database. To expose missing locks, one call in
+    /// eight on a shared volume is followed by a wait of 1 to 16ms. These waits come from the seed, do not count as faults, and
+    /// take at most an eighth of a node's time, plus about 32ms in a burst. The `stall` fault can hold a thread there for longer.
+    ///
+    /// A kill releases the node's locks and loses no change. Unsynced changes can be lost only when the last node that mounts the
+    /// volume loses power. A finished job counts as powered off, unless it runs test commands. The changes of a job or of
+    /// `install` become durable when it finishes. A full, failing or slow disk affects only the calls of its own node.
+    /// `tear_write`, `corrupt_disk`, `wipe` and `reused_inodes` do not affect a shared volume.
+    ///
+    /// If two nodes use the same Unix socket or named pipe in a volume, the run is undecided. When a node is killed, the others
+    /// receive no `IN_CLOSE_WRITE` for its open files, and its robust mutexes in shared mappings stay locked.
     #[schemars(length(min = 1), extend("examples" = ["data"]))]
     pub volume: Option<String>,
     /// Whether each node gets its own copy of the `volume`, even if other nodes mount the same name.

@@ -49,6 +49,10 @@ pub struct Service {
     pub ready_timeout: Option<u64>,
     /// Commands that run in order alongside a node's first start, as in a compose file. The node counts as started once all of
     /// them have exited with 0. By default, there are none.
+    ///
+    /// Each command starts after a delay of 100ms, so it must wait for a slow server itself. If one fails, the node exits with
+    /// that code. `ready` begins once all have succeeded. They run again from the first one only if the node goes down before
+    /// that, or loses its disk.
     #[schemars(extend("examples" = [[{"command": ["mkdir", "/bucket"], "user": "root"}]]))]
     pub post_start: Vec<Hook>,
     /// The roles to wait for before this role first starts, each with the state that all of its nodes must reach. By default, the
@@ -57,6 +61,12 @@ pub struct Service {
     pub after: BTreeMap<String, Milestone>,
     /// Whether the role is a one-off job, such as a migration. A job's command may exit with 0, after which its node is never
     /// restarted. This implies `clients = false` and `state = false`.
+    ///
+    /// A finished job receives no more faults. A job that exits with another code is treated like any server that exits.
+    ///
+    /// In an application without clients or tests, an exit code can be the run's verdict in two cases: a job exits that no other
+    /// service waits for, or every node exits with 0 and at least one service sets neither `restart` nor `job`. Otherwise the
+    /// sweep reports that nothing was checked.
     #[schemars(example = true)]
     pub job: bool,
     /// A command that runs an ordinary test suite inside the role's node. The suite must pass before and after the faults, and

@@ -46,6 +46,13 @@ pub struct Request {
     pub decode: Option<Encoding>,
     /// The answer that indicates success: a `cas` matched, a lock was granted or renewed, a node is the leader, or an update was
     /// applied. By default, `true`, 1 and Redis's `OK` indicate success.
+    ///
+    /// Without this key, `false`, 0 and no value mean no. A number from an `acquire` is its fencing token, so write `equals =
+    /// "1"` if it is really a row count. For an HTTP request without `answer` that is `leads` or sets `mismatch`, any successful
+    /// reply means yes, unless its body is `false` or 0. For other requests, an empty reply means neither yes nor no.
+    ///
+    /// An update such as `write` counts as done after any successful reply, unless it sets `answer` or `equals`. A reply that
+    /// means no then leaves the outcome unknown, because the update may still have taken effect.
     #[schemars(extend("examples" = ["master"]))]
     pub equals: Option<String>,
     /// Where the reply reports an error: a JSON Pointer, or a list of them. The default is `connection.error`.
@@ -69,14 +76,40 @@ pub struct Request {
 pub struct Message {
     /// The method and path of an HTTP request. Variable values are percent-encoded. Without it, the request needs `redis` or
     /// `postgresql`.
+    ///
+    /// A status from 200 to 299 is a success. Seaworthy sets the content type for a `body`, `json` or `form`. The answer is the
+    /// response body without its trailing line breaks, so use JSON if a value can end with one. The server can end a body with a
+    /// length, with chunks, or by closing the connection. Avoid the last, because no client can then tell whether a kill cut the
+    /// body short.
+    ///
+    /// In a transaction's `json`, $ACCESSES is a list such as
+    /// `[{"type":"append","key":"a","value":"7"},{"type":"read","key":"b"}]`. The answer must contain one list of values for each
+    /// read.
     #[schemars(length(min = 1), extend("examples" = ["GET /keys/$KEY"]))]
     pub http: Option<String>,
     /// Redis commands, separated by semicolons. A variable's value is never split into several arguments. Without it, the request
     /// needs `http` or `postgresql`.
+    ///
+    /// Line breaks also separate commands. Single or double quotes keep an argument together, and `\"` is a quote inside them.
+    /// Seaworthy waits for each reply before it sends the next command. The last reply is the answer, and nil means no value.
+    /// `answer` picks an element from an array or from a JSON string.
+    ///
+    /// In a transaction, write `MULTI; $ACCESSES; EXEC`. Seaworthy replaces $ACCESSES with your `read` or `append` command for
+    /// each step, and applies `answer` and `decode` to the reply to each read.
     #[schemars(length(min = 1), extend("examples" = ["GET $KEY"]))]
     pub redis: Option<String>,
     /// SQL statements, separated by semicolons. Variables are bound as parameters. Without it, the request needs `http` or
     /// `redis`.
+    ///
+    /// Seaworthy sends one statement at a time. Each commits on its own unless it follows `begin`, and an error rolls the
+    /// transaction back. The answer is the first column of the last statement that returns rows: one row is a value, several are
+    /// a list, and none or `NULL` is no value. If no statement returns rows, the answer is the number of rows that the last
+    /// update changed. A transaction's `read` can return one row per element, an array, or a string with spaces or commas between
+    /// the elements.
+    ///
+    /// A variable without a value is `NULL`, and a string such as `'log/$KEY'` becomes one parameter. Add a cast where the server
+    /// cannot infer a type, as in `$FROM::text is null`. A typed literal such as `interval '$MS milliseconds'` works only for
+    /// common built-in types. `set` and `notify` accept no parameters, so call `set_config` or `pg_notify`.
     #[schemars(length(min = 1), extend("examples" = ["select v from t where k = $KEY"]))]
     pub postgresql: Option<String>,
     /// A plain-text body for an `http` request. By default, the request has no body.
@@ -118,10 +151,18 @@ pub struct Connection {
     pub headers: BTreeMap<String, String>,
     /// A JSON Pointer, or a list of them, for a server that reports errors with status 200. A reply is an error if any of these
     /// locations contains a value other than an empty one, `null`, `false` or 0. By default, only the status indicates an error.
+    ///
+    /// The error's code is the first of these locations that contains a number, and its message is the text of all of them. It is
+    /// matched against `refused`, `missing` and `mismatch` like any other error.
     #[schemars(extend("examples" = ["/error", ["/error", "/results/0/error"]]))]
     pub error: Option<Pointers>,
     /// Errors that mean a request definitely had no effect, given as codes or as parts of messages. Any other error leaves the
     /// outcome unknown.
+    ///
+    /// Here and in `missing` and `mismatch`, a code is an HTTP status such as `503`, the first word of a Redis error such as
+    /// `"READONLY"`, or an SQLSTATE such as `"40001"`. Anything else is searched for in the message or the body, with `*` as a
+    /// wildcard. You can combine both, as in `"503 *no leader"`. A request is not refused if one of its earlier statements took
+    /// effect. It is always refused if the connection or the login fails before any of it is sent, or if it only reads and fails.
     #[schemars(extend("examples" = [[503, "not the leader"]]))]
     pub refused: Vec<ErrorPattern>,
 }

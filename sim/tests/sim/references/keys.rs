@@ -36,16 +36,39 @@ struct Section<'a> {
 fn reference(schema: &Value) -> (String, Vec<String>) {
     let (mut sections, mut text, mut gaps) = (Vec::new(), String::new(), Vec::new());
     collect(schema, "", &Value::Null, &mut sections);
+    let mut details = Details::default();
     for section in sections {
         let title = if section.paths == [""] {
             "The top level".into()
         } else {
             format!("In {}", code_list(&section.paths, ", "))
         };
-        let rows = keys(section.schema).map(|(name, key)| section.row(name, key, &mut gaps));
+        let rows = keys(section.schema).map(|(name, key)| section.row(name, key, &mut details, &mut gaps));
         text += &format!("\n### {title}{}", table(["key", "type", "meaning, default and example"], rows));
     }
-    (text, gaps)
+    (text + &details.sections(), gaps)
+}
+
+/// The paragraphs after the first of each description, by the path of the key. They are too long for a table.
+#[derive(Default)]
+struct Details(Vec<(String, String)>);
+
+impl Details {
+    /// Returns a link to the paragraphs. A key that several tables share gets only one section.
+    fn add(&mut self, path: String, paragraphs: &str) -> String {
+        let known = self.0.iter().position(|(_, text)| text == paragraphs);
+        let position = known.unwrap_or_else(|| {
+            self.0.push((path, paragraphs.into()));
+            self.0.len() - 1
+        });
+        format!(" [More](#more-about-{}).", self.0[position].0.replace('.', ""))
+    }
+
+    fn sections(&self) -> String {
+        let section =
+            |(path, text): &(String, String)| format!("\n### More about `{path}`\n{}\n", escaped(text));
+        String::from_iter(self.0.iter().map(section))
+    }
 }
 
 fn collect<'a>(schema: &'a Value, path: &str, outer_example: &'a Value, sections: &mut Vec<Section<'a>>) {
@@ -67,8 +90,10 @@ fn collect<'a>(schema: &'a Value, path: &str, outer_example: &'a Value, sections
 }
 
 impl Section<'_> {
-    fn row(&self, name: &str, key: &Value, gaps: &mut Vec<String>) -> [String; 3] {
-        let description = key["description"].as_str();
+    fn row(&self, name: &str, key: &Value, details: &mut Details, gaps: &mut Vec<String>) -> [String; 3] {
+        let description = summary(key);
+        let paragraphs = key["description"].as_str().and_then(|text| text.split_once("\n\n"));
+        let link = paragraphs.map(|(_, rest)| details.add(below(&self.paths[0], name), rest));
         let is_required = items(&self.schema["required"]).contains(&name.into());
         let default = if is_required { Some(" Required.") } else { sentence_on_default(key) };
         let example = key["examples"].get(0).or(self.example.get(name)).map(as_toml);
@@ -81,14 +106,19 @@ impl Section<'_> {
         [
             format!("`{name}`"),
             type_in_words(key),
-            format!("{}{default}<br>`{name} = {example}`", escaped(description)),
+            format!("{}{default}{}<br>`{name} = {example}`", escaped(description), link.unwrap_or_default()),
         ]
     }
 }
 
+/// The first paragraph of a key's description.
+fn summary(key: &Value) -> Option<&str> {
+    key["description"].as_str()?.lines().next()
+}
+
 /// Empty if the description states the default. Only booleans, lists and tables have one that goes without saying.
 fn sentence_on_default(key: &Value) -> Option<&'static str> {
-    let description = key["description"].as_str().unwrap_or_default();
+    let description = summary(key).unwrap_or_default();
     match key["type"].as_str() {
         _ if description.contains("default") || description.contains("Without it") => Some(""),
         Some("boolean") => Some(" The default is `false`."),

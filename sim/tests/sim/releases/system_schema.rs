@@ -43,7 +43,7 @@ fn losses(now: &Value, released: &Value, place: &str) -> Vec<String> {
 
 /// The schema states its defaults in words.
 fn default(schema: &Value) -> Option<&str> {
-    let (_, rest) = schema["description"].as_str()?.split_once("default is ")?;
+    let (_, rest) = schema["description"].as_str()?.lines().next()?.split_once("default is ")?;
     rest.trim_end_matches('.').split(". ").next()
 }
 

@@ -40,11 +40,19 @@ pub(super) struct Keys {
     pub(super) assertions: Vec<String>,
     /// Whether a sweep with `--coverage`, `--lcov` or `--html` sets breakpoints in your programs to see which code they reach. Set
     /// it to `false` for a program that checks or modifies its own code. The default is `true`.
+    ///
+    /// Breakpoints can change a program that verifies its own code, such as Go with `GODEBUG=fips140=on`. The sweep therefore
+    /// repeats a short trial run, and each failing run, without them. If the result differs, it says so, uses the result without
+    /// breakpoints, and continues without code coverage.
     #[schemars(example = false)]
     pub(super) code_coverage: Option<bool>,
     /// Dependencies that code coverage should treat as your own code, such as a Raft library. Name a Go module or
     /// package by its import path, a Rust crate by its name, and C or C++ sources by their folder. A sweep reports any name that
     /// matches no code.
+    ///
+    /// A Go import path includes the packages below it. For a crate at the top of a Git repository, write the repository's name.
+    /// A C or C++ folder or file must be in `vendor`, `third_party` or /usr/include. Link the dependency statically, and build it
+    /// with debug information if your program has any. Generated files stay excluded.
     #[serde(default)]
     #[schemars(extend("examples" = [["github.com/hashicorp/raft", "openraft", "third_party/raft"]]))]
     pub(super) covered_dependencies: Vec<String>,
@@ -122,6 +130,9 @@ pub(super) struct HelloKeys {
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub(super) struct ServerKeys {
     /// The maximum size of a workload's values, in bytes. The default is 60000. With 0, all values are numbers below 2^31.
+    ///
+    /// If your operations are shell commands, the limit is 130,000 bytes, because Linux limits the size of an environment
+    /// variable.
     #[schemars(range(min = 0, max = 8_388_608), example = 1000)]
     pub(super) max_value_size: Option<u64>,
     /// Whether a supervisor restarts a node that exits. A panic or a crash is still a violation, and so is a node that keeps
@@ -141,14 +152,35 @@ pub(super) struct ServerKeys {
     nodes_losing_power: Option<u64>,
     /// Whether a power loss may destroy the most recent acknowledged updates, as long as all earlier ones survive. A kill must
     /// still not lose any. This key requires `workloads`.
+    ///
+    /// All keys and workloads must roll back to the same moment, which may be as early as the empty state. If an update is
+    /// missing and a later one survived, the run violates a rule such as `register.lost`. A clean stop must lose nothing, and
+    /// locks must never roll back. On a single node, an update that survived one power loss must survive the next.
+    ///
+    /// In a cluster, a power loss on one node allows all nodes to roll back, but not past an update that a read has returned
+    /// since. If the cluster also allows stale reads, Seaworthy does not notice a read that misses one update and returns a later
+    /// one.
+    ///
+    /// A run that lost updates lists the rules about lost data as not judged (`last_updates_lost`). This can hide a bug: if the
+    /// server loses its latest updates for another reason before the power fails, Seaworthy notices only if a client read the
+    /// data in between.
     #[schemars(example = true)]
     power_loss_keeps_prefix: Option<bool>,
     /// The maximum number of nodes that a random run takes down at once. A restarted node counts as down until its `recovery_time`
     /// has passed. By default, there is no limit.
+    ///
+    /// At the limit, random runs skip every kill, stop, power loss and upgrade, and every failed, full or lost disk. Pauses,
+    /// partitions and removals of members are not limited. A scenario file keeps all its faults, unless it sets
+    /// `"limits_nodes_down": true`. A running node also counts as down if its disk is faulty, if it is joining or leaving, or if
+    /// a fault such as `crash_at` is armed on it.
     #[schemars(range(min = 1), example = 1)]
     max_nodes_down: Option<u64>,
     /// How long a restarted node must run without faults before `max_nodes_down` counts it as up. This key requires
     /// `max_nodes_down`. The default is three times `election_timeout_max`.
+    ///
+    /// Use the time that your server needs to start and copy its data. If it is too short, a sweep blames your server for a loss
+    /// that it could not prevent. If it is too long, few runs restart two nodes in a row. A pause, a cut link, a delayed sync or
+    /// delayed data anywhere in the cluster resets the timer.
     #[schemars(with = "Option<String>", extend("format" = "time", "examples" = ["10s"]))]
     recovery_time: Option<u64>,
     /// The capacity of a node's disk, in bytes. The default is 8 GiB.

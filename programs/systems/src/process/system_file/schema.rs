@@ -52,7 +52,8 @@ fn fit_to_toml(schema: &mut Value) {
         keywords.remove("format");
     }
     if let Some(Value::String(description)) = keywords.get_mut("description") {
-        *description = description.replace('\n', " ");
+        let paragraphs = description.split("\n\n").map(|paragraph| paragraph.replace('\n', " "));
+        *description = Vec::from_iter(paragraphs).join("\n\n");
     }
     if let Some(Value::Object(properties)) = keywords.get_mut("properties") {
         properties.values_mut().for_each(fit_to_toml);
