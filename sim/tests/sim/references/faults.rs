@@ -4,7 +4,7 @@
 mod fault_table;
 
 use super::{NOTICE, table};
-use crate::generated_files::{assert_section_current, read};
+use crate::generated_files::assert_section_current;
 use fault_table::{FaultRow, STALLS, rows};
 use seaworthy_terms::STALL_POINTS;
 
@@ -19,13 +19,12 @@ fn each_fault_is_listed() {
             row.in_default_sweep.into(),
         ]
     };
-    let table = table(["name", "effect", "state machines", "servers", "default sweep"], rows().map(cells));
-    assert_section_current("docs/faults.md", "All faults", &format!("{NOTICE}{table}"));
+    let faults = table(["name", "effect", "state machines", "servers", "default sweep"], rows().map(cells));
     assert_eq!(STALLS.map(|(name, _)| name), STALL_POINTS);
-    for (name, effect) in STALLS {
-        assert!(
-            read("docs/faults.md").contains(&format!("| `{name}` | {effect} |")),
-            "docs/faults.md lacks {name}"
-        );
-    }
+    let stalls = table(["name", "effect"], STALLS.map(|(name, effect)| [format!("`{name}`"), effect.into()]));
+    assert_section_current(
+        "docs/faults.md",
+        "All faults",
+        &format!("{NOTICE}{faults}\n### Thread stalls\n{stalls}"),
+    );
 }

@@ -1,12 +1,13 @@
-//! The rules, from the table of the simulator and that of the workloads.
+//! The properties from the schema, and their rules from the tables of the simulator and the workloads.
 
 use super::{NOTICE, code_list, table};
 use crate::generated_files::assert_section_current;
+use crate::scenarios::reference::{EXAMPLES, Reference};
 use seaworthy_engine::base::property::PropertyRule;
 use seaworthy_history::workloads::{Isolation, Promises, Rule};
 
 #[test]
-fn each_rule_is_listed() {
+fn each_property_and_rule_is_listed() {
     let mut of_workloads = Rule::ALL.to_vec();
     of_workloads.sort_by_key(|rule| rule.workload().name());
     let row = |rule: Rule| [format!("`{}`", rule.name()), rule.statement().into(), waivers(rule)];
@@ -29,8 +30,11 @@ fn each_rule_is_listed() {
     let others =
         table(["rule", "what must hold", "if it is broken", "relaxed by"], others.into_iter().map(row));
 
-    let text = format!("{NOTICE}{of_workloads}\n## Rules of processes, progress and protocols{others}");
-    assert_section_current("docs/rules.md", "Rules of workloads", &text);
+    let properties = Reference::new(EXAMPLES).properties();
+    let text = format!(
+        "{NOTICE}\n{properties}\n## Rules of workloads{of_workloads}\n## Rules of processes, progress and protocols{others}"
+    );
+    assert_section_current("docs/properties.md", "All properties", &text);
 }
 
 /// The options of a workload under which no history breaks the rule.

@@ -2,8 +2,8 @@
 //!
 //! `INSTA_UPDATE=always cargo test -p seaworthy-sim --test sim bundled_and_schema` updates the last three.
 
-use super::reference::Reference;
-use crate::generated_files::{assert_current, assert_section_current};
+use super::reference::{EXAMPLES, Reference};
+use crate::generated_files::assert_current;
 use seaworthy_sim::internal::built_in::{load, parse};
 use seaworthy_sim::internal::scenarios::{bundled, index, schema, template};
 use seaworthy_sim::scenario::SystemDescription;
@@ -41,9 +41,7 @@ fn the_schema_matches_the_types() {
 
 #[test]
 fn the_reference_has_every_field_with_a_valid_example() {
-    let reference = Reference::new(include_str!("../../../../docs/scenario-examples.jsonl"));
-    assert_current("docs/scenario-reference.md", &reference.page());
-    assert_section_current("docs/properties.md", "All properties", &reference.properties());
+    assert_current("docs/scenario-reference.md", &Reference::new(EXAMPLES).page());
 }
 
 #[test]

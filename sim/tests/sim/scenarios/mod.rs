@@ -1,7 +1,7 @@
 //! Tests of scenario files.
 
 mod bundled_and_schema;
-mod reference;
+pub(crate) mod reference;
 mod mistakes;
 mod spellings;
 mod random_files;

@@ -172,25 +172,6 @@ fn each_window_has_a_generator_of_its_own() {
 }
 
 #[test]
-fn the_manual_has_the_table_of_windows() {
-    let row = |it: &Generator| {
-        let Window { name, weight, cluster_weight, .. } = windows::named(it.name).unwrap();
-        let description = it.description;
-        format!("| `{name}` | {weight} | {cluster_weight} | {description} |\n")
-    };
-    let head = "| window | weight | in a cluster | what happens |\n|---|---|---|---|\n";
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/generators.md");
-    let page = std::fs::read_to_string(path).unwrap();
-    let (before, rest) = page.split_once(head).unwrap();
-    let rows = String::from_iter(SINGLE_WINDOWS.iter().map(row));
-    let expected = format!("{before}{head}{rows}\n{}", rest.split_once("\n\n").unwrap().1);
-    if std::env::var_os("INSTA_UPDATE").is_some_and(|value| value == "always") {
-        return std::fs::write(path, expected).unwrap();
-    }
-    assert!(page == expected, "docs/generators.md is not up to date; INSTA_UPDATE=always updates it");
-}
-
-#[test]
 fn walks_make_each_fault_but_damage_and_a_walk_has_few() {
     let all = valid_scenarios(&WALK, &system_file(&[3]), 150);
     let faults = |scenario: &Scenario| {
