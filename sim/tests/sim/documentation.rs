@@ -119,24 +119,18 @@ fn table_after<'a>(page: &'a str, text: &str) -> Vec<Vec<&'a str>> {
     lines.skip(2).map(|line| line.trim_matches('|').split('|').map(str::trim).collect()).collect()
 }
 
-/// Each row of the README links to a table with the columns bug, searches, found and time.
+/// The README quotes the first row of the bugs found, which sums up the yardstick's searches.
 #[test]
-fn the_table_of_the_readme_sums_up_the_measurements() {
-    let (readme, measurements) = (read("README.md"), read("docs/measurements.md"));
-    let rows = table_after(&readme, "## Limits and figures");
-    assert!(!rows.is_empty());
-    for row in rows {
-        let [link, budget, found] = row[..] else { panic!("{row:?} needs three cells") };
-        let anchor = |title: &str| title.trim_start_matches(['#', ' ']).to_lowercase().replace(' ', "-");
-        let is_linked = |line: &&str| line.starts_with('#') && link.contains(&format!("#{})", anchor(line)));
-        let title = measurements.lines().find(is_linked).expect("the row links to a section");
-        let method = measurements.split(title).nth(1).and_then(|rest| rest.split('|').next()).unwrap();
-        assert!(method.contains(&format!(" {budget}")), "{title} does not state {budget}");
-        let bugs = table_after(&measurements, title);
-        let sum =
-            |column: usize| bugs.iter().map(|bug| bug[column].parse::<u32>().expect("a count")).sum::<u32>();
-        assert_eq!(found, format!("{} of {}", sum(2), sum(1)), "{title}");
-    }
+fn the_readme_and_the_measurements_sum_up_the_searches_for_unseen_bugs() {
+    let (measurements, yardstick) = (read("docs/measurements.md"), read("examples/yardstick/README.md"));
+    let seeds = table_after(&yardstick, "### Unseen bugs of a server");
+    let sum =
+        |column: usize| seeds.iter().map(|row| row[column].parse::<u32>().expect("a count")).sum::<u32>();
+    let bugs = table_after(&measurements, "## Bugs found");
+    let [_, tuned_on, time, found, _] = bugs[0][..] else { panic!("{:?} needs five cells", bugs[0]) };
+    assert_eq!((tuned_on, found), ("no", format!("{} of {}", sum(2), sum(1)).as_str()));
+    let claim = format!("{found} searches of {time}");
+    assert!(read("README.md").contains(&claim), "the README lacks {claim:?}");
 }
 
 #[test]
