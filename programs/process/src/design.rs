@@ -50,10 +50,11 @@ struct TimeoutsJson {
     election_timeout_max: u64,
 }
 
-/// The field `server`. `docs/server-protocol.md` specifies it.
+/// The field `server`. The manual's table is generated from these comments.
 #[derive(Debug, Deserialize)]
 #[serde(expecting = "an object, as in {\"operator_commands\":[\"compact\"]}")]
 pub struct ServerJson {
+    /// Up to 200 command names for the `operate` event.
     operator_commands: Option<Vec<String>>,
     disk_size: Option<u64>,
     detects_damage: Option<bool>,
@@ -64,19 +65,31 @@ pub struct ServerJson {
     power_loss_keeps_prefix: Option<bool>,
     max_nodes_down: Option<NonZeroU64>,
     recovery_time: Option<u64>,
+    /// The most microseconds that a client's host takes to reply to a request. If you set it, clients wait long enough to
+    /// receive that reply.
     client_timeout: Option<u64>,
     stop_grace_period: Option<u64>,
+    /// The revision of the server protocol that the program implements, from 1 (the default) to 5.
     pub(super) revision: Option<u32>,
+    /// The workloads, as in a system file, but with `redelivers_within` and `lease` in microseconds. `hello` then needs no
+    /// `guarantee`, and must not list `commands`.
     #[serde(default, deserialize_with = "super::workloads::deserialize")]
     pub(super) workloads: Vec<Workload>,
     max_value_size: Option<u64>,
+    /// The names of up to 200 assertions.
     assertions: Option<Vec<String>>,
+    /// Whether the operator's host can change the membership.
     members: Option<bool>,
+    /// Whether the operator's host receives an `after_faults` event for each member.
     after_faults: Option<bool>,
     ready_command: Option<bool>,
+    /// Whether a host can be checkpointed with the `copy` input.
     pub(super) copies: Option<bool>,
+    /// Whether a host accepts the contents of its disk by reference.
     shared_extents: Option<bool>,
+    /// Whether each operation takes a lot of real time. Random scenarios then contain fewer operations.
     costly_operations: Option<bool>,
+    /// The path at which programs see the root directory, for use in reports. The default is `"/"`.
     mount: Option<String>,
     /// Only the host of a system file sends this field and the next four.
     leads_command: Option<bool>,
@@ -84,7 +97,8 @@ pub struct ServerJson {
     overridden_variables: Option<BTreeMap<String, Vec<String>>>,
     forbidden_lines: Option<Vec<String>>,
     idle_checks: Option<BTreeMap<String, Excuse>>,
-    /// The shell command for the process of a start.
+    /// The shell command that starts a host's process, for example to skip a build step. The default is the value of
+    /// `--system`.
     pub(super) command: Option<String>,
     /// Only the host of a system file sends it. A process of `command` can be copied before its `start`, and takes another
     /// `start` after `reset`. A copy needs no watchdog: if `copy` names no group, it leads its own.

@@ -33,47 +33,64 @@ pub type ReadHello = fn(&str) -> Result<Hello, String>;
 #[derive(Debug, Deserialize)]
 #[serde(expecting = "an object with `protocol` and `name`")]
 pub struct Hello {
+    /// The protocol's version, which is 1. Required.
     protocol: u64,
+    /// The system's name in reports. Required.
     pub name: String,
     /// As the process has printed it.
     #[serde(skip)]
     pub line: String,
+    /// The optional parts of the protocol that the system supports. Random scenarios use only these.
     #[serde(default, deserialize_with = "or_default")]
     features: Vec<ProcessFeature>,
+    /// The names of deliberate bugs. A scenario enables them with `injected`, and the node receives them in `start`.
     #[serde(default, deserialize_with = "or_default")]
     pub bugs: Vec<String>,
+    /// The smallest supported cluster, from 1 to 15. The default is 2. A single voter requires `persisted` or
+    /// `blocking_sync`, because otherwise a node only learns that its writes are durable when a peer replies.
     min_voters: Option<u64>,
+    /// List `"ordered_links"` and `"no_duplicates"` if the system relies on TCP for them. Messages can still be lost.
     #[serde(default, deserialize_with = "or_default")]
     assumes: Vec<Assumption>,
+    /// When a Raft node starts to use a configuration from its log: `"when_appended"` (the default), or `"when_applied"`, as
+    /// in etcd.
     activation: Option<Activation>,
+    /// The faults that the system isn't designed to survive, such as `"clock_jump"`.
     #[serde(default, deserialize_with = "faults")]
     unsupported_faults: Vec<FaultKind>,
-    /// Properties, and the names of rules.
+    /// The properties or rules that the system doesn't promise, such as `"monotonicity.vote"`.
     #[serde(default, deserialize_with = "properties_and_rules")]
     unchecked: (Vec<Property>, Vec<String>),
+    /// Set it to `false` to begin every run of a Raft with empty disks. You need this if a term and a log are usable only
+    /// together with an `other` record, which Seaworthy cannot prepare.
     initial_logs: Option<bool>,
     /// What only the host of a system file says.
     #[serde(default)]
     system_file: Value,
     #[serde(skip)]
     pub design: DeclaredDesign,
-    /// Whether a process can serve several runs at once.
+    /// Whether the program accepts batches.
     #[serde(default, deserialize_with = "or_default")]
     pub batches: bool,
-    /// Whether a process enters a debugger at an input with `break`.
+    /// Whether the program enters its own debugger at an input with `break`.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) has_debugger: bool,
+    /// The names of up to 200 marks.
     #[serde(default, deserialize_with = "or_default")]
     pub marks: Vec<String>,
+    /// The names of up to 200 fault points.
     #[serde(default, deserialize_with = "or_default")]
     pub fault_points: Vec<String>,
+    /// Up to 200 properties of your own, as in `[{"name":"no healthy node is dead","holds":"always"}]`. `holds` can also be
+    /// `"eventually"`, `"eventually_always"` or `"at_end"`, with the same meanings as in Rust.
     #[serde(default, deserialize_with = "or_default")]
     pub properties: Vec<PropertyJson>,
-    /// `None` for a Raft.
+    /// Declares a system other than Raft: `"linearizability"`, `"convergence"`, or `"none"` to leave the answers unchecked.
     guarantee: Option<IgnoredAny>,
-    /// `false` also declares a system that is no Raft.
+    /// `false` declares a system without clients, which is not a Raft and needs no `guarantee`. If it declares
+    /// `"convergence"`, each node must report a `value` from its start, and needs no `versions`.
     clients: Option<bool>,
-    /// `None` unless it has sockets and files.
+    /// Declares a server, which uses sockets and files.
     pub server: Option<ServerJson>,
     /// The parsed `guarantee` and `clients` fields, along with the fields that go with them.
     #[serde(skip)]
@@ -86,16 +103,28 @@ pub struct Hello {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum ProcessFeature {
+    /// The system supports members that don't vote.
     Learners,
+    /// The node obeys the `pre_vote` setting.
     PreVote,
+    /// The node obeys the `check_quorum` setting.
     CheckQuorum,
+    /// The node receives the `persisted` input.
     Persisted,
+    /// The node receives the `read` input. Without this feature, Seaworthy proposes each read as an entry.
     Reads,
+    /// Followers also receive `read`, while they know their leader. Requires `reads`.
     FollowerReads,
+    /// The node receives the `snapshot` input.
     Snapshots,
+    /// The leader receives the `transfer` input.
     Transfers,
+    /// The leader receives the `step_down` input.
     StepDown,
+    /// The leader receives the `change_membership` input.
     MembershipChanges,
+    /// A system other than Raft makes progress while a minority of its nodes stays down. Such a system can declare only this
+    /// feature and `persisted`.
     MinorityDown,
 }
 

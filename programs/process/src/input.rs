@@ -23,17 +23,21 @@ pub const MICROSECOND: u64 = 1_000;
 #[derive(Serialize)]
 #[serde(tag = "type", rename_all = "snake_case")]
 pub(super) enum NodeInput<'a> {
+    /// Creates the node from its disk. A crash isn't announced: the node receives nothing until the next `start` replaces
+    /// it.
     Start(Box<Start<'a>>),
+    /// The node's `deadline` has passed. Set a later one, or omit it to cancel the timer.
     Timeout,
-    /// `message` is JSON.
+    /// Delivers a message's JSON, exactly as the node `from` sent it. Messages can be lost, delayed, reordered and
+    /// duplicated. So can a node's messages to itself, but a partition never blocks those.
     #[serde(skip)]
-    Message {
-        from: u64,
-        message: &'a str,
-    },
-    Propose {
-        data: Data,
-    },
+    Message { from: u64, message: &'a str },
+    /// A client's request reaches a Raft's leader. Append it in this output, or drop it for good, unless you declare
+    /// `late_proposals`. The simulator applies committed entries and answers the client.
+    Propose { data: Data },
+    /// Delivers a command to a system other than Raft. Each client runs one operation at a time, and `sequence` numbers them
+    /// from 1. A retry has a new `token`, but the same `client` and `sequence`, and an old request can arrive after a newer
+    /// one. Only a server's input includes `to`.
     Request {
         token: u64,
         client: u64,
@@ -43,30 +47,28 @@ pub(super) enum NodeInput<'a> {
         #[serde(skip_serializing_if = "Option::is_none")]
         to: Option<u64>,
     },
-    Events {
-        events: &'a [HostEvent],
-    },
+    /// Tells a server what has happened on its host.
+    Events { events: &'a [HostEvent] },
+    /// Act as if the election timeout had expired. Scenarios use this to choose which node campaigns, and when. A leader
+    /// never receives it.
     Campaign,
-    Persisted {
-        count: u64,
-    },
-    Read {
-        id: Data,
-    },
-    Snapshot {
-        index: u64,
-        term: u64,
-        data: Data,
-        compacted: u64,
-        membership: MembershipJson,
-    },
-    Transfer {
-        to: u64,
-    },
+    /// The first `count` records that the node has written since its start are now durable.
+    Persisted { count: u64 },
+    /// Confirm a read without appending an entry (thesis §6.4), by listing it in `reads` now or later. A leader can receive
+    /// this before its first commit of the term, unless you declare `no_early_reads`. To refuse the read, never confirm it.
+    /// The client then retries after an election timeout, even if the leader changes earlier.
+    Read { id: Data },
+    /// `data` is the state that results from all applied entries. Write it as a `snapshot` record, now or later, and send it
+    /// to any follower that needs it. The follower installs it by writing the same kind of record.
+    Snapshot { index: u64, term: u64, data: Data, compacted: u64, membership: MembershipJson },
+    /// The operator asks the leader to transfer its leadership.
+    Transfer { to: u64 },
+    /// The operator asks the leader to step down.
     StepDown,
-    ChangeMembership {
-        changes: Vec<ChangeJson>,
-    },
+    /// The operator asks the leader to change the membership. In each change, `becomes` is `"voter"`, `"learner"` or
+    /// `"removed"`. The leader may do only part of it, or nothing, because the operator keeps asking until an output shows
+    /// the result. Every configuration on the way needs `min_voters` voters.
+    ChangeMembership { changes: Vec<ChangeJson> },
 }
 
 impl NodeInput<'_> {
@@ -143,16 +145,27 @@ fn append_field(line: &mut Vec<u8>, key: &str, mut value: u64) {
 
 #[derive(Serialize)]
 pub(super) struct Start<'a> {
+    /// The node's only source of randomness: a number below 2^32 that changes with each start.
     seed: u32,
+    /// The deliberate bugs that the scenario enables.
     bugs: &'a [String],
+    /// The scenario's settings.
     settings: Settings,
+    /// The members as of the snapshot. A node that is added later starts with the founding members.
     membership: MembershipJson,
+    /// The term from the last durable `term` record.
     term: u64,
+    /// The vote from that record, or `None`.
     vote: Option<u64>,
+    /// The commit index from that record, but at least the snapshot's index.
     commit: u64,
+    /// The last durable snapshot. Initially, it is a snapshot of the empty log.
     snapshot: SnapshotJson,
+    /// The entry just before `log`. Without snapshots, `log` begins at index 1.
     base: Position,
+    /// The durable entries.
     log: Vec<EntryJson>,
+    /// The `value` of the last durable `other` record.
     other: &'a Value,
 }
 
@@ -182,13 +195,21 @@ impl<'a> Start<'a> {
 
 #[derive(Serialize)]
 pub(super) struct Settings {
+    /// The time between a leader's heartbeats.
     heartbeat_interval: u64,
+    /// The shortest election timeout.
     election_timeout_min: u64,
+    /// The longest election timeout.
     election_timeout_max: u64,
+    /// The most entries in one message. Obey it, because some bugs only appear with small batches (Raft, Figure 8).
     max_batch_entries: usize,
+    /// The most unacknowledged appends per follower. You can ignore it.
     max_inflight_messages: usize,
+    /// The most snapshot bytes in one message. You can ignore it.
     max_chunk_bytes: usize,
+    /// Whether to hold a pre-vote before an election.
     pre_vote: bool,
+    /// Whether a leader steps down when it no longer hears from a quorum.
     check_quorum: bool,
 }
 

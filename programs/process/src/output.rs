@@ -17,38 +17,67 @@ use serde_json::Value;
 #[derive(Debug, Deserialize)]
 #[serde(expecting = "an object with `role`, `term` and `commit`")]
 pub struct Output {
+    /// `"follower"`, `"pre_candidate"`, `"candidate"` or `"leader"`. A learner counts as a follower. Required.
     #[serde(with = "RoleJson")]
     pub role: Role,
+    /// The current term. Required.
     pub term: Number,
+    /// The commit index. Required.
     pub commit: Number,
+    /// The node's vote in this term. Report it in every output, or in none.
     pub vote: Option<Number>,
+    /// The leader that the node knows of, to which Seaworthy redirects clients.
     pub leader: Option<Number>,
+    /// The time of the next `timeout`. Repeat it in every output, because omitting it cancels the timer.
     pub deadline: Option<Number>,
+    /// The records to write to disk.
     #[serde(default, deserialize_with = "or_default")]
     pub writes: Vec<Record>,
+    /// The messages to send.
     #[serde(default, deserialize_with = "or_default")]
     pub sends: Vec<SentMessage>,
+    /// If `true`, a crash preserves either all of these `writes` or none.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) atomic: bool,
+    /// A leader's view of its followers, as in `[{"node":2,"match_index":3,"next_index":5}]`. This lets Seaworthy catch a
+    /// wrong match index immediately.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) followers: Vec<Follower>,
+    /// How far the simulator may apply the log. The default is `commit`.
     pub applied: Option<Number>,
+    /// The configuration in use. If you omit it, it is unchanged.
     pub membership: Option<Box<MembershipJson>>,
+    /// The confirmed reads, each with its `id` and the `index` that must be applied before it is answered.
     #[serde(default, deserialize_with = "or_default")]
     pub reads: Vec<ConfirmedRead>,
+    /// Asks for a `snapshot` input, as soon as an entry has been applied since the last snapshot.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) wants_snapshot: bool,
+    /// The names of the marks that the node reached in this step.
     #[serde(default, deserialize_with = "or_default")]
     marks: Vec<String>,
+    /// Facts on which all nodes must agree, as in `[{"key":"the leader of term 3","value":1}]`. The value is any JSON. The
+    /// order of an object's keys doesn't matter, but `1` and `1.0` differ. Like a message, a fact waits until the node's
+    /// earlier records are durable.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) facts: Vec<FactJson>,
+    /// Lines of text for the trace, the report and the viewer.
     #[serde(default, deserialize_with = "or_default")]
     notes: Vec<String>,
+    /// The fault points that the node reached in this step, whether or not they fired. `hello` must declare them.
     #[serde(default, deserialize_with = "or_default")]
     asked: Vec<String>,
+    /// Your properties that are false now, as in `[{"name":"no healthy node is dead","text":"n2 is dead"}]`. A property is
+    /// false as long as the latest output of any running node lists it, so repeat the entry until it is true again. The
+    /// optional `text` appears in the report. With `if_healthy_for`, the entry counts only once the cluster has been free of
+    /// faults for that many microseconds.
     #[serde(default, deserialize_with = "or_default")]
     unmet: Vec<Unmet>,
+    /// A one-line summary of the node's state, which remains until you replace it. Anything after an empty line is shown
+    /// only at the end of the run.
     state_text: Option<String>,
+    /// Reports a failed assertion. It violates `no_panic`, as an exit does, but saves starting a new process. The first line
+    /// is the message, and the rest is the stack trace, of which a report shows the first 30 and the last 30 lines.
     error: Option<IgnoredAny>,
 }
 

@@ -15,13 +15,21 @@ use serde_json::Value;
 pub struct Promises {
     guarantee: Option<Guarantee>,
     clients: Option<bool>,
+    /// The commands that clients choose from. For linearizability, the default is `read` and `write`.
     #[serde(default, deserialize_with = "or_default")]
     commands: Vec<Value>,
+    /// `"at_most_once"` (the default) or `"retried"`. With `"retried"`, a client keeps sending an update to any node until
+    /// it gets an answer or gives up, and the system must apply the update only once. Clients always retry reads.
     requests: Option<RequestsJson>,
+    /// For convergence: `"read_your_writes"`, `"monotonic_reads"`, or both.
     #[serde(default, deserialize_with = "or_default")]
     session_guarantees: Vec<SessionGuarantee>,
+    /// For convergence: promises that no two acknowledged updates share the same `versions`. This catches a lost update
+    /// whose version is later reused.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) unique_versions: bool,
+    /// The roles of the nodes. Every role needs a `name`, and all but the last need a `count`. `disk`, `state` and `clients`
+    /// default to `true`.
     #[serde(default, deserialize_with = "or_default")]
     roles: Vec<RoleJson>,
 }

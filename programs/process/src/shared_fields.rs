@@ -64,14 +64,19 @@ impl From<&Entry> for EntryJson {
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(expecting = "a configuration, as in {\"voters\":[1,2,3]}")]
 pub struct MembershipJson {
+    /// The voters. In a joint configuration, these are the new ones.
     #[serde(deserialize_with = "or_default")]
     pub voters: BTreeSet<u64>,
+    /// The members that don't vote.
     #[serde(default, deserialize_with = "or_default")]
     learners: BTreeSet<u64>,
+    /// In a joint configuration, the old voters.
     #[serde(default, deserialize_with = "or_default", skip_serializing_if = "BTreeSet::is_empty")]
     outgoing: BTreeSet<u64>,
+    /// The old voters that will become learners.
     #[serde(default, deserialize_with = "or_default", skip_serializing_if = "BTreeSet::is_empty")]
     learners_next: BTreeSet<u64>,
+    /// Whether the leader leaves the joint configuration automatically.
     #[serde(default, deserialize_with = "or_default", skip_serializing_if = "Not::not")]
     auto_leave: bool,
 }

@@ -19,13 +19,15 @@ const NAMED_MAX: usize = 8;
 
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Inputs {
+    /// The processor model.
     processor: String,
-    /// The hash of each file's content, or of the names in a folder; `None` if it cannot be read.
+    /// A hash of each real file that the run read, or of the names in a folder; `None` if it cannot be read.
     files: BTreeMap<String, Option<String>>,
-    /// The next three are missing in the files of 0.1.4.
+    /// What the run found at each path that it looked up. This and the next two are missing in the files of 0.1.4.
     system: Option<SystemInputs>,
+    /// The same for the old version in an upgrade.
     old_system: Option<SystemInputs>,
-    /// Where in these programs the run stalled a thread.
+    /// The places at which the run stalled a thread.
     #[serde(default)]
     stalls: Vec<PlacedStall>,
 }

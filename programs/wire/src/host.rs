@@ -35,30 +35,31 @@ pub struct HostStart {
     pub id: HostId,
     /// Whether the disk contains only the root directory.
     pub is_blank: bool,
-    /// Whether the run is recorded, so that the lines of [`Call::Print`] are shown.
+    /// Whether the run is recorded, so that the lines that the program prints are shown.
     pub keeps_log: bool,
     /// The disk's capacity in bytes, which the program must enforce.
     pub disk_size: u64,
     /// The limit on the data written to the files, and on the data in one step's calls. A program that exceeds it must
-    /// call [`Call::Unsupported`].
+    /// report [`Call::Unsupported`].
     pub max_data: u64,
     /// A limit like `max_data`, on everything that the program prints until it next restarts, whether or not the log is kept.
     pub max_log: u64,
-    /// See [`HostEvent::Disk`].
+    /// Whether the disk is full. See [`HostEvent::Disk`].
     pub is_full: bool,
-    /// [`WINDOW`].
+    /// How many bytes a writer may send before the reader has consumed any.
     pub window: u64,
     /// The number for the next [`Call::Create`].
     pub next_file: u64,
-    /// Every file and directory that is reachable from [`ROOT`].
+    /// Every file and directory that is reachable from the root directory, which is number 1.
     pub files: Vec<StoredFile>,
     /// The names of the scenario's `host_faults`, from revision 2 on.
     #[serde(skip_serializing_if = "Vec::is_empty", deserialize_with = "leaked_names")]
     pub faults: Vec<&'static str>,
-    /// See [`HostEvent::WallClock`].
+    /// How far the wall clock is ahead, as in [`HostEvent::WallClock`].
     #[serde(skip_serializing_if = "is_zero")]
     pub wall_offset: i64,
-    /// The ports still held by an earlier process's closed connections, when the `time_wait` host fault is enabled.
+    /// With the `time_wait` host fault, each `port` that an earlier process's closed connection still holds, and the
+    /// microseconds `left`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub lingering: Vec<LingeringPort>,
     /// The hosts of all nodes, including the ones that aren't members.
@@ -146,14 +147,14 @@ impl LingeringPort {
 pub struct StoredFile {
     /// The number that identifies the file, like an inode.
     pub file: u64,
-    /// Whether this is a file, a directory or a symbolic link.
+    /// `file`, `directory` or `symlink`.
     pub kind: FileKind,
     /// The permission bits.
     pub mode: u32,
     /// The length in bytes.
     #[serde(default)]
     pub size: u64,
-    /// The file's data, in order of offset. Any gaps read as zeros.
+    /// The file's `data`, in pieces that are sorted by `offset`. Any gaps read as zeros.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub extents: Vec<Extent>,
     /// In place of `extents`, for a process that declares them.
@@ -241,7 +242,7 @@ pub enum Call {
     Shutdown { stream: u64 },
     /// Closes a stream, which receives no more events. Data that arrives later resets the connection.
     Close { stream: u64 },
-    /// Like `Close`, but the peer sees a reset.
+    /// Like [`Call::Close`], but the peer sees a reset.
     Reset { stream: u64 },
     /// Sets the idle time before a keep-alive probe, and how long data may stay undelivered. Both are in microseconds,
     /// and 0 selects Linux's default.
@@ -311,7 +312,8 @@ pub enum Call {
     /// an index out of range, nothing excuses it.
     #[serde(skip)]
     Panic { text: String },
-    /// Like `Sync`, for `fdatasync`, `msync` and writes with `O_DSYNC`. A `length` of 0 means up to the end of the file.
+    /// Like [`Call::Sync`], for `fdatasync`, `msync` and writes with `O_DSYNC`. A `length` of 0 means up to the end of the
+    /// file.
     SyncData {
         file: u64,
         id: u64,
@@ -337,10 +339,10 @@ pub enum Call {
     Sdk { notice: sdk::SdkNotice },
     /// The result of the [`HostEvent::ChangeMembers`] with this `id`.
     MembersChanged { id: u64, done: bool },
-    /// The command of a [`HostEvent::AfterFaults`] has succeeded for this node.
+    /// Reports that the work for [`HostEvent::AfterFaults`] has succeeded on this node.
     AfterFaultsDone { node: HostId },
-    /// Reports that the `command` of a [`HostEvent::Operate`] has finished, and whether it succeeded. A sweep warns
-    /// about any command that never succeeds.
+    /// Reports that the `command` from [`HostEvent::Operate`] has finished, and whether it succeeded. A sweep warns about
+    /// any command that never succeeds.
     Operated { command: String, done: bool },
     #[doc(hidden)]
     #[serde(skip)]
@@ -371,7 +373,7 @@ pub enum HostEvent {
     },
     /// The peer has finished sending.
     Ended { stream: u64 },
-    /// The stream has failed, and can no longer be used.
+    /// The stream has failed, and can no longer be used. In JSON, `error` is `refused`, `reset` or `timed_out`.
     Failed { stream: u64, error: StreamError },
     /// The peer has consumed this many more bytes.
     Writable { stream: u64, bytes: u64 },

@@ -30,7 +30,9 @@ pub(super) struct Ends {
 #[derive(Debug, Deserialize)]
 #[serde(expecting = "an object, as in {\"code\":1,\"text\":\"its last lines\"}")]
 pub(super) struct ExitJson {
+    /// The exit code. 132 to 134 stand for signals that count as panics, and 135, 136, 139 and 159 for crashes.
     code: i64,
+    /// The last lines that the process printed.
     #[serde(default, deserialize_with = "or_default")]
     text: String,
     /// The part of `text` that was printed after the stop signal, if there was one.
@@ -42,16 +44,22 @@ pub(super) struct ExitJson {
 #[derive(Debug, Deserialize)]
 #[serde(expecting = "an object with `kind`, `program` and `code`")]
 pub(super) struct FailureJson {
+    /// `exit`, `abort` or `crash`.
     kind: FailureKind,
+    /// The program's path.
     program: String,
+    /// The exit code.
     code: i64,
+    /// A message and a stack trace.
     #[serde(default, deserialize_with = "or_default")]
     text: String,
+    /// The last writes to stdout and stderr.
     #[serde(default, deserialize_with = "or_default")]
     printed: Vec<String>,
     /// How many of the writes in `printed` came before the stop signal.
     #[serde(default, deserialize_with = "or_default")]
     writes_before_stop: usize,
+    /// The calls in the program's own code, innermost first, as in `[{"function":"parse","line":"db.c:4"}]`.
     #[serde(default, deserialize_with = "or_default")]
     frames: Vec<Frame>,
 }

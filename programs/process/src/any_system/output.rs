@@ -27,21 +27,32 @@ use std::fmt;
 #[derive(Debug, Deserialize)]
 #[serde(expecting = "an object with `deadline`")]
 pub struct NodeOutput {
-    /// Required, so that an output cannot be taken for that of `reset`.
+    /// The time of the next `timeout`, or null. It is required, so that an output cannot be mistaken for the reply to
+    /// `reset`.
     #[serde(deserialize_with = "Option::deserialize")]
     pub(super) deadline: Option<Number>,
+    /// Records, each with a string `key` and any JSON `value`. A null value removes the key. If a record includes a `text`,
+    /// traces show that instead.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) writes: Vec<Record>,
+    /// If `true`, a crash preserves either all of these `writes` or none.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) atomic: bool,
+    /// Messages with `to`, `type` and any other fields.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) sends: Vec<Message>,
+    /// The replies to clients.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) replies: Vec<Reply>,
+    /// Set it to `true` while the node acts as the leader, so that faults aimed at the leader hit it. If no node does, they
+    /// hit the last node that answered an update.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) leads: bool,
+    /// The node's term, for checking that there is one leader per term. It is 0 after `start`, and remains if you omit it.
     pub(super) shown_term: Option<Number>,
+    /// The node's state, for checking convergence. It remains if you omit it.
     pub(super) value: Option<Value>,
+    /// The updates that the node has seen. They remain if you omit them.
     #[serde(default, deserialize_with = "versions")]
     pub(super) versions: Option<Versions>,
     #[serde(default, deserialize_with = "or_default")]
@@ -56,35 +67,55 @@ pub struct NodeOutput {
     unmet: Vec<Unmet>,
     state_text: Option<String>,
     pub(super) error: Option<String>,
+    /// A server's calls, in the order in which it made them. An invalid call violates `process_protocol`.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) calls: Vec<Call>,
+    /// The lines that a server printed, if `keeps_log` is true.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) log: Vec<String>,
+    /// Reserved for the host of a system file.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) new_lines: Vec<NewLine>,
+    /// Reserved for the host of a system file.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) dropped_lines: Vec<LineClass>,
+    /// Reserved for the host of a system file.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) log_excerpts: Vec<Excerpt>,
-    /// Only a host that has got marked copies reports them, so any other process may have a field of this name.
+    /// Reserved for the host of a system file. It counts only from a host that received marked copies of its programs, so
+    /// any other process may have a field of this name.
     pub(super) blocks: Option<Box<RawValue>>,
+    /// The real files that a server read, if `keeps_log` is true. A saved failure records their hashes.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) inputs: Vec<String>,
+    /// Reserved for the host of a system file, which reports every lookup of a real file.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) lookups: Vec<Lookup>,
+    /// Reserved for the host of a system file, which reports where threads stall. When a scenario's rule fires `stall` or
+    /// `short_stall`, the input includes that rule's `place`.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) stalls: Vec<StallReport>,
     /// Only an inspector reads it, so any other process may have a field of this name.
     observed: Option<Box<RawValue>>,
+    /// Reports that a server's process has ended. The `calls` in the same output still take effect. For a panic, use `error`
+    /// instead.
     exit: Option<ExitJson>,
+    /// Whether the `error` is a mistake in the system's description, rather than in the server. A fault never excuses it.
     #[serde(default, deserialize_with = "or_default")]
     is_setup_error: bool,
+    /// The node's processes that may have panicked or crashed. Together with `exit`, these are the possible causes of that
+    /// exit.
     #[serde(default, deserialize_with = "or_default")]
     failures: Vec<FailureJson>,
+    /// Reports that a program which should finish by itself can never wake up again, with one string for each thread's
+    /// stack.
     #[serde(default, deserialize_with = "or_default")]
     deadlock: Vec<String>,
+    /// Says what a server needs that the SDK cannot simulate, and where. The run ends as undecided.
     unsupported: Option<String>,
+    /// A number to mix into the run's fingerprint, such as a hash of all system calls so far.
     pub(super) hash: Option<Number>,
+    /// Whether this step polled a server for `leads`, `value` or a property. This only affects the breakdown of CPU time.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) probed: bool,
 }
@@ -102,16 +133,23 @@ pub struct Record {
 #[derive(Debug, Deserialize)]
 #[serde(expecting = "a reply, as in {\"token\":1,\"answer\":true}")]
 pub(super) struct Reply {
+    /// The token of a request that this node has received since it started.
     pub(super) token: Number,
+    /// The answer.
     #[serde(default)]
     pub(super) answer: Value,
+    /// The versions that an update produced, or that a read reflects.
     #[serde(default, deserialize_with = "versions")]
     pub(super) versions: Option<Versions>,
+    /// Refuses the request, which must then never take effect.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) refused: bool,
+    /// Ends an operation whose outcome a client's host doesn't know.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) unknown: bool,
+    /// In a refusal, the node that the client should try next.
     pub(super) leader: Option<Number>,
+    /// Sends the reply without waiting for the disk.
     #[serde(default, deserialize_with = "or_default")]
     pub(super) early: bool,
 }

@@ -81,7 +81,7 @@ pub struct BugStudy {
 /// The results of the searches for a bug with one visibility.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct VisibilityResult {
-    /// What the checkers see.
+    /// What the checkers see: `all`, `nodes` (everything except the disks) or `clients` (only operations and their answers).
     pub visibility: Visibility,
     /// Number of searches that found the bug.
     pub found: usize,

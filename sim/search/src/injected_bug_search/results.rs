@@ -57,13 +57,14 @@ pub struct BugResult {
     pub source: &'static str,
     /// Number of nodes of the smallest cluster in which the bug has an effect.
     pub nodes: u64,
-    /// The properties of which one must be the first that is violated.
+    /// The properties that are allowed to find the bug.
     pub caught_by: &'static [Property],
     /// Where the bug was searched for: `"swarm"`, or the name of a scenario.
     pub searched_in: String,
     /// Why the bug is searched for in a scenario and not in the swarm; `None` if it is searched for in the swarm.
     pub why: Option<&'static str>,
-    /// The verdict over all searches.
+    /// The verdict over all searches: `found`, `missed`, `misattributed` (the wrong checker found the bug), `interrupted` or
+    /// `panicked`.
     pub verdict: BugVerdict,
     /// The violated properties, each once, in the order of the searches.
     pub found_by: Vec<Property>,
@@ -71,7 +72,7 @@ pub struct BugResult {
     pub found: usize,
     /// Number of runs until the bug was found.
     pub runs: MedianAndWorst<u64>,
-    /// The seed that found the bug in the first successful search.
+    /// The seed of the first run that gave this verdict, or `None` if it is `missed` or `interrupted`.
     pub first_seed: Option<u64>,
     /// What that seed belongs to: `"swarm"`, `"message-orders"`, `"transitions"`, or the name of a scenario.
     pub first_source: Option<String>,
@@ -91,9 +92,9 @@ pub struct BugResult {
 /// A figure over several searches. A search that found nothing counts as worse than any other.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct MedianAndWorst<T> {
-    /// The median, or the worse of the two values in the middle; `None` if that search found nothing.
+    /// The median over the searches, or the worse of the two middle values. `None` if at least half of them missed the bug.
     pub median: Option<T>,
-    /// The worst value; `None` if a search found nothing.
+    /// The worst value. `None` if any search missed the bug.
     pub worst: Option<T>,
 }
 

@@ -20,7 +20,7 @@ pub struct Size {
     pub faults: u64,
     /// The number of client operations and of starts of test commands.
     pub operations: u64,
-    /// The number of events that led to the violation, see `causal_depth`.
+    /// The number of events that led to the violation.
     pub events: u64,
     /// The number of checked steps.
     pub steps: u64,

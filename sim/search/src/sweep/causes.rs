@@ -15,43 +15,45 @@ const LASTING_ERROR_MAX: usize = 300;
 /// The failures that have the same cause.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct CauseGroup {
-    /// [`Failure::cause_name`], but for a rule or a fact the name of its property, and for the error of a process its message.
+    /// The name of the cause. For a rule or a fact, this is its property, and for the error of a process, its message.
     pub(crate) name: String,
-    /// The [cause id](Failure::cause_id) of the smallest run.
+    /// The cause id of the shortest run, or `None`.
     pub(crate) id: Option<String>,
     /// The ids of the group's other runs, because one location can panic with several messages.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     other_ids: Vec<String>,
-    /// The ids of other causes that the same lost update may have.
+    /// The ids of other causes that may stem from the same lost update.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     related_ids: Vec<String>,
     /// What the runs of each id have printed, if that is known.
     #[serde(skip)]
     printed: SortedMap<String, String>,
-    /// The innermost functions of a crash without a message, whose name does not tell it from others.
+    /// For a crash without a message, the innermost functions on the stack.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     functions: Vec<String>,
-    /// The broken rule, if its property has named ones.
+    /// The broken rule, or `None`.
     pub rule: Option<&'static str>,
-    /// What tells it from other wrong answers by that rule, such as `after a failed sync`.
+    /// For some wrong answers, the most severe disk fault that preceded them, such as `after a failed sync`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) after: Option<String>,
-    /// The patterns of the lasting errors that tell it from other failures with the same name.
+    /// The lasting errors that are part of the id, in one line.
     #[serde(skip_serializing_if = "Option::is_none")]
     lasting_error: Option<String>,
-    /// The violated property.
+    /// The violated property, or `None`.
     property: Option<Property>,
-    /// The file and the line of a panic.
+    /// The file and line of a panic, or `None`.
     place: Option<String>,
-    /// What happened in the smallest run, and its explanation if the run was recorded.
+    /// What happened in the shortest run.
     detail: String,
+    /// The steps from that run's report, or `None` if it was not recorded.
     explanation: Option<String>,
-    /// The steps of the smallest run, if they are known.
+    /// The length of that run, or `None` if it is unknown.
     pub(crate) steps: Option<u64>,
-    /// The version that made the smallest run, if only earlier versions have found this cause.
+    /// The version that made the shortest run, if only earlier versions found this cause.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub earlier_version: Option<String>,
-    /// Positions in [`Summary::failures`], the smallest run first. The runs of earlier versions come last, because they may not repeat.
+    /// Indexes into the sweep's `failures`, the shortest run first. The runs of earlier versions come last, because they may
+    /// not repeat.
     pub failures: Vec<usize>,
 }
 

@@ -29,21 +29,38 @@ impl Failure {
 /// One flat object, in which `property`, `rule`, `harm`, `at` and `step` are null unless a property was violated.
 #[derive(Serialize, Deserialize)]
 struct FailureRecord {
+    /// The scenario's name.
     scenario: String,
+    /// Selects the scenario on the command line: `seaworthy run ARGUMENT --seed SEED` repeats the run.
     argument: String,
+    /// The seed.
     seed: u64,
+    /// `violation`, `expectation`, `panic` or `not_deterministic`.
     cause: String,
+    /// The id of the cause.
     #[serde(skip_serializing_if = "Option::is_none")]
     cause_id: Option<String>,
+    /// The violated property, or `None`.
     property: Option<Property>,
+    /// The broken rule, or `None`.
     rule: Option<String>,
+    /// Whether the violation is a harm, or `None` without a violation.
     harm: Option<bool>,
+    /// The file and line of a panic: the innermost call outside the standard library and helpers such as `assert` or
+    /// `Panicf`. For chained exceptions, the original one counts. It comes from a Rust panic, from the stack in a process's
+    /// `error`, or from the stderr of a process that exited, in the format of Python, Node.js, Go, Java, Rust or C's
+    /// `assert`.
     #[serde(skip_serializing_if = "Option::is_none")]
     place: Option<String>,
+    /// The time of the violation, or `None`.
     at: Option<Time>,
+    /// The step of the violation, or `None`.
     step: Option<u64>,
+    /// A description of what happened.
     detail: String,
+    /// The run's hash, or `None`.
     fingerprint: Option<Fingerprint>,
+    /// The folder in which the run was saved, or `None`.
     artifact: Option<PathBuf>,
 }
 

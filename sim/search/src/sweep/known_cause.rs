@@ -9,17 +9,21 @@ pub(super) const FORMS_MAX: usize = 30;
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct KnownCause {
+    /// The reason that you gave in the file.
     pub reason: String,
+    /// The number of runs that failed with this cause.
     pub runs: u64,
     /// The number of runs that violated each property or rule, by name.
     pub(super) violated: BTreeMap<String, u64>,
     /// The locations of the runs' panics. An id doesn't include a line number, so it may cover several.
     pub places: BTreeSet<String>,
+    /// The shortest of those runs, or `None` if the cause did not appear.
     pub shortest: Option<KnownRun>,
-    /// Sorted by their ids and texts. Releases up to 0.1.6 stored none for a cause without a message.
+    /// An entry for each message with which these runs failed, sorted by id and text. Releases up to 0.1.6 stored none for a
+    /// cause without a message.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) forms: Vec<Form>,
-    /// Whether there were more than [`FORMS_MAX`] forms.
+    /// Whether there were more forms than `forms` can hold.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) has_more_forms: bool,
 }
@@ -29,19 +33,24 @@ pub struct KnownCause {
 pub(super) struct Form {
     /// The form's own id, which differs from the listed one if that comes from an earlier release.
     pub(super) id: String,
-    /// The templates of what these runs have printed, or else the rule that they broke.
+    /// The log patterns of what these runs printed, or else the rule that they broke.
     pub(super) text: String,
     /// Whether the id is made from nothing but a rule and a disk fault, so that it fits unrelated bugs too.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub(super) from_rule_alone: bool,
+    /// The number of runs with this form.
     pub(super) runs: u64,
+    /// The shortest of those runs.
     pub(super) shortest: KnownRun,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct KnownRun {
+    /// The length of the run.
     pub(super) steps: u64,
+    /// The command-line argument that selects its scenario.
     pub argument: String,
+    /// Its seed.
     pub seed: u64,
     /// The folder in which the run was saved, if it was.
     #[serde(default, skip_serializing_if = "Option::is_none")]

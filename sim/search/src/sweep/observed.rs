@@ -23,7 +23,9 @@ pub trait Observed: Any + Debug + Send + Sync {
 
 #[derive(Serialize)]
 pub struct ObservedRecord {
+    /// For a system file, an entry for each log pattern that appeared only under faults.
     pub lines_under_faults: Box<RawValue>,
+    /// For a system file, the code coverage of its programs.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub code: Option<Box<RawValue>>,
 }

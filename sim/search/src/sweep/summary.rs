@@ -105,7 +105,7 @@ pub struct UndecidedRun {
     pub seed: u64,
     /// The limit that was exceeded.
     pub cutoff: Cutoff,
-    /// What the system needed, if the limit is [`Cutoff::Unsupported`].
+    /// What the system needed, if the limit is `unsupported`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unsupported: Option<String>,
 }
@@ -168,7 +168,7 @@ pub struct ScenarioFigures {
     /// `None` for a scenario that Seaworthy provides, and in the result of a shard.
     #[serde(skip)]
     pub(super) handwritten: Option<Handwritten>,
-    /// What the author of a handwritten scenario asked for, and no run did.
+    /// The parts of a scenario that you wrote which never happened, each with the keys `what` and `remedy`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) unexercised: Vec<Gap>,
     /// The part of the runs that other versions made before the sweep was resumed.

@@ -66,6 +66,7 @@ pub(super) fn batches(
         .collect())
 }
 
+/// The variable `SEAWORTHY_SEED` makes a `Sweep` in `cargo test` run only this seed.
 pub(super) fn seed_of_environment() -> Option<u64> {
     let text = std::env::var("SEAWORTHY_SEED").ok()?;
     let seed = text.parse();

@@ -109,6 +109,12 @@ impl crate::frontend::run::Simulator {
     /// On Unix, commands that execute runs start a second copy of the program, so that they can report a fatal signal
     /// in your system. Any code before this call therefore runs in both processes, unless `SEAWORTHY_SINGLE_PROCESS` is
     /// set.
+    ///
+    /// The variable `SEAWORTHY_COMMAND` replaces the program's name in suggested commands, for example with
+    /// `.venv/bin/seaworthy`.
+    ///
+    /// The variable `SEAWORTHY_SYSTEM_COMMAND` replaces both the name and `--system`. Set it in a script that builds a
+    /// system and then runs Seaworthy on it.
     pub fn main(&self) -> ExitCode {
         // The program of a user is rarely installed, so that suggested commands need its path.
         let path =

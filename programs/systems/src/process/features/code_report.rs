@@ -11,14 +11,15 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct CodeReport<'a> {
     #[serde(skip)]
     pub runs: u64,
-    /// The largest first.
+    /// An entry for each program, the largest first.
     pub programs: Vec<ProgramReport<'a>>,
-    /// Of these, only the logs are seen.
+    /// The interpreters, for which only logs are available.
     pub interpreters: &'a BTreeSet<String>,
     /// Other programs for which only the logs are seen, each with the reason.
     pub unseen: BTreeMap<&'a str, &'a str>,
-    /// The system's tools and the shared libraries that servers have used. Their code is not counted.
+    /// The system tools whose code isn't counted.
     pub tools: &'a BTreeSet<String>,
+    /// The shared libraries whose code isn't counted.
     pub libraries: &'a BTreeSet<String>,
     /// The names in `covered_dependencies` that match no code.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -28,19 +29,24 @@ pub struct CodeReport<'a> {
 /// The coverage of one program, counting only its own code.
 #[derive(Serialize)]
 pub struct ProgramReport<'a> {
+    /// The program's names.
     pub names: &'a BTreeSet<String>,
-    /// The coverage of the functions that have names.
+    /// How many of the named functions ran, under the keys `reached` and `all`.
     pub functions: Share,
+    /// The same counts for source lines.
     pub lines: Share,
+    /// The same counts for basic blocks.
     pub blocks: Share,
     /// The blocks that lie in functions without names.
     pub unnamed_blocks: u64,
-    /// Divided by the number of runs, this estimates how many new blocks a further run reaches (Good and Turing).
+    /// The blocks that only one run reached. Divided by the number of runs, this estimates how many new blocks a further run
+    /// reaches (Good and Turing).
     pub blocks_of_one_run: u64,
-    /// The largest first.
+    /// The functions that no run reached, the largest first.
     pub unreached: Vec<FunctionReport<'a>>,
-    /// The functions with code that has run only after a fault, those with the most first.
+    /// The functions, or parts of functions, that ran only after a fault, the largest first.
     pub under_faults: Vec<FunctionReport<'a>>,
+    /// The functions that aren't counted. Each entry has a `reason`, the number of `functions`, and some `examples`.
     pub left_out: &'a [LeftOut],
 }
 
@@ -53,15 +59,17 @@ pub struct Share {
 /// A function, or a part of it.
 #[derive(Serialize)]
 pub struct FunctionReport<'a> {
+    /// The function's name.
     pub name: &'a str,
-    /// Empty without debug information.
+    /// The source file, if there is debug information.
     #[serde(skip_serializing_if = "str::is_empty")]
     pub file: &'a str,
     /// The first line of a whole function, or all lines of a part.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub lines: Vec<u32>,
-    /// Of machine code.
+    /// The size of the machine code.
     pub bytes: u64,
+    /// Whether this is a whole function, rather than a part of one.
     pub is_whole: bool,
 }
 

@@ -34,6 +34,7 @@ struct CountedTemplate {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Occurrences {
+    /// The number of runs that logged a matching line.
     pub runs: u64,
     /// The occurrence with the lowest seed.
     #[serde(flatten)]
@@ -43,12 +44,17 @@ pub struct Occurrences {
 /// The first line with a template in one run.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Occurrence {
+    /// The seed of one of those runs.
     seed: u64,
+    /// The command-line argument that selects its scenario.
     argument: String,
+    /// The node that logged the first matching line in that run.
     pub node: u64,
+    /// When it logged the line.
     pub at: Span,
+    /// The line itself.
     pub line: String,
-    /// The path of its log file; `None` for stdout and stderr.
+    /// The log file that contains the line, unless it went to stdout or stderr.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub file: Option<String>,
 }
@@ -56,7 +62,9 @@ pub struct Occurrence {
 /// A template that no run has shown without a fault.
 #[derive(Serialize)]
 pub struct LineUnderFaults<'a> {
+    /// The pattern's severity.
     pub severity: Severity,
+    /// The log pattern.
     pub template: &'a str,
     #[serde(flatten)]
     pub seen: &'a Occurrences,

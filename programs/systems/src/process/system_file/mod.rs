@@ -132,6 +132,7 @@ impl SystemFile {
         files
     }
 
+    /// The variable `SEAWORTHY` names the `seaworthy` program, for a `Sweep` of a system file and for the SDKs' tests.
     pub fn start(&self) -> Result<ProcessSystem, FileError> {
         let content = Content::read(&self.path, self.packed.as_ref())?;
         let files = Arc::new(self.real_files(&content));

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Evidence {
-    /// `None` if the property has no rules, or none of them is meant.
+    /// The broken rule, if the property has rules.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rule: Option<&'static PropertyRule>,
     #[serde(skip)]
@@ -22,17 +22,21 @@ pub struct Evidence {
     /// The file and the line of a panic.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub place: Option<String>,
-    /// The message of a panic without a place, with `#` for each number.
+    /// The first line of a panic or an exit without a place, with `#` for each number.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kind_of_panic: Option<String>,
-    /// The template of how a process has ended, or of the message of a panic or an assertion. It has no words of the violation around it.
+    /// The log pattern of the message of a panic or an assertion, or of how a process ended. It excludes the violation's own
+    /// words.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
+    /// The exit code of the process that ended.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exit_code: Option<i64>,
-    /// The signature of a panic, a crash, an exit or a deadlock.
+    /// What identifies a panic, a crash, an exit or a deadlock across rebuilds. `words` is its message, in the form that the
+    /// ids of 0.1.5 use. `functions` lists the innermost functions on the stack, and `file` and `column` locate it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub signature: Option<Signature>,
+    /// The log patterns of the printed lines that contribute to the id.
     #[serde(skip_serializing_if = "Templates::are_unknown")]
     pub templates: Templates,
     /// The role of the node whose process ended, if the system has roles.
@@ -41,7 +45,7 @@ pub struct Evidence {
     /// For a missed expectation, the name of its scenario and its condition, as JSON.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub condition: Option<String>,
-    /// What a missed expectation has asked for, without what was found.
+    /// What a missed expectation asked for, without what was found.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub expected: Option<String>,
     /// The operations whose answers contradict each other. The first one has the wrong answer.
@@ -77,16 +81,17 @@ pub struct Evidence {
     /// Whether the text of the violation quotes the input at which a process has failed.
     #[serde(skip)]
     pub quotes_input: bool,
-    /// Whether no operation leads to the wrong answer.
+    /// Whether no operation could have produced the wrong answer.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub never_written: bool,
     /// Whether a failed suite passes again in a run with a much longer wait.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub recovers_late: bool,
-    /// The gravest fault of a server's disk before a wrong answer or a failed test command.
+    /// The most severe disk fault before a server's wrong answer or a failed test command: `damage`, `lost_disk`,
+    /// `failed_sync`, `failed_read`, `full_disk` or `power_loss`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disk_fault: Option<DiskFault>,
-    /// The key of two facts that differ, with `#` for what varies: `the leader of term #`.
+    /// The key of two facts that disagree, with `#` for every number, quoted word and single letter: `the leader of term #`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kind_of_fact: Option<String>,
     /// Whether the nodes' logs can add to this evidence. Hosts only send their logs in a recorded run.
@@ -99,7 +104,8 @@ pub struct Evidence {
     /// finer relatives, and would cover them too. Releases up to 0.1.7 did not set it.
     #[serde(skip_serializing_if = "Uncompared::is_default")]
     pub has_exact_id: Uncompared<bool>,
-    /// How 0.1.6 described this failure, if that differs in more than the lasting errors. Its id keeps matching.
+    /// The `property` and `evidence` that 0.1.6 would have reported, if they differ in more than the lasting errors. This
+    /// keeps the ids from that release matching.
     #[serde(skip_serializing_if = "Uncompared::is_default")]
     pub former: Uncompared<Option<Box<FormerFailure>>>,
 }
@@ -125,9 +131,9 @@ pub struct LastingError {
     /// The node's role, if the system has roles.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub role: Option<String>,
-    /// The error's template, with the way in which a connection failed masked too.
+    /// The text that goes into the id: the error's log pattern, which also masks how a connection failed.
     pub pattern: String,
-    /// The template of its last occurrence.
+    /// The log pattern of the error's last occurrence.
     pub template: String,
 }
 

@@ -35,20 +35,25 @@ const NAME_MAX: usize = 60;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Activity {
-    /// The operations of workloads, by their `type`.
+    /// The attempts for each `type` of operation in the workloads. Attempts are always counted under `tried` and
+    /// `succeeded`.
     pub operations: BTreeMap<String, Tries>,
-    /// The commands of the operator whose result is known, by name.
+    /// The attempts for each of the operator's commands, if its host reports their results. With a system file, it always
+    /// does.
     pub operator_commands: BTreeMap<String, Tries>,
     /// For each node, the runs in which it received requests after the last fault but answered none.
     pub silent_nodes: BTreeMap<String, u64>,
-    /// The runs in which nodes that served again after the last fault left most requests unanswered, and those requests.
+    /// The runs in which nodes resumed serving after the last fault, but left more than 20 of the later requests unanswered,
+    /// and more than three quarters of them.
     pub unreliable_runs: u64,
+    /// How many of those later requests were sent, and how many were answered.
     pub unreliable_requests: Tries,
-    /// The runs whose faults were all left out, because the first answer came after them.
+    /// The runs whose faults were skipped, because they were due before the first answer arrived.
     pub late_starts: u64,
-    /// The runs with faults that checked an assertion, and how many of them did so before the faults ended.
+    /// For a program without clients: the runs with faults that checked an assertion, and how many of them did so before the
+    /// faults ended.
     pub runs_with_assertions: Tries,
-    /// The faults that the system supports, but that no run planned.
+    /// The main faults that the system supports, but that no run planned.
     pub unplanned_faults: BTreeSet<String>,
     /// The nodes on which the `ready` command failed in every run, each with how it ended in one of them.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -59,11 +64,15 @@ pub struct Activity {
     /// For each service, how often each fault was aimed at one of its nodes.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub faults_of_services: BTreeMap<String, BTreeMap<String, u64>>,
-    /// The services that no fault may end because the tests run there, and whether each also listens on a port.
+    /// The services that run tests, and that Seaworthy therefore never stops or kills. A name maps to `true` if the service
+    /// also listens on a port, which suggests that it is part of the application.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub test_hosts: BTreeMap<String, bool>,
+    /// Your properties whose last `check` in some run timed out, or exited with a code other than 0 or 1. For each one,
+    /// `runs` counts those runs, and `code` is the highest exit code, or null if the check always timed out.
     #[serde(skip_serializing_if = "UnclearChecks::is_empty")]
     pub unclear_checks: UnclearChecks,
+    /// For a system with test commands or a suite, how often each command started and passed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tests: Option<TestCounts>,
     #[serde(skip_serializing_if = "LateAnswerCounts::is_empty")]

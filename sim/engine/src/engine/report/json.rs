@@ -21,7 +21,7 @@ pub const VERSION: &str = env!("CARGO_PKG_VERSION");
 /// The JSON form of a run's result.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RunRecord<V = Verdict> {
-    /// [`SCHEMA_VERSION`].
+    /// The version of this format.
     pub schema_version: u32,
     /// The system under test, such as `raft-rs 0.7`.
     #[serde(default = "own_system")]
@@ -30,21 +30,24 @@ pub struct RunRecord<V = Verdict> {
     pub scenario: String,
     /// The seed.
     pub seed: u64,
-    /// How the run ended.
+    /// How the run ended: `ok`, `violation`, `expectation` (one was missed) or `cutoff` (the run is undecided). For `run`
+    /// and `replay`, a run that passed can have the command's verdict instead: `unchecked`, `undecided` or `failed`.
     pub verdict: V,
-    /// The violation that was found, even if the scenario expected it.
+    /// The violation, or `None`. It appears even if the scenario expected it, and the verdict is `ok`. In JSON it includes
+    /// `node`, and the keys `property`, `at`, `step`, `rule`, `harm`, `detail` and `place` of a `failure` object.
     pub violation: Option<FoundViolation>,
-    /// The expectation that was not met, in words.
+    /// A description of the expectation that was missed, or `None`.
     pub missed: Option<Missed>,
-    /// The limit that the run reached, if the verdict is `cutoff`.
+    /// The limit that the run exceeded, or `None`.
     pub cutoff: Option<Cutoff>,
-    /// A hash of all trace records.
+    /// A hash of all the run's events.
     pub fingerprint: Fingerprint,
     /// The number of checked steps.
     pub steps: u64,
     /// Virtual time, in seconds.
     pub virtual_seconds: f64,
-    /// The real time in seconds, if it was measured. This is the only field that can differ between identical runs.
+    /// The real time that the run took, which only the `run` command reports. It is the only value that can differ between
+    /// identical runs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub wall_seconds: Option<f64>,
     /// The messages between nodes.
@@ -53,7 +56,9 @@ pub struct RunRecord<V = Verdict> {
     pub operations: OperationCounts,
     /// The number of elections that a node won.
     pub elections: u64,
-    /// How often each kind of fault happened.
+    /// How often each kind of fault happened. This includes the effects of faults (`lost_writes`, `torn_write`, `lost_name`,
+    /// `rename_before_data`, `zero_tail` and `refused_disk`), repairs (`heal` and `restart`), and settings (`clock_drift`,
+    /// and host faults such as `real_machine` and `time_wait`).
     #[serde(deserialize_with = "crate::base::fault_counts::read_faults")]
     pub faults: BTreeMap<String, u64>,
 }

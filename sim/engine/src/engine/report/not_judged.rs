@@ -20,13 +20,14 @@ type Name = Cow<'static, str>;
 /// The excuses of one run, or their sums. It has only properties that `list properties` shows, or that are switched off.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NotJudged {
-    /// For each property, the number of runs that have not judged it, by excuse.
+    /// How many runs skipped each check, by excuse, as in `{"catch_up":{"lost_messages":12}}`. A run counts towards one
+    /// excuse per check. `seaworthy explain excuses` describes them.
     #[serde(rename = "not_judged", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub excuses: BTreeMap<Name, BTreeMap<Excuse, u64>>,
-    /// The properties that no run has judged; `None` without any run.
+    /// The properties and rules that no run checked. `None` if there were no runs.
     #[serde(rename = "never_judged", default, skip_serializing_if = "Option::is_none")]
     never: Option<BTreeSet<Name>>,
-    /// The runs in which clients have asked, and none got an answer.
+    /// The number of runs in which clients sent requests, but never received an answer.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub runs_without_answer: u64,
     /// The properties that one run has violated on its way to the violation that its scenario expects. Empty for a sweep.

@@ -21,24 +21,27 @@ use std::collections::BTreeMap;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Reached {
-    /// How often each mark was reached.
+    /// How often each mark was reached. A sweep also lists the declared marks and fault points that no run reached, with a
+    /// count of 0.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub marks: BTreeMap<String, u64>,
     /// How often each fault point was evaluated.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub fault_points_asked: BTreeMap<String, u64>,
-    /// How often each fault point has fired.
+    /// How often each fault point fired.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub fault_points_fired: BTreeMap<String, u64>,
-    /// For a system without clients, whether there were no facts, custom properties or expectations to check.
+    /// For a system without clients, whether there were no facts, custom properties or expectations to check. For a sweep,
+    /// this must be true of every run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nothing_checked: Option<bool>,
-    /// For a run that has exceeded a limit, its most frequent events in words. For a sweep, those of one such run.
+    /// The most frequent messages or timers of a run that exceeded a limit, which hint at what kept it busy. A sweep
+    /// describes one such run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub cutoff_detail: Option<String>,
-    /// What a system needed that cannot be simulated or exceeds a limit of ours, which has ended its run undecided. For a sweep,
-    /// that of one such run.
+    /// What the system tried to do, and where, if Seaworthy cannot simulate it or it exceeds a limit. A sweep describes one
+    /// such run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub unsupported: Option<String>,
@@ -52,6 +55,9 @@ pub struct Reached {
     #[serde(flatten)]
     #[doc(hidden)]
     pub not_judged: NotJudged,
+    /// How often a server's process ended with an excuse, by excuse and place, as in
+    /// `{"full_disk":{"no space (log.rs:7)":2}}`. The other excuses are `stop`, `failed_sync`, `failed_read`,
+    /// `damaged_disk`, `membership_change`, `supervised` and `exception_during_fault`.
     #[serde(default, skip_serializing_if = "ExcusedEnds::is_empty")]
     #[doc(hidden)]
     pub excused_ends: ExcusedEnds,
@@ -61,22 +67,25 @@ pub struct Reached {
     #[serde(flatten)]
     #[doc(hidden)]
     pub suspects: Suspects,
-    /// `None` unless a term has had two leaders, and that was not checked.
+    /// Set if a term had two leaders, and the system doesn't declare one leader per term. `runs` counts these runs, and
+    /// `term` and `nodes` describe one of them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub two_leaders: Option<TwoLeaders>,
-    /// The number of runs in which a Raft's voters ignored every `campaign`; `None` for no such run.
+    /// The number of runs in which a Raft's voters ignored every `campaign`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub ignored_campaigns: Option<u64>,
-    /// `None` unless a program has used an SDK of Antithesis.
+    /// What programs reported through an Antithesis SDK.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub sdk: Option<Box<SdkUse>>,
-    /// `None` unless the system is a server.
+    /// For a server, what its clients and its operator achieved.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[doc(hidden)]
     pub activity: Option<Box<Activity>>,
+    /// For each situation that the timeline waits for, `situations` counts the waits that began (`tried`) and that reached
+    /// it (`succeeded`). `moves` splits the same counts by each wait's `next_move` label.
     #[serde(default, skip_serializing_if = "WaitCounts::is_empty")]
     #[doc(hidden)]
     pub waits: WaitCounts,

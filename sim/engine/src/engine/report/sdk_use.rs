@@ -11,16 +11,16 @@ const RUNS_TO_REACH_ALL: u64 = 100;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct SdkUse {
-    /// Such as `Go SDK 0.9.0`.
+    /// The SDKs that sent a message, such as `Go SDK 0.9.0`.
     pub languages: BTreeSet<String>,
-    /// For each assertion, the runs that have checked it.
+    /// For each assertion, the number of runs that checked it.
     pub assertions: BTreeMap<String, u64>,
     /// The assertions that at least one run should check.
     pub required: BTreeSet<String>,
     /// The declared marks of a run, with what its table of marks has had no room for. Empty for a sweep.
     #[serde(skip)]
     pub marks: BTreeMap<String, u64>,
-    /// By the ids of their causes. Empty for a run.
+    /// The causes that a sweep found behind a false assertion, by their ids.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub hidden_failures: BTreeMap<String, HiddenFailure>,
     /// How many runs still ended at a false assertion when the sweep stopped repeating them.
@@ -31,14 +31,17 @@ pub struct SdkUse {
 /// A failure that a run shows only if it goes on after a false assertion.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct HiddenFailure {
+    /// The violated property.
     pub property: String,
-    /// The seed of one run that shows the failure. The next two fields describe the same run.
+    /// The seed of one of those runs.
     pub seed: u64,
+    /// What happened in that run.
     pub headline: String,
     /// A command that repeats the run without the assertions that fail earlier.
     pub command: String,
+    /// The number of runs with this cause.
     pub runs: u64,
-    /// The oldest id that an earlier release gave its cause, if that is another one.
+    /// The oldest id that an earlier release gave this cause, if it differs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub former_id: Option<String>,
     /// The ids from the releases in between.

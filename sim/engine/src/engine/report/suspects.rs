@@ -11,8 +11,9 @@ const SUSPECTS_MAX: usize = 100;
 /// One kind of suspicious event, however often it happened.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Suspect {
-    /// For example, `suspect.failed_stop-3fa91c07`.
+    /// The suspect's id, such as `suspect.failed_stop-3fa91c07`.
     pub id: String,
+    /// The suspect's rule.
     pub rule: &'static PropertyRule,
     /// What happened in the example run, in one line.
     pub headline: String,
@@ -20,9 +21,10 @@ pub struct Suspect {
     pub runs: u64,
     /// The step at which the example run first showed it. A sweep keeps the run in which that came earliest.
     pub step: u64,
-    /// The command-line argument that selects the example's scenario. Only a sweep sets it, along with the seed.
+    /// In a sweep, the command-line argument that selects the example's scenario.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub argument: Option<String>,
+    /// In a sweep, the example's seed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seed: Option<u64>,
     /// The folder in which the example was saved, if it was.
@@ -36,8 +38,10 @@ pub struct Suspect {
 /// Suspects, the most likely bug first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Suspects {
+    /// Up to 100 suspects, the most likely bug first.
     #[serde(rename = "suspects", default, skip_serializing_if = "Vec::is_empty")]
     pub ranked: Vec<Suspect>,
+    /// Whether further suspects were dropped.
     #[serde(rename = "has_more_suspects", default, skip_serializing_if = "std::ops::Not::not")]
     has_more: bool,
 }

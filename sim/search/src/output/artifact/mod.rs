@@ -53,7 +53,7 @@ use std::path::{Path, PathBuf};
 /// The default folder for saved runs.
 pub const DEFAULT_OUT: &str = "seaworthy.out";
 
-/// The folder in `SEAWORTHY_OUT`, or else the default.
+/// The variable `SEAWORTHY_OUT` names the folder for saved failures, also in `cargo test`.
 pub fn out_of_environment() -> PathBuf {
     std::env::var_os("SEAWORTHY_OUT").map_or_else(|| DEFAULT_OUT.into(), PathBuf::from)
 }

@@ -45,7 +45,7 @@ pub struct HistoryRecord {
     pub process: u32,
     /// Number of the operation, from 0, in order of invocation.
     pub op: u64,
-    /// Whether the operation starts, or how it ended.
+    /// `invoke` when the operation begins, and `ok`, `fail` or `info` when it ends.
     #[serde(rename = "type")]
     pub kind: HistoryKind,
     /// The key that the command reads or writes.

@@ -294,41 +294,52 @@ pub(crate) fn summary(output: &mut Output, tally: &Tally, has_rules: bool) -> io
 #[derive(Serialize)]
 pub(crate) struct HistoryRecord<'a> {
     schema_version: u32,
+    /// The file that was checked.
     file: &'a str,
+    /// With `--join`, all the files.
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     joined_files: &'a [String],
-    /// The format and the model, with the names of `--input` and `--model`.
+    /// The format, as `--input` names it.
     input: &'static str,
+    /// The model, as `--model` names it.
     model: &'static str,
     /// The workloads given with `--workload`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     workloads: Vec<&'static str>,
+    /// `ok`, `violation`, `undecided` or `unchecked`.
     verdict: HistoryVerdict,
+    /// The number of operations.
     operations: usize,
-    /// The number of those that ended with `ok`.
+    /// The number of operations that ended with `ok`.
     answered: usize,
     /// The conventions on which the verdict depends, each as a sentence.
     assumptions: Vec<String>,
+    /// Whether the verdict may depend on a guess.
     rests_on_guess: bool,
+    /// Why the history's pass says nothing about the system.
     #[serde(skip_serializing_if = "Option::is_none")]
     why_unchecked: Option<&'a str>,
     /// The guesses that decide the verdict, or may do so.
     guesses: Vec<GuessRecord<'a>>,
     /// For each role of `--column` the fields that were read in it.
     fields: BTreeMap<&'static str, Vec<&'a str>>,
+    /// The fields that were ignored.
     ignored_fields: &'a [String],
     /// The number of operations that have no end although their process started another one.
     abandoned: usize,
     /// Whether the file ended within an event, which was left out.
     cut_off: bool,
+    /// The violation, or `None`.
     violation: Option<ViolationRecord<'a>>,
 }
 
 #[derive(Serialize)]
 struct GuessRecord<'a> {
+    /// What `check` assumed.
     assumption: &'a str,
-    /// The flags for the other reading, and those for this one.
+    /// The flags that select the other interpretation.
     flags: &'a str,
+    /// The flags that confirm the guess.
     confirming_flags: &'a str,
     /// Whether the other reading was checked and had the other verdict.
     certain: bool,
@@ -336,13 +347,15 @@ struct GuessRecord<'a> {
 
 #[derive(Serialize)]
 struct ViolationRecord<'a> {
-    /// Only with `--workload`.
+    /// With `--workload`, the broken rule.
     #[serde(skip_serializing_if = "Option::is_none")]
     rule: Option<&'static str>,
+    /// What is wrong, in words.
     reason: &'a str,
     /// The number of operations that had started when the history was no longer linearizable.
     started: usize,
-    /// The operations that cannot be ordered.
+    /// The operations that cannot be ordered, each with its `process`, `text`, `start` and `end`. They also include `line`
+    /// with `--workload`, and both `file` and `line` with `--join`.
     operations: Vec<OperationRecord<'a>>,
 }
 

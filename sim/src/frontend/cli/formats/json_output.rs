@@ -26,19 +26,22 @@ use std::time::Duration;
 #[serde(tag = "type", rename_all = "snake_case")]
 #[allow(clippy::large_enum_variant, reason = "a line is printed at once, and never stored")]
 enum Line<'a> {
-    /// A record of the trace.
+    /// One event, from `run --trace` or `replay --trace`. The object for its run follows the events.
     Trace(Versioned<TraceRecord>),
-    /// A run that ended with a verdict.
+    /// A run that reached a verdict, from `run`, `replay`, `sweep --format jsonl`, or `bugs` with your own system.
     Run(&'a RunObject<'a>),
     /// The result of `seaworthy shrink`.
     Shrink(Versioned<&'a ShrinkObject<'a>>),
     /// The result of `seaworthy harm`.
     Harm(Versioned<&'a HarmObject<'a>>),
-    /// The results of `seaworthy bugs --harm`.
+    /// The last line of `bugs --harm`. `bugs` has an entry for each bug that broke a rule first, and `not_found` lists the
+    /// bugs for which the first search found no violation.
     Harms { schema_version: u32, interrupted: bool, bugs: &'a [BugHarm], not_found: &'a [&'a str] },
-    /// A run that panicked or was not deterministic.
+    /// A run that panicked or was not deterministic, from `run`, `replay` or `sweep --format jsonl`.
     Failure(Versioned<&'a Failure>),
-    /// A whole sweep.
+    /// The last line of `sweep` and `merge`. `causes` groups the failures by cause. `missing_checks` lists the checks that
+    /// cannot be applied to this system, each with its `properties` and a `remedy` that enables them. `not_tested` is as in
+    /// a `run` object.
     Sweep {
         #[serde(flatten)]
         summary: &'a Summary,
@@ -54,12 +57,13 @@ enum Line<'a> {
         result: &'a ShardResult,
         not_tested: Vec<Gap>,
     },
-    /// A recorded history.
+    /// The result of `check` for one file. A file that looks like a history, but has no known format, gets a
+    /// `skipped_history` object instead, with its `file` and the `verdict` `undecided`.
     #[cfg(feature = "cli")]
     History(&'a super::check_output::HistoryRecord<'a>),
-    /// The results of `seaworthy bugs`.
+    /// The last line of `bugs`.
     Bugs(&'a BugsReport),
-    /// The results of `seaworthy bugs --study`.
+    /// The last line of `bugs --study`.
     Study(&'a Study),
 }
 
@@ -68,25 +72,36 @@ enum Line<'a> {
 pub(crate) struct RunObject<'a> {
     #[serde(flatten)]
     record: RunRecord<RunVerdict>,
+    /// Why the verdict is `unchecked` or `undecided`. Each reason has the keys `what` and `remedy`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     verdict_reasons: Vec<Gap>,
+    /// The number of faults, without their effects, repairs and settings. Text output and pages show this number.
     injected_faults: u64,
     #[serde(flatten)]
     reached: &'a Reached,
+    /// The items under "Not tested", each with the keys `what` and `remedy`. Both are sentences for people, so their wording
+    /// may change.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     not_tested: Vec<Gap>,
+    /// For a failure, the steps from its report, as one string.
     #[serde(skip_serializing_if = "Option::is_none")]
     explanation: Option<String>,
+    /// The folder in which the failure was saved.
     #[serde(skip_serializing_if = "Option::is_none")]
     artifact: Option<String>,
+    /// The id of the failure's cause.
     #[serde(skip_serializing_if = "Option::is_none")]
     cause_id: Option<String>,
+    /// For a failure from the `windows` generator, the window's name, such as `windows/catch-up`.
     #[serde(skip_serializing_if = "Option::is_none")]
     window: Option<&'static str>,
-    /// How the run compares with the saved one that it repeats.
+    /// How the run compares with the saved one that it repeats: `same`, `same_failure` (with another fingerprint),
+    /// `other_failure`, `fixed`, `not_repeated` (it passed, but that proves little), `not_judged` (only your own test checks
+    /// the violated property) or `undecided`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) replay: Option<&'static str>,
-    /// The counts of the similar runs that `replay` has tried.
+    /// The similar runs that `replay` tried. If one of them reproduces the saved failure, the whole object describes that
+    /// run, and `replay` is `same_failure`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) similar_runs: Option<Value>,
 }
@@ -129,13 +144,21 @@ impl<'a> RunObject<'a> {
 /// The small scenario, with its run.
 #[derive(Serialize)]
 pub(crate) struct ShrinkObject<'a> {
+    /// The shrunk scenario.
     scenario: Value,
+    /// The file that it was written to, which is in the `--out` folder unless you pass `-o`.
     file: Option<&'a str>,
+    /// A seed with which the scenario fails.
     seed: u64,
+    /// Whether it failed with every seed that was tried.
     any_seed: bool,
+    /// The size of the shrunk run.
     size: ShownSize,
+    /// The number of scenarios that were tried.
     candidates: u64,
+    /// Whether `--budget` or a signal cut the search short.
     stopped: bool,
+    /// The shrunk scenario's run, including its `explanation`.
     run: RunObject<'a>,
 }
 
@@ -150,16 +173,19 @@ impl<'a> ShrinkObject<'a> {
 /// How a broken rule was followed.
 #[derive(Serialize)]
 pub(crate) struct HarmObject<'a> {
+    /// The rule that the original failure broke.
     pub(crate) rule: &'static str,
     /// The rule's violation in the run that showed the harm, or else in the given run.
     pub(crate) broken: &'a FoundViolation,
-    /// All rules that the run with the harm breaks, in their order.
+    /// All rules that the harmful run breaks before the harm, in order. Empty if no harm was found.
     pub(crate) rules: Vec<&'static str>,
+    /// The number of runs that the search made.
     pub(crate) runs: u64,
-    /// Whether the search has ended without a harm before its last run.
+    /// Whether the search ended early, without finding a harm.
     pub(crate) stopped: bool,
+    /// The harmful run after shrinking, or `None` if no harm was found.
     pub(crate) harm: Option<ShrinkObject<'a>>,
-    /// A harm that does not need the broken rule.
+    /// Replaces `harm` if the harm also occurs in a run that keeps the rule.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) other_failure: Option<ShrinkObject<'a>>,
 }

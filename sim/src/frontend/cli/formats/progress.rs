@@ -155,6 +155,8 @@ impl Spinner {
 }
 
 /// Whether stderr is a terminal that a person watches.
+///
+/// The variable `CI` hides the progress bar.
 fn is_watched() -> bool {
     !is_quiet() && stderr().is_terminal() && std::env::var_os("CI").is_none()
 }

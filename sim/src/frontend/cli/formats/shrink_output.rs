@@ -20,8 +20,9 @@ const MANY_STEPS: u64 = 200;
 pub(crate) struct ShownSize {
     #[serde(flatten)]
     size: Size,
+    /// The number of `campaign` actions, which `faults` excludes.
     campaigns: u64,
-    /// Without the repairs too.
+    /// The number of faults without their repairs.
     injected_faults: u64,
 }
 

@@ -19,7 +19,7 @@ use std::process::{self, ExitStatus};
 use std::{env, fs, io};
 use worker::{EndedWorker, Workers};
 
-/// With this variable there is no worker, as a debugger needs it.
+/// The variable `SEAWORTHY_SINGLE_PROCESS` disables the second process that reports crashes, for example for a debugger.
 const SINGLE_PROCESS: &str = "SEAWORTHY_SINGLE_PROCESS";
 
 /// Returns in the process that must carry out the command. The supervisor exits instead, so that the rest of the user's `main`

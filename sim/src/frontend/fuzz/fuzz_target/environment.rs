@@ -22,6 +22,7 @@ pub(super) enum Counted {
 }
 
 impl Environment {
+    /// The variable `SEAWORTHY_KNOWN` names the file of known causes, for `sweep`, `cargo test` and `cargo fuzz`.
     pub(super) fn read(simulator: &Simulator) -> Result<Self, String> {
         let bugs = variable("SEAWORTHY_INJECT");
         let injected = Vec::from_iter(bugs.iter().flat_map(|bugs| bugs.split(',')).map(String::from));
