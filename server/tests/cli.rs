@@ -54,12 +54,7 @@ fn the_prompt_answers_what_the_book_shows() {
 /// The book's commands need several machines, so we append `--help` to only parse them.
 #[test]
 fn the_commands_in_the_book_have_valid_options() {
-    let pages = concat!(
-        include_str!("../../docs/store.md"),
-        include_str!("../../docs/backups.md"),
-        include_str!("../../docs/store-reference.md")
-    );
-    let page = pages.replace("\\\n", "").replace('…', "");
+    let page = include_str!("../../docs/store.md").replace("\\\n", "").replace('…', "");
     let commands: Vec<&str> =
         page.lines().filter_map(|line| line.trim().strip_prefix("$ seaworthy-server ")).collect();
     assert!(!commands.is_empty());

@@ -1,4 +1,4 @@
-"""The table in docs/kernels.md. It has a row for each behaviour that some kernel lacks."""
+"""The table in docs/glue.md. It has a row for each behaviour that some kernel lacks."""
 
 from results import YES
 

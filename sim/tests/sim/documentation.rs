@@ -14,8 +14,8 @@ fn root() -> &'static Path {
 
 /// The README and the pages at the top of `docs` and `findings`, each with its text.
 fn documents() -> Vec<(String, String)> {
-    // These need Python or Redis. `examples/check-documents` and `check.rs` follow them.
-    const TESTED_ELSEWHERE: [&str; 3] = ["docs/tutorial.md", "docs/ten-mistakes.md", "docs/check.md"];
+    // These need Python. `examples/check-documents` follows them.
+    const TESTED_ELSEWHERE: [&str; 2] = ["docs/tutorial.md", "docs/ten-mistakes.md"];
     fs::read_dir(root().join("docs"))
         .expect("the folder exists")
         .map(|entry| format!("docs/{}", entry.expect("it can be listed").file_name().display()))

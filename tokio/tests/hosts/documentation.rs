@@ -1,4 +1,4 @@
-//! The code of `docs/tokio.md`, which a test of the examples compares with this file.
+//! The code of `docs/glue.md`, which a test of the examples compares with this file.
 #![allow(
     unexpected_cfgs,
     dead_code,

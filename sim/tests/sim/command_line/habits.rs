@@ -147,7 +147,7 @@ fn bash_completes_names_and_files() {
 #[test]
 fn shell_sessions_print_what_the_documents_show() {
     require!(bash);
-    for document in ["command-line.md", "ci.md"] {
+    for document in ["commands.md", "ci.md"] {
         let directory = TestDirectory::new();
         let text = fs::read_to_string(Path::new("../docs").join(document)).unwrap();
         let sessions: String = text.split("```").filter_map(|block| block.strip_prefix("shell\n")).collect();

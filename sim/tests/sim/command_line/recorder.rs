@@ -1,12 +1,25 @@
-//! The recorder of `docs/check.md`, with real servers of Redis.
+//! The examples in `docs/check.md`: a small history, and a recorder for real Redis servers.
 
 use super::check::as_text;
+use crate::generated_files::read;
 use crate::program::seaworthy;
 use crate::skip;
 use std::io::{BufRead, BufReader};
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
+
+#[test]
+fn the_first_history_in_the_manual_gets_the_verdict_that_is_shown() {
+    let page = read("docs/check.md");
+    let session =
+        page.split("```").find_map(|block| block.strip_prefix("text\n$ cat history.csv\n")).unwrap();
+    let (history, shown) = session.split_once("$ seaworthy check history.csv\n").unwrap();
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("history.csv"), history).unwrap();
+    let output = seaworthy(folder.path()).args(["check", "history.csv"]).output().unwrap();
+    assert_eq!(as_text(&output), format!("exit 0\n{shown}"));
+}
 
 /// A Redis server, which ends with this value.
 struct Redis {
