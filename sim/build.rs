@@ -10,11 +10,10 @@ use std::{env, fs, io};
 
 /// The pages of the manual that `explain` leaves out: its front page, a copy of `--help`, those about the project itself,
 /// and the READMEs of other crates, which our package does not contain.
-const NOT_GUIDES: [&str; 6] = [
+const NOT_GUIDES: [&str; 5] = [
     "README.md",
     "commands.md",
     "measurements.md",
-    "tour.md",
     "playground/README.md",
     "../sdk/executor/README.md",
 ];

@@ -12,7 +12,7 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate lies in the workspace")
 }
 
-/// The README and the pages at the top of `docs` and `findings`, each with its text.
+/// The README, the tour and the pages at the top of `docs` and `findings`, each with its text.
 fn documents() -> Vec<(String, String)> {
     // These need Python. `examples/check-documents` follows them.
     const TESTED_ELSEWHERE: [&str; 2] = ["docs/tutorial.md", "docs/ten-mistakes.md"];
@@ -20,7 +20,7 @@ fn documents() -> Vec<(String, String)> {
         .expect("the folder exists")
         .map(|entry| format!("docs/{}", entry.expect("it can be listed").file_name().display()))
         .filter(|path| path.ends_with(".md") && !TESTED_ELSEWHERE.contains(&path.as_str()))
-        .chain(["README.md", "findings/crash-test.md", "findings/reports.md"].map(str::to_owned))
+        .chain(["README.md", "TOUR.md", "findings/crash-test.md", "findings/reports.md"].map(str::to_owned))
         .map(|path| (path.clone(), fs::read_to_string(root().join(path)).expect("documents are text")))
         .collect()
 }
