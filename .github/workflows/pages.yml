@@ -1,5 +1,5 @@
 # Publishes the playground, with the book in its folder book/.
-# It publishes only when a person starts it: the book shows defects of other libraries (CONTRIBUTING.md, "Release").
+# It publishes only when a person starts it: the book shows defects of other libraries (.ci/README.md, "Release").
 # Once per repository: Settings → Pages → Source: GitHub Actions.
 name: pages
 
