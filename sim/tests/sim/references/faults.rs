@@ -28,3 +28,10 @@ fn each_fault_is_listed() {
         &format!("{NOTICE}{faults}\n### Thread stalls\n{stalls}"),
     );
 }
+
+#[test]
+fn each_fault_applies_to_some_system() {
+    for row in rows() {
+        assert!(row.state_machines != "none" || row.servers != "none", "{}", row.kind.name());
+    }
+}

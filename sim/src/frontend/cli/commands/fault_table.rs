@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 
 /// The revisions of the server protocol.
 const GLUE: u32 = 3;
-const SYSTEM_FILE: u32 = 4;
+const SYSTEM_FILE: u32 = 5;
 
 /// The fault points that a system file can rule out like faults, each with its effect.
 pub(super) const STALLS: [(&str, &str); 2] = [
