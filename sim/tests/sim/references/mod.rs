@@ -1,6 +1,7 @@
 //! The references of commands, keys, faults and rules in `docs` are generated from the tables in the code.
 //!
-//! `INSTA_UPDATE=always cargo test -p seaworthy-sim --lib --test sim -- stored_schema references::` updates them.
+//! `INSTA_UPDATE=always cargo test --test sim references::` updates them. After you change a key of the system file, first run
+//! `INSTA_UPDATE=always cargo test -p seaworthy-systems --lib stored_schema`.
 
 mod commands;
 mod definitions;

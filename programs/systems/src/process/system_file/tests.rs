@@ -37,7 +37,7 @@ fn the_stored_schema_matches_the_keys() {
     assert!(
         std::fs::read_to_string(path).unwrap() == expected,
         "system.schema.json is not up to date; this command updates it:\n\
-         INSTA_UPDATE=always cargo test -p seaworthy-sim --lib stored_schema"
+         INSTA_UPDATE=always cargo test -p seaworthy-systems --lib stored_schema"
     );
 }
 
