@@ -8,14 +8,17 @@
 use std::path::{Path, PathBuf};
 use std::{env, fs, io};
 
-/// The pages of the manual that `explain` leaves out: its front page, a copy of `--help`, those about the project itself,
-/// and the READMEs of other crates, which our package does not contain.
-const NOT_GUIDES: [&str; 5] = [
-    "README.md",
-    "commands.md",
-    "measurements.md",
-    "playground/README.md",
-    "../sdk/executor/README.md",
+/// The titles and paths of the pages outside the book that `explain` also prints.
+const OTHER_GUIDES: [(&str, &str); 9] = [
+    ("Python", "sdk/python/README.md"),
+    ("TypeScript", "sdk/typescript/README.md"),
+    ("Java", "sdk/java/README.md"),
+    ("Go", "sdk/go/README.md"),
+    ("The kit for Raft labs", "sdk/go/lab/README.md"),
+    ("The kit for Maelstrom", "sdk/go/maelstrom/README.md"),
+    ("The revisions of the server protocol", "programs/wire/README.md"),
+    ("History formats", "history/files/README.md"),
+    ("Reference of the store", "server/README.md"),
 ];
 
 fn main() -> io::Result<()> {
@@ -37,8 +40,14 @@ fn main() -> io::Result<()> {
     Ok(())
 }
 
-/// A slice with a `Guide` for each page in `docs` or `sdk` that the manual's table of contents lists, in the same order.
+/// A slice with a `Guide` for each page in the manual's table of contents, in the same order, and then for `OTHER_GUIDES`.
 fn guides(included: &Path) -> io::Result<String> {
+    let guide = |part: &str, title: &str, path: &str| {
+        let file = included.join(path);
+        format!(
+            "    Guide {{ part: {part:?}, title: {title:?}, path: {path:?}, text: include_str!({file:?}) }},\n"
+        )
+    };
     let contents = included.join("docs/SUMMARY.md");
     println!("cargo::rerun-if-changed={}", contents.display());
     let contents = fs::read_to_string(contents)?;
@@ -48,17 +57,10 @@ fn guides(included: &Path) -> io::Result<String> {
         part = line.strip_prefix("# ").unwrap_or(part);
         let entry = line.trim().strip_prefix("- [").and_then(|rest| rest.strip_suffix(')')?.split_once("]("));
         let Some((title, link)) = entry else { continue };
-        let path = match link.strip_prefix("../") {
-            _ if NOT_GUIDES.contains(&link) => continue,
-            Some(path) if path.starts_with("sdk/") => path.to_owned(),
-            Some(_) => continue,
-            None => format!("docs/{link}"),
-        };
-        let file = included.join(&path);
-        list += &format!(
-            "    Guide {{ part: {part:?}, title: {title:?}, path: {path:?}, text: include_str!({file:?}) }},\n"
-        );
+        let path = link.strip_prefix("../").map_or_else(|| format!("docs/{link}"), str::to_owned);
+        list += &guide(part, title, &path);
     }
+    list.extend(OTHER_GUIDES.map(|(title, path)| guide("SDKs and further details", title, path)));
     Ok(format!("&[\n{list}]\n"))
 }
 

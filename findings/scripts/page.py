@@ -171,7 +171,7 @@ def page_of_servers() -> str:
     lines += ["Each command runs in a clone of this repository, with `seaworthy` installed, and repeats one finding from a kept scenario."]
     lines += ["Most try several seeds, because a run also depends on the build of the server. The downloads and builds can take minutes."]
     lines += ["**✗** is a defect, and **△** the documented behaviour of a setting."]
-    lines += [f"[The measurements]({link('docs/measurements.md', SERVERS_FILE)}#published-bugs-of-servers) say how soon the default sweep finds them.", ""]
+    lines += [f"[The measurements]({link('findings/README.md', SERVERS_FILE)}#published-bugs-of-servers) say how soon the default sweep finds them.", ""]
     for server in whole_servers():
         lines += [f"## {server['server']}"]
         for finding in server["findings"]:

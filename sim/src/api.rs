@@ -61,7 +61,7 @@ pub mod host {
     //!
     //! Testing a server needs the feature `servers`, which is on by default.
     //!
-    //! `docs/hosts.md` describes how the network and the disk behave, and `docs/server-protocol.md` shows how these
+    //! `docs/faults.md` describes how the network and the disk behave, and `docs/process-protocol.md` shows how these
     //! types are sent to another process.
 
     pub use seaworthy_servers::run::runtime;

@@ -1,4 +1,4 @@
-//! Runs a tokio server inside Seaworthy. See the repository's `docs/tokio.md` for a guide.
+//! Runs a tokio server inside Seaworthy. See the repository's `docs/glue.md#tokio` for a guide.
 //!
 //! This crate is tokio with simulated [`net`] and [`fs`] modules. Everything else is re-exported from tokio itself,
 //! with the features that your crate enables. To swap it in, add this to your crate root:

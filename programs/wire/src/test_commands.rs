@@ -1,5 +1,5 @@
 //! Test commands are the user's own programs, which run inside a node and report their verdict through their exit code.
-//! See `docs/test-commands.md` for a guide.
+//! See `docs/suites.md#test-commands` for a guide.
 
 use serde::{Deserialize, Serialize};
 

@@ -14,12 +14,12 @@ fn root() -> &'static Path {
 
 /// The README, the tour and the pages at the top of `docs` and `findings`, each with its text.
 fn documents() -> Vec<(String, String)> {
-    // These need Python. `examples/check-documents` follows them.
-    const TESTED_ELSEWHERE: [&str; 2] = ["docs/tutorial.md", "docs/ten-mistakes.md"];
+    // It needs Python. `examples/check-documents` follows it.
+    const TESTED_ELSEWHERE: &str = "docs/tutorial.md";
     fs::read_dir(root().join("docs"))
         .expect("the folder exists")
         .map(|entry| format!("docs/{}", entry.expect("it can be listed").file_name().display()))
-        .filter(|path| path.ends_with(".md") && !TESTED_ELSEWHERE.contains(&path.as_str()))
+        .filter(|path| path.ends_with(".md") && path != TESTED_ELSEWHERE)
         .chain(["README.md", "TOUR.md", "findings/crash-test.md", "findings/reports.md"].map(str::to_owned))
         .map(|path| (path.clone(), fs::read_to_string(root().join(path)).expect("documents are text")))
         .collect()
@@ -90,6 +90,19 @@ fn commands_without_output_have_valid_options() {
             assert_eq!(result.code, 0, "{document}: {command}\n{}", result.stderr);
         }
     }
+}
+
+/// A newcomer should be able to finish the manual. Generated text doesn't count, because people only look things up in it.
+#[test]
+fn the_manual_stays_short() {
+    let summary = read("docs/SUMMARY.md");
+    let links = summary.lines().filter_map(|line| line.split_once("](")?.1.strip_suffix(')'));
+    let pages = Vec::from_iter(links.map(|link| read(&format!("docs/{link}"))));
+    let handwritten =
+        pages.iter().filter_map(|page| page.split("<!-- The rest of this page is generated").next());
+    let words = handwritten.flat_map(str::split_whitespace).count();
+    assert!((1..=35).contains(&pages.len()), "the manual has {} pages, and may have 35", pages.len());
+    assert!(words <= 46_000, "the manual has {words} handwritten words, and may have 46,000");
 }
 
 fn shows(output: &str, shown: &str) -> bool {

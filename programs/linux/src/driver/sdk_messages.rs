@@ -1,4 +1,4 @@
-//! Turns the messages of Antithesis's SDKs into assertions and marks. `docs/antithesis.md` has their meanings.
+//! Turns the messages of Antithesis's SDKs into assertions and marks. `docs/suites.md#antithesis-sdks` has their meanings.
 
 use super::assertions::Assertion;
 use crate::kernel::Kernel;

@@ -20,7 +20,7 @@ const FIRST_PID: Pid = 100;
 /// The ids that a real machine has reached when it starts its server.
 const DISTINCT_FIRST_PIDS: Range<u64> = 300..20_000;
 
-/// The host faults that concern the machine, as described in `docs/hosts.md`.
+/// The host faults that concern the machine, as described in `docs/faults.md`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum HostFault {
     RealMachine,

@@ -1,4 +1,4 @@
-//! The lines of the protocol of servers, as `docs/server-protocol.md` describes them. Times are microseconds.
+//! The lines of the protocol of servers, as `docs/process-protocol.md#servers` describes them. Times are microseconds.
 //! The calls and events in them are those of `seaworthy_wire::host`.
 
 use seaworthy_printed::signature::Frame;

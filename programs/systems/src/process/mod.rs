@@ -146,7 +146,7 @@ impl ProcessSystem {
     }
 
     /// Treats this program as the new version of `old`, in order to test upgrades. Scenarios then use only what both
-    /// versions support. See `docs/upgrades.md` for a guide.
+    /// versions support. See `docs/search-deeper.md#test-an-upgrade` for a guide.
     ///
     /// # Errors
     /// Fails if the two versions can't form a cluster.

@@ -1,4 +1,4 @@
-//! The keys with which a role is a service of an application. `docs/services.md` is the guide.
+//! The keys with which a role is a service of an application. `docs/compose.md#services` is the guide.
 
 use super::{CommandLine, Commands, Role};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};

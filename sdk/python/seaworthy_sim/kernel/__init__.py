@@ -1,4 +1,4 @@
-"""The operating system of a server's host, inside its Python process. See `seaworthy explain server-protocol`.
+"""The operating system of a server's host, inside its Python process. See `seaworthy explain process-protocol.md`.
 
 It replaces what the standard library has in C: `_socket`, `select`, `time`, the files of `os`, and locks. All that is
 written in Python runs unchanged on top, including the event loop of asyncio. A process serves one start of one host,

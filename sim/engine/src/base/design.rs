@@ -228,7 +228,7 @@ impl Design {
     /// Declares that the system supports rolling upgrades from an old version to a new one.
     ///
     /// A node finds out which version to run from
-    /// [`Boot::is_old_version`](crate::interface::replica::Boot::is_old_version). See `docs/upgrades.md` for a guide.
+    /// [`Boot::is_old_version`](crate::interface::replica::Boot::is_old_version). See `docs/search-deeper.md#test-an-upgrade` for a guide.
     ///
     /// ```
     /// # use seaworthy_engine::base::design::Design;

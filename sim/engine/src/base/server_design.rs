@@ -6,7 +6,7 @@ use super::workloads::{SIZE_MAX, Workload};
 use std::collections::BTreeMap;
 
 /// Describes what a server supports and which faults it should survive. Pass it to
-/// [`Design::server`](crate::base::design::Design::server), and see `docs/hosts.md` for a guide.
+/// [`Design::server`](crate::base::design::Design::server), and see `docs/faults.md` for a guide.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 #[must_use]
@@ -174,7 +174,7 @@ impl ServerDesign {
         self
     }
 
-    /// Sets the revision of `docs/server-protocol.md` that the program implements. The default is 1. You only need this
+    /// Sets the revision of `docs/process-protocol.md` that the program implements. The default is 1. You only need this
     /// if you're writing an SDK.
     pub fn revision(mut self, revision: u32) -> Self {
         self.declared.revision = revision.max(1);

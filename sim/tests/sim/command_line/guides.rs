@@ -20,7 +20,29 @@ fn a_guide_is_printed_by_its_name_or_by_a_link_to_it() {
         let printed = directory.run(&format!("explain {name}")).expect(0, "").stdout;
         assert_eq!(printed.trim_end(), read(page).trim_end(), "{name}");
     }
-    directory.run("explain test-comands").expect(2, "did you mean \"test-commands\"?");
+    directory.run("explain search-deper").expect(2, "did you mean \"search-deeper\"?");
+}
+
+#[test]
+fn a_topic_is_printed_as_a_section_of_its_guide() {
+    let printed = TestDirectory::new().run("explain test-commands").expect(0, "explain suites.md`").stdout;
+    let (section, _) = printed.rsplit_once("\n\n").unwrap();
+    assert!(section.starts_with("## Test commands\n") && !section.contains("\n## "), "{section}");
+    assert!(read("docs/suites.md").contains(&format!("{section}\n\n## ")), "{section}");
+}
+
+#[test]
+fn the_names_of_the_last_releases_guides_lead_to_their_text() {
+    const NAMES: &str = "antithesis asyncio backups command-line coverage debugger determinism exchanges facts-and-faults \
+        failures faster-sweeps go-servers history-formats hosts images kernels known-causes maelstrom \
+        marks-and-fault-points other-guarantees platforms process-ends proptest-and-insta races \
+        raft-features raft-lab replica requests rules server-protocol services store-reference suspects \
+        ten-mistakes test-commands tokio upgrades your-application your-system";
+    let directory = TestDirectory::new();
+    for name in NAMES.split(' ') {
+        let printed = directory.run(&format!("explain {name}.md")).expect(0, "").stdout;
+        assert!(printed.starts_with('#') && 3 < printed.lines().count(), "{name}: {printed}");
+    }
 }
 
 #[test]
@@ -37,11 +59,11 @@ fn the_violation_of_a_suite_is_explained() {
     TestDirectory::new().run("explain suite").expect(0, "suite: Your test suite passes again");
 }
 
-/// The texts of the files below `folder`, without the lines that are comments in Rust, and without tests.
+/// The texts of the files below `folder`, without the lines that are comments in Rust, tests and READMEs.
 fn messages(folder: &Path) -> String {
     let mut text = String::new();
     for path in fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()) {
-        if path.file_stem().is_some_and(|stem| stem == "tests") {
+        if path.file_stem().is_some_and(|stem| stem == "tests" || stem == "README") {
             continue;
         }
         if path.is_dir() {

@@ -1,4 +1,4 @@
-//! Saved images, and the cache into which each is unpacked once. `docs/images.md` is the guide.
+//! Saved images, and the cache into which each is unpacked once. `docs/compose.md#images` is the guide.
 #![allow(clippy::disallowed_methods, reason = "the environment names the cache; no run sees it")]
 
 mod archive;

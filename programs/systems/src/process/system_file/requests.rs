@@ -143,7 +143,7 @@ impl Checker<'_> {
                     );
                 }
                 (Some(Err(message)), true) => {
-                    self.at_value(&own, message, "`seaworthy explain requests` describes statements")
+                    self.at_value(&own, message, "`seaworthy explain system-file` describes statements")
                 }
                 (Some(Ok(statements)), true) if key == "read" && 1 < statements.len() => self.at_value(
                     &own,

@@ -51,11 +51,11 @@ impl ExchangeChoice {
             Self::Random => {
                 "Run `sweep --exchanges`, which lists the exchanges that a driver or the suite causes, and interrupts them one \
                  by one, writes first. Its list has a limit per driver, so split a long suite into several drivers (see \
-                 `explain exchanges`)."
+                 `explain search-deeper`)."
             }
             Self::Listed => {
                 "If this sweep ended early, let it finish. Its list has a limit per driver, and leaves out polls and repeated \
-                 calls (see `explain exchanges`). To reach an exchange that isn't listed, give its request a driver of its own, \
+                 calls (see `explain search-deeper`). To reach an exchange that isn't listed, give its request a driver of its own, \
                  or use `interrupt_exchange` in a scenario."
             }
         }

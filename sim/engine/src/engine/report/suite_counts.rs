@@ -192,7 +192,7 @@ impl SuiteCounts {
     }
 }
 
-const STRONGER_CHECK: &str = "To find lost, duplicated or half-done work, add a driver and a `finally_` command that checks its results (see `explain test-commands`).";
+const STRONGER_CHECK: &str = "To find lost, duplicated or half-done work, add a driver and a `finally_` command that checks its results (see `explain suites`).";
 
 fn recovery_only(load: Tries) -> String {
     let clause = "this suite shows recovery only, and not what happened to requests during the faults";

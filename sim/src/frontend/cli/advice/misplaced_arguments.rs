@@ -19,7 +19,7 @@ const OTHER_FILES: [(&[&str], &str); 2] = [
     (&["Cargo.toml"], "is a crate manifest; in a starter's folder, try: cargo run -- sweep"),
     (
         &["Dockerfile", "Containerfile"],
-        "builds an image, but a system file runs a saved image; see `seaworthy explain images`",
+        "builds an image, but a system file runs a saved image; see `seaworthy explain compose`",
     ),
 ];
 

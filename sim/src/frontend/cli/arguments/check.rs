@@ -18,7 +18,7 @@ A history records the requests that clients made and the answers they received.
 It is linearizable if a system that performs one operation at a time could have
 given the same answers. If it is not, this command prints the operations that
 contradict each other. To learn how to record a history, run `explain check`.
-For the supported field names and outcomes, run `explain history-formats`.
+For the supported field names and outcomes, run `explain history/files`.
 
 The file format is detected automatically. Each operation is a pair of events:
   csv         3,invoke,write,7,1250

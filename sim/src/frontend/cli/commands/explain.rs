@@ -3,7 +3,7 @@
 
 use super::fault_table::{self, FaultRow, STALLS};
 use super::guides::{GUIDES, Guide};
-use super::list;
+use super::{list, topics};
 use crate::base::excuse::Excuse;
 use crate::base::fault::FaultKind;
 use crate::base::nearest_name::nearest;
@@ -153,6 +153,7 @@ fn find(system: &SystemDescription, given: &str) -> Result<String, Error> {
         )),
         (None, Some(guide)) => Ok(guide.text.to_owned()),
         (None, None) if given == GUIDE_LIST => Ok(all_guides(&all)),
+        (None, None) if let Some(text) = topics::find(given) => Ok(text),
         (None, None) => {
             let names = names(system);
             let right = match nearest(given, names.iter().map(String::as_str)) {

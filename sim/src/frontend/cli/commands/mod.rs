@@ -23,6 +23,7 @@ mod process;
 pub(super) mod list;
 pub(super) mod explain;
 mod guides;
+mod topics;
 mod fault_table;
 mod file_generators;
 mod sdk_files;

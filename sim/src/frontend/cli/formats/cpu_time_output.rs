@@ -51,13 +51,13 @@ fn words(part: CpuPart) -> (&'static str, &'static str) {
         CpuPart::Clients => ("clients", ""),
         CpuPart::Commands => (
             "clients",
-            "replace commands in `operations` with requests (see `explain requests`), or with a `client` that starts quickly and keeps \
+            "replace commands in `operations` with requests (see `explain programs`), or with a `client` that starts quickly and keeps \
              its connections.",
         ),
         CpuPart::Probes => (
             "probes",
             "use programs that start quickly in `value` and `properties`. If `leads` is a command, write it as a request \
-             (see `explain requests`).",
+             (see `explain programs`).",
         ),
         CpuPart::Reruns => (
             "reruns",

@@ -1,4 +1,4 @@
-//! The states that a power loss can leave of the files of a Linux program, and those that it cannot. `docs/hosts.md` lists them.
+//! The states that a power loss can leave of the files of a Linux program, and those that it cannot. `machine/README.md` lists them.
 
 use super::*;
 use HostFault::{RenameBeforeData, UnorderedNames, ZeroTail};
