@@ -12,15 +12,15 @@ fn root() -> &'static Path {
     Path::new(env!("CARGO_MANIFEST_DIR")).parent().expect("the crate lies in the workspace")
 }
 
-/// The README and the pages at the top of `docs` and `findings`, each with its text.
+/// The README, the tour and the pages at the top of `docs` and `findings`, each with its text.
 fn documents() -> Vec<(String, String)> {
-    // These need Python or Redis. `examples/check-documents` and `check.rs` follow them.
-    const TESTED_ELSEWHERE: [&str; 3] = ["docs/tutorial.md", "docs/ten-mistakes.md", "docs/check.md"];
+    // It needs Python. `examples/check-documents` follows it.
+    const TESTED_ELSEWHERE: &str = "docs/tutorial.md";
     fs::read_dir(root().join("docs"))
         .expect("the folder exists")
         .map(|entry| format!("docs/{}", entry.expect("it can be listed").file_name().display()))
-        .filter(|path| path.ends_with(".md") && !TESTED_ELSEWHERE.contains(&path.as_str()))
-        .chain(["README.md", "findings/crash-test.md", "findings/reports.md"].map(str::to_owned))
+        .filter(|path| path.ends_with(".md") && path != TESTED_ELSEWHERE)
+        .chain(["README.md", "TOUR.md", "findings/crash-test.md", "findings/reports.md"].map(str::to_owned))
         .map(|path| (path.clone(), fs::read_to_string(root().join(path)).expect("documents are text")))
         .collect()
 }
@@ -92,6 +92,19 @@ fn commands_without_output_have_valid_options() {
     }
 }
 
+/// A newcomer should be able to finish the manual. Generated text doesn't count, because people only look things up in it.
+#[test]
+fn the_manual_stays_short() {
+    let summary = read("docs/SUMMARY.md");
+    let links = summary.lines().filter_map(|line| line.split_once("](")?.1.strip_suffix(')'));
+    let pages = Vec::from_iter(links.map(|link| read(&format!("docs/{link}"))));
+    let handwritten =
+        pages.iter().filter_map(|page| page.split("<!-- The rest of this page is generated").next());
+    let words = handwritten.flat_map(str::split_whitespace).count();
+    assert!((1..=35).contains(&pages.len()), "the manual has {} pages, and may have 35", pages.len());
+    assert!(words <= 46_000, "the manual has {words} handwritten words, and may have 46,000");
+}
+
 fn shows(output: &str, shown: &str) -> bool {
     let mut rest = output;
     shown.split("...\n").all(|part| {
@@ -119,24 +132,18 @@ fn table_after<'a>(page: &'a str, text: &str) -> Vec<Vec<&'a str>> {
     lines.skip(2).map(|line| line.trim_matches('|').split('|').map(str::trim).collect()).collect()
 }
 
-/// Each row of the README links to a table with the columns bug, searches, found and time.
+/// The README quotes the first row of the bugs found, which sums up the yardstick's searches.
 #[test]
-fn the_table_of_the_readme_sums_up_the_measurements() {
-    let (readme, measurements) = (read("README.md"), read("docs/measurements.md"));
-    let rows = table_after(&readme, "## Limits and figures");
-    assert!(!rows.is_empty());
-    for row in rows {
-        let [link, budget, found] = row[..] else { panic!("{row:?} needs three cells") };
-        let anchor = |title: &str| title.trim_start_matches(['#', ' ']).to_lowercase().replace(' ', "-");
-        let is_linked = |line: &&str| line.starts_with('#') && link.contains(&format!("#{})", anchor(line)));
-        let title = measurements.lines().find(is_linked).expect("the row links to a section");
-        let method = measurements.split(title).nth(1).and_then(|rest| rest.split('|').next()).unwrap();
-        assert!(method.contains(&format!(" {budget}")), "{title} does not state {budget}");
-        let bugs = table_after(&measurements, title);
-        let sum =
-            |column: usize| bugs.iter().map(|bug| bug[column].parse::<u32>().expect("a count")).sum::<u32>();
-        assert_eq!(found, format!("{} of {}", sum(2), sum(1)), "{title}");
-    }
+fn the_readme_and_the_measurements_sum_up_the_searches_for_unseen_bugs() {
+    let (measurements, yardstick) = (read("docs/measurements.md"), read("examples/yardstick/README.md"));
+    let seeds = table_after(&yardstick, "### Unseen bugs of a server");
+    let sum =
+        |column: usize| seeds.iter().map(|row| row[column].parse::<u32>().expect("a count")).sum::<u32>();
+    let bugs = table_after(&measurements, "## Bugs found");
+    let [_, tuned_on, time, found, _] = bugs[0][..] else { panic!("{:?} needs five cells", bugs[0]) };
+    assert_eq!((tuned_on, found), ("no", format!("{} of {}", sum(2), sum(1)).as_str()));
+    let claim = format!("{found} searches of {time}");
+    assert!(read("README.md").contains(&claim), "the README lacks {claim:?}");
 }
 
 #[test]
