@@ -182,6 +182,7 @@ pub(super) fn explain(
         path,
         states: final_states(trace, names),
         operations: subjects.operations.clone(),
+        causes: Vec::new(),
     }
 }
 

@@ -3,6 +3,11 @@
 use textwrap::core::Word;
 use textwrap::wrap_algorithms::wrap_first_fit;
 
+/// The columns that a text takes in a terminal.
+pub fn columns_of(text: &str) -> usize {
+    textwrap::core::display_width(text)
+}
+
 /// Fills lines of at most `width` columns with `pieces`, each of which includes the spaces that follow it. A piece is never split,
 /// however long it is. The first line begins with `start`, and the others with `indent` spaces.
 pub fn wrapped<'a>(

@@ -13,7 +13,7 @@ use crate::engine::world::ProcessUse;
 use crate::generators::has_fault_in_first_start;
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_or_renew};
-use crate::output::explanation::{Explanation, explanation_text};
+use crate::output::explanation::{Brief, Explanation, explanation_text};
 use crate::scenarios::journal;
 use crate::simulator::{RunRequest, Simulator};
 use std::path::{Path, PathBuf};
@@ -194,6 +194,42 @@ impl<'a> ExaminedRun<'a> {
         Some(self.explained.get_or_init(|| Explanation::new(report, recording)))
     }
 
+    /// What a short report says about the failure, below its headline.
+    pub fn brief(&self) -> Brief {
+        let mut brief = match (&self.outcome, self.explained().zip(self.recording.as_ref())) {
+            (Outcome::Finished(report), Some((explained, recording))) => {
+                let mut brief = explained.brief(report, recording);
+                let place = recording.missed.as_ref().and_then(|missed| self.source.place_of(missed));
+                brief.lead.splice(..0, place.map(|place| format!("{place}:")));
+                brief
+            }
+            (Outcome::Differed { first, second }, _) => {
+                let lines = differences(self.simulator, self.source, first, second);
+                let lead = lines.iter().flat_map(|text| text.lines()).map(str::to_owned).collect();
+                Brief { lead, ..Brief::default() }
+            }
+            _ => Brief::default(),
+        };
+        brief.notes.splice(..0, self.warnings());
+        brief
+    }
+
+    /// What the reader must know about this run before they trust its explanation.
+    fn warnings(&self) -> Vec<String> {
+        let mut lines = Vec::new();
+        if self.has_differed {
+            lines.push(format!("This run does not repeat, so a replay may differ. {SHARED_STATE}"));
+        }
+        if matches!((self.source, &self.outcome), (Source::Generated(_), Outcome::Finished(_)))
+            && has_fault_in_first_start(self.simulator.system(), &self.source.scenario(self.seed))
+        {
+            lines.push(
+                "This run has a fault during the first start, when the cluster may not be ready yet.".into(),
+            );
+        }
+        lines
+    }
+
     /// The window of a generated run that has failed, if it has one.
     pub fn window(&self) -> Option<&'static str> {
         match (self.source, &self.outcome) {
@@ -224,23 +260,13 @@ impl<'a> ExaminedRun<'a> {
             (Outcome::Differed { first, second }, _) => not_deterministic(simulator, source, first, second),
             (Outcome::Panicked(panic), _) => panic_report(source, self.seed, panic),
         };
-        if matches!((source, &self.outcome), (Source::Generated(_), Outcome::Finished(_)))
-            && has_fault_in_first_start(simulator.system(), &source.scenario(self.seed))
-        {
-            lines.insert(
-                0,
-                "This run has a fault during the first start, when the cluster may not be ready yet.".into(),
-            );
-        }
         if let Some(window) = self.window() {
             lines.insert(
                 0,
                 format!("This is a run of `{window}`. To run only these, pass that name to `sweep`."),
             );
         }
-        if self.has_differed {
-            lines.insert(0, format!("This run does not repeat, so a replay may differ. {SHARED_STATE}"));
-        }
+        lines.splice(..0, self.warnings());
         lines
     }
 }
@@ -282,6 +308,15 @@ fn not_deterministic(
 ) -> Vec<String> {
     let seed = first.seed;
     let mut lines = vec![format!("NOT DETERMINISTIC: {}", difference(first, second)), run_identity(first)];
+    lines.extend(differences(simulator, source, first, second));
+    let repeat = test_command(seed).unwrap_or_else(|| verify_command(source.argument(), seed));
+    lines.push(format!("Repeat:  {repeat}"));
+    lines
+}
+
+fn differences(simulator: &Simulator, source: &Source, first: &RunReport, second: &RunReport) -> Vec<String> {
+    let seed = first.seed;
+    let mut lines = Vec::new();
     if shares_state(simulator) {
         let failed = [first, second].into_iter().find(|report| report.fails());
         lines.extend(failed.map(headline).map(|(word, rest)| format!("{word} {rest}")));
@@ -308,7 +343,5 @@ fn not_deterministic(
     lines.push(change.or_else(|| simulator.first_difference(&scenario, seed)).unwrap_or_else(|| {
         catch_panic(compare).unwrap_or_else(|panic| format!("a recorded run panicked: {panic}"))
     }));
-    let repeat = test_command(seed).unwrap_or_else(|| verify_command(source.argument(), seed));
-    lines.push(format!("Repeat:  {repeat}"));
     lines
 }

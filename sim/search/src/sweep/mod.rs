@@ -62,7 +62,6 @@ pub use check_results::CheckResult;
 pub use checks::TestedFile;
 pub use controls::{Controls, compare_with_controls};
 pub use controls::{has_slow_controls, has_slow_runs};
-pub use crash_points::CRASH_POINT;
 pub use failing_run::panic_report;
 pub use failing_run::{ExaminedRun, explanation, shares_state};
 pub use failure::{Failure, FailureCause, replay_command, verify_command};

@@ -25,6 +25,9 @@ const NAME_MAX: usize = 60;
 /// Roughly how many characters a short list of names may have.
 const SHORT_WIDTH: usize = 120;
 
+/// A fault that so many runs have lacked is rare or impossible for this system.
+const RUNS_FOR_ALL_FAULTS: u64 = 1_000;
+
 /// Whether long lists of names are cut short.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Lists {
@@ -46,31 +49,52 @@ impl Lists {
 impl Summary {
     /// The most important item comes first.
     pub fn not_tested(&self, lists: Lists) -> Vec<Gap> {
+        [self.actionable_gaps(lists), self.routine_gaps(lists)].concat()
+    }
+
+    /// The gaps that are particular to this system or this sweep, and that its user can close. The most important comes first.
+    pub fn actionable_gaps(&self, lists: Lists) -> Vec<Gap> {
         if self.tally.runs == 0 {
             return Vec::new();
         }
-        let mut gaps = self.reached.gaps_with(self.tally.runs, self.exchange_choice());
+        let mut gaps = Vec::from_iter(self.without_faults());
         gaps.extend(self.ended_by_known_causes());
-        gaps.extend(self.known_causes.iter().filter_map(|(id, cause)| cause.gap(id)));
-        gaps.extend(self.missing_checks().iter().map(of_missing_checks));
         gaps.extend(self.trouble_with_hosts());
-        gaps.extend(self.without_faults());
-        gaps.extend(self.spared_nodes());
-        gaps.extend(self.untested_faults(lists));
-        gaps.extend(self.later_work());
-        gaps.extend(self.unlearned_messages());
-        gaps.extend(self.untried_late_messages());
-        gaps.extend(self.unreached_situations(lists));
-        gaps.extend(self.unreached_code(lists));
+        let routine = self.reached.routine_gaps();
+        let of_runs = self.reached.gaps_with(self.tally.runs, self.exchange_choice());
+        gaps.extend(of_runs.into_iter().filter(|gap| !routine.contains(gap)));
+        gaps.extend(self.known_causes.iter().filter_map(|(id, cause)| cause.gap(id)));
         gaps.extend(self.observed.iter().flat_map(|observed| observed.gaps()));
+        gaps.extend(self.spared_nodes());
+        gaps.extend(self.missing_checks().iter().map(of_missing_checks));
+        gaps.extend(self.unlearned_messages());
         gaps.extend(self.scenarios_left_out(lists));
-        gaps.extend(self.never_judged(lists));
+        gaps.extend(self.unreached_code(lists));
         self.findings().before(gaps)
     }
 
-    /// Whether the gaps say something about the system. If failures ended the sweep or all of its runs, they are the reason for most gaps.
-    pub fn has_telling_gaps(&self) -> bool {
-        self.tally.failed() == 0 || 0 < self.tally.ok && self.planned <= self.tally.runs
+    /// Like `actionable_gaps`, without those that a test has only because it makes few runs.
+    pub fn gaps_of_test(&self) -> Vec<Gap> {
+        let mut lasting = self.reached.gaps(self.tally.runs);
+        lasting.extend(self.missing_checks().iter().map(of_missing_checks));
+        self.actionable_gaps(Lists::Short).into_iter().filter(|gap| lasting.contains(gap)).collect()
+    }
+
+    /// The gaps that the user has chosen or cannot close, and those that nearly every sweep has.
+    fn routine_gaps(&self, lists: Lists) -> Vec<Gap> {
+        if self.tally.runs == 0 {
+            return Vec::new();
+        }
+        let mut gaps = self.reached.routine_gaps();
+        gaps.extend(self.ruled_out_faults());
+        gaps.extend(self.untested_faults(lists));
+        gaps.extend(self.later_work());
+        gaps.extend(self.untried_late_messages());
+        gaps.extend(self.unreached_situations(lists));
+        gaps.extend(self.lacking_parts_of_linux(lists));
+        gaps.extend(self.skipped_bundled_scenarios());
+        gaps.extend(self.never_judged(lists));
+        gaps
     }
 
     fn exchange_choice(&self) -> ExchangeChoice {
@@ -83,6 +107,9 @@ impl Summary {
     /// How to get the faults that this sweep lacked.
     pub(super) fn remedy_for_faults(&self) -> &'static str {
         match self.exchange_choice() {
+            ExchangeChoice::Random if RUNS_FOR_ALL_FAULTS <= self.tally.runs => {
+                "More runs are unlikely to help, so write a scenario with these faults."
+            }
             ExchangeChoice::Random => "Make more runs, or write a scenario with these faults.",
             ExchangeChoice::Listed => {
                 "This sweep only interrupts exchanges. For the other faults, sweep without --exchanges too."
@@ -91,7 +118,7 @@ impl Summary {
     }
 
     /// The faults that were enabled but never happened, or that no generator chose.
-    pub fn untested_faults(&self, lists: Lists) -> Option<Gap> {
+    fn untested_faults(&self, lists: Lists) -> Option<Gap> {
         let is_raft = self.checks.as_ref().is_none_or(|checks| checks.is_raft);
         // A host's setting has no effect on a program that never makes the calls concerned, and the user cannot change that.
         let is_listed = |name: &str| lists == Lists::Whole || CountedAs::of(name) != CountedAs::Setting;
@@ -196,16 +223,19 @@ impl Summary {
                 "Make more runs, or list them in a scenario's `fault_points`.",
             )
         });
-        let lacking = reached.marks.keys().filter_map(|name| name.strip_prefix(MARK_OF_HOST));
+        [marks, points].into_iter().flatten()
+    }
+
+    fn lacking_parts_of_linux(&self, lists: Lists) -> Option<Gap> {
+        let lacking = self.reached.marks.keys().filter_map(|name| name.strip_prefix(MARK_OF_HOST));
         let is_harmless = |name: &str| HARMLESS_PROBES.iter().any(|start| name.starts_with(start));
         let lacking = lacking.filter(|name| lists == Lists::Whole || !is_harmless(name));
-        let lacking = lists.of(lacking.map(shown)).map(|names| {
+        lists.of(lacking.map(shown)).map(|names| {
             Gap::new(
                 format!("a program did without {names}"),
                 "These parts of Linux are not simulated, so the code that uses them did not run.",
             )
-        });
-        [marks, points, lacking].into_iter().flatten()
+        })
     }
 
     fn scenarios_left_out(&self, lists: Lists) -> impl Iterator<Item = Gap> {
@@ -221,16 +251,19 @@ impl Summary {
                 &format!("Add at least {count} to --runs, so that each of them gets a run."),
             )
         });
+        [idle, beyond_runs].into_iter().flatten()
+    }
+
+    fn skipped_bundled_scenarios(&self) -> Option<Gap> {
         let reasons = self.skipped_scenarios.iter().map(|(reason, count)| format!("{count} for {reason}"));
-        let skipped = Lists::Whole.of(reasons).map(|reasons| {
+        Lists::Whole.of(reasons).map(|reasons| {
             let count = self.skipped_scenarios.values().copied().fold(0, u64::saturating_add);
             let noun = if count == 1 { "scenario" } else { "scenarios" };
             Gap::new(
                 format!("skipped {} bundled {noun}: {reasons}", grouped(count)),
                 "They assume a design that differs from the one that the system declares.",
             )
-        });
-        [idle, beyond_runs, skipped].into_iter().flatten()
+        })
     }
 
     /// The checks that no run could judge, apart from those that have a gap of their own.

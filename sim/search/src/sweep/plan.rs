@@ -16,8 +16,11 @@ pub struct Plan {
     pub system: String,
     /// Whether each seed is run twice.
     pub verify_determinism: bool,
-    /// Whether coverage is counted.
+    /// Whether the coverage of the protocol is counted.
     pub coverage: bool,
+    /// Whether the user has asked for code coverage alone.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub only_code_coverage: bool,
     /// The real time after which each shard ends.
     pub time_limit: Option<Span>,
     /// The scenarios, in the order of the summary.

@@ -2,6 +2,7 @@
 
 use super::checks::Checks;
 use super::{Source, Summary};
+use crate::base::fault::FAULT_KINDS;
 use crate::engine::report::{Reached, RunReport};
 use crate::generators::{Generator, LATE_MESSAGES, late_messages};
 use crate::scenarios::{Diagnostics, SystemDescription, warnings_about};
@@ -47,7 +48,13 @@ impl Summary {
     pub(crate) fn never_generated(&self) -> impl Iterator<Item = &str> {
         let is_random = self.has_random_scenarios();
         let activity = self.reached.activity.as_ref().filter(|_| is_random && self.tally.failed() == 0);
-        activity.into_iter().flat_map(|activity| &activity.unplanned_faults).map(String::as_str)
+        activity.into_iter().flat_map(|activity| {
+            // Random scenarios do not count the nodes that run the tests as part of the cluster.
+            let servers = activity.services.values().filter(|name| !activity.test_hosts.contains_key(*name));
+            let is_alone = servers.count() == 1;
+            let names = activity.unplanned_faults.iter().map(String::as_str);
+            names.filter(move |name| !(is_alone && needs_several_nodes(name)))
+        })
     }
 
     /// The warnings about the rules and actions that had no effect in any run of the batch at `position`; `None` if
@@ -58,4 +65,8 @@ impl Summary {
         // A user cannot change those, and they are written for many systems.
         warnings_about(unused, scenario, file).filter(|_| !source.is_bundled())
     }
+}
+
+fn needs_several_nodes(fault: &str) -> bool {
+    FAULT_KINDS.iter().any(|kind| kind.name() == fault && Some(1) < kind.facts().main_from_nodes)
 }

@@ -11,18 +11,21 @@ use std::collections::BTreeMap;
 const ENDINGS: [FaultKind; 3] = [FaultKind::Crash, FaultKind::Kill, FaultKind::Stop];
 
 impl Summary {
-    /// Empty unless the sweep has random scenarios of a server. The author of a written scenario knows its faults.
     pub(super) fn spared_nodes(&self) -> Vec<Gap> {
-        let activity = self.reached.activity.as_deref().filter(|_| self.has_random_scenarios());
-        let Some((activity, checks)) = activity.zip(self.checks.as_ref()) else { return Vec::new() };
-        let ruled_out = &checks.ruled_out;
-        let gaps = [
-            services_with_tests(activity),
-            never_ended(activity, ruled_out, self.remedy_for_faults()),
-            ruled_out_for_roles(activity, ruled_out),
-            ruled_out_for_system(ruled_out),
-        ];
-        gaps.into_iter().flatten().collect()
+        let Some((activity, ruled_out)) = self.random_runs_of_server() else { return Vec::new() };
+        let never_ended = never_ended(activity, ruled_out, self.remedy_for_faults());
+        services_with_tests(activity).into_iter().chain(never_ended).collect()
+    }
+
+    pub(super) fn ruled_out_faults(&self) -> Vec<Gap> {
+        let Some((activity, ruled_out)) = self.random_runs_of_server() else { return Vec::new() };
+        ruled_out_for_roles(activity, ruled_out).into_iter().chain(ruled_out_for_system(ruled_out)).collect()
+    }
+
+    /// `None` unless the sweep has random scenarios of a server. The author of a written scenario knows its faults.
+    fn random_runs_of_server(&self) -> Option<(&Activity, &RuledOutFaults)> {
+        let activity = self.reached.activity.as_deref().filter(|_| self.has_random_scenarios())?;
+        Some((activity, &self.checks.as_ref()?.ruled_out))
     }
 }
 

@@ -11,6 +11,7 @@ use crate::engine::report::{
     Cutoff, Fingerprint, Gap, MessageCounts, OperationCounts, Reached, RunReport, SCHEMA_VERSION, Verdict,
 };
 use crate::engine::trace;
+use crate::output::explanation::Brief;
 use crate::protocol_coverage::Coverage;
 use crate::scenarios::Unused;
 use crate::simulator::cpu_part::CpuSeconds;
@@ -73,6 +74,9 @@ pub struct Summary {
     /// The explanation of the smallest run of each cause, by its argument and seed.
     #[serde(skip)]
     pub(super) explanations: BTreeMap<(String, u64), String>,
+    /// By the id of the suspect.
+    #[serde(skip)]
+    pub(super) briefs_of_suspects: BTreeMap<String, Brief>,
     /// The CPU time depends on the machine. Scripts rely on `speed` being the only such part of the JSON.
     #[serde(skip)]
     pub cpu_seconds: CpuSeconds,
@@ -233,6 +237,7 @@ impl Summary {
             changed_files: BTreeSet::new(),
             known_causes: BTreeMap::new(),
             explanations: BTreeMap::new(),
+            briefs_of_suspects: BTreeMap::new(),
             steps_of_missed_expectations: BTreeMap::new(),
             checks: None,
             observed: None,

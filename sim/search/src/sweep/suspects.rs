@@ -11,6 +11,7 @@ use crate::base::short_text::grouped;
 use crate::engine::report::{RunReport, Suspect};
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::artifact::{self, SUSPECTS};
+use crate::output::explanation::{Brief, Explanation};
 use crate::scenarios::journal;
 use crate::simulator::{RunRequest, Simulator};
 use std::collections::BTreeMap;
@@ -24,6 +25,11 @@ impl Summary {
 
     pub fn suspects(&self) -> &[Suspect] {
         &self.reached.suspects.ranked
+    }
+
+    /// What happened in the saved run of a suspect; `None` if this process has not saved one.
+    pub fn brief_of(&self, suspect: &Suspect) -> Option<&Brief> {
+        self.briefs_of_suspects.get(&suspect.id)
     }
 
     /// Whether the user asked to fail for suspects, and there is a new one.
@@ -128,12 +134,16 @@ impl SuspectSources {
                 suspect.argument.as_ref().zip(suspect.seed).expect("a sweep names each example");
             let mut saved = self.save_one(simulator, suspect, (argument, seed), &out);
             if let (Err(_), Some(version)) = (&saved, summary.earlier_version_of(argument, seed)) {
-                saved = find_saved(simulator, suspect, &out).ok_or_else(|| {
-                    format!("Seaworthy {version} made it, and this version does not repeat it")
-                });
+                saved =
+                    find_saved(simulator, suspect, &out).map(|folder| (folder, Brief::default())).ok_or_else(
+                        || format!("Seaworthy {version} made it, and this version does not repeat it"),
+                    );
             }
             match saved {
-                Ok(folder) => summary.reached.suspects.ranked[position].artifact = Some(folder),
+                Ok((folder, brief)) => {
+                    summary.briefs_of_suspects.insert(suspect.id.clone(), brief);
+                    summary.reached.suspects.ranked[position].artifact = Some(folder);
+                }
                 Err(why) => warnings.push(format!("the run of {} could not be saved: {why}", suspect.id)),
             }
         }
@@ -146,7 +156,7 @@ impl SuspectSources {
         suspect: &Suspect,
         (argument, seed): (&str, u64),
         out: &Path,
-    ) -> Result<String, String> {
+    ) -> Result<(String, Brief), String> {
         let source = self.0.get(argument).ok_or("its scenario no longer exists")?;
         let _noted = journal::begin_named(source.argument(), seed);
         let mut scenario = source.scenario(seed).into_owned();
@@ -157,8 +167,9 @@ impl SuspectSources {
             if report.violated() != Some(Property::SUSPECT) {
                 return Err("repeating the run did not show it again".to_owned());
             }
-            let folder = artifact::write(out, &scenario, &report, &recording);
-            folder.map(portable_path).map_err(|error| error.to_string())
+            let folder =
+                artifact::write(out, &scenario, &report, &recording).map_err(|error| error.to_string())?;
+            Ok((portable_path(folder), Explanation::new(&report, &recording).brief(&report, &recording)))
         };
         catch_panic(save).map_err(|panic| panic.to_string())?
     }

@@ -153,7 +153,6 @@ impl Activity {
         let of_runs = |count: u64| of_runs(count, runs);
         let mut gaps = Vec::from_iter(self.gap_of_readiness());
         gaps.extend(self.tests.iter().flat_map(TestCounts::gaps));
-        gaps.extend(self.late_answers.gaps());
         gaps.extend(self.exchanges.gaps(choice));
         gaps.extend(self.settings.iter().flat_map(TriedSettings::gaps));
         gaps.extend(self.unclear_checks.gaps(&of_runs));
@@ -193,6 +192,10 @@ impl Activity {
             );
         }
         gaps
+    }
+
+    pub(super) fn routine_gaps(&self) -> impl Iterator<Item = Gap> {
+        self.tests.iter().flat_map(TestCounts::routine_gaps).chain(self.late_answers.gaps())
     }
 
     /// What a search of so many `runs` never got to work.

@@ -171,8 +171,14 @@ impl Reached {
         gaps.extend(self.sdk.iter().flat_map(|sdk| sdk.gaps()));
         gaps.extend(self.activity.iter().flat_map(|activity| activity.gaps(runs, choice)));
         gaps.extend(self.waits.gap());
-        gaps.extend(self.dropped_lines.gap());
+        gaps.extend(self.routine_gaps());
         gaps
+    }
+
+    /// The last of the `gaps`, which most sweeps of a well-tested system have too.
+    pub fn routine_gaps(&self) -> Vec<Gap> {
+        let of_server = self.activity.iter().flat_map(|activity| activity.routine_gaps());
+        of_server.chain(self.dropped_lines.gap()).collect()
     }
 
     /// A correct Raft ignores a campaign now and then, so a few such runs mean nothing.

@@ -130,11 +130,7 @@ impl SuiteCounts {
 
     /// `verdicts` are the runs in which the suite had a real verdict. `load` is `None` if other tests check the time of the faults.
     pub(super) fn gaps(&self, verdicts: Tries, load: Option<Tries>) -> Vec<Gap> {
-        let runs = verdicts.tried + self.empty_passes.values().sum::<u64>();
-        let in_runs = |count: u64| match runs {
-            1 => String::new(),
-            _ => format!(" in {} of {} runs", grouped(count), grouped(runs)),
-        };
+        let in_runs = |count: u64| self.in_runs(count, verdicts);
         let mut gaps = Vec::new();
         let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
         for (why, count) in &self.empty_passes {
@@ -160,16 +156,6 @@ impl SuiteCounts {
         if let Some(load) = load.filter(|_| 0 < verdicts.succeeded) {
             add(recovery_only(load), STRONGER_CHECK);
         }
-        if 0 < self.recoveries {
-            add(
-                format!(
-                    "the suite failed after the faults and then passed{}, so {} excused as recovery",
-                    in_runs(self.recoveries),
-                    counted(self.excused_failures, "failure was", "failures were")
-                ),
-                "Either a fault had broken a connection, or the application only needed time. If no request may fail once the health checks pass, check that with an `eventually_` command.",
-            );
-        }
         for (service, count) in &self.unreached_replicas {
             let service = printable(service, 100);
             add(
@@ -178,6 +164,24 @@ impl SuiteCounts {
                     in_runs(*count)
                 ),
                 "Let the tests open several connections, or give the service a `ready` command that exercises its dependencies.",
+            );
+        }
+        gaps
+    }
+
+    /// See [`Reached::routine_gaps`](super::Reached::routine_gaps).
+    pub(super) fn routine_gaps(&self, verdicts: Tries) -> Vec<Gap> {
+        let in_runs = |count: u64| self.in_runs(count, verdicts);
+        let mut gaps = Vec::new();
+        let mut add = |what: String, remedy: &str| gaps.push(Gap { what, remedy: remedy.to_owned() });
+        if 0 < self.recoveries {
+            add(
+                format!(
+                    "the suite failed after the faults and then passed{}, so {} excused as recovery",
+                    in_runs(self.recoveries),
+                    counted(self.excused_failures, "failure was", "failures were")
+                ),
+                "Either a fault had broken a connection, or the application only needed time. If no request may fail once the health checks pass, check that with an `eventually_` command.",
             );
         }
         if 0 < self.single_passes {
@@ -190,9 +194,17 @@ impl SuiteCounts {
         }
         gaps
     }
+
+    fn in_runs(&self, count: u64, verdicts: Tries) -> String {
+        match verdicts.tried + self.empty_passes.values().sum::<u64>() {
+            1 => String::new(),
+            runs => format!(" in {} of {} runs", grouped(count), grouped(runs)),
+        }
+    }
 }
 
-const STRONGER_CHECK: &str = "To find lost, duplicated or half-done work, add a driver and a `finally_` command that checks its results (see `explain test-commands`).";
+const STRONGER_CHECK: &str =
+    "To find lost or duplicated work, add a test that checks old data (see `explain test-commands`).";
 
 fn recovery_only(load: Tries) -> String {
     let clause = "this suite shows recovery only, and not what happened to requests during the faults";

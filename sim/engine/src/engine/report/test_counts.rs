@@ -158,6 +158,10 @@ impl TestCounts {
         gaps
     }
 
+    pub(super) fn routine_gaps(&self) -> Vec<Gap> {
+        self.suite.routine_gaps(self.suite_after_faults)
+    }
+
     /// A command that is killed has no verdict, and may leave its work half done.
     fn gaps_of_kills(&self) -> impl Iterator<Item = Gap> {
         let times = |counts: &BTreeMap<String, u64>| counted(counts.values().sum(), "time", "times");

@@ -37,7 +37,9 @@ mod causal_past;
 mod step_text;
 pub mod summary;
 mod property_text;
+mod brief;
 
+pub use brief::Brief;
 pub(crate) use causal_past::causal_depth;
 pub use path_item::{Part, PathItem};
 pub use property_text::rule_text;
@@ -82,6 +84,8 @@ pub struct Explanation {
     pub notes: Vec<String>,
     /// The selected steps, in the order of the run.
     pub steps: Vec<ShownStep>,
+    /// The positions in `steps` of those that the facts rest on, the most telling first. It is empty for a server.
+    pub causes: Vec<usize>,
     /// The number of steps that were not selected.
     pub left_out: usize,
     /// The state of each node at the end, one per line. Indented lines belong to the node before them.
@@ -186,6 +190,7 @@ impl Explanation {
         notes.extend(summary::damage(&run, subjects));
         notes.extend(omission(recording));
         let mut shown = SortedMap::new();
+        let mut causes = Vec::new();
         let mut lines = 0;
         let lines_max = if run.has_system_text { OWN_STEP_LINES_MAX } else { STEP_LINES_MAX };
         for (rank, position) in selection.best_first() {
@@ -198,6 +203,7 @@ impl Explanation {
             if lines_max < lines && !step.is_fact {
                 break;
             }
+            causes.extend(matches!(rank, Rank::Origin | Rank::Cause | Rank::Context).then_some(position));
             shown.insert(position, step);
         }
         for position in versions::changing_steps(&run, recording) {
@@ -212,8 +218,10 @@ impl Explanation {
         if run.has_system_text {
             notes.extend(summary::notation(&run, shown.keys().copied()));
         }
+        let causes = causes.iter().filter_map(|cause| shown.keys().position(|step| step == cause)).collect();
         let steps = Vec::from_iter(shown.into_values());
         Self {
+            causes,
             statement,
             notes,
             left_out: run.steps.len() - steps.len(),
@@ -264,10 +272,15 @@ pub fn break_options(steps: &[ShownStep]) -> Option<String> {
 }
 
 impl ShownStep {
+    /// The columns before the text: the mark of a fact, the time and the step's number.
+    pub fn columns(&self) -> String {
+        let (mark, at) = (if self.is_fact { '*' } else { ' ' }, Duration::from(self.at.since_start()));
+        format!("{mark}{:>3}.{:06}s {:>7}  ", at.as_secs(), at.subsec_micros(), self.number)
+    }
+
     /// Time, step and text in the columns of the trace.
     fn text_lines(&self) -> Vec<String> {
-        let (mark, at) = (if self.is_fact { '*' } else { ' ' }, Duration::from(self.at.since_start()));
-        let columns = format!("{mark}{:>3}.{:06}s {:>7}  ", at.as_secs(), at.subsec_micros(), self.number);
+        let columns = self.columns();
         let indent = columns.len() + 3;
         let mut lines = wrapped(&columns, indent, &self.text);
         if let Some(message) = &self.message {

@@ -3,6 +3,7 @@
 use super::Arguments;
 use super::examples::examples;
 use super::headings::OUTPUT;
+use super::sweep::SWEEP_GROUPS;
 use crate::scenarios::SystemDescription;
 use clap::parser::ValueSource;
 use clap::{Arg, ArgAction, ArgMatches, Command, CommandFactory, FromArgMatches};
@@ -21,9 +22,27 @@ pub(crate) fn definition() -> Command {
     root.mut_subcommands(|command| {
         let name = command.get_name().to_owned();
         let shared = shared.iter().map(|option| option.clone().hide(!is_shown(option, &name)));
-        // `go` passes all its arguments on, also `--help`.
-        if name == "go" { command } else { with_shared_options(command, &Vec::from_iter(shared)) }
+        match name.as_str() {
+            // `go` passes all its arguments on, also `--help`.
+            "go" => command,
+            "sweep" => in_groups(with_shared_options(command, &Vec::from_iter(shared))),
+            _ => with_shared_options(command, &Vec::from_iter(shared)),
+        }
     })
+}
+
+/// Clap orders the headings by their first options, and `mut_arg` moves an option to the end.
+fn in_groups(mut sweep: Command) -> Command {
+    for (heading, names) in SWEEP_GROUPS {
+        for (position, name) in names.iter().enumerate() {
+            // A build without the feature `process` lacks some of them.
+            let option = sweep.get_arguments().find(|option| option.get_long() == Some(name));
+            if let Some(id) = option.map(|option| option.get_id().clone()) {
+                sweep = sweep.mut_arg(id, |option| option.help_heading(heading).display_order(position));
+            }
+        }
+    }
+    sweep
 }
 
 fn with_shared_options(mut command: Command, shared: &[Arg]) -> Command {
@@ -70,7 +89,15 @@ pub(crate) fn with_examples(command: Command, program: &str, system: &SystemDesc
 
 /// The help for `-h`. The long help of clap is not used for `--help`, because it takes three lines per option.
 pub(crate) fn with_short_help(command: Command) -> Command {
-    command.after_help(None).mut_subcommands(with_short_help)
+    if command.get_name() != "sweep" {
+        return command.after_help(None).mut_subcommands(with_short_help);
+    }
+    let (common, _) = SWEEP_GROUPS[0];
+    let hide_uncommon = |option: Arg| {
+        let is_hidden = !option.is_positional() && option.get_help_heading() != Some(common);
+        option.hide(is_hidden)
+    };
+    command.mut_args(hide_uncommon).after_help("For all options and some examples, use --help.")
 }
 
 /// Reads a command line, which begins with the name of the program.
@@ -118,5 +145,14 @@ mod tests {
     #[test]
     fn clap_accepts_the_definitions() {
         definition().debug_assert();
+    }
+
+    #[test]
+    fn each_option_of_sweep_is_in_one_of_its_groups() {
+        let definition = definition();
+        let options = definition.find_subcommand("sweep").unwrap().get_arguments();
+        for name in options.filter(|option| !option.is_hide_set()).filter_map(Arg::get_long) {
+            assert_eq!(SWEEP_GROUPS.iter().filter(|(_, names)| names.contains(&name)).count(), 1, "{name}");
+        }
     }
 }

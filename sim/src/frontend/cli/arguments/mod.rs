@@ -29,7 +29,7 @@ pub(crate) use shrink::{KeepArguments, ShrinkArguments, ShrinkLimits};
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::ops::Range;
 use std::path::PathBuf;
-pub(crate) use sweep::{MergeArguments, SweepArguments};
+pub(crate) use sweep::{CoverageKind, MergeArguments, SweepArguments};
 use system_changes::InjectArguments;
 pub(crate) use system_changes::WithoutArguments;
 use values::{node, positive, seed, seeds};

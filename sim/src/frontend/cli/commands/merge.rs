@@ -7,6 +7,8 @@ use crate::base::short_text::printable;
 use crate::frontend::cli::arguments::MergeArguments;
 use crate::frontend::cli::formats::failure::warn_of_known;
 use crate::frontend::cli::formats::human_output::LINE_MAX;
+use crate::frontend::cli::formats::screen::Screen;
+use crate::frontend::cli::formats::sweep_coverage;
 use crate::frontend::cli::formats::sweep_page::SweepPage;
 use crate::frontend::cli::inputs::input_files::{InputFile, find_files};
 use crate::frontend::cli::terminal::interrupt;
@@ -73,21 +75,49 @@ pub(crate) fn merge(
             "{UNSURE}warning:{UNSURE:#} shard {shard} in {file} was interrupted: run it again, with --resume to keep its runs"
         );
     }
-    let reporter = arguments.format.reporter_of_sweep(arguments.all_rows);
-    reporter.merged_failures(output, plan, &summary)?;
-    reporter.sweep(output, &summary)?;
+    report(simulator, arguments, plan, &summary, output)
+}
+
+/// Writes the files that the user has asked for, and prints the result even if that fails.
+fn report(
+    simulator: &Simulator,
+    arguments: &MergeArguments,
+    plan: &Plan,
+    summary: &Summary,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let written = write_files(simulator, arguments, plan, summary);
+    let reporter = arguments.format.reporter();
+    if reporter.explains_causes() {
+        sweep_coverage::print(output, summary, plan.coverage || plan.only_code_coverage, arguments.all_rows)?;
+    }
+    if reporter.explains_causes() && !arguments.all_rows {
+        Screen { summary, causes: &summary.causes(), briefs: &[], has_noted_gaps: false }.print(output)?;
+    } else {
+        reporter.merged_failures(output, plan, summary)?;
+        reporter.sweep(output, summary)?;
+    }
     output.flush()?;
+    written
+}
+
+fn write_files(
+    simulator: &Simulator,
+    arguments: &MergeArguments,
+    plan: &Plan,
+    summary: &Summary,
+) -> Result<Exit, Error> {
     if let Some(path) = &arguments.html {
         let interrupted = interrupt::watch_and_end_long_runs();
-        write_pages(simulator, path, plan, &summary, interrupted)?;
+        write_pages(simulator, path, plan, summary, interrupted)?;
         if interrupted.load(Ordering::SeqCst) {
             return Ok(Exit::Interrupted);
         }
     }
     if let Some(path) = &arguments.lcov {
-        note(programs::write_lcov(path, &summary)?);
+        note(programs::write_lcov(path, summary)?);
     }
-    Ok(Exit::from(&summary))
+    Ok(Exit::from(summary))
 }
 
 /// A result has no recordings. So a cause only gets a timeline if this program can repeat its run.

@@ -1,6 +1,7 @@
 //! `seaworthy sweep`: runs scenarios and the mix over many seeds.
 
 mod running_sweep;
+mod report;
 mod counted_runs;
 mod progress;
 mod live_output;
@@ -10,22 +11,16 @@ mod further_processes;
 #[cfg_attr(not(feature = "process"), path = "../without_programs/observation.rs")]
 mod observation;
 
-use super::{programs, sweep_pages};
-use crate::base::program::program;
+use super::programs;
 use crate::engine::report::VERSION;
 use crate::frontend::cli::arguments::SweepArguments;
-use crate::frontend::cli::formats::failure::{complete, print};
 use crate::frontend::cli::formats::human_output::grouped;
 use crate::frontend::cli::formats::kept_tests::note_sweep;
-use crate::frontend::cli::formats::sweep_page::SweepPage;
-use crate::frontend::cli::formats::{cpu_time_output, not_tested_output};
-use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
+use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
-use crate::output::viewer;
 use crate::search::generators::EACH_EXCHANGE;
 use crate::search::sweep::{
-    Batch, ExaminedRun, Mix, Outcome, Plan, PlannedRuns, ScenarioFigures, Source, Summary, bundled_sources,
-    find_sources, runs,
+    Batch, Mix, Plan, PlannedRuns, ScenarioFigures, Source, Summary, bundled_sources, find_sources, runs,
 };
 use crate::simulator::Simulator;
 use counted_runs::CountedRuns;
@@ -53,7 +48,7 @@ const CRASH_POINT_SEEDS_MAX: u64 = 100;
 /// Default seeds of everything with `--for` or `--runs`.
 const ALL_SEEDS: Range<u64> = 0..u64::MAX;
 
-/// Runs all seeds of all scenarios, and prints a table and a verdict.
+/// Runs all seeds of all scenarios, and prints the result.
 pub(crate) fn sweep(
     simulator: &Simulator,
     tested: &TestedSystem,
@@ -61,7 +56,7 @@ pub(crate) fn sweep(
     mut further: FurtherProcesses,
     output: &mut Output,
 ) -> Result<Exit, Error> {
-    let reporter = arguments.outcome.format.reporter_of_sweep(arguments.all_rows);
+    let reporter = arguments.outcome.format.reporter();
     let known = arguments.known.read().map_err(Error::Input)?;
     let mut file = ProgressFile::of(tested, arguments);
     let saved = progress::find(&mut file, arguments)?;
@@ -112,7 +107,7 @@ pub(crate) fn sweep(
     let running = RunningSweep::new(simulator, arguments, (unused, &known), &counted);
     running.make_runs(&mut counted, &mut keeper, &mut further, output)?;
     running.finish(&mut counted);
-    note_sweep(&counted.summary, &batches);
+    note_sweep(&counted.summary, &batches, arguments.fits_screen());
     // Shards only merge if their plans are equal, so a resumed one states its first time limit.
     let time_limit = budget.time_limit.or(arguments.time_limit.filter(|_| !counted.is_complete(arguments)));
     counted.summary.scenarios_beyond_runs = scenarios_beyond_runs;
@@ -120,84 +115,10 @@ pub(crate) fn sweep(
         counted.summary.planned = planned_of_endless_sweep(&counted.summary, &batches);
     }
     let plan = Plan { time_limit, ..plan(simulator, arguments, &planned_runs) };
-    let exit = report(simulator, arguments, (plan, &batches), counted, further, output)?;
+    keeper.note_how_to_continue();
+    let exit = report::report(simulator, arguments, (plan, &batches), counted, further, output)?;
     keeper.close();
     Ok(exit)
-}
-
-/// Explains each cause, prints the result, and writes the files that the user has asked for.
-fn report(
-    simulator: &Simulator,
-    arguments: &SweepArguments,
-    (plan, batches): (Plan, &[Batch]),
-    CountedRuns { mut summary, mut failures, observation, .. }: CountedRuns<'_>,
-    further: FurtherProcesses,
-    output: &mut Output,
-) -> Result<Exit, Error> {
-    let reporter = arguments.outcome.format.reporter_of_sweep(arguments.all_rows);
-    let exit = Exit::from(&summary);
-    for mut cause in summary.causes() {
-        match failures.explaining_run(&mut cause) {
-            Some(run) => reporter.cause_of_sweep(output, run, &cause, &summary)?,
-            None => reporter.cause_without_run(output, &cause, &summary)?,
-        }
-    }
-    output.flush()?;
-    let mut added = Vec::new();
-    // Further runs would test the changed files.
-    let is_unchanged = summary.changed_files.is_empty();
-    failures.explain(&mut summary, |run| {
-        if is_unchanged {
-            added.extend(complete(run, &arguments.outcome.out));
-        }
-    });
-    if reporter.explains_causes() && !is_quiet() {
-        print(output, added)?;
-    }
-    // A run that measures coverage cannot be told from a rerun.
-    if let Some(cpu_seconds) = further.cpu_seconds.filter(|_| !arguments.coverage) {
-        summary.cpu_seconds = cpu_seconds();
-    }
-    if !reporter.explains_causes() {
-        cpu_time_output::print_as_note(&summary.cpu_seconds);
-    }
-    if arguments.html.is_some() || arguments.shard.is_some() {
-        summary.note_tested_files(simulator.system());
-    }
-    summary.note_situation_table(simulator.system(), batches);
-    summary.set_observed(observation.finish());
-    if arguments.test_defaults && exit == Exit::Ok {
-        not_tested_output::note_for_test(simulator.system().name(), &summary);
-    }
-    let mut causes = summary.causes();
-    let explaining = Vec::from_iter(causes.iter_mut().map(|cause| failures.explaining_run(cause)));
-    let system = simulator.system().name_with_unchecked();
-    let page = SweepPage {
-        system: &system,
-        version: VERSION,
-        program: program(),
-        summary: &summary,
-        causes: &causes,
-    };
-    // The result is printed even if the page cannot be written.
-    let written = arguments
-        .html
-        .as_ref()
-        .map(|path| sweep_pages::write(path, &page, &|cause| timeline(explaining[cause]?)));
-    let lcov = arguments.lcov.as_ref().map(|path| programs::write_lcov(path, &summary));
-    match arguments.shard {
-        Some(shard) => reporter.shard(output, plan, shard, summary)?,
-        None => reporter.sweep(output, &summary)?,
-    }
-    output.flush()?;
-    written.into_iter().chain(lcov).try_for_each(|line| line.map(note))?;
-    Ok(exit)
-}
-
-/// The page of a run; `None` if it was not recorded.
-fn timeline(run: &ExaminedRun<'_>) -> Option<String> {
-    let Outcome::Finished(report) = &run.outcome else { return None };
-    Some(viewer::page(&run.source.scenario(run.seed), report, run.recording.as_ref()?))
 }
 
 /// The scenarios and seeds of all shards. Reads all scenarios, so that a mistake is reported before the first run.
@@ -206,10 +127,12 @@ fn requested(
     arguments: &SweepArguments,
     budget: Budget,
 ) -> Result<Vec<(Source, Range<u64>)>, Error> {
-    if arguments.lcov.is_some() && !programs::can_observe_code(simulator) {
-        return Err(Error::Input(
-            "--lcov needs a system file that does not have `code_coverage = false`".into(),
-        ));
+    if let Some(option) =
+        arguments.option_that_needs_code().filter(|_| !programs::can_observe_code(simulator))
+    {
+        return Err(Error::Input(format!(
+            "{option} needs a system file that does not have `code_coverage = false`"
+        )));
     }
     if arguments.exchanges {
         return each_interruption(simulator, arguments).map(|requested| vec![requested]);
@@ -244,7 +167,7 @@ fn requested(
     all.retain(|(source, seeds)| !seeds.is_empty() || !source.listed_seeds().is_empty());
     let inject = |(source, seeds)| Ok((arguments.inject.apply(simulator, source)?, seeds));
     let all: Vec<_> = all.into_iter().map(inject).collect::<Result<_, Error>>()?;
-    if arguments.crash_points { with_crash_points(simulator, all) } else { Ok(all) }
+    if arguments.crash_points { with_crash_points(simulator, all, arguments.fits_screen()) } else { Ok(all) }
 }
 
 /// Lists the exchanges, and returns the runs that interrupt them.
@@ -264,7 +187,12 @@ fn each_interruption(
                 .into(),
         ));
     }
-    note(format_args!("{} runs interrupt these exchanges:\n  {}", grouped(runs), lines.join("\n  ")));
+    match arguments.fits_screen() {
+        true => note(format_args!("{} runs interrupt the exchanges that --all-rows lists", grouped(runs))),
+        false => {
+            note(format_args!("{} runs interrupt these exchanges:\n  {}", grouped(runs), lines.join("\n  ")))
+        }
+    }
     Ok((source, 0..runs))
 }
 
@@ -272,7 +200,10 @@ fn each_interruption(
 fn with_crash_points(
     simulator: &Simulator,
     mut requested: Vec<(Source, Range<u64>)>,
+    fits_screen: bool,
 ) -> Result<Vec<(Source, Range<u64>)>, Error> {
+    let scenarios = requested.len();
+    let has_only_sum = fits_screen && 1 < scenarios;
     if requested.iter().any(|(_, seeds)| CRASH_POINT_SEEDS_MAX < seeds.end - seeds.start) {
         return Err(Error::Input(format!("--crash-points takes at most {CRASH_POINT_SEEDS_MAX} seeds")));
     }
@@ -282,11 +213,16 @@ fn with_crash_points(
         for seed in seeds.clone() {
             points = points.max(source.count_crash_points(simulator, seed).map_err(Error::Input)?);
         }
-        note(format!("{} has {points} crash points", source.argument()));
+        if !has_only_sum {
+            note(format!("{} has {points} crash points", source.argument()));
+        }
         for nth in 1..=points {
             let crashing = source.with_crash_point(nth, simulator.system()).map_err(Error::Input)?;
             requested.push((crashing, seeds.clone()));
         }
+    }
+    if has_only_sum {
+        note(format!("{scenarios} scenarios have {} crash points", requested.len() - scenarios));
     }
     Ok(requested)
 }
@@ -322,7 +258,8 @@ fn plan(simulator: &Simulator, arguments: &SweepArguments, runs: &PlannedRuns) -
         version: VERSION.to_owned(),
         system: simulator.system().name_with_unchecked(),
         verify_determinism: arguments.outcome.verify_determinism,
-        coverage: arguments.coverage,
+        coverage: arguments.covers_protocol(),
+        only_code_coverage: arguments.covers_code() && !arguments.covers_protocol(),
         time_limit: arguments.time_limit,
         batches: runs.to_plan(),
     }

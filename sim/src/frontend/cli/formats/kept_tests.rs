@@ -22,20 +22,28 @@ pub(crate) fn note_single_run(source: &Source, report: &RunReport) {
     }
 }
 
-/// After a sweep, for each kept test whose runs have all passed.
-pub(crate) fn note_sweep(summary: &Summary, batches: &[Batch]) {
+/// After a sweep, for each kept test whose runs have all passed. If the output `fits_screen`, several tests share one line.
+pub(crate) fn note_sweep(summary: &Summary, batches: &[Batch], fits_screen: bool) {
+    let mut passed = Vec::new();
     for (figures, Batch { source, seeds }) in summary.scenarios.iter().zip(batches) {
         let runs = figures.tally.runs;
         if 0 < runs && figures.tally.ok == runs && is_kept(source) {
-            let listed =
-                seeds.iter().take(runs as usize).filter(|seed| source.listed_seeds().contains(seed)).count()
-                    as u64;
-            let (similar, listed) = (counted(runs - listed, "similar run"), counted(listed, "seed"));
-            note(format_args!(
-                "{} passes with {listed} that it used to fail with, and in {similar}",
-                source.argument()
-            ));
+            let listed = seeds.iter().take(runs as usize).filter(|seed| source.listed_seeds().contains(seed));
+            passed.push((source.argument(), listed.count() as u64, runs));
         }
+    }
+    let figures = |listed: u64, runs: u64| (counted(listed, "seed"), counted(runs - listed, "similar run"));
+    if fits_screen && 1 < passed.len() {
+        let (listed, similar) =
+            figures(passed.iter().map(|it| it.1).sum(), passed.iter().map(|it| it.2).sum());
+        let tests = counted(passed.len() as u64, "kept test");
+        return note(format_args!(
+            "{tests} pass with {listed} that they used to fail with, and in {similar}"
+        ));
+    }
+    for (test, listed, runs) in passed {
+        let (listed, similar) = figures(listed, runs);
+        note(format_args!("{test} passes with {listed} that it used to fail with, and in {similar}"));
     }
 }
 

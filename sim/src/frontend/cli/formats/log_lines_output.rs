@@ -1,7 +1,6 @@
 //! The lines of logs that a sweep has seen only under faults, for people.
 
-use super::code_output;
-use super::human_output::{counted, grouped};
+use super::human_output::counted;
 use crate::base::program::program;
 use crate::base::short_text::printable;
 use crate::base::time::Span;
@@ -11,9 +10,6 @@ use seaworthy_servers::features::Severity;
 use seaworthy_systems::process::features::{LineUnderFaults, SweepFeatures};
 use std::io;
 
-/// Without `--all-rows`.
-const LINES_MAX: usize = 8;
-
 /// The most characters of a template.
 const TEMPLATE_MAX: usize = 200;
 
@@ -21,32 +17,20 @@ pub(super) const TITLE: &str = "logged only under faults";
 
 pub(super) const OF_SAMPLE: &str = "the logs contain too many kinds of lines, so this is only a sample";
 
-/// Prints the code that the sweep has reached, if the user has asked for that, and then the lines.
-pub(crate) fn print_with_code(output: &mut Output, summary: &Summary, all_rows: bool) -> io::Result<()> {
+pub(crate) fn print(output: &mut Output, summary: &Summary) -> io::Result<()> {
     let Some(features) = SweepFeatures::of(summary) else { return Ok(()) };
-    // With `--html` alone, the code is only on the page.
-    if let Some(code) = features.code.as_ref().filter(|_| summary.coverage.is_some()) {
-        code_output::print(output, &code.report(), all_rows)?;
-    }
     let lines = features.lines.under_faults();
     if lines.is_empty() || is_quiet() {
         return Ok(());
     }
-    let shown = if all_rows { lines.len() } else { lines.len().min(LINES_MAX) };
     output.line(format_args!("{FAINT}{TITLE} (notes, not violations):{FAINT:#}"))?;
-    for line in &lines[..shown] {
+    for line in &lines {
         let (severity, runs) = (name_of(line.severity), counted(line.seen.runs, "run"));
         output.line(format_args!("  {severity}, {runs}: {}", printable(line.template, TEMPLATE_MAX)))?;
         output.line(format_args!(
             "    {FAINT}{}  # {}{FAINT:#}",
             line.command(program()),
             place_of(line, summary)
-        ))?;
-    }
-    if shown < lines.len() {
-        output.line(format_args!(
-            "  and {} more; --all-rows lists them all",
-            grouped((lines.len() - shown) as u64)
         ))?;
     }
     if features.lines.is_sample() {

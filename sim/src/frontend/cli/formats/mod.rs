@@ -1,6 +1,7 @@
 //! Results as text for people, and in the formats of other programs.
 
 pub(super) mod human_output;
+pub(super) mod screen;
 pub(super) mod marks_output;
 #[cfg(feature = "process")]
 pub(super) mod log_lines_output;

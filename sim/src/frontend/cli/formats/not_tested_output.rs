@@ -3,7 +3,7 @@
 use super::rows::{COLUMNS, indented, paragraph};
 use crate::base::missing_checks::MissingChecks;
 use crate::engine::report::{Findings, Gap, RunReport, Verdict};
-use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE, is_quiet, note};
+use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE, is_quiet};
 use crate::search::sweep::{Lists, Summary};
 use std::io;
 
@@ -22,25 +22,15 @@ pub(crate) fn print_run(output: &mut Output, report: &RunReport) -> io::Result<(
     print(output, &without_verdict(report.not_tested(), &report.findings()))
 }
 
-/// Prints the section of a sweep. With `all_rows`, no list of names is cut short.
-pub(crate) fn print_sweep(output: &mut Output, summary: &Summary, all_rows: bool) -> io::Result<()> {
-    if is_quiet() {
-        return summary
-            .untested_faults(Lists::Short)
-            .map_or(Ok(()), |gap| indented(output, None, "", &gap.what));
-    }
-    let gaps = match all_rows {
-        true => summary.not_tested(Lists::Whole),
-        false if summary.has_telling_gaps() => summary.not_tested(Lists::Short),
-        false => Vec::new(),
-    };
-    let gaps = without_verdict(gaps, &summary.findings());
+/// Prints the whole section of a sweep.
+pub(crate) fn print_sweep(output: &mut Output, summary: &Summary) -> io::Result<()> {
+    let gaps = without_verdict(summary.not_tested(Lists::Whole), &summary.findings());
     print(output, &gaps)?;
     if gaps.is_empty() { Ok(()) } else { output.line("") }
 }
 
 /// The verdict itself states its first reason.
-fn without_verdict(mut gaps: Vec<Gap>, findings: &Findings) -> Vec<Gap> {
+pub(super) fn without_verdict(mut gaps: Vec<Gap>, findings: &Findings) -> Vec<Gap> {
     gaps.retain(|gap| Some(gap) != findings.reasons().first());
     gaps
 }
@@ -55,14 +45,6 @@ fn print(output: &mut Output, gaps: &[Gap]) -> io::Result<()> {
         indented(output, Some(FAINT), "    ", remedy)?;
     }
     Ok(())
-}
-
-/// Repeats the warnings of a sweep that passed on standard error, which is all that the tests of the SDKs show.
-pub(crate) fn note_for_test(system: &str, summary: &Summary) {
-    MissingChecks::note(system, summary.missing_checks()).into_iter().for_each(note);
-    for gap in summary.reached.gaps(summary.tally.runs) {
-        note(format_args!("warning: {gap}"));
-    }
 }
 
 /// Prints the checks that a system does not get, and what it must show for each.

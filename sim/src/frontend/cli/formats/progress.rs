@@ -1,7 +1,7 @@
 //! Progress of a command on stderr: a bar on a terminal, otherwise a line every ten seconds.
 
 use crate::frontend::cli::formats::human_output::{self, grouped};
-use crate::frontend::cli::terminal::output::{is_quiet, note};
+use crate::frontend::cli::terminal::output::{end_dots, is_quiet, note, note_dot};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 use std::fmt::Write;
 use std::io::{IsTerminal, stderr};
@@ -9,6 +9,9 @@ use std::time::{Duration, Instant};
 
 /// Time between two lines, if stderr is not a terminal.
 pub(crate) const LOG_INTERVAL: Duration = Duration::from_secs(10);
+
+/// Time between two dots. Some CI services end a job that prints nothing for ten minutes.
+const DOT_INTERVAL: Duration = Duration::from_secs(5 * 60);
 
 const TEMPLATE: &str = "{bar:30} {human_pos}/{human_len} {prefix}  {rate}  ETA {eta}  {msg}";
 
@@ -20,6 +23,8 @@ pub(crate) struct Progress {
     units: &'static str,
     bar: ProgressBar,
     last_logged: Option<Instant>,
+    /// Whether dots take the place of all lines but the first.
+    has_one_line: bool,
     started: Instant,
     done: u64,
     /// The part of `done` that was done before `started`.
@@ -47,6 +52,7 @@ impl Progress {
             units,
             bar,
             last_logged: (!watched).then_some(started),
+            has_one_line: false,
             started,
             done: 0,
             earlier: 0,
@@ -67,6 +73,11 @@ impl Progress {
         Self { last_logged: None, ..self }
     }
 
+    /// Logs only one line, and then a dot now and then, so that the progress does not push the result off the screen.
+    pub(crate) fn with_one_line(self) -> Self {
+        Self { has_one_line: true, ..self }
+    }
+
     /// Counts one more unit. `failed` is the number of failures so far.
     pub(crate) fn advance(&mut self, failed: u64) {
         self.done += 1;
@@ -74,16 +85,20 @@ impl Progress {
         if failed > 0 {
             self.bar.set_message(format!("{failed} failed"));
         }
-        if let Some(last) = self.last_logged
-            && last.elapsed() >= LOG_INTERVAL
-        {
-            self.last_logged = Some(Instant::now());
-            self.logged = self.done;
-            let done = grouped(self.done);
-            let total = self.total.map_or_else(String::new, |total| format!("/{}", grouped(total)));
-            let seconds = self.started.elapsed().as_secs();
-            note(format_args!("{done}{total} {} in {seconds}s, {failed} failed", self.units));
+        let is_dot = self.has_one_line && 0 < self.logged;
+        let interval = if is_dot { DOT_INTERVAL } else { LOG_INTERVAL };
+        if self.last_logged.is_none_or(|last| last.elapsed() < interval) {
+            return;
         }
+        self.last_logged = Some(Instant::now());
+        if is_dot {
+            return note_dot();
+        }
+        self.logged = self.done;
+        let done = grouped(self.done);
+        let total = self.total.map_or_else(String::new, |total| format!("/{}", grouped(total)));
+        let seconds = self.started.elapsed().as_secs();
+        note(format_args!("{done}{total} {} in {seconds}s, {failed} failed", self.units));
     }
 
     /// The units that this process has done, and the time that they have taken.
@@ -111,6 +126,7 @@ impl Progress {
     /// Removes the bar, and returns the time since the start.
     pub(crate) fn finish(self) -> Duration {
         self.bar.finish_and_clear();
+        end_dots();
         self.started.elapsed()
     }
 }

@@ -1,6 +1,6 @@
 //! The "Suspects" section for people.
 
-use super::human_output::{counted, grouped, verdict_of};
+use super::human_output::{counted, verdict_of};
 use crate::base::program::program;
 use crate::engine::report::RunReport;
 use crate::frontend::cli::terminal::output::{Output, UNSURE};
@@ -9,9 +9,6 @@ use std::io;
 
 pub(super) const TITLE: &str = "Suspects";
 pub(super) const MEANING: &str = "probably bugs, but a correct system might do this too";
-
-/// How many suspects a sweep shows without `--all-rows`.
-const SHOWN_MAX: usize = 10;
 
 /// The new suspects of a sweep, the most likely bug first.
 pub(super) fn texts(summary: &Summary) -> impl Iterator<Item = SuspectText<'_>> {
@@ -36,35 +33,28 @@ pub(crate) fn print_run(output: &mut Output, report: &RunReport) -> io::Result<(
     Ok(())
 }
 
-/// Prints the suspects that `--known` lists, one line each.
-pub(crate) fn print_known(output: &mut Output, summary: &Summary) -> io::Result<()> {
-    for suspect in summary.suspects() {
-        if let Some(reason) = &suspect.known {
-            let runs = counted(suspect.runs, "run");
-            output.line(format_args!("{UNSURE}known suspect {}, {runs}: {reason}{UNSURE:#}", suspect.id))?;
-        }
-    }
-    Ok(())
+/// A line for each suspect that `--known` lists.
+pub(crate) fn known(summary: &Summary) -> impl Iterator<Item = String> {
+    summary.suspects().iter().filter_map(|suspect| {
+        let (reason, runs) = (suspect.known.as_ref()?, counted(suspect.runs, "run"));
+        Some(format!("{UNSURE}known suspect {}, {runs}: {reason}{UNSURE:#}", suspect.id))
+    })
 }
 
 /// Prints the new suspects below the verdict of a sweep. The last line repeats the verdict, because scripts look for it there.
-pub(crate) fn print_sweep(output: &mut Output, summary: &Summary, all_rows: bool) -> io::Result<()> {
+pub(crate) fn print_sweep(output: &mut Output, summary: &Summary) -> io::Result<()> {
     let count = summary.new_suspects().count();
     if count == 0 {
         return Ok(());
     }
-    let shown = if all_rows { count } else { count.min(SHOWN_MAX) };
     output.line("")?;
     print_title(output)?;
-    for (rank, text) in (1..).zip(texts(summary).take(shown)) {
+    for (rank, text) in (1..).zip(texts(summary)) {
         output.line(format_args!("{rank:3}. {} ({})", text.suspect.headline, text.frequency()))?;
         for (label, command) in text.commands() {
             output.line(format_args!("     {label:8} {command}"))?;
         }
         output.line(format_args!("     Suspect: {}", text.suspect.id))?;
-    }
-    if shown < count {
-        output.line(format_args!("     and {} more (see --all-rows)", grouped((count - shown) as u64)))?;
     }
     let (style, word, _) = verdict_of(summary);
     let rest = match summary.reached.suspects.doubt() {

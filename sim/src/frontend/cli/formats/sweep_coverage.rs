@@ -4,13 +4,36 @@ use super::human_output::{fault_rows, grouped};
 use super::rows::list;
 use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE, is_raft};
 use crate::search::protocol_coverage::{Coverage, ROLES, SIZE_CLASSES};
+use crate::search::sweep::Summary;
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, Table};
 use seaworthy_core::role::Role;
+#[cfg(feature = "process")]
+use seaworthy_systems::process::features::SweepFeatures;
 use std::io;
 
-/// Prints what the runs covered.
-pub(crate) fn print(coverage: &Coverage, output: &mut Output) -> io::Result<()> {
+/// Prints the kinds of coverage that the user has asked for. With `--html` alone, the code is only on the page.
+#[cfg_attr(
+    not(feature = "process"),
+    expect(unused_variables, reason = "only a system file has code coverage")
+)]
+pub(crate) fn print(
+    output: &mut Output,
+    summary: &Summary,
+    has_code: bool,
+    all_rows: bool,
+) -> io::Result<()> {
+    if let Some(coverage) = &summary.coverage {
+        print_protocol(coverage, output)?;
+    }
+    #[cfg(feature = "process")]
+    if let Some(code) = SweepFeatures::of(summary).and_then(|it| it.code.as_ref()).filter(|_| has_code) {
+        super::code_output::print(output, &code.report(), all_rows)?;
+    }
+    Ok(())
+}
+
+fn print_protocol(coverage: &Coverage, output: &mut Output) -> io::Result<()> {
     if is_raft() {
         return print_by_role(coverage, output);
     }

@@ -8,19 +8,17 @@ use crate::frontend::cli::formats::failure::{advise, print_explanation};
 use crate::frontend::cli::formats::human_output::{LINE_MAX, counted};
 use crate::frontend::cli::formats::{
     cpu_time_output, excused_ends_output, human_output, marks_output, not_tested_output, suspects_output,
-    sweep_coverage, sweep_table, test_commands_output,
+    sweep_table, test_commands_output,
 };
-use crate::frontend::cli::terminal::output::{BAD, is_quiet};
+use crate::frontend::cli::terminal::output::{BAD, UNSURE, is_quiet};
 use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
 use std::io;
 
 /// The most runs of one cause that are listed after the smallest.
 const OTHERS_MAX: usize = 3;
 
-pub(super) struct Human {
-    /// Whether a sweep has a row for each bundled scenario, whole lists, and the counts of its marks.
-    pub(super) all_rows: bool,
-}
+/// Of a sweep, it prints the full report that `--all-rows` asks for.
+pub(super) struct Human;
 
 impl Reporter for Human {
     fn trace_printer(&self) -> Option<TracePrinter> {
@@ -101,23 +99,20 @@ impl Reporter for Human {
     /// Prints the table, the warnings, what was not tested, the verdict and the suspects.
     fn sweep(&self, output: &mut Output, summary: &Summary) -> io::Result<()> {
         if !is_quiet() {
-            output.line(sweep_table::table(summary, self.all_rows))?;
+            output.line(sweep_table::table(summary))?;
             output.line("")?;
         }
-        if let Some(covered) = &summary.coverage {
-            sweep_coverage::print(covered, output)?;
-        }
         #[cfg(feature = "process")]
-        crate::frontend::cli::formats::log_lines_output::print_with_code(output, summary, self.all_rows)?;
-        if self.all_rows {
-            marks_output::print_sweep(output, &summary.reached)?;
-        }
+        crate::frontend::cli::formats::log_lines_output::print(output, summary)?;
+        marks_output::print_sweep(output, &summary.reached)?;
         test_commands_output::print(output, &summary.reached, "")?;
-        excused_ends_output::print(output, &summary.reached, "", (!self.all_rows).then_some("--all-rows"))?;
-        not_tested_output::print_sweep(output, summary, self.all_rows)?;
-        human_output::undecided(output, summary)?;
-        human_output::known_causes(output, summary)?;
-        suspects_output::print_known(output, summary)?;
+        excused_ends_output::print(output, &summary.reached, "", None)?;
+        not_tested_output::print_sweep(output, summary)?;
+        let mut remarks = human_output::undecided(summary).concat();
+        remarks.extend(summary.early_stop().map(|text| format!("{UNSURE}{text}{UNSURE:#}")));
+        remarks.extend(human_output::known_causes(summary).concat());
+        remarks.extend(suspects_output::known(summary));
+        remarks.iter().try_for_each(|line| output.line(line))?;
         hidden_failures(output, summary)?;
         let [speed, verdict] = human_output::sweep_verdict(summary);
         if !is_quiet() {
@@ -125,7 +120,7 @@ impl Reporter for Human {
             output.line(speed)?;
         }
         output.line(verdict)?;
-        suspects_output::print_sweep(output, summary, self.all_rows)
+        suspects_output::print_sweep(output, summary)
     }
 }
 
@@ -142,19 +137,7 @@ fn hidden_failures(output: &mut Output, summary: &Summary) -> io::Result<()> {
 
 /// Prints the id of the cause that was just shown, how many runs have it, the next smallest of them, and an empty line.
 fn other_runs(output: &mut Output, cause: &CauseGroup, summary: &Summary) -> io::Result<()> {
-    for id in cause.ids() {
-        let form =
-            cause.form_of(id).map_or_else(String::new, |form| format!("  {}", printable(form, LINE_MAX)));
-        output.line(format_args!("Cause:   {id}{form}"))?;
-    }
-    if let Some(relation) = cause.relation() {
-        output.line(format_args!("         {relation}"))?;
-    }
-    if let Some(version) = &cause.earlier_version {
-        let version = printable(version, LINE_MAX);
-        output
-            .line(format_args!("         Seaworthy {version} found this, before the sweep was resumed."))?;
-    }
+    human_output::cause_lines(cause).iter().try_for_each(|line| output.line(line))?;
     let others = &cause.failures[1..];
     if !others.is_empty() {
         let (runs, name) = (counted(cause.failures.len() as u64, "run"), printable(&cause.title(), LINE_MAX));

@@ -105,13 +105,8 @@ pub(super) trait Reporter {
 
 impl Format {
     pub(super) fn reporter(self) -> &'static dyn Reporter {
-        self.reporter_of_sweep(false)
-    }
-
-    pub(super) fn reporter_of_sweep(self, all_rows: bool) -> &'static dyn Reporter {
         match self {
-            Self::Human if all_rows => &human::Human { all_rows: true },
-            Self::Human => &human::Human { all_rows: false },
+            Self::Human => &human::Human,
             Self::Json => &for_programs::Json { has_swept_runs: false },
             Self::Jsonl => &for_programs::Json { has_swept_runs: true },
             Self::Junit => &for_programs::Junit,

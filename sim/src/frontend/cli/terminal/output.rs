@@ -1,5 +1,6 @@
 //! All output of the command line, in colour only on a terminal. Here, the text of users is made safe.
 
+use super::screen_size::rows_of;
 use super::style::rendered;
 pub(crate) use super::style::{BAD, FAINT, GOOD, Style, UNSURE};
 use crate::base::safe_text::safe_text;
@@ -8,7 +9,7 @@ use anstream::AutoStream;
 use serde::Serialize;
 use std::fmt;
 use std::io::{self, BufWriter, Write};
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 /// The output of a command. If the reader closes the pipe, nothing more is written, but the command continues: its exit
 /// code must not depend on how much is read.
@@ -121,7 +122,38 @@ macro_rules! stderr_line {
 pub(crate) use stderr_line;
 
 pub(crate) fn print_to_stderr(line: fmt::Arguments<'_>) {
-    anstream::eprintln!("{}", rendered(&line.to_string()));
+    let line = line.to_string();
+    end_dots();
+    ROWS_ON_STDERR.fetch_add(rows_of(&line), Ordering::Relaxed);
+    anstream::eprintln!("{}", rendered(&line));
+}
+
+static ROWS_ON_STDERR: AtomicUsize = AtomicUsize::new(0);
+
+/// How many rows of a screen the notes and warnings have taken.
+pub(crate) fn rows_on_stderr() -> usize {
+    ROWS_ON_STDERR.load(Ordering::Relaxed)
+}
+
+/// The dots in the unfinished last line of stderr.
+static DOTS: AtomicUsize = AtomicUsize::new(0);
+
+const BEFORE_DOTS: &str = "still running ";
+
+/// Shows that the command is alive, without taking a line each time.
+pub(crate) fn note_dot() {
+    if !is_quiet() {
+        let is_first = DOTS.fetch_add(1, Ordering::Relaxed) == 0;
+        anstream::eprint!("{}.", if is_first { BEFORE_DOTS } else { "" });
+    }
+}
+
+pub(crate) fn end_dots() {
+    let dots = DOTS.swap(0, Ordering::Relaxed);
+    if 0 < dots {
+        ROWS_ON_STDERR.fetch_add(rows_of(&(BEFORE_DOTS.to_owned() + &".".repeat(dots))), Ordering::Relaxed);
+        anstream::eprintln!();
+    }
 }
 
 /// Prints the errors or warnings about a file to stderr. They bring their own colours, which are used if their text is safe.
@@ -129,6 +161,8 @@ pub(crate) fn print_diagnostics(diagnostics: &Diagnostics) {
     let styled = diagnostics.render(true);
     let plain = anstream::adapter::strip_str(&styled).to_string();
     let safe = safe_text(&plain);
+    end_dots();
+    ROWS_ON_STDERR.fetch_add(rows_of(plain.strip_suffix('\n').unwrap_or(&plain)), Ordering::Relaxed);
     anstream::eprint!("{}", if safe == plain { styled.into() } else { safe });
 }
 

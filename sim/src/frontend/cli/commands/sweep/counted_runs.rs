@@ -70,7 +70,7 @@ impl<'a> CountedRuns<'a> {
         let mut summary = Summary::of(batches);
         summary.shard = arguments.shard;
         summary.fail_on_suspects = arguments.outcome.fail_on_suspects;
-        summary.coverage = arguments.coverage.then(Coverage::default);
+        summary.coverage = arguments.covers_protocol().then(Coverage::default);
         summary.declare(simulator.system());
         summary.add_known(known);
         summary.skipped_scenarios = skipped_scenarios(simulator.system(), &arguments.scenarios, batches);

@@ -9,6 +9,7 @@ use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::progress::Progress;
 use crate::frontend::cli::terminal::output::{BAD, note};
+use crate::frontend::cli::terminal::screen_size::{SCREEN_COLUMNS, clipped};
 use crate::frontend::cli::threads;
 use crate::output::explanation::{Explanation, LEAD};
 use crate::search::sweep::{ExaminedRun, Failure, Outcome, Summary, UndecidedRun};
@@ -19,6 +20,8 @@ pub(super) struct LiveOutput {
     announced: SortedMap<String, Failure>,
     /// Whether the report at the end says what has happened, so that a failure only needs to be named.
     is_explained_later: bool,
+    /// Whether these lines share one screen with the result.
+    fits_screen: bool,
     /// Whether the live lines are shown before the report.
     is_watched: bool,
     has_announced_wait: bool,
@@ -41,10 +44,14 @@ impl LiveOutput {
         let total = arguments.time_limit.is_none().then_some(total);
         let progress = Progress::new(total, "runs").after(done);
         let is_explained_later = arguments.outcome.format.reporter().explains_causes();
+        let fits_screen = arguments.fits_screen();
         Self {
+            fits_screen,
             // A test shows all output at the end, where progress would only stand before the report.
             progress: if arguments.test_defaults && is_explained_later {
                 progress.without_lines()
+            } else if fits_screen {
+                progress.with_one_line()
             } else {
                 progress
             },
@@ -53,7 +60,7 @@ impl LiveOutput {
             is_watched: !arguments.test_defaults,
             has_announced_wait: false,
             runs_to_estimate: total.map(|total| total - done),
-            may_advise_release: system.is_linked && !arguments.test_defaults,
+            may_advise_release: system.is_linked && !arguments.test_defaults && !fits_screen,
             jobs: threads(arguments.jobs).get() as u64,
         }
     }
@@ -81,6 +88,7 @@ impl LiveOutput {
     pub(super) fn announce(&mut self, failure: &Failure, outcome: &Outcome) {
         self.announced.get_or_insert_with(failure.cause_key(), || {
             self.progress.print(&match self.is_explained_later {
+                true if self.fits_screen => clipped(&failure.notice(), 2 * SCREEN_COLUMNS),
                 true => failure.notice(),
                 false => {
                     let id = failure.cause_id().map(|id| format!(" (cause {id})"));
@@ -104,6 +112,9 @@ impl LiveOutput {
         };
         let (name, seed) = (run.source.argument(), run.seed);
         self.progress.print(&format!("{name} seed {seed} is saved in {}", path_argument(folder)));
+        if self.fits_screen {
+            return;
+        }
         let notes = explained.notes.iter().filter(|note| note.starts_with(LEAD)).cloned().collect();
         Explanation { notes, ..Explanation::default() }
             .text_lines()

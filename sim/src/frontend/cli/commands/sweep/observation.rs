@@ -39,7 +39,7 @@ pub(super) struct StoredObservation {
 impl<'a> Observation<'a> {
     /// `batches` are those of all shards.
     pub(super) fn begin(simulator: &'a Simulator, arguments: &SweepArguments, batches: &'a [Batch]) -> Self {
-        let is_requested = arguments.coverage || arguments.lcov.is_some();
+        let is_requested = arguments.covers_code() || arguments.lcov.is_some();
         let is_wanted = is_requested || arguments.html.is_some() && can_observe_code(simulator);
         Self::new(simulator, batches, is_wanted)
     }

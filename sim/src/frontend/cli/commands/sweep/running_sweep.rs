@@ -336,7 +336,7 @@ impl<'a> RunningSweep<'a> {
     }
 
     fn observed_run(&self, scenario: &Scenario, seed: u64) -> (RunReport, Option<Coverage>, RunFeatures) {
-        let is_covered = self.arguments.coverage;
+        let is_covered = self.arguments.covers_protocol();
         // A recording would make the hosts of a system file send all lines of their logs.
         if is_covered && !self.simulator.system().is_file() {
             let (report, coverage) = Coverage::measure(self.simulator, scenario, seed);

@@ -2,7 +2,7 @@
 //! `--out`. Options that only affect the speed, the output or when to stop are not among them.
 
 use crate::base::short_text::printable;
-use crate::frontend::cli::arguments::{Arguments, SweepArguments};
+use crate::frontend::cli::arguments::{Arguments, CoverageKind, SweepArguments};
 use crate::search::sweep::Shard;
 use crate::simulator::Simulator;
 use serde::{Deserialize, Serialize};
@@ -87,7 +87,7 @@ impl SweepCommand {
             flag("--no-swarm", *no_swarm),
             flag("--crash-points", *crash_points),
             flag("--exchanges", *exchanges),
-            flag("--coverage", *coverage),
+            ("--coverage", coverage.map(CoverageKind::option).unwrap_or_default().to_owned()),
             flag("--verify-determinism", outcome.verify_determinism),
         ];
         let set = tested.options.iter().cloned().chain(own).filter(|(_, text)| !text.is_empty());

@@ -189,18 +189,20 @@ impl<'a> ProgressKeeper<'a> {
         }
     }
 
-    /// Once the result is printed, says how to continue, or removes progress that nobody needs.
+    /// Once the result is printed, removes progress that nobody needs.
     pub(crate) fn close(self) {
-        let advice = "to continue, repeat the command with --resume";
         // The user may want to continue a long sweep with a higher `--max-failures`.
         let is_long = || self.file.header().is_some_and(|header| WORTH_KEEPING <= header.wall_time);
+        let is_done = matches!((self.ending, self.content), (Some(Ending::Complete), Content::Own(_)));
+        if is_done && !self.keeps_result && !is_interrupted() && !is_long() {
+            // A file that stays only takes up space.
+            let _ = self.file.remove();
+        }
+    }
+
+    pub(crate) fn note_how_to_continue(&self) {
+        let advice = "to continue, repeat the command with --resume";
         match (self.ending, self.content) {
-            (Some(Ending::Complete), Content::Own(_))
-                if !self.keeps_result && !is_interrupted() && !is_long() =>
-            {
-                // A file that stays only takes up space.
-                let _ = self.file.remove();
-            }
             (Some(Ending::Stopped), Content::Own(runs)) => {
                 note(format_args!("saved the progress after {}; {advice}", counted(runs, "run")));
             }

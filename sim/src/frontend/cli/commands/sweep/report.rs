@@ -1,0 +1,111 @@
+//! The end of a sweep: the control runs of its causes, the files that the user has asked for, and the result.
+
+use super::FurtherProcesses;
+use super::counted_runs::CountedRuns;
+use crate::base::program::program;
+use crate::engine::report::VERSION;
+use crate::frontend::cli::arguments::SweepArguments;
+use crate::frontend::cli::commands::{programs, sweep_pages};
+use crate::frontend::cli::formats::failure::{complete, print};
+use crate::frontend::cli::formats::screen::{Screen, note_gaps_for_test};
+use crate::frontend::cli::formats::sweep_page::SweepPage;
+use crate::frontend::cli::formats::{cpu_time_output, sweep_coverage};
+use crate::frontend::cli::terminal::output::{is_quiet, note};
+use crate::frontend::cli::{Error, Exit, Output};
+use crate::output::viewer;
+use crate::search::sweep::{Batch, ExaminedRun, FailuresByCause, Outcome, Plan, Summary};
+use crate::simulator::Simulator;
+use std::io;
+
+pub(super) fn report(
+    simulator: &Simulator,
+    arguments: &SweepArguments,
+    (plan, batches): (Plan, &[Batch]),
+    CountedRuns { mut summary, mut failures, observation, .. }: CountedRuns<'_>,
+    further: FurtherProcesses,
+    output: &mut Output,
+) -> Result<Exit, Error> {
+    let reporter = arguments.outcome.format.reporter();
+    let exit = Exit::from(&summary);
+    explain(arguments, &mut summary, &mut failures, output)?;
+    // A run that measures coverage cannot be told from a rerun.
+    if let Some(cpu_seconds) = further.cpu_seconds.filter(|_| arguments.coverage.is_none()) {
+        summary.cpu_seconds = cpu_seconds();
+    }
+    if !reporter.explains_causes() {
+        cpu_time_output::print_as_note(&summary.cpu_seconds);
+    }
+    if arguments.html.is_some() || arguments.shard.is_some() {
+        summary.note_tested_files(simulator.system());
+    }
+    summary.note_situation_table(simulator.system(), batches);
+    summary.set_observed(observation.finish());
+    let has_noted_gaps = arguments.test_defaults && exit == Exit::Ok;
+    if has_noted_gaps {
+        note_gaps_for_test(&summary);
+    }
+    let mut causes = summary.causes();
+    let explaining = Vec::from_iter(causes.iter_mut().map(|cause| failures.explaining_run(cause)));
+    let system = simulator.system().name_with_unchecked();
+    let page = SweepPage {
+        system: &system,
+        version: VERSION,
+        program: program(),
+        summary: &summary,
+        causes: &causes,
+    };
+    // The result comes last, and is printed even if a file cannot be written.
+    let written = arguments
+        .html
+        .as_ref()
+        .map(|path| sweep_pages::write(path, &page, &|cause| timeline(explaining[cause]?)).map(note));
+    let lcov = arguments.lcov.as_ref().map(|path| programs::write_lcov(path, &summary).map(note));
+    if reporter.explains_causes() {
+        sweep_coverage::print(output, &summary, arguments.covers_code(), arguments.all_rows)?;
+    }
+    match arguments.shard {
+        _ if arguments.fits_screen() => {
+            let briefs =
+                Vec::from_iter(explaining.iter().map(|run| run.map(ExaminedRun::brief).unwrap_or_default()));
+            Screen { summary: &summary, causes: &causes, briefs: &briefs, has_noted_gaps }.print(output)?;
+        }
+        Some(shard) => reporter.shard(output, plan, shard, summary)?,
+        None => reporter.sweep(output, &summary)?,
+    }
+    output.flush()?;
+    written.into_iter().chain(lcov).collect::<Result<(), _>>()?;
+    Ok(exit)
+}
+
+/// Makes the control runs. They may take minutes, so the full report shows each cause before them.
+fn explain(
+    arguments: &SweepArguments,
+    summary: &mut Summary,
+    failures: &mut FailuresByCause<'_>,
+    output: &mut Output,
+) -> io::Result<()> {
+    let reporter = arguments.outcome.format.reporter();
+    let is_full_report = reporter.explains_causes() && !arguments.fits_screen();
+    for mut cause in if is_full_report { summary.causes() } else { Vec::new() } {
+        match failures.explaining_run(&mut cause) {
+            Some(run) => reporter.cause_of_sweep(output, run, &cause, summary)?,
+            None => reporter.cause_without_run(output, &cause, summary)?,
+        }
+    }
+    output.flush()?;
+    let mut added = Vec::new();
+    // Further runs would test the changed files.
+    let is_unchanged = summary.changed_files.is_empty();
+    failures.explain(summary, |run| {
+        if is_unchanged {
+            added.extend(complete(run, &arguments.outcome.out));
+        }
+    });
+    if is_full_report && !is_quiet() { print(output, added) } else { Ok(()) }
+}
+
+/// The page of a run; `None` if it was not recorded.
+fn timeline(run: &ExaminedRun<'_>) -> Option<String> {
+    let Outcome::Finished(report) = &run.outcome else { return None };
+    Some(viewer::page(&run.source.scenario(run.seed), report, run.recording.as_ref()?))
+}

@@ -1,0 +1,207 @@
+//! The causes of a sweep: for each a headline, a few steps, its id, and one command that repeats it.
+
+use super::Screen;
+use super::room::{Room, rows_of_all};
+use crate::base::property::Property;
+use crate::base::short_text::printable;
+use crate::frontend::cli::formats::human_output::{cause_lines, counted};
+use crate::frontend::cli::formats::suspects_output;
+use crate::frontend::cli::terminal::output::{BAD, FAINT, UNSURE, is_quiet};
+use crate::output::explanation::{Brief, ShownStep};
+use crate::search::sweep::{CauseGroup, FailureCause, Summary, SuspectText};
+
+/// Further causes are only counted.
+const CAUSES_MAX: usize = 10;
+
+/// The rows that a cause gets for its headline, even if that makes the screen longer.
+const HEADLINE_ROWS_MIN: usize = 2;
+
+/// The most rows of each part of a cause.
+const HEADLINE_ROWS: usize = 4;
+const DETAIL_ROWS: usize = 5;
+const LEAD_ROWS: usize = 7;
+const NOTE_ROWS: usize = 4;
+const STEP_ROWS: usize = 3;
+const FURTHER_ID_ROWS: usize = 4;
+
+const STEPS_MAX: usize = 8;
+
+const FULL_REPORT: &str = "The replay shows the full report, and the commands that shrink and keep this run.";
+
+pub(super) struct Cause<'a> {
+    /// The first line, and then details such as a stack.
+    headline: Vec<String>,
+    /// Which run this is, and how many are like it.
+    run: Option<String>,
+    brief: Option<&'a Brief>,
+    /// The line with its id, and then those with further ids and remarks on them.
+    ids: Vec<String>,
+    /// `None` for a suspect from a shard that does not name its run.
+    command: Option<String>,
+}
+
+pub(super) fn has_failures(summary: &Summary) -> bool {
+    !summary.failures.is_empty() || summary.hidden_failures().next().is_some()
+}
+
+/// The failures, or else the suspects.
+pub(super) fn all<'a>(screen: &Screen<'a>) -> Vec<Cause<'a>> {
+    let summary = screen.summary;
+    if !has_failures(summary) {
+        return suspects_output::texts(summary).map(|text| Cause::of_suspect(&text, summary)).collect();
+    }
+    let failures = screen.causes.iter().enumerate();
+    let failures =
+        failures.map(|(position, group)| Cause::of_failure(group, screen.briefs.get(position), summary));
+    let hidden = summary.hidden_failures().map(|(id, hidden)| Cause {
+        headline: headline(
+            &format!("{BAD}after a false assertion{BAD:#}, in {}:", counted(hidden.runs, "run")),
+            &hidden.headline,
+        ),
+        run: None,
+        brief: None,
+        ids: vec![format!("Cause:   {id}")],
+        command: Some(format!("Run:     {}", hidden.command)),
+    });
+    failures.chain(hidden).collect()
+}
+
+/// The causes share the room. If there are many, each still gets its headline, its id and its command.
+pub(super) fn lines(causes: &[Cause<'_>], room: &mut Room) -> Vec<String> {
+    let shown = &causes[..causes.len().min(CAUSES_MAX)];
+    let mut lines = Vec::new();
+    if shown.len() < causes.len() {
+        let text = format!("These are the first {CAUSES_MAX} of {} causes (see --all-rows).", causes.len());
+        lines.extend(room.force(vec![text]));
+    }
+    for (position, cause) in shown.iter().enumerate() {
+        let share = (room.rows() / (shown.len() - position)).max(cause.least_rows());
+        lines.extend(room.force(cause.lines(&mut Room::new(share), causes.len() == 1)));
+    }
+    lines
+}
+
+impl<'a> Cause<'a> {
+    fn of_failure(group: &CauseGroup, brief: Option<&'a Brief>, summary: &Summary) -> Self {
+        let failure = &summary.failures[group.failures[0]];
+        let (word, text) = match &failure.cause {
+            FailureCause::Violation(found) if found.property == Property::SUSPECT => {
+                ("SUSPECT", found.text())
+            }
+            FailureCause::Violation(found) => ("VIOLATION", found.to_string()),
+            FailureCause::Expectation(missed) => ("EXPECTATION", format!("missed: {}", missed.text)),
+            FailureCause::NotDeterministic(text) => ("NOT DETERMINISTIC:", text.clone()),
+            FailureCause::Panic { text, .. } => ("PANIC", format!("in the simulator or the core: {text}")),
+        };
+        let others = match group.failures.len() {
+            1 => String::new(),
+            runs => format!(" · same cause in {}", counted(runs as u64, "run")),
+        };
+        let label =
+            if matches!(failure.cause, FailureCause::NotDeterministic(_)) { "Repeat:" } else { "Replay:" };
+        Self {
+            headline: headline(&format!("{BAD}{word}{BAD:#}"), &text),
+            run: Some(format!("seed {} · scenario {}{others}", failure.seed, failure.scenario)),
+            brief,
+            ids: cause_lines(group),
+            command: Some(format!("{label:8} {}", failure.replay_command())),
+        }
+    }
+
+    fn of_suspect(text: &SuspectText<'_>, summary: &'a Summary) -> Self {
+        let command = text.commands().into_iter().next();
+        Self {
+            headline: headline(&format!("{UNSURE}SUSPECT{UNSURE:#}"), &text.suspect.headline),
+            run: Some(format!(
+                "{} · probably a bug; if it is harmless, list its id in --known",
+                text.frequency()
+            )),
+            brief: summary.brief_of(text.suspect),
+            ids: vec![format!("Suspect: {}", text.suspect.id)],
+            command: command.map(|(label, command)| format!("{label:8} {command}")),
+        }
+    }
+
+    /// The rows of the empty line, the headline, the id and the command.
+    pub(super) fn least_rows(&self) -> usize {
+        1 + HEADLINE_ROWS_MIN + rows_of_all(&self.first_id()) + rows_of_all(self.command.as_slice())
+    }
+
+    fn first_id(&self) -> Vec<String> {
+        self.ids.first().map_or_else(Vec::new, |line| Room::new(2).line(line, 2))
+    }
+
+    fn lines(&self, room: &mut Room, is_alone: bool) -> Vec<String> {
+        let gap = room.force(vec![String::new()]);
+        let command = room.force(Vec::from_iter(self.command.clone()));
+        let id = room.force(self.first_id());
+        let headline = room.line(&self.headline[0], HEADLINE_ROWS);
+        let faint = |text: &str| format!("{FAINT}{}{FAINT:#}", printable(text, usize::MAX));
+        let run = self.run.as_ref().map_or_else(Vec::new, |text| room.line(&faint(text), 1));
+        let further_ids = each_line(self.ids.get(1..).unwrap_or_default(), FURTHER_ID_ROWS, room);
+        let details = each_line(&self.headline[1..], DETAIL_ROWS, room);
+        let has_hint = is_alone && !is_quiet() && self.brief.is_some_and(|brief| !brief.steps.is_empty());
+        let hint = if has_hint { room.take(vec![faint(FULL_REPORT)]) } else { Vec::new() };
+        let story = self.brief.filter(|_| !is_quiet()).map_or_else(Vec::new, |brief| story(brief, room));
+        [gap, headline, details, run, story, hint, id, further_ids, command].concat()
+    }
+}
+
+fn headline(start: &str, text: &str) -> Vec<String> {
+    let mut lines = text.lines().map(|line| printable(line, usize::MAX));
+    let first = format!("{start} {}", lines.next().unwrap_or_default());
+    [first].into_iter().chain(lines.filter(|line| !line.is_empty()).map(|line| format!("  {line}"))).collect()
+}
+
+/// As many lines as fit into `most` rows. The last one is always among them, because it says how a stack or a test ended.
+fn each_line(lines: &[String], most: usize, room: &mut Room) -> Vec<String> {
+    let Some((last, others)) = lines.split_last() else { return Vec::new() };
+    room.part(most, 0, |room| {
+        if rows_of_all(lines) <= room.rows() {
+            return room.force(lines.to_vec());
+        }
+        let last = room.line(last, 2);
+        let first = room
+            .part(usize::MAX, 1, |room| Vec::from_iter(others.iter().flat_map(|line| room.line(line, 2))));
+        let omission = if first.len() < others.len() { room.take(vec!["  …".into()]) } else { Vec::new() };
+        [first, omission, last].concat()
+    })
+}
+
+/// What happened gets its rows first, then the steps that prove it, then the circumstances, and then the steps that led to it.
+fn story(brief: &Brief, room: &mut Room) -> Vec<String> {
+    let steps = &brief.steps[..brief.steps.len().min(STEPS_MAX)];
+    let (facts, causes) = steps.split_at(steps.iter().take_while(|(_, step)| step.is_fact).count());
+    let lead = room.part(LEAD_ROWS, 0, |room| sentences(&brief.lead, room));
+    let mut shown = fitting_steps(facts, room);
+    let notes = room.part(NOTE_ROWS, 0, |room| sentences(&brief.notes, room));
+    shown.extend(fitting_steps(causes, room));
+    shown.sort_by_key(|(position, _)| *position);
+    lead.into_iter().chain(notes).chain(shown.into_iter().flat_map(|(_, lines)| lines)).collect()
+}
+
+/// Only the first text is shortened. The others are shown as long as they fit whole.
+fn sentences(texts: &[String], room: &mut Room) -> Vec<String> {
+    let Some((first, others)) = texts.split_first() else { return Vec::new() };
+    let mut lines = room.paragraph("  ", 2, first, usize::MAX);
+    let whole = |text: &String| super::room::paragraph("  ", 2, &printable(text, usize::MAX));
+    lines.extend(
+        others.iter().map(|text| room.take(whole(text))).take_while(|lines| !lines.is_empty()).flatten(),
+    );
+    lines
+}
+
+fn fitting_steps(steps: &[(usize, ShownStep)], room: &mut Room) -> Vec<(usize, Vec<String>)> {
+    let lines = |(position, step): &(usize, ShownStep)| {
+        let columns = step.columns();
+        let input = step.message.iter().map(|message| format!("; input: {message}"));
+        let text = step.text.clone() + &String::from_iter(input);
+        let mut lines =
+            room.take(Room::new(STEP_ROWS).paragraph(&columns, columns.len() + 3, &text, STEP_ROWS));
+        if let Some(first) = lines.first_mut().filter(|_| step.is_fact) {
+            *first = format!("{BAD}{first}{BAD:#}");
+        }
+        (*position, lines)
+    };
+    steps.iter().map(lines).take_while(|(_, lines)| !lines.is_empty()).collect()
+}

@@ -1,0 +1,102 @@
+//! The result of a sweep on one screen. `--all-rows` prints the full report instead.
+//!
+//! A sweep without a cause ends with its verdict. Any other begins with the verdict, and ends with a cause and the command that
+//! repeats it. Each part takes its rows from a [`Room`], the most important first, so that no text can make the screen longer.
+
+mod room;
+mod causes;
+mod gaps;
+mod remarks;
+
+#[cfg(test)]
+mod tests;
+
+use super::human_output::{counted, fault_name, short_duration, verdict_line};
+use crate::base::fault::FAULT_KINDS;
+use crate::base::shared_sort::SharedSort;
+use crate::base::short_text::first_items;
+use crate::engine::report::Conclusion;
+use crate::frontend::cli::terminal::output::{Output, is_quiet, note, rows_on_stderr};
+use crate::output::explanation::Brief;
+use crate::search::sweep::{CauseGroup, CountedAs, Lists, Summary, injected_faults};
+use room::Room;
+use std::io;
+
+/// The rows of the whole output, and the part of them that is always left to stderr. What a sweep prints there depends on its speed,
+/// and must not change its result.
+struct Size {
+    rows: usize,
+    on_stderr: usize,
+}
+
+const PASSED: Size = Size { rows: 15, on_stderr: 4 };
+const NOT_PASSED: Size = Size { rows: 30, on_stderr: 7 };
+
+/// The most rows of the remarks above a cause.
+const REMARKS_ABOVE_CAUSE: usize = 5;
+
+/// Roughly the most characters of the names of the faults.
+const FAULTS_WIDTH: usize = 100;
+
+pub(crate) struct Screen<'a> {
+    pub(crate) summary: &'a Summary,
+    /// The first failure of each is the one that is shown.
+    pub(crate) causes: &'a [CauseGroup],
+    /// What happened in those failures, in the same order. It is empty if their runs were made elsewhere.
+    pub(crate) briefs: &'a [Brief],
+    /// Whether [`note_gaps_for_test`] has printed the gaps.
+    pub(crate) has_noted_gaps: bool,
+}
+
+impl Screen<'_> {
+    pub(crate) fn print(&self, output: &mut Output) -> io::Result<()> {
+        self.lines(rows_on_stderr()).iter().try_for_each(|line| output.line(line))
+    }
+
+    fn lines(&self, rows_on_stderr: usize) -> Vec<String> {
+        let summary = self.summary;
+        let size = if summary.findings().conclusion() == Conclusion::Ok { PASSED } else { NOT_PASSED };
+        let mut room = Room::new(size.rows.saturating_sub(size.on_stderr.max(rows_on_stderr)));
+        let verdict = room.force(vec![verdict_line(summary)]);
+        let causes = causes::all(self);
+        if let Some(first) = causes.first() {
+            let remarks =
+                room.part(REMARKS_ABOVE_CAUSE, first.least_rows(), |room| remarks::lines(summary, room));
+            return [verdict, remarks, causes::lines(&causes, &mut room)].concat();
+        }
+        let has_gaps = !self.has_noted_gaps && !summary.not_tested(Lists::Short).is_empty();
+        let tried = room.part(2, usize::from(has_gaps), |room| tried(summary, room));
+        let remarks = room.part(usize::MAX, usize::from(has_gaps), |room| remarks::lines(summary, room));
+        let gaps = if has_gaps { gaps::of_sweep(summary, &mut room) } else { Vec::new() };
+        [tried, remarks, gaps, verdict].concat()
+    }
+}
+
+/// Prints the gaps of a sweep that passed on stderr, which is all that the tests of the SDKs show.
+pub(crate) fn note_gaps_for_test(summary: &Summary) {
+    gaps::of_test(summary, &mut Room::new(PASSED.rows - PASSED.on_stderr - 1)).into_iter().for_each(note);
+}
+
+/// Such as `Tried 2m 5s of virtual time with 700 answers and 31 faults: crash, pause, kill`.
+fn tried(summary: &Summary, room: &mut Room) -> Vec<String> {
+    let tally = &summary.tally;
+    if is_quiet() || tally.runs == 0 {
+        return Vec::new();
+    }
+    let is_main = |name: &str| {
+        FAULT_KINDS.iter().any(|kind| kind.name() == name && kind.facts().main_from_nodes.is_some())
+    };
+    let mut faults = Vec::from_iter(CountedAs::Fault.among(&tally.faults).filter(|(_, count)| 0 < *count));
+    faults.sort_shared_by_key(|(name, count)| (!is_main(name), u64::MAX - count));
+    let names = Vec::from_iter(faults.iter().map(|(name, _)| fault_name(name).to_owned()));
+    let faults = match injected_faults(&tally.faults) {
+        0 => "no faults".to_owned(),
+        count => format!("{}: {}", counted(count, "fault"), first_items(&names, FAULTS_WIDTH, "")),
+    };
+    let answers = match tally.operations.ok {
+        0 => String::new(),
+        count => format!("{} and ", counted(count, "answer")),
+    };
+    let time = short_duration(tally.virtual_time);
+    room.paragraph("", 2, &format!("Tried {time} of virtual time with {answers}{faults}"), 2)
+}

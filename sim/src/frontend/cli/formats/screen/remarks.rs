@@ -1,0 +1,55 @@
+//! What a sweep has found besides its causes: undecided runs, known causes, and the suspects of a sweep that has failed.
+
+use super::causes::has_failures;
+use super::room::{Room, rows_of_all};
+use crate::frontend::cli::formats::{human_output, suspects_output};
+use crate::frontend::cli::terminal::output::{FAINT, UNSURE};
+use crate::search::sweep::Summary;
+
+/// If not all remarks fit, so many are shown, with as many of their details as fit.
+const REMARKS_MAX: usize = 4;
+
+const LINE_ROWS_MAX: usize = 4;
+
+pub(super) fn lines(summary: &Summary, room: &mut Room) -> Vec<String> {
+    let remarks = all(summary);
+    let whole = remarks.concat();
+    if rows_of_all(&whole) <= room.rows() {
+        return room.force(whole);
+    }
+    let shown = room.part(usize::MAX, 1, |room| first(&remarks, room));
+    let rest = match remarks.len() - shown.len() {
+        0 => "--all-rows shows the details".to_owned(),
+        more => format!("and {more} more (see --all-rows)"),
+    };
+    [shown.concat(), room.take(vec![format!("{FAINT}{rest}{FAINT:#}")])].concat()
+}
+
+/// Each remark is a line, followed by its details. The most important comes first.
+fn all(summary: &Summary) -> Vec<Vec<String>> {
+    let mut remarks =
+        Vec::from_iter(summary.early_stop().map(|text| vec![format!("{UNSURE}{text}{UNSURE:#}")]));
+    remarks.extend(human_output::undecided(summary));
+    for text in suspects_output::texts(summary).filter(|_| has_failures(summary)) {
+        let headline = format!("{UNSURE}suspect, {}:{UNSURE:#} {}", text.frequency(), text.suspect.headline);
+        let command = text.commands().into_iter().take(1).map(|(_, command)| format!("  {command}"));
+        remarks.push([headline].into_iter().chain(command).collect());
+    }
+    // The longest have a warning about their id, and the shortest did not appear.
+    let mut known = human_output::known_causes(summary);
+    known.sort_by_key(|lines| std::cmp::Reverse(lines.len().min(3)));
+    remarks.extend(known);
+    remarks.extend(suspects_output::known(summary).map(|line| vec![line]));
+    remarks
+}
+
+fn first(remarks: &[Vec<String>], room: &mut Room) -> Vec<Vec<String>> {
+    let most = LINE_ROWS_MAX.min(room.rows().div_ceil(2));
+    let headlines = remarks.iter().take(REMARKS_MAX).map(|lines| room.line(&lines[0], most));
+    let mut shown = Vec::from_iter(headlines.take_while(|lines| !lines.is_empty()));
+    for (lines, remark) in shown.iter_mut().zip(remarks) {
+        // A detail may be a command, which is useless unless it is whole.
+        lines.extend(remark[1..].iter().flat_map(|detail| room.take(vec![detail.clone()])));
+    }
+    shown
+}

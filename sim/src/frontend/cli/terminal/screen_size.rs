@@ -1,0 +1,49 @@
+//! Measures and shortens lines for a screen of a fixed width, so that a report is the same in every terminal and in a log.
+
+use super::style::rendered;
+use crate::output::wrapping::columns_of;
+
+pub(crate) const SCREEN_COLUMNS: usize = 100;
+
+const OMISSION: &str = " … ";
+
+/// The rows that a text takes once it is printed, if the screen wraps its lines.
+pub(crate) fn rows_of(text: &str) -> usize {
+    plain(text).split('\n').map(|line| width(line).div_ceil(SCREEN_COLUMNS).max(1)).sum()
+}
+
+/// A line of at most `columns`. A longer one loses its styles and its middle, because both ends of an error matter.
+pub(crate) fn clipped(line: &str, columns: usize) -> String {
+    let text = plain(line).replace('\n', " ");
+    if width(&text) <= columns && !line.contains('\n') {
+        return line.to_owned();
+    } else if width(&text) <= columns {
+        return text;
+    }
+    let left = columns.saturating_sub(width(OMISSION));
+    let start = within(left - left * 2 / 5, text.chars());
+    let end = within(left * 2 / 5, text.chars().rev());
+    format!("{}{OMISSION}{}", start.trim_end(), String::from_iter(end.trim_end().chars().rev()))
+}
+
+fn within(columns: usize, characters: impl Iterator<Item = char>) -> String {
+    let mut used = 0;
+    let fits = |character: &char| {
+        used += width_of_character(*character);
+        used <= columns
+    };
+    characters.take_while(fits).collect()
+}
+
+fn plain(text: &str) -> String {
+    anstream::adapter::strip_str(&rendered(text)).to_string()
+}
+
+fn width(text: &str) -> usize {
+    text.chars().map(width_of_character).sum()
+}
+
+/// At least 1, so that no line can be endless.
+fn width_of_character(character: char) -> usize {
+    columns_of(character.encode_utf8(&mut [0; 4])).max(1)
+}
