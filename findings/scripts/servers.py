@@ -32,6 +32,11 @@ def servers() -> list[dict[str, Any]]:
     return listed
 
 
+def in_full(command: str) -> str:
+    """By default, a sweep shows only as much of a failure as fits on one screen."""
+    return command.replace(" sweep ", " sweep --all-rows ")
+
+
 def has_result(command: str, code: int, text: str, environment: dict[str, str]) -> bool:
     shell = ["bash", "-ec", f"exec 2>&1\n{command}"]
     result = subprocess.run(shell, cwd=ROOT, env=environment, stdout=subprocess.PIPE, text=True, check=False)
@@ -52,7 +57,7 @@ def main(program: str, *words: str) -> None:
         Path(folder, "seaworthy").symlink_to(Path(program).resolve(strict=True))
         environment = os.environ | {"PATH": f"{folder}:{os.environ['PATH']}", "SEAWORTHY_OUT": f"{folder}/out"}
         environment.setdefault("SEAWORTHY_SYSTEM_TIMEOUT", "120s")
-        checks = [(finding["command"], finding.get("code", FAILED), finding["shows"]) for finding in chosen]
+        checks = [(in_full(finding["command"]), finding.get("code", FAILED), finding["shows"]) for finding in chosen]
         checks += [(finding["control"], 0, "") for finding in chosen if "control" in finding]
         results = [has_result(*check, environment) for check in checks]
     if not all(results):

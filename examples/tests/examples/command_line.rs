@@ -154,7 +154,8 @@ fn each_guarantee_of_the_gossiped_set_finds_its_bug_and_nothing_without_it() {
         ),
         ("gossip_not_stored", "", "monotonic_reads", "the same client had read"),
     ] {
-        let report = run(&folder, program, &format!("sweep --inject {bug} --max-failures 1{options}"), 1);
+        let report =
+            run(&folder, program, &format!("sweep --inject {bug} --max-failures 1 --all-rows{options}"), 1);
         let report = report.split_whitespace().collect::<Vec<_>>().join(" ");
         assert!(report.contains(&format!("VIOLATION {property}")) && report.contains(words), "{report}");
         if bug == "gossips_only_once" {

@@ -46,7 +46,7 @@ fn a_sweep_and_the_list_of_properties_name_the_checks_that_a_system_does_not_get
             .is_some_and(|(_, rest)| rest.contains(property))
     };
     let opaque = env!("CARGO_BIN_EXE_opaque_raft");
-    for command in ["list properties", "sweep staged --seeds 2"] {
+    for command in ["list properties", "sweep staged --seeds 2 --all-rows"] {
         let text = run(&folder, opaque, command, 0);
         assert!(
             names_missing(&text, "election_safety") && text.contains(": show `role` and `term`"),

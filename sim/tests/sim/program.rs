@@ -79,6 +79,27 @@ impl CommandResult {
         format!("{}{}", self.stderr, self.stdout)
     }
 
+    /// Checks that both outputs together take at most so many `rows` of 100 columns.
+    #[track_caller]
+    pub(crate) fn fits(self, rows: usize) -> Self {
+        let text = self.text();
+        let used: usize = text.lines().map(|line| line.chars().count().div_ceil(100).max(1)).sum();
+        assert!(used <= rows, "{used} rows:\n{text}");
+        self
+    }
+
+    /// Checks that the output ends with a cause on one screen, and returns the command that repeats it.
+    #[track_caller]
+    pub(crate) fn command_after_one_cause(self) -> String {
+        let Self { stdout, .. } = self.fits(30);
+        let mut last = stdout.lines().rev();
+        let command = last.next().and_then(|line| line.strip_prefix("Replay:  ")).expect(&stdout);
+        let id = last.next().unwrap_or_default();
+        assert!(id.starts_with("Cause:   ") || id.starts_with("Suspect: "), "{stdout}");
+        assert_eq!(stdout.matches("Replay:").count(), 1, "{stdout}");
+        command.to_owned()
+    }
+
     /// Checks the exit code, and that one of the outputs contains `part`.
     #[track_caller]
     pub(crate) fn expect(self, code: i32, part: &str) -> Self {

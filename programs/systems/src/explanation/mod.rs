@@ -197,8 +197,9 @@ fn final_states(trace: &[TraceLine], names: &[String]) -> Vec<String> {
 
 /// A sentence with the node of each service; `None` if they have no names.
 fn note_of_names(names: &[String]) -> Option<String> {
+    use seaworthy_search::output::explanation::NODES_OF_SERVICES;
     let named = Vec::from_iter(names.iter().zip(1..).map(|(name, node)| format!("{name} is n{node}")));
-    (!named.is_empty()).then(|| format!("In scenarios and in JSON, {}.", named.join(", ")))
+    (!named.is_empty()).then(|| format!("{NODES_OF_SERVICES}{}.", named.join(", ")))
 }
 
 /// A newcomer may have given an ordinary test the name of a driver.

@@ -28,7 +28,7 @@ func (s builtServer) check(t *testing.T, seeds string, rows []revelation) {
 		t.Run(row.mistake, func(t *testing.T) {
 			sweep := func(program, faults string) result {
 				scenario := scenarioOf(t, row.nodes, row.duration, row.timeline+`, "host_faults": [`+faults+`]`)
-				return s.simulate(t, program, "sweep", scenario, "--seeds", seeds, "--max-failures", "1")
+				return s.simulate(t, program, "sweep", scenario, "--seeds", seeds, "--max-failures", "1", "--all-rows")
 			}
 			sweep(row.mistake, `"`+row.fault+`"`).expect(1, row.pattern)
 			sweep(row.idiom, `"`+row.fault+`"`).expect(0)
@@ -134,7 +134,7 @@ func TestTheDefaultSweepTellsMistakesOfAStoreFromIdioms(t *testing.T) {
 				// Any later write repairs the file, so only about one run in 130 shows the loss.
 				seeds = "4"
 			}
-			s.simulate(t, mistake, "sweep", "--swarm-seeds", seeds, "--max-failures", "1").expect(1, pattern)
+			s.simulate(t, mistake, "sweep", "--swarm-seeds", seeds, "--max-failures", "1", "--all-rows").expect(1, pattern)
 		})
 	}
 	for idiom := range strings.FieldsSeq("ok o-dsync fallocate-fdatasync mmap-msync ring-ok half-close udp-ok lease-monotonic") {

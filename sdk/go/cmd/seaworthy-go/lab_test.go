@@ -54,7 +54,8 @@ func TestLabWithShim(t *testing.T) {
 			case "two_saves":
 				seeds = "100"
 			}
-			lab(t, "--snapshot-every", "2", "sweep", scenario, "--seeds", seeds, "--max-failures", "1").expect(1, report)
+			lab(t, "--snapshot-every", "2", "sweep", scenario, "--seeds", seeds, "--max-failures", "1", "--all-rows").
+				expect(1, report)
 		})
 	}
 	t.Run("a scenario that the kit of 0.1.2 has kept still fails", func(t *testing.T) {

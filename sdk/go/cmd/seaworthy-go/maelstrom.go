@@ -176,7 +176,7 @@ func (o maelstromOptions) writeScenarios(cache string) (paths []string, err erro
 
 // withMaelstromDefaults replaces the names of these scenarios by their files. A sweep that names no scenario gets all.
 func withMaelstromDefaults(arguments, scenarios []string) []string {
-	switches := []string{"--no-swarm", "--coverage", "--verify-determinism", "--quiet", "--help", "--trace"}
+	switches := []string{"--no-swarm", "--all-rows", "--coverage", "--verify-determinism", "--quiet", "--help", "--trace"}
 	arguments = slices.Clone(arguments)
 	var words []string
 	flags := map[string]bool{}

@@ -67,7 +67,7 @@ func TestMaelstromSolutions(t *testing.T) {
 		{"lin-kv", "definite error", "burst", "linearizability"},
 	} {
 		t.Run(c.workload+" "+c.bug, func(t *testing.T) {
-			simulate(t, c.workload, c.bug, "sweep "+c.scenario).expect(1, "VIOLATION .*"+c.report)
+			simulate(t, c.workload, c.bug, "sweep "+c.scenario+" --all-rows").expect(1, "VIOLATION .*"+c.report)
 		})
 	}
 	// The runtime and the kit of 0.1.2 have found and shrunk these failures.

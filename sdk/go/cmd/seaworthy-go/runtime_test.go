@@ -80,7 +80,7 @@ func TestRuntime(t *testing.T) {
 	}
 	for probe, report := range unspecifiedReports {
 		t.Run(probe, func(t *testing.T) {
-			simulate(t, probe, "sweep", unspecified, "--seeds", "9", "--max-failures", "1").expect(1, report)
+			simulate(t, probe, "sweep", unspecified, "--seeds", "9", "--max-failures", "1", "--all-rows").expect(1, report)
 			// A stored scenario has only the fault points yield and stall, which must not act in other places.
 			simulate(t, probe, "run", scenario).expect(0)
 		})

@@ -114,7 +114,7 @@ func TestServerHosts(t *testing.T) {
 	})
 	t.Run("a stall reaches a rare point after a thousand others", func(t *testing.T) {
 		scenario := scenarioWith(t, `, "fault_points": [{"name": "stall", "probability": 0.3}]`)
-		s.simulate(t, "stalls", "sweep", scenario, "--seeds", "4", "--max-failures", "1").
+		s.simulate(t, "stalls", "sweep", scenario, "--seeds", "4", "--max-failures", "1", "--all-rows").
 			expect(1, `the rare point has stalled.*goes on at repeats.go:\d+ in main.passManyPoints`)
 	})
 }

@@ -75,7 +75,7 @@ impl CauseGroup {
         })
     }
 
-    /// A readable name for the cause.
+    /// A readable name for the cause. It leaves out the fault that came before, which the failure may not need.
     pub fn title(&self) -> String {
         if let (Some(property), Some(function)) = (self.property, self.functions.first()) {
             let place = self.place.as_ref().map_or_else(String::new, |place| format!(" ({place})"));
@@ -86,8 +86,7 @@ impl CauseGroup {
             format!("{}: {printed}", self.rule.map_or_else(|| property.to_string(), str::to_owned))
         });
         let name = name.as_deref().or(self.rule).unwrap_or(&self.name);
-        let title = Vec::from_iter([name].into_iter().chain(self.after.as_deref())).join(" ");
-        with_lasting_error(title, self.lasting_error.as_deref())
+        with_lasting_error(name.to_owned(), self.lasting_error.as_deref())
     }
 }
 
@@ -101,8 +100,7 @@ impl Failure {
     pub fn notice(&self) -> String {
         let evidence = self.evidence();
         let name = evidence.rule.map_or_else(|| self.short_name(), |rule| rule.name.to_owned());
-        let after = evidence.circumstances().map_or_else(String::new, |words| format!(" {words}"));
-        let notice = format!("{} seed {} fails: {name}{after}", self.argument, self.seed);
+        let notice = format!("{} seed {} fails: {name}", self.argument, self.seed);
         with_lasting_error(notice, evidence.lasting_cause().as_deref())
     }
 

@@ -200,7 +200,9 @@ impl<'a> ExaminedRun<'a> {
             (Outcome::Finished(report), Some((explained, recording))) => {
                 let mut brief = explained.brief(report, recording);
                 let place = recording.missed.as_ref().and_then(|missed| self.source.place_of(missed));
-                brief.lead.splice(..0, place.map(|place| format!("{place}:")));
+                if let Some((place, expectation)) = place.zip(brief.lead.last_mut()) {
+                    expectation.insert_str(0, &format!("{place}: "));
+                }
                 brief
             }
             (Outcome::Differed { first, second }, _) => {

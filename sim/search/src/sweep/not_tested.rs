@@ -69,7 +69,7 @@ impl Summary {
         gaps.extend(self.missing_checks().iter().map(of_missing_checks));
         gaps.extend(self.unlearned_messages());
         gaps.extend(self.scenarios_left_out(lists));
-        gaps.extend(self.unreached_code(lists));
+        gaps.extend(self.unreached_code(lists).filter(|_| self.has_random_scenarios()));
         self.findings().before(gaps)
     }
 
@@ -91,6 +91,8 @@ impl Summary {
         gaps.extend(self.later_work());
         gaps.extend(self.untried_late_messages());
         gaps.extend(self.unreached_situations(lists));
+        // A written scenario is not meant to reach everything.
+        gaps.extend(self.unreached_code(lists).filter(|_| !self.has_random_scenarios()));
         gaps.extend(self.lacking_parts_of_linux(lists));
         gaps.extend(self.skipped_bundled_scenarios());
         gaps.extend(self.never_judged(lists));
@@ -211,18 +213,17 @@ impl Summary {
         });
         // Every system file has the stalls, even if its programs have only one thread to stall.
         let is_listed = |name: &&str| lists == Lists::Whole || !STALL_POINTS.contains(name);
-        let points = zeros(&reached.fault_points_fired).filter(is_listed).map(|name| {
-            match reached.fault_points_asked.get(name) {
-                None | Some(0) => format!("{} (never asked)", shown(name)),
-                Some(_) => shown(name),
-            }
+        let was_asked = |name: &str| reached.fault_points_asked.get(name).is_some_and(|count| 0 < *count);
+        let points = zeros(&reached.fault_points_fired).filter(is_listed).map(|name| match was_asked(name) {
+            true => shown(name),
+            false => format!("{} (never asked)", shown(name)),
         });
-        let points = lists.of(points).map(|names| {
-            Gap::new(
-                format!("fault points never fired: {names}"),
-                "Make more runs, or list them in a scenario's `fault_points`.",
-            )
-        });
+        let remedy = match zeros(&reached.fault_points_fired).filter(is_listed).any(was_asked) {
+            true => "Make more runs, or list them in a scenario's `fault_points`.",
+            false => "Make more runs, or write a scenario that reaches them.",
+        };
+        let points =
+            lists.of(points).map(|names| Gap::new(format!("fault points never fired: {names}"), remedy));
         [marks, points].into_iter().flatten()
     }
 

@@ -24,7 +24,7 @@ fn a_time_limit_replaces_the_default_number_of_seeds() {
     directory.run("sweep calm.json --for 0s").expect(0, "ok: 1 run, 1 distinct\n");
     directory.run("sweep calm.json failing.json --for 0s").expect(0, "stopped, 1 run not started");
     // Of the default seeds, this shard has only one.
-    let endless = "sweep calm.json failing.json --for 100h --shard 1/1000 --max-failures 3";
+    let endless = "sweep calm.json failing.json --for 100h --shard 1/1000 --max-failures 3 --all-rows";
     directory.run(endless).expect(1, "3 FAILED: 6 runs, 3 ok").expect(1, "seed 2000");
 }
 
@@ -237,11 +237,11 @@ fn a_cause_is_announced_and_explained_once_by_its_smallest_run() {
 
     let replay = format!("Replay:  seaworthy replay {}\n", smallest["artifact"].as_str().unwrap());
     let count = format!("Same cause in {} runs (vote_once.granted)", failures.len());
-    let result = directory.run(sweep).expect(1, &replay).expect(1, &count);
+    let result = directory.run(&format!("{sweep} --all-rows")).expect(1, &replay).expect(1, &count);
     assert_eq!([&result.stdout, &result.stderr].map(|text| text.matches("VIOLATION").count()), [1, 0]);
     assert_eq!(result.stderr.matches(" fails: vote_once.granted\n").count(), 1, "{}", result.stderr);
     run_shards(&directory, &format!("{sweep} --format json"), 3);
-    let merged = directory.run("merge results").expect(1, &replay);
+    let merged = directory.run("merge results --all-rows").expect(1, &replay);
     let from_count =
         |text: &str| text.split_once(&count).unwrap().1.split_once("simulated").unwrap().0.to_owned();
     assert_eq!(from_count(&merged.stdout), from_count(&result.stdout));

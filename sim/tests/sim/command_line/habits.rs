@@ -13,7 +13,7 @@ fn a_terminal_without_a_width_counts_as_80_columns() {
     if !directory.shell("script --version").stdout.contains("util-linux") {
         return skip::needs("`script` of util-linux");
     }
-    let line = "script -qec 'stty cols 0 rows 0; seaworthy sweep calm.json --seeds 1' /dev/null";
+    let line = "script -qec 'stty cols 0 rows 0; seaworthy sweep calm.json --seeds 1 --all-rows' /dev/null";
     directory.shell(line).expect(0, "scenario  runs failed");
 }
 

@@ -8,6 +8,7 @@ mod long_runs;
 pub(crate) mod resume;
 mod resume_after_upgrade;
 mod sweeps;
+mod one_screen;
 mod shrink_and_keep;
 mod harm;
 mod habits;

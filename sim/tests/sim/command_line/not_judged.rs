@@ -53,9 +53,7 @@ fn a_sweep_names_what_none_of_its_runs_has_judged_and_counts_the_rest() {
     directory
         .run("run lossy.json --seed 0")
         .expect(0, "\n  not judged answer_rate, catch_up, and 9 more (see --format json)\n");
-    directory
-        .run("sweep lossy.json --seeds 2")
-        .expect(0, "\n  - never judged: answer_rate, catch_up, crash_consistency, ");
+    directory.run("sweep lossy.json --seeds 2 --all-rows").expect(0, "\n  - never judged: answer_rate, ");
     directory
         .run("sweep lossy.json --seeds 2 --format junit")
         .expect(0, r#"<property name="catch_up.lost_messages" value="2"/>"#)
@@ -93,7 +91,7 @@ fn a_run_in_which_no_client_got_an_answer_says_so() {
     directory.run("run deaf.json --seed 0 --quiet").expect(0, "ok but no client got an answer\n");
     directory
         .run("sweep deaf.json --seeds 3")
-        .expect(0, "\nNot tested:\n  - no answer was checked: no client got an answer\n    Run a scenario without faults,");
+        .expect(0, "\n  - no answer was checked: no client got an answer. Run a scenario without faults,");
     let sweep = result(&directory, "sweep deaf.json --seeds 3");
     assert_eq!(sweep["runs_without_answer"], 3);
     assert_eq!(sweep["not_judged"]["linearizability"], json!({"no_answer": 3}));

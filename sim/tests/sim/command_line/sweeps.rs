@@ -34,10 +34,11 @@ fn the_output_of_a_sweep_does_not_depend_on_the_number_of_threads() {
 }
 
 #[test]
-fn bundled_scenarios_that_pass_share_a_row_and_no_name_is_broken() {
+fn each_scenario_has_a_row_in_the_full_report_and_no_name_is_broken() {
     let directory = TestDirectory::new();
     let rows = |options: &str, code| {
-        let command = format!("sweep calm.json transfers elections --seeds 1 --max-failures 100{options}");
+        let command =
+            format!("sweep calm.json transfers elections --seeds 1 --max-failures 100 --all-rows{options}");
         let stdout = directory.run(&command).expect(code, "").stdout;
         let table = stdout.lines().skip_while(|line| !line.starts_with("scenario ")).skip(1);
         let table = Vec::from_iter(table.take_while(|line| !line.is_empty()));
@@ -47,11 +48,9 @@ fn bundled_scenarios_that_pass_share_a_row_and_no_name_is_broken() {
     };
     let listed = directory.run("list transfers elections --quiet").stdout;
     let bundled = Vec::from_iter(listed.lines().map(|name| name.split_once('/').unwrap().1));
-    assert_eq!(rows("", 0), [&format!("{} bundled (see --all-rows)", bundled.len()), "calm", "all"]);
-    assert_eq!(rows(" --all-rows", 0), [&["calm"], &bundled[..], &["all"]].concat());
+    assert_eq!(rows("", 0), [&["calm"], &bundled[..], &["all"]].concat());
     let with_failures = rows(" --inject transfer_never_expires", 1);
     assert!(with_failures.iter().any(|name| name == "transfer-to-an-unreachable-node"), "{with_failures:?}");
-    assert!(!with_failures.iter().any(|name| name == "first-election"), "{with_failures:?}");
 }
 
 /// Each seed is run by exactly one shard, and the output has the name of the shard.
@@ -74,9 +73,9 @@ fn all_shards_together_run_the_whole_sweep() {
 }
 
 #[test]
-fn a_sweep_ends_with_a_table_and_a_verdict() {
+fn the_full_report_of_a_sweep_has_a_table_and_ends_with_the_verdict() {
     let directory = TestDirectory::new();
-    let result = directory.run("sweep calm.json --seeds 0..5 --jobs 2 --verify-determinism");
+    let result = directory.run("sweep calm.json --seeds 0..5 --jobs 2 --verify-determinism --all-rows");
     assert_eq!(result.code, 0, "{}{}", result.stdout, result.stderr);
     assert!(result.stdout.lines().all(|line| line.chars().count() <= 80), "{}", result.stdout);
     let mut lines = result.stdout.lines();

@@ -38,11 +38,20 @@ fn with_unix_quotes(text: &str, word: &str) -> String {
 
 #[test]
 fn the_short_help_has_the_options_and_nothing_after_them() {
-    for command in [&[][..], &["sweep"], &["new"], &["check"], &["process"]] {
+    for command in [&[][..], &["run"], &["new"], &["check"], &["process"]] {
         let [short, long] = ["-h", "--help"].map(|flag| help(&[command, &[flag]].concat()));
         let rest = long.strip_prefix(&short).unwrap_or_else(|| panic!("{short}"));
         assert!(rest.contains("\nExamples:\n") && !rest.contains("\n      --"), "{rest}");
     }
+}
+
+#[test]
+fn the_short_help_of_sweep_has_only_the_common_options() {
+    let [short, long] = ["-h", "--help"].map(|flag| help(&["sweep", flag]));
+    let (common, hint) = short.rsplit_once("\n\n").unwrap();
+    assert!(common.contains("--runs") && !common.contains("--seeds") && hint.contains("--help"), "{short}");
+    let rest = long.strip_prefix(common).unwrap_or_else(|| panic!("{long}"));
+    assert!(rest.contains("\nServers:\n      --crash-points") && rest.contains("--seeds"), "{rest}");
 }
 
 #[test]

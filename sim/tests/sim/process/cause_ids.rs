@@ -95,7 +95,7 @@ impl Program {
         .unwrap();
         let result = self
             .0
-            .run(format!("{SYSTEM} sweep x.json --seeds 6 --known known.txt {options}").trim_end())
+            .run(format!("{SYSTEM} sweep x.json --seeds 6 --known known.txt --all-rows {options}").trim_end())
             .expect(code, "");
         if options.is_empty() { result.text() } else { result.stdout }
     }

@@ -149,6 +149,11 @@ fn overloads_and_lambdas_are_separate_functions() {
             return;
         };
         directory.run("sweep x.json --seeds 1 --coverage").expect(0, "reached 4 of 7 functions");
+        for (kind, parts) in [("code", [true, false]), ("protocol", [false, true])] {
+            let stdout =
+                directory.run(&format!("sweep x.json --seeds 1 --coverage={kind}")).expect(0, "").stdout;
+            assert_eq!(["code of ", "  received"].map(|part| stdout.contains(part)), parts, "{stdout}");
+        }
     }
 }
 

@@ -79,7 +79,7 @@ fn bundled_scenarios_that_need_another_design_are_counted() {
     let system = declaring(r#""campaigns_at_boot":true"#, "");
     seaworthy.expect(
         &system,
-        "sweep clocks --seeds 1",
+        "sweep clocks --seeds 1 --all-rows",
         0,
         &["skipped 1 bundled scenario: 1 for campaigns_at_boot"],
     );

@@ -114,8 +114,11 @@ fn each_exchange_is_tried_and_the_report_names_the_interrupted_request() {
 #[test]
 fn a_sweep_of_exchanges_gives_only_advice_that_can_help() {
     require!(linux_host);
-    let output =
-        shop(true, 99).0.run("sweep --exchanges --runs 1 --jobs 1").expect(0, "\n\nNot tested:\n").stdout;
+    let output = shop(true, 99)
+        .0
+        .run("sweep --exchanges --runs 1 --jobs 1 --all-rows")
+        .expect(0, "\n\nNot tested:\n")
+        .stdout;
     let text = Vec::from_iter(output.split_whitespace()).join(" ");
     assert!(text.contains("let it finish") && text.contains("sweep without --exchanges"), "{text}");
     assert!(!text.contains("Run `sweep --exchanges`") && !text.contains("never generated"), "{text}");

@@ -124,7 +124,7 @@ fn a_sweep_stops_if_its_first_runs_are_all_undecided_for_one_cause() {
         r#"case $SEAWORTHY_START_SEED in *[02468]) {FORKS};; *) echo '{{"deadline":null,"unsupported":"mmap"}}';; esac"#
     );
     let parts = ["12 UNDECIDED: 12 runs", "simulated: fork, at main.sh:7: ", "simulated: mmap: "];
-    seaworthy.expect(&server(&two_causes), "sweep calm.json --seeds 12 --jobs 1", 3, &parts);
+    seaworthy.expect(&server(&two_causes), "sweep calm.json --seeds 12 --jobs 1 --all-rows", 3, &parts);
 }
 
 #[test]

@@ -87,7 +87,7 @@ fn an_operation_or_a_command_that_never_succeeds_gets_a_warning() {
         operate("compact"),
         operate("trim")
     );
-    let text = output(&file, &fields, "sweep x.json --seeds 3", 0);
+    let text = output(&file, &fields, "sweep x.json --seeds 3 --all-rows", 0);
     has(&text, &["no `cas` was answered", "the operator's command `compact` never succeeded in 3 tries"]);
     assert!(
         !text.contains("`trim`") && !text.contains("`write`") && !text.contains("never generated"),
@@ -133,9 +133,10 @@ fn a_fault_that_never_happened_or_was_never_generated_is_untested() {
             0,
         )
     };
-    has(&sweep("", ""), &["Not tested:", "kill_at (enabled in 1 run)", "corrupt_disk (never generated)"]);
-    has(&sweep("", " --all-rows"), &["leftovers (", "reused_inodes ("]);
-    let ruled_out = sweep("unsupported_faults = ['corrupt_disk']", "");
+    let report = sweep("", " --all-rows");
+    has(&report, &["Not tested:", "kill_at (enabled in 1 run)", "corrupt_disk (never generated)"]);
+    has(&report, &["leftovers (", "reused_inodes ("]);
+    let ruled_out = sweep("unsupported_faults = ['corrupt_disk']", " --all-rows");
     has(&ruled_out, &["the system rules out damaged disks"]);
     assert!(!ruled_out.contains("corrupt_disk ("), "{ruled_out}");
     let unplanned = json(&sweep("", " --format json"))["activity"]["unplanned_faults"].clone();

@@ -31,8 +31,10 @@ fn restarted_server() -> TestDirectory {
 fn a_sweep_that_passes_lists_them_with_errors_first_and_with_their_commands() {
     require!(linux_host);
     let directory = restarted_server();
-    let text =
-        directory.run("sweep x.json --seeds 2 --jobs 1 --html page.html").expect(0, "ok: 2 runs").stdout;
+    let text = directory
+        .run("sweep x.json --seeds 2 --jobs 1 --html page.html --all-rows")
+        .expect(0, "ok: 2 runs")
+        .stdout;
     let listed = text.lines().skip_while(|line| !line.starts_with("logged only under faults")).skip(1);
     let listed = Vec::from_iter(listed.take_while(|line| !line.is_empty()).map(str::trim));
     assert_eq!(
@@ -90,5 +92,7 @@ echo 'ERROR index is stale'; echo 'WARN disk is slow'; echo 'INFO skipped: KeyEr
             "INFO replays key #"
         ]
     );
-    directory.run("sweep x.json --seeds 1").expect(3, "some log lines, including errors, were not compared");
+    directory
+        .run("sweep x.json --seeds 1 --all-rows")
+        .expect(3, "some log lines, including errors, were not compared");
 }

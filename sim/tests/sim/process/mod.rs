@@ -25,6 +25,7 @@ mod late_replies;
 mod limits;
 mod little_tested;
 mod not_tested;
+mod one_screen;
 mod old_age;
 mod log_lines;
 mod logged_mistakes;

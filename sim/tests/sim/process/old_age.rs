@@ -7,7 +7,7 @@ use crate::test_directory::TestDirectory;
 use std::fs;
 
 /// The walks of the first round that may grow old.
-const OLD_WALKS: &str = "sweep walk --seeds 15..23 --jobs 1 --max-failures 1";
+const OLD_WALKS: &str = "sweep walk --seeds 15..23 --jobs 1 --max-failures 1 --all-rows";
 
 /// The server in `old_age.c`, with these variables.
 fn store(variables: &str) -> TestDirectory {
@@ -46,7 +46,7 @@ fn a_sweep_says_how_long_it_waited_if_there_may_be_later_work() {
     require!(linux_host);
     let directory = store("BUG=old_file CLOCK=timer PERIOD=60");
     directory
-        .run("sweep walk --seeds 2")
+        .run("sweep walk --seeds 2 --all-rows")
         .expect(0, "a program set a timer of 1m, but no run waited more than")
         .expect(0, "Sweep with at least 100 runs");
     directory.replace("seaworthy.toml", "old_file", "none");

@@ -39,7 +39,7 @@ fn a_sweep_has_all_kinds_of_random_scenarios() {
         return;
     }
     let Some(seaworthy) = Seaworthy::with_python() else { return };
-    let command = "sweep calm.json --seeds 1 --swarm-seeds 1";
+    let command = "sweep calm.json --seeds 1 --swarm-seeds 1 --all-rows";
     seaworthy.expect(
         &mistakes(),
         command,

@@ -57,7 +57,7 @@ fn an_assertion_that_always_fails_hides_no_other() {
     assert_eq!([&hidden[1]["runs"], &summary["marks"]["behind"]], [&json!(2); 2]);
     directory.shell(hidden[1]["command"].as_str().unwrap()).expect(1, "third");
     let list_known = |lines: &str| {
-        let sweep = "seaworthy sweep x.json --seeds 1";
+        let sweep = "seaworthy sweep x.json --seeds 1 --all-rows";
         directory.shell(&format!(
             r"{sweep} | sed -n 's/^{lines}Cause: *\(.*\)/\1 accepted/p' >known; {sweep} --known known"
         ))

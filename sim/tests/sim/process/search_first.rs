@@ -65,13 +65,17 @@ fn a_failure_is_reported_before_its_controls_and_outlasts_them() {
     write_scenario(&directory, &format!(r#""host_faults": ["leftovers"], "timeline": {timeline}"#));
     // The search and the recording start the node twice each.
     let hook = "echo >>starts; [ $(wc -l <starts) != 5 ] || { cp out early; cp -r seaworthy.out saved; kill -INT $PPID; }";
-    directory.shell(&format!("{} sweep x.json --seeds 1 >out", with_hook(&directory, hook))).expect(1, "");
+    directory
+        .shell(&format!("{} sweep x.json --seeds 1 --all-rows >out", with_hook(&directory, hook)))
+        .expect(1, "");
     directory.shell("grep Replay: early && ls saved/*/trace.* && cat out").expect(0, "1 FAILED");
-    for command in ["sweep x.json --seeds 1", "run x.json"] {
+    for command in ["sweep x.json --seeds 1 --all-rows", "run x.json"] {
         let printed = directory.run(command).expect(1, "Replay:").stdout;
         assert!(printed.find("Replay:") < printed.find("Without the fault `leftovers`"), "{printed}");
     }
-    directory.run("sweep x.json --seeds 1 --format json").expect(1, "Without the fault `leftovers`");
+    for command in ["sweep x.json --seeds 1", "sweep x.json --seeds 1 --format json"] {
+        directory.run(command).expect(1, "Without the fault `leftovers`");
+    }
 }
 
 #[test]
@@ -80,7 +84,7 @@ fn the_summary_has_time_only_for_the_parts_that_a_sweep_has() {
     let parts = |keys: &str, fields: &str| {
         let directory = system(&format!("start = 'sleep 1'\n{keys}"));
         write_scenario(&directory, fields);
-        let printed = directory.run("sweep x.json --seeds 1").expect(0, "CPU time").stdout;
+        let printed = directory.run("sweep x.json --seeds 1 --all-rows").expect(0, "CPU time").stdout;
         let line = printed.lines().find(|line| line.starts_with("CPU time")).unwrap();
         [" starts", "restarts", "probes", "clients", "reruns"].map(|part| line.contains(part))
     };

@@ -142,7 +142,7 @@ fn only_a_supervised_role_may_panic_and_only_during_a_fault() {
         run(&directory, &timeline(2, actions), "")
             .expect(code, if code == 0 { "under its supervisor" } else { "no_panic" });
         if (signal, code) == ("ABRT", 0) {
-            directory.run("sweep x.json --seeds 1").expect(0, "by an exception during a fault");
+            directory.run("sweep x.json --seeds 1 --all-rows").expect(0, "by an exception during a fault");
         }
     }
 }
@@ -223,7 +223,7 @@ fn the_notes_and_the_warnings_of_a_sweep_use_the_names_of_services() {
     let directory = services("", &[("api", "ready = 'false'"), ("db", db)]);
     write_scenario(&directory, &timeline(2, &[(1, r#""kill": [2]"#), (2, r#""restart": 2"#)]));
     directory
-        .run("sweep x.json --seeds 1 --jobs 1 --without liveness.health")
+        .run("sweep x.json --seeds 1 --jobs 1 --without liveness.health --all-rows")
         .expect(4, "--node 2  # db at 2")
         .expect(4, "`ready` command never succeeded on api");
 }

@@ -12,7 +12,7 @@ const STOP: [(u64, &str); 2] = [(3, r#""stop": 1"#), (4, r#""restart": 1"#)];
 const FAILS: &str = "echo fatal: cannot flush; exit 1";
 
 /// A server that runs this shell command when it gets SIGTERM.
-fn server(on_sigterm: &str) -> TestDirectory {
+pub(super) fn server(on_sigterm: &str) -> TestDirectory {
     let start = format!(
         "start = '''trap '{on_sigterm}' TERM; echo always true it runs >/proc/seaworthy; while :; do sleep 1000 & wait || :; done'''"
     );
@@ -88,7 +88,7 @@ fn a_stop_that_another_fault_hinders_is_counted_but_is_no_suspect() {
 fn a_sweep_ranks_a_suspect_below_its_verdict_and_saves_a_run_for_replay_and_shrink() {
     require!(linux_host);
     let directory = server(FAILS);
-    let text = directory.run("sweep x.json --seeds 4").expect(3, "").stdout;
+    let text = directory.run("sweep x.json --seeds 4 --all-rows").expect(3, "").stdout;
     let (_, below) = text.split_once("\nUNDECIDED: 4 runs, ").expect(&text);
     assert!(below.contains("; 1 suspect\n\nSuspects (") && below.contains("(in 4 of 4 runs)"), "{text}");
     assert!(text.lines().next_back().unwrap().starts_with("UNDECIDED: 1 suspect. Fix it, or"), "{text}");
@@ -115,11 +115,11 @@ fn a_suspect_is_undecided_until_it_is_listed_as_known() {
         .expect(3, "exit code 1: fatal: cannot flush");
     directory.run("run x.json --fail-on-suspects").expect(1, &id);
     let strict = "sweep x.json --seeds 1 --fail-on-suspects";
-    directory.run(strict).expect(1, "\nFAILED: 1 suspect");
+    directory.run(&format!("{strict} --all-rows")).expect(1, "\nFAILED: 1 suspect");
     directory.run(&format!("{strict} --without suspect.failed_stop")).expect(0, "");
     fs::write(directory.path("known.txt"), format!("{id} harmless")).unwrap();
     let known = directory.run(&format!("{strict} --known known.txt")).expect(0, "1 run: harmless").text();
-    assert!(!known.contains("did not appear") && !known.contains("Suspects"), "{known}");
+    assert!(!known.contains("did not appear") && !known.contains("SUSPECT"), "{known}");
     directory.run("run x.json --known known.txt").expect(0, "Known:   harmless");
     directory.run("replay x.json --seed 0").expect(3, &id);
     directory.run("replay x.json --seed 0 --known known.txt").expect(0, "");
@@ -158,7 +158,7 @@ fn every_format_and_merged_shards_have_the_suspects_and_what_was_not_tested() {
     let merge = |code, options: &str, part: &str| {
         directory.run(&format!("merge 1.json 2.json {options}")).expect(code, part);
     };
-    merge(3, "--html page.html", "\nNot tested:\n  - ");
+    merge(3, "--html page.html --all-rows", "\nNot tested:\n  - ");
     merge(3, "--format junit", r#"<error type="suspect" message="api failed to stop"#);
     merge(3, "--format junit", r#"<testsuite name="not tested""#);
     merge(1, "--format junit --fail-on-suspects", r#"<failure type="suspect""#);

@@ -53,9 +53,11 @@ impl Suite {
         Self(directory)
     }
 
+    /// For a sweep, looks for the parts in its full report.
     #[track_caller]
     pub(super) fn expect(&self, command: &str, code: i32, parts: &[&str]) {
-        let result = self.0.run(command).expect(code, "");
+        let options = if command.starts_with("sweep ") && !parts.is_empty() { " --all-rows" } else { "" };
+        let result = self.0.run(&format!("{command}{options}")).expect(code, "");
         let text = Vec::from_iter((result.stdout + &result.stderr).split_whitespace()).join(" ");
         assert!(parts.iter().all(|part| text.contains(part)), "{text}");
     }

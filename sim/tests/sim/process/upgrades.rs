@@ -42,7 +42,12 @@ fn the_default_sweep_finds_each_mistake_and_says_that_it_needs_both_versions() {
             format!("With the {it} version alone and the same restarts, this seed and 4 others do not fail.")
         });
         let pair = [&*version("old"), &version(&format!("new {mistake}"))];
-        seaworthy.expect_of_pair(pair, "sweep --test-defaults --jobs 1", 1, &[finding, &alone[0], &alone[1]]);
+        seaworthy.expect_of_pair(
+            pair,
+            "sweep --test-defaults --jobs 1 --all-rows",
+            1,
+            &[finding, &alone[0], &alone[1]],
+        );
     }
 }
 

@@ -81,7 +81,7 @@ fn a_cut_off_leader_takes_writes_and_falls_behind() {
     let reached = ["cut_off_leader", "behind", "follower"].map(|name| waits[name]["succeeded"].as_u64());
     assert_eq!(reached, [3, 3, 0].map(Some), "{waits}");
     directory
-        .run("sweep x.json --seeds 3 --html x.html")
+        .run("sweep x.json --seeds 3 --html x.html --all-rows")
         .expect(4, "1 of the 2 ways to combine a situation with a move: late at follower");
     let page = fs::read_to_string(directory.path("x.html")).unwrap();
     assert!(page.contains("Moves in each situation") && page.contains("&lt;b&gt;"), "{page}");

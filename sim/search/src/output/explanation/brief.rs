@@ -1,7 +1,8 @@
 //! The parts of an explanation that tell its cause, for a report with little room.
 
 use super::property_text::harm_or_rule;
-use super::{Explanation, LEAD, ShownStep};
+use super::{Explanation, LEAD, NODES_OF_SERVICES, ShownStep};
+use crate::base::property::{Property, PropertyRule};
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 
@@ -20,17 +21,32 @@ impl Explanation {
     /// Leaves out the definition of the property, the states at the end, and the steps that are only background.
     pub fn brief(&self, report: &RunReport, recording: &Recording) -> Brief {
         let general = harm_or_rule(report, recording.missing_declaration);
-        let particular = self.notes.iter().filter(|note| Some(*note) != general.as_ref()).cloned();
-        let (mut lead, notes): (Vec<_>, Vec<_>) = particular.partition(|note| note.starts_with(LEAD));
+        let is_particular =
+            |note: &&String| Some(*note) != general.as_ref() && !note.starts_with(NODES_OF_SERVICES);
+        let particular = self.notes.iter().filter(is_particular).cloned();
+        let (mut lead, mut notes): (Vec<_>, Vec<_>) = particular.partition(|note| note.starts_with(LEAD));
+        // A system with another design may break a rule, so its author must learn how to switch the rule off.
+        notes.extend(general.filter(|_| breaks_only_a_rule(report)));
+        // Only this sentence says what a missed expectation has asked for.
+        lead.extend(self.statement.clone().filter(|_| report.violation.is_none()));
         let latest_first = (0..self.steps.len()).rev();
         let (mut chosen, others): (Vec<_>, Vec<_>) = latest_first.partition(|step| self.steps[*step].is_fact);
         chosen.extend(self.causes.iter().filter(|step| !self.steps[**step].is_fact));
-        if lead.is_empty() && self.causes.is_empty() {
+        if self.causes.is_empty() && !self.notes.iter().any(|note| note.starts_with(LEAD)) {
             chosen.extend(others);
         }
-        // Only this sentence says what a missed expectation has asked for.
-        lead.extend(self.statement.clone().filter(|_| report.violation.is_none()));
-        let steps = chosen.into_iter().map(|position| (position, self.steps[position].clone())).collect();
-        Brief { lead, steps, notes }
+        let step = |position: usize| {
+            let mut step = self.steps[position].clone();
+            // The notation of a Raft already says what its message contains.
+            step.message.take_if(|_| !recording.has_system_text);
+            (position, step)
+        };
+        Brief { lead, steps: chosen.into_iter().map(step).collect(), notes }
     }
+}
+
+fn breaks_only_a_rule(report: &RunReport) -> bool {
+    report.violated().is_some_and(|property| {
+        property != Property::SUSPECT && !PropertyRule::is_harm(property, report.evidence().rule)
+    })
 }

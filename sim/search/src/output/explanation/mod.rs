@@ -72,6 +72,9 @@ const OWN_STEP_LINES_MAX: usize = 64;
 /// How the note begins that says what became of the data of a server.
 pub const LEAD: &str = "What happened: ";
 
+/// How the note begins that gives the node of each service.
+pub const NODES_OF_SERVICES: &str = "In scenarios and in JSON, ";
+
 /// The column at which lines are wrapped.
 const WIDTH: usize = 120;
 

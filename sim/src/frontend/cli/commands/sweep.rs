@@ -240,7 +240,8 @@ fn planned_runs(arguments: &SweepArguments, requested: Vec<(Source, Range<u64>)>
     let sources = requested.len() as u64;
     let mut planned = PlannedRuns::new(requested);
     let left_out = arguments.runs.map_or(0, |runs| planned.limit(runs.get()));
-    if let Some(runs) = arguments.runs.filter(|_| 0 < left_out) {
+    // The screen has this among its gaps.
+    if let Some(runs) = arguments.runs.filter(|_| 0 < left_out && !arguments.fits_screen()) {
         note(format_args!(
             "--runs {runs} leaves out {} of {} scenarios and generators",
             grouped(left_out),

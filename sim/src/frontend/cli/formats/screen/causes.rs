@@ -1,7 +1,7 @@
 //! The causes of a sweep: for each a headline, a few steps, its id, and one command that repeats it.
 
 use super::Screen;
-use super::room::{Room, rows_of_all};
+use super::room::{Room, paragraph, rows_of_all};
 use crate::base::property::Property;
 use crate::base::short_text::printable;
 use crate::frontend::cli::formats::human_output::{cause_lines, counted};
@@ -17,10 +17,10 @@ const CAUSES_MAX: usize = 10;
 const HEADLINE_ROWS_MIN: usize = 2;
 
 /// The most rows of each part of a cause.
-const HEADLINE_ROWS: usize = 4;
+const HEADLINE_ROWS: usize = 5;
 const DETAIL_ROWS: usize = 5;
-const LEAD_ROWS: usize = 7;
-const NOTE_ROWS: usize = 4;
+const DETAIL_ROWS_ABOVE_LEAD: usize = 3;
+const NOTE_ROWS: usize = 6;
 const STEP_ROWS: usize = 3;
 const FURTHER_ID_ROWS: usize = 4;
 
@@ -139,18 +139,21 @@ impl<'a> Cause<'a> {
         let faint = |text: &str| format!("{FAINT}{}{FAINT:#}", printable(text, usize::MAX));
         let run = self.run.as_ref().map_or_else(Vec::new, |text| room.line(&faint(text), 1));
         let further_ids = each_line(self.ids.get(1..).unwrap_or_default(), FURTHER_ID_ROWS, room);
-        let details = each_line(&self.headline[1..], DETAIL_ROWS, room);
-        let has_hint = is_alone && !is_quiet() && self.brief.is_some_and(|brief| !brief.steps.is_empty());
+        let brief = self.brief.filter(|_| !is_quiet());
+        let has_lead = brief.is_some_and(|brief| !brief.lead.is_empty());
+        let details =
+            each_line(&self.headline[1..], if has_lead { DETAIL_ROWS_ABOVE_LEAD } else { DETAIL_ROWS }, room);
+        let lead = brief.map_or_else(Vec::new, |brief| sentences(&brief.lead, room));
+        let has_hint = is_alone && brief.is_some_and(|brief| !brief.steps.is_empty());
         let hint = if has_hint { room.take(vec![faint(FULL_REPORT)]) } else { Vec::new() };
-        let story = self.brief.filter(|_| !is_quiet()).map_or_else(Vec::new, |brief| story(brief, room));
-        [gap, headline, details, run, story, hint, id, further_ids, command].concat()
+        let steps = brief.map_or_else(Vec::new, |brief| notes_and_steps(brief, room));
+        [gap, headline, details, run, lead, steps, hint, id, further_ids, command].concat()
     }
 }
 
 fn headline(start: &str, text: &str) -> Vec<String> {
-    let mut lines = text.lines().map(|line| printable(line, usize::MAX));
-    let first = format!("{start} {}", lines.next().unwrap_or_default());
-    [first].into_iter().chain(lines.filter(|line| !line.is_empty()).map(|line| format!("  {line}"))).collect()
+    let first = printable(text.lines().next().unwrap_or_default(), usize::MAX);
+    [vec![format!("{start} {first}")], further_lines(text)].concat()
 }
 
 /// As many lines as fit into `most` rows. The last one is always among them, because it says how a stack or a test ended.
@@ -168,27 +171,43 @@ fn each_line(lines: &[String], most: usize, room: &mut Room) -> Vec<String> {
     })
 }
 
-/// What happened gets its rows first, then the steps that prove it, then the circumstances, and then the steps that led to it.
-fn story(brief: &Brief, room: &mut Room) -> Vec<String> {
+/// The steps that prove the failure get their rows first, then the circumstances, and then the steps that led to it.
+fn notes_and_steps(brief: &Brief, room: &mut Room) -> Vec<String> {
     let steps = &brief.steps[..brief.steps.len().min(STEPS_MAX)];
     let (facts, causes) = steps.split_at(steps.iter().take_while(|(_, step)| step.is_fact).count());
-    let lead = room.part(LEAD_ROWS, 0, |room| sentences(&brief.lead, room));
     let mut shown = fitting_steps(facts, room);
-    let notes = room.part(NOTE_ROWS, 0, |room| sentences(&brief.notes, room));
+    let notes = room.part(NOTE_ROWS, 0, |room| whole_sentences(&brief.notes, room));
     shown.extend(fitting_steps(causes, room));
     shown.sort_by_key(|(position, _)| *position);
-    lead.into_iter().chain(notes).chain(shown.into_iter().flat_map(|(_, lines)| lines)).collect()
+    notes.into_iter().chain(shown.into_iter().flat_map(|(_, lines)| lines)).collect()
 }
 
-/// Only the first text is shortened. The others are shown as long as they fit whole.
+/// The first text is shortened if it has to be. Its further lines are a table of steps.
 fn sentences(texts: &[String], room: &mut Room) -> Vec<String> {
     let Some((first, others)) = texts.split_first() else { return Vec::new() };
-    let mut lines = room.paragraph("  ", 2, first, usize::MAX);
-    let whole = |text: &String| super::room::paragraph("  ", 2, &printable(text, usize::MAX));
-    lines.extend(
-        others.iter().map(|text| room.take(whole(text))).take_while(|lines| !lines.is_empty()).flatten(),
-    );
-    lines
+    let table = further_lines(first);
+    let opening = first.lines().next().unwrap_or_default();
+    let opening = room.part(usize::MAX, table.len().min(room.rows() / 2), |room| {
+        room.paragraph("  ", 2, opening, usize::MAX)
+    });
+    if opening.is_empty() {
+        return opening;
+    }
+    [opening, each_line(&table, usize::MAX, room), whole_sentences(others, room)].concat()
+}
+
+/// The texts that fit whole.
+fn whole_sentences(texts: &[String], room: &mut Room) -> Vec<String> {
+    let lines = |text: &String| {
+        let opening = printable(text.lines().next().unwrap_or_default(), usize::MAX);
+        [paragraph("  ", 2, &opening), further_lines(text)].concat()
+    };
+    texts.iter().flat_map(|text| room.take(lines(text))).collect()
+}
+
+fn further_lines(text: &str) -> Vec<String> {
+    let lines = text.lines().skip(1).map(|line| printable(line, usize::MAX));
+    lines.filter(|line| !line.is_empty()).map(|line| format!("  {line}")).collect()
 }
 
 fn fitting_steps(steps: &[(usize, ShownStep)], room: &mut Room) -> Vec<(usize, Vec<String>)> {

@@ -1,17 +1,21 @@
 //! The few gaps of a sweep that its user should close first.
 
-use super::room::{Room, paragraph, rows_of_all};
+use super::room::{Room, SHORTENING, paragraph, rows_of_all};
 use crate::base::short_text::printable;
 use crate::engine::report::Gap;
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::not_tested_output::{TITLE, without_verdict};
 use crate::frontend::cli::terminal::output::{FAINT, UNSURE, is_quiet};
+use crate::frontend::cli::terminal::screen_size::SCREEN_COLUMNS;
 use crate::search::sweep::{Lists, Summary};
 
 const GAPS_MAX: usize = 3;
 
 /// The rows of a gap with its remedy, unless there is room to spare.
 const GAP_ROWS: usize = 3;
+
+/// With fewer characters, a gap would no longer say what was not tested.
+const WHAT_WIDTH_MIN: usize = 100;
 
 pub(super) fn of_sweep(summary: &Summary, room: &mut Room) -> Vec<String> {
     let [actionable, all] = [summary.actionable_gaps(Lists::Short), summary.not_tested(Lists::Whole)]
@@ -48,8 +52,7 @@ fn items(gaps: &[Gap], room: &mut Room) -> Vec<Vec<String>> {
     for (position, gap) in gaps.iter().enumerate() {
         let of_later = (gaps.len() - position - 1) * GAP_ROWS;
         let most = room.rows().saturating_sub(of_later).max(GAP_ROWS);
-        // Half a gap tells the reader nothing, so only the first one is squeezed into the last rows.
-        let item = room.part(most, 0, |room| item(gap, room, position == 0 || GAP_ROWS <= room.rows()));
+        let item = room.part(most, 0, |room| item(gap, room));
         if item.is_empty() {
             break;
         }
@@ -58,15 +61,15 @@ fn items(gaps: &[Gap], room: &mut Room) -> Vec<Vec<String>> {
     items
 }
 
-/// If the remedy is too long, its first sentence has to do.
-fn item(Gap { what, remedy }: &Gap, room: &mut Room, may_be_clipped: bool) -> Vec<String> {
+/// If the gap is too long, it loses the later sentences of its remedy, and then the end of what it lists.
+fn item(Gap { what, remedy }: &Gap, room: &mut Room) -> Vec<String> {
     let first_sentence = remedy.split_inclusive(". ").next().unwrap_or_default();
-    let [whole, short] =
-        [remedy, first_sentence].map(|remedy| printable(&format!("{what}. {remedy}"), usize::MAX));
-    let mut forms = [&whole, &short].into_iter().map(|text| paragraph("  - ", 4, text));
-    match forms.find(|lines| rows_of_all(lines) <= room.rows()) {
+    let text = |width, remedy| format!("{}. {}", printable(what, width), printable(remedy, usize::MAX));
+    let widths = (WHAT_WIDTH_MIN..=room.rows() * SCREEN_COLUMNS).rev().step_by(SHORTENING);
+    let texts = [text(usize::MAX, remedy)].into_iter().chain(widths.map(|width| text(width, first_sentence)));
+    match texts.map(|text| paragraph("  - ", 4, &text)).find(|lines| rows_of_all(lines) <= room.rows()) {
         Some(lines) => room.force(lines),
-        None if may_be_clipped => room.paragraph("  - ", 4, &short, usize::MAX),
+        None if GAP_ROWS <= room.rows() => room.paragraph("  - ", 4, &text(usize::MAX, remedy), GAP_ROWS),
         None => Vec::new(),
     }
 }

@@ -22,18 +22,28 @@ use crate::search::sweep::{CauseGroup, CountedAs, Lists, Summary, injected_fault
 use room::Room;
 use std::io;
 
-/// The rows of the whole output, and the part of them that is always left to stderr. What a sweep prints there depends on its speed,
-/// and must not change its result.
+/// A number of rows, and how stderr and the result share them.
 struct Size {
     rows: usize,
-    on_stderr: usize,
+    /// These are always left to stderr. What a sweep prints there depends on its speed, and must not change its result.
+    of_stderr: usize,
+    /// These are always left to the result, so that many warnings about a user's files cannot push it out.
+    of_result: usize,
 }
 
-const PASSED: Size = Size { rows: 15, on_stderr: 4 };
-const NOT_PASSED: Size = Size { rows: 30, on_stderr: 7 };
+const PASSED: Size = Size { rows: 15, of_stderr: 4, of_result: 6 };
+const NOT_PASSED: Size = Size { rows: 30, of_stderr: 7, of_result: 14 };
+
+impl Size {
+    fn room(&self, rows_on_stderr: usize) -> Room {
+        Room::new(self.rows.saturating_sub(self.of_stderr.max(rows_on_stderr)).max(self.of_result))
+    }
+}
 
 /// The most rows of the remarks above a cause.
 const REMARKS_ABOVE_CAUSE: usize = 5;
+
+const TRIED_ROWS: usize = 2;
 
 /// Roughly the most characters of the names of the faults.
 const FAULTS_WIDTH: usize = 100;
@@ -56,7 +66,7 @@ impl Screen<'_> {
     fn lines(&self, rows_on_stderr: usize) -> Vec<String> {
         let summary = self.summary;
         let size = if summary.findings().conclusion() == Conclusion::Ok { PASSED } else { NOT_PASSED };
-        let mut room = Room::new(size.rows.saturating_sub(size.on_stderr.max(rows_on_stderr)));
+        let mut room = size.room(rows_on_stderr);
         let verdict = room.force(vec![verdict_line(summary)]);
         let causes = causes::all(self);
         if let Some(first) = causes.first() {
@@ -65,7 +75,7 @@ impl Screen<'_> {
             return [verdict, remarks, causes::lines(&causes, &mut room)].concat();
         }
         let has_gaps = !self.has_noted_gaps && !summary.not_tested(Lists::Short).is_empty();
-        let tried = room.part(2, usize::from(has_gaps), |room| tried(summary, room));
+        let tried = room.part(TRIED_ROWS, usize::from(has_gaps), |room| tried(summary, room));
         let remarks = room.part(usize::MAX, usize::from(has_gaps), |room| remarks::lines(summary, room));
         let gaps = if has_gaps { gaps::of_sweep(summary, &mut room) } else { Vec::new() };
         [tried, remarks, gaps, verdict].concat()
@@ -74,7 +84,11 @@ impl Screen<'_> {
 
 /// Prints the gaps of a sweep that passed on stderr, which is all that the tests of the SDKs show.
 pub(crate) fn note_gaps_for_test(summary: &Summary) {
-    gaps::of_test(summary, &mut Room::new(PASSED.rows - PASSED.on_stderr - 1)).into_iter().for_each(note);
+    PASSED
+        .room(rows_on_stderr())
+        .part(usize::MAX, TRIED_ROWS + 1, |room| gaps::of_test(summary, room))
+        .into_iter()
+        .for_each(note);
 }
 
 /// Such as `Tried 2m 5s of virtual time with 700 answers and 31 faults: crash, pause, kill`.
@@ -98,5 +112,5 @@ fn tried(summary: &Summary, room: &mut Room) -> Vec<String> {
         count => format!("{} and ", counted(count, "answer")),
     };
     let time = short_duration(tally.virtual_time);
-    room.paragraph("", 2, &format!("Tried {time} of virtual time with {answers}{faults}"), 2)
+    room.paragraph("", 2, &format!("Tried {time} of virtual time with {answers}{faults}"), TRIED_ROWS)
 }

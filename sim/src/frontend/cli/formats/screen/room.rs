@@ -5,7 +5,7 @@ use crate::frontend::cli::terminal::screen_size::{SCREEN_COLUMNS, clipped, rows_
 use crate::output::wrapping::wrapped;
 
 /// By how many columns a text is shortened when it turns out not to fit.
-const SHORTENING: usize = 10;
+pub(super) const SHORTENING: usize = 10;
 
 pub(super) struct Room {
     rows: usize,

@@ -1,1 +1,28 @@
+use super::room::{Room, rows_of_all};
+use crate::frontend::cli::terminal::output::BAD;
+use crate::frontend::cli::terminal::screen_size::{clipped, rows_of};
 
+#[test]
+fn rows_count_columns_and_not_styles() {
+    let lines = [String::new(), format!("{BAD}{}{BAD:#}", "x".repeat(100)), "x".repeat(101), "字".repeat(51)];
+    assert_eq!(lines.map(|line| rows_of(&line)), [1, 1, 2, 2]);
+}
+
+#[test]
+fn a_long_line_loses_its_middle() {
+    assert_eq!(clipped("the first part, and the last part", 23), "the first pa … ast part");
+    assert_eq!(clipped("it fits", 7), "it fits");
+}
+
+#[test]
+fn any_text_is_made_to_fit_and_takes_its_rows() {
+    for piece in ["word ", "x", "字", "\u{1b}[1m", "##[a]", "\n", "\u{301}"] {
+        let text = format!("start {} end", piece.repeat(900));
+        for rows in 1..=4 {
+            let mut room = Room::new(2 * rows);
+            let parts = [room.line(&text, rows), room.paragraph("  - ", 4, &text, rows)];
+            assert!(parts.iter().all(|lines| (1..=rows).contains(&rows_of_all(lines))), "{piece}: {parts:?}");
+            assert_eq!(room.rows(), 2 * rows - rows_of_all(&parts.concat()));
+        }
+    }
+}
