@@ -29,7 +29,7 @@ fn a_sweep_ends_with_its_cause_and_a_command_that_repeats_it() {
         let sweep = format!("seaworthy sweep message-orders --inject {bug} --max-failures 1 --out {out}");
         let result = directory.shell(&format!("{sweep} --html page.html 2>&1")).expect(1, "\n1 FAILED: ");
         let command = result.expect(1, "\nVIOLATION ").expect(1, "\n* ").command_after_one_cause();
-        directory.shell(&command).expect(1, "same fingerprint").expect(1, "\nShrink: ").expect(1, "\nKeep: ");
+        directory.shell(&command).expect(1, "same fingerprint").expect(1, "At the end:");
     }
     directory.run("sweep failing.json").expect(1, "same cause in 10 runs").command_after_one_cause();
 }

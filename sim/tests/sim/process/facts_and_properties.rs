@@ -31,7 +31,12 @@ fn two_leaders_of_a_term_are_undecided_until_the_process_declares_that_it_has_on
     let all_lead = "output.update(leads=True, shown_term=3)";
     let warning = ["n1 and n2 were both leaders of term 3", "`one_leader_per_term`"];
     seaworthy.expect(&detector("", all_lead), "run a.json", 3, &warning);
-    seaworthy.expect(&detector("", all_lead), "sweep a.json --seeds 2", 3, &["two leaders in 2 of 2 runs"]);
+    seaworthy.expect(
+        &detector("", all_lead),
+        "sweep a.json --seeds 2 --all-rows",
+        3,
+        &["two leaders in 2 of 2 runs"],
+    );
     let declared = r#""one_leader_per_term":true"#;
     let violation = ["VIOLATION election_safety", "[election_safety.one_leader]"];
     seaworthy.expect(&detector(declared, all_lead), "run a.json", 1, &violation);

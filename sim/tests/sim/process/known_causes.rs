@@ -87,5 +87,5 @@ fn a_smallest_run_that_differs_from_its_repetition_is_not_deterministic() {
     let summary = sweep(&seaworthy, &system, "--seeds 8 --shard 1/1", 5);
     assert_eq!([&summary["violations"], &summary["not_deterministic"]], [7, 1]);
     std::fs::write(seaworthy.0.path().join("shard.json"), summary.to_string()).unwrap();
-    seaworthy.expect(&system, "merge shard.json", 5, &["not_deterministic"]);
+    seaworthy.expect(&system, "merge shard.json", 5, &["NOT DETERMINISTIC"]);
 }

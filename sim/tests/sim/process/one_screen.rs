@@ -7,7 +7,7 @@ use super::{Seaworthy, broken};
 use crate::program::{CommandResult, seaworthy};
 
 #[test]
-fn an_error_of_a_protocol_keeps_both_of_its_ends() {
+fn a_long_stack_of_a_protocol_loses_its_middle() {
     let Some(Seaworthy(folder)) = Seaworthy::with_python() else { return };
     let raft = broken(
         "output['error'] = chr(10).join(['begin ' + 'x ' * 300 + 'end'] + ['    at frame%d' % n for n in range(60)]) \
@@ -15,7 +15,7 @@ fn an_error_of_a_protocol_keeps_both_of_its_ends() {
     );
     let sweep = ["--system", &raft, "sweep", "elections/split-vote", "--max-failures", "1"];
     let result = CommandResult::of(seaworthy(&folder).args(sweep));
-    let result = result.expect(1, ": begin x x").expect(1, "x x end").expect(1, "at frame0");
+    let result = result.expect(1, ": begin x x").expect(1, "at frame0").expect(1, "\n  …\n");
     assert!(result.command_after_one_cause().contains(" replay seaworthy.out/"));
 }
 

@@ -26,14 +26,15 @@ const FURTHER_ID_ROWS: usize = 4;
 
 const STEPS_MAX: usize = 8;
 
-const FULL_REPORT: &str = "The replay shows the full report, and the commands that shrink and keep this run.";
+const FULL_REPORT: &str =
+    "`replay` shows the full report, `shrink` makes this run small, and `keep` makes it a test.";
 
-pub(super) struct Cause<'a> {
+pub(super) struct Cause {
     /// The first line, and then details such as a stack.
     headline: Vec<String>,
     /// Which run this is, and how many are like it.
     run: Option<String>,
-    brief: Option<&'a Brief>,
+    brief: Option<Brief>,
     /// The line with its id, and then those with further ids and remarks on them.
     ids: Vec<String>,
     /// `None` for a suspect from a shard that does not name its run.
@@ -45,7 +46,7 @@ pub(super) fn has_failures(summary: &Summary) -> bool {
 }
 
 /// The failures, or else the suspects.
-pub(super) fn all<'a>(screen: &Screen<'a>) -> Vec<Cause<'a>> {
+pub(super) fn all(screen: &Screen<'_>) -> Vec<Cause> {
     let summary = screen.summary;
     if !has_failures(summary) {
         return suspects_output::texts(summary).map(|text| Cause::of_suspect(&text, summary)).collect();
@@ -67,7 +68,7 @@ pub(super) fn all<'a>(screen: &Screen<'a>) -> Vec<Cause<'a>> {
 }
 
 /// The causes share the room. If there are many, each still gets its headline, its id and its command.
-pub(super) fn lines(causes: &[Cause<'_>], room: &mut Room) -> Vec<String> {
+pub(super) fn lines(causes: &[Cause], room: &mut Room) -> Vec<String> {
     let shown = &causes[..causes.len().min(CAUSES_MAX)];
     let mut lines = Vec::new();
     if shown.len() < causes.len() {
@@ -81,8 +82,8 @@ pub(super) fn lines(causes: &[Cause<'_>], room: &mut Room) -> Vec<String> {
     lines
 }
 
-impl<'a> Cause<'a> {
-    fn of_failure(group: &CauseGroup, brief: Option<&'a Brief>, summary: &Summary) -> Self {
+impl Cause {
+    fn of_failure(group: &CauseGroup, brief: Option<&Brief>, summary: &Summary) -> Self {
         let failure = &summary.failures[group.failures[0]];
         let (word, text) = match &failure.cause {
             FailureCause::Violation(found) if found.property == Property::SUSPECT => {
@@ -102,21 +103,26 @@ impl<'a> Cause<'a> {
         Self {
             headline: headline(&format!("{BAD}{word}{BAD:#}"), &text),
             run: Some(format!("seed {} · scenario {}{others}", failure.seed, failure.scenario)),
-            brief,
+            brief: brief.cloned(),
             ids: cause_lines(group),
             command: Some(format!("{label:8} {}", failure.replay_command())),
         }
     }
 
-    fn of_suspect(text: &SuspectText<'_>, summary: &'a Summary) -> Self {
+    fn of_suspect(text: &SuspectText<'_>, summary: &Summary) -> Self {
         let command = text.commands().into_iter().next();
+        let mut brief = summary.brief_of(text.suspect).cloned();
+        // The run goes on after a suspect, but what it does then is no cause.
+        brief
+            .iter_mut()
+            .for_each(|it| it.steps.retain(|(_, step)| step.is_fact || step.number <= text.suspect.step));
         Self {
             headline: headline(&format!("{UNSURE}SUSPECT{UNSURE:#}"), &text.suspect.headline),
             run: Some(format!(
                 "{} · probably a bug; if it is harmless, list its id in --known",
                 text.frequency()
             )),
-            brief: summary.brief_of(text.suspect),
+            brief,
             ids: vec![format!("Suspect: {}", text.suspect.id)],
             command: command.map(|(label, command)| format!("{label:8} {command}")),
         }
@@ -139,7 +145,7 @@ impl<'a> Cause<'a> {
         let faint = |text: &str| format!("{FAINT}{}{FAINT:#}", printable(text, usize::MAX));
         let run = self.run.as_ref().map_or_else(Vec::new, |text| room.line(&faint(text), 1));
         let further_ids = each_line(self.ids.get(1..).unwrap_or_default(), FURTHER_ID_ROWS, room);
-        let brief = self.brief.filter(|_| !is_quiet());
+        let brief = self.brief.as_ref().filter(|_| !is_quiet());
         let has_lead = brief.is_some_and(|brief| !brief.lead.is_empty());
         let details =
             each_line(&self.headline[1..], if has_lead { DETAIL_ROWS_ABOVE_LEAD } else { DETAIL_ROWS }, room);
