@@ -332,7 +332,7 @@ mod tests {
                 </testcase>
               </testsuite>
               <testsuite name="not tested" tests="0" failures="0" errors="0" skipped="0">
-                <system-out>untested faults: clock_jump (enabled in 3,999 runs), wipe (enabled in 3,999 runs). Make more runs, or write a scenario with these faults.</system-out>
+                <system-out>untested faults: clock_jump (enabled in 3,999 runs), wipe (enabled in 3,999 runs). More runs are unlikely to help, so write a scenario with these faults.</system-out>
               </testsuite>
             </testsuites>
         "#);

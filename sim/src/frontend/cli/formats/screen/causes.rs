@@ -39,6 +39,7 @@ pub(super) struct Cause {
     ids: Vec<String>,
     /// `None` for a suspect from a shard that does not name its run.
     command: Option<String>,
+    is_saved: bool,
 }
 
 pub(super) fn has_failures(summary: &Summary) -> bool {
@@ -63,6 +64,7 @@ pub(super) fn all(screen: &Screen<'_>) -> Vec<Cause> {
         brief: None,
         ids: vec![format!("Cause:   {id}")],
         command: Some(format!("Run:     {}", hidden.command)),
+        is_saved: false,
     });
     failures.chain(hidden).collect()
 }
@@ -106,16 +108,15 @@ impl Cause {
             brief: brief.cloned(),
             ids: cause_lines(group),
             command: Some(format!("{label:8} {}", failure.replay_command())),
+            is_saved: failure.artifact.is_some(),
         }
     }
 
     fn of_suspect(text: &SuspectText<'_>, summary: &Summary) -> Self {
         let command = text.commands().into_iter().next();
         let mut brief = summary.brief_of(text.suspect).cloned();
-        // The run goes on after a suspect, but what it does then is no cause.
-        brief
-            .iter_mut()
-            .for_each(|it| it.steps.retain(|(_, step)| step.is_fact || step.number <= text.suspect.step));
+        // The run goes on after a suspect, so its last steps say nothing about it.
+        brief.iter_mut().for_each(|brief| brief.steps.retain(|(_, step)| step.is_fact));
         Self {
             headline: headline(&format!("{UNSURE}SUSPECT{UNSURE:#}"), &text.suspect.headline),
             run: Some(format!(
@@ -125,6 +126,7 @@ impl Cause {
             brief,
             ids: vec![format!("Suspect: {}", text.suspect.id)],
             command: command.map(|(label, command)| format!("{label:8} {command}")),
+            is_saved: text.suspect.artifact.is_some(),
         }
     }
 
@@ -150,7 +152,7 @@ impl Cause {
         let details =
             each_line(&self.headline[1..], if has_lead { DETAIL_ROWS_ABOVE_LEAD } else { DETAIL_ROWS }, room);
         let lead = brief.map_or_else(Vec::new, |brief| sentences(&brief.lead, room));
-        let has_hint = is_alone && brief.is_some_and(|brief| !brief.steps.is_empty());
+        let has_hint = is_alone && self.is_saved && !is_quiet();
         let hint = if has_hint { room.take(vec![faint(FULL_REPORT)]) } else { Vec::new() };
         let steps = brief.map_or_else(Vec::new, |brief| notes_and_steps(brief, room));
         [gap, headline, details, run, lead, steps, hint, id, further_ids, command].concat()
