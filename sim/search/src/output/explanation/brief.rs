@@ -1,0 +1,52 @@
+//! The parts of an explanation that tell its cause, for a report with little room.
+
+use super::property_text::harm_or_rule;
+use super::{Explanation, LEAD, NODES_OF_SERVICES, ShownStep};
+use crate::base::property::{Property, PropertyRule};
+use crate::engine::report::RunReport;
+use crate::engine::trace::Recording;
+
+/// Each list begins with its most important item, so that a report can leave out the end.
+#[derive(Clone, Debug, Default)]
+pub struct Brief {
+    /// What happened, in sentences.
+    pub lead: Vec<String>,
+    /// Each step with its position among the steps of the explanation, which is the order of the run.
+    pub steps: Vec<(usize, ShownStep)>,
+    /// Sentences about the circumstances.
+    pub notes: Vec<String>,
+}
+
+impl Explanation {
+    /// Leaves out the definition of the property, the states at the end, and the steps that are only background.
+    pub fn brief(&self, report: &RunReport, recording: &Recording) -> Brief {
+        let general = harm_or_rule(report, recording.missing_declaration);
+        let is_particular =
+            |note: &&String| Some(*note) != general.as_ref() && !note.starts_with(NODES_OF_SERVICES);
+        let particular = self.notes.iter().filter(is_particular).cloned();
+        let (mut lead, mut notes): (Vec<_>, Vec<_>) = particular.partition(|note| note.starts_with(LEAD));
+        // A system with another design may break a rule, so its author must learn how to switch the rule off.
+        notes.extend(general.filter(|_| breaks_only_a_rule(report)));
+        // Only this sentence says what a missed expectation has asked for.
+        lead.extend(self.statement.clone().filter(|_| report.violation.is_none()));
+        let latest_first = (0..self.steps.len()).rev();
+        let (mut chosen, others): (Vec<_>, Vec<_>) = latest_first.partition(|step| self.steps[*step].is_fact);
+        chosen.extend(self.causes.iter().filter(|step| !self.steps[**step].is_fact));
+        if self.causes.is_empty() && !self.notes.iter().any(|note| note.starts_with(LEAD)) {
+            chosen.extend(others);
+        }
+        let step = |position: usize| {
+            let mut step = self.steps[position].clone();
+            // The notation of a Raft already says what its message contains.
+            step.message.take_if(|_| !recording.has_system_text);
+            (position, step)
+        };
+        Brief { lead, steps: chosen.into_iter().map(step).collect(), notes }
+    }
+}
+
+fn breaks_only_a_rule(report: &RunReport) -> bool {
+    report.violated().is_some_and(|property| {
+        property != Property::SUSPECT && !PropertyRule::is_harm(property, report.evidence().rule)
+    })
+}

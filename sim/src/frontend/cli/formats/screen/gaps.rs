@@ -1,0 +1,75 @@
+//! The few gaps of a sweep that its user should close first.
+
+use super::room::{Room, SHORTENING, paragraph, rows_of_all};
+use crate::base::short_text::printable;
+use crate::engine::report::Gap;
+use crate::frontend::cli::formats::human_output::counted;
+use crate::frontend::cli::formats::not_tested_output::{TITLE, without_verdict};
+use crate::frontend::cli::terminal::output::{FAINT, UNSURE, is_quiet};
+use crate::frontend::cli::terminal::screen_size::SCREEN_COLUMNS;
+use crate::search::sweep::{Lists, Summary};
+
+const GAPS_MAX: usize = 3;
+
+/// The rows of a gap with its remedy, unless there is room to spare.
+const GAP_ROWS: usize = 3;
+
+/// With fewer characters, a gap would no longer say what was not tested.
+const WHAT_WIDTH_MIN: usize = 100;
+
+pub(super) fn of_sweep(summary: &Summary, room: &mut Room) -> Vec<String> {
+    let [actionable, all] = [summary.actionable_gaps(Lists::Short), summary.not_tested(Lists::Whole)]
+        .map(|gaps| without_verdict(gaps, &summary.findings()));
+    if all.is_empty() || is_quiet() && actionable.is_empty() {
+        return Vec::new();
+    }
+    lines(&actionable, all.len(), room)
+}
+
+/// Empty for a test without a gap to act on, so that it passes in silence.
+pub(super) fn of_test(summary: &Summary, room: &mut Room) -> Vec<String> {
+    let gaps = summary.gaps_of_test();
+    if gaps.is_empty() { Vec::new() } else { lines(&gaps, summary.not_tested(Lists::Whole).len(), room) }
+}
+
+/// The first `gaps` below a title that counts the rest of `total`.
+fn lines(gaps: &[Gap], total: usize, room: &mut Room) -> Vec<String> {
+    let gaps = &gaps[..gaps.len().min(if is_quiet() { 1 } else { GAPS_MAX })];
+    let items = room.part(usize::MAX, 1, |room| items(gaps, room));
+    let hidden = total.saturating_sub(items.len()) as u64;
+    let rest = match (items.len(), hidden) {
+        (_, 0) => String::new(),
+        (0, _) if gaps.is_empty() => format!(" {} (see --all-rows)", counted(hidden, "minor gap")),
+        (0, _) => format!(" {} (see --all-rows)", counted(hidden, "gap")),
+        _ => format!(" (and {hidden} more, see --all-rows)"),
+    };
+    let title = room.force(vec![format!("{UNSURE}{TITLE}:{UNSURE:#}{FAINT}{rest}{FAINT:#}")]);
+    [title, items.concat()].concat()
+}
+
+fn items(gaps: &[Gap], room: &mut Room) -> Vec<Vec<String>> {
+    let mut items = Vec::new();
+    for (position, gap) in gaps.iter().enumerate() {
+        let of_later = (gaps.len() - position - 1) * GAP_ROWS;
+        let most = room.rows().saturating_sub(of_later).max(GAP_ROWS);
+        let item = room.part(most, 0, |room| item(gap, room));
+        if item.is_empty() {
+            break;
+        }
+        items.push(item);
+    }
+    items
+}
+
+/// If the gap is too long, it loses the later sentences of its remedy, and then the end of what it lists.
+fn item(Gap { what, remedy }: &Gap, room: &mut Room) -> Vec<String> {
+    let first_sentence = remedy.split_inclusive(". ").next().unwrap_or_default();
+    let text = |width, remedy| format!("{}. {}", printable(what, width), printable(remedy, usize::MAX));
+    let widths = (WHAT_WIDTH_MIN..=room.rows() * SCREEN_COLUMNS).rev().step_by(SHORTENING);
+    let texts = [text(usize::MAX, remedy)].into_iter().chain(widths.map(|width| text(width, first_sentence)));
+    match texts.map(|text| paragraph("  - ", 4, &text)).find(|lines| rows_of_all(lines) <= room.rows()) {
+        Some(lines) => room.force(lines),
+        None if GAP_ROWS <= room.rows() => room.paragraph("  - ", 4, &text(usize::MAX, remedy), GAP_ROWS),
+        None => Vec::new(),
+    }
+}
