@@ -409,3 +409,12 @@ fn a_lost_message_does_no_harm_if_the_worker_finds_the_job_by_itself() {
         assert_eq!(!application.verdict().is_empty(), is_reported);
     }
 }
+
+#[test]
+fn a_request_that_has_only_noted_a_visit_is_not_half_done() {
+    let mut application = Application::default();
+    application.handle("POST /orders", &["HSET session:1 at 1", ORDER[0], "INCR metrics:orders"], 200);
+    application.handle("POST /orders", &["HSET session:1 at 2", "!HSET order:2 a 1"], 500);
+    application.handle("POST /orders", &["HSET session:1 at 3", ORDER[0], "!INCR metrics:orders"], 200);
+    assert!(application.verdict().is_empty());
+}

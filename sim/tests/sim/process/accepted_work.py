@@ -34,6 +34,8 @@ def call(host, request):
 def two_commits(order):
     writes = f"INSERT INTO orders VALUES ({order}); INSERT INTO items VALUES ({order});"
     sql(f"BEGIN; {writes} COMMIT;" if FIXED else writes)
+    with open("/data/shop.log", "a") as log:
+        log.write(f"stored {order}\n")
 
 
 def unsynced(order):

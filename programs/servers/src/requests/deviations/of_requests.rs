@@ -127,15 +127,12 @@ impl<'a> Comparison<'a> {
         let in_doubt = tally_of(in_doubt);
         let mut doubled = traces_of(position);
         doubled.retain(|name, count| in_doubt.contains_key(name) && 1 < *count);
-        for example in self.examples_of(kind) {
-            if doubled.is_empty() {
-                break;
-            }
-            let usual = traces_of(*example);
-            doubled.retain(|name, count| usual.get(name).is_none_or(|usual| usual < count));
-        }
-        let is_compared = !self.examples_of(kind).is_empty();
-        (is_compared && !doubled.is_empty()).then_some((Effect::Doubled, doubled))
+        // A write that only a repetition causes is how the callee recognizes one.
+        doubled.retain(|name, count| {
+            let usual = self.examples_of(kind).iter().filter_map(|example| traces_of(*example).get(name).copied());
+            usual.max().is_some_and(|usual| usual < *count)
+        });
+        (!doubled.is_empty()).then_some((Effect::Doubled, doubled))
     }
 
     fn is_message(&self, write: &Write) -> bool {

@@ -11,7 +11,10 @@ use std::collections::{BTreeMap, BTreeSet};
 const KINDS_FOR_BOOKKEEPING: usize = 3;
 
 /// A key, a table or a file with one of these words in its name only measures the application.
-const METRIC_WORDS: &str = "metric metrics stats statistics";
+const METRIC_WORDS: &str = "metric metrics stats statistics heartbeat heartbeats";
+
+/// A write with one of these words in its label only records that a client was there.
+const VISIT_WORDS: &str = "session sessions last rate ratelimit";
 
 /// The most services through which a call is followed.
 const CALL_DEPTH_MAX: u32 = 8;
@@ -36,6 +39,8 @@ pub(super) struct Comparison<'a> {
     bookkeeping: BTreeSet<(&'a str, WriteName<'a>)>,
     /// The files and keys that reading requests fill, such as caches and access logs.
     filled_by_reads: BTreeSet<Object<'a>>,
+    /// The patterns of the files that are logs.
+    logs: BTreeSet<&'a str>,
 }
 
 impl<'a> Comparison<'a> {
@@ -48,6 +53,7 @@ impl<'a> Comparison<'a> {
             successes: BTreeMap::new(),
             bookkeeping: BTreeSet::new(),
             filled_by_reads: filled_by_reads(all),
+            logs: logs(all),
         };
         comparison.sort_writes();
         for (position, request) in all.requests.iter().enumerate() {
@@ -98,12 +104,11 @@ impl<'a> Comparison<'a> {
     /// Logs, metrics and caches hold no data of the application, and a key that soon expires needs no removal.
     pub(super) fn matters(&self, write: &Write) -> bool {
         let object = &write.change.object;
-        let mut words = object.split(|it: char| !it.is_alphabetic());
-        if write.outcome == Outcome::Superseded || words.any(|word| is_among(word, METRIC_WORDS)) {
+        if write.outcome == Outcome::Superseded || has_word(object, METRIC_WORDS) {
             return false;
         }
         if write.is_to_own_disk() {
-            return !self.all.files.logs.contains(object)
+            return !self.logs.contains(&**object)
                 && !self.filled_by_reads.contains(&(&*write.callee, &**object));
         }
         let lifetime = || self.all.lifetimes.get(&(write.callee.clone(), object.clone())).copied();
@@ -111,11 +116,13 @@ impl<'a> Comparison<'a> {
             || lifetime().is_none_or(|it| REPAIR_TIME < it)
     }
 
-    /// Whether a write does no harm without the rest of its request: it adds a file that nothing refers to, or empties a cache.
+    /// Whether a write does no harm without the rest of its request: it notes a visit, adds a file that nothing refers to, or
+    /// empties a cache.
     pub(super) fn is_harmless_alone(&self, write: &Write) -> bool {
         let (store, object) = (&write.callee, &write.change.object);
         match write.change.nature {
             Nature::NewFile => true,
+            Nature::Repeatable | Nature::Rewrite | Nature::Cumulative => has_word(&write.change.label, VISIT_WORDS),
             Nature::Call => write.handled_by.is_some_and(|position| {
                 let mut natures = self.writes_of(position).map(|(_, it)| it.change.nature).peekable();
                 natures.peek().is_some() && natures.all(|nature| nature == Nature::NewFile)
@@ -240,6 +247,18 @@ impl<'a> Comparison<'a> {
     }
 }
 
+/// A file that is named like a log holds data if its service syncs it, or stores nothing anywhere else.
+fn logs(all: &Requests) -> BTreeSet<&str> {
+    let candidates = &all.files.logs;
+    let of_tests = all.writes.get(all.end_of_setup()..).unwrap_or_default();
+    let is_elsewhere = |it: &&Write| it.is_kept() && it.change.nature != Nature::Take && !candidates.contains_key(&it.change.object);
+    let storing = BTreeSet::from_iter(of_tests.iter().filter(is_elsewhere).map(|write| &write.caller));
+    let is_log = |write: &&Write| {
+        candidates.get(&write.change.object).is_some_and(|log| !log.is_synced && (log.is_certain || storing.contains(&write.caller)))
+    };
+    all.writes.iter().filter(is_log).map(|write| write.change.object.as_str()).collect()
+}
+
 /// A worker's write can coincide with one read, so it takes two.
 fn filled_by_reads(all: &Requests) -> BTreeSet<Object<'_>> {
     let mut readers = BTreeMap::<Object<'_>, BTreeSet<usize>>::new();
@@ -251,6 +270,10 @@ fn filled_by_reads(all: &Requests) -> BTreeSet<Object<'_>> {
         }
     }
     readers.into_iter().filter(|(_, requests)| 1 < requests.len()).map(|(object, _)| object).collect()
+}
+
+fn has_word(name: &str, words: &str) -> bool {
+    name.split(|it: char| !it.is_alphabetic()).any(|word| is_among(word, words))
 }
 
 pub(super) fn kind_of(request: &Request) -> Option<Kind<'_>> {

@@ -30,8 +30,16 @@ pub(super) struct FileUse {
     latest_writes: BTreeMap<FileId, Vec<usize>>,
     /// The open transactions, by their database file.
     transactions: BTreeMap<FileId, Transaction>,
-    /// The objects of the writes to files that have turned out to be logs.
-    pub(super) logs: BTreeSet<String>,
+    /// The patterns of the files that are named like logs, and what has been seen of each.
+    pub(super) logs: BTreeMap<String, LogFile>,
+}
+
+/// A journal is often named like a log, so the name alone doesn't say whether a file holds data.
+#[derive(Clone, Copy, Debug, Default)]
+pub(super) struct LogFile {
+    /// Whether it is in a folder of logs, or has a line with a date or a level.
+    pub(super) is_certain: bool,
+    pub(super) is_synced: bool,
 }
 
 /// A call that a node is about to carry out.
@@ -98,7 +106,8 @@ impl Requests {
         if let Some(owner) = owner {
             self.requests[owner.request].active_at = call.now;
         }
-        if let Call::Sync { id, .. } = call.call {
+        if let Call::Sync { id, file } = call.call {
+            self.files.on_sync(&call.files.path(*file));
             self.files.syncs.insert((host, *id), owner);
             return false;
         }

@@ -1,7 +1,7 @@
 //! Follows the changes of ordinary files. All that one piece of work writes to a file counts as one write, because a program
 //! with a file format of its own may well be able to recover from a part.
 
-use super::FileCall;
+use super::{FileCall, FileUse};
 use crate::machine::files::FileChange;
 use crate::requests::protocols::{Change, Nature, Outcome};
 use crate::requests::{Owner, Requests};
@@ -17,6 +17,8 @@ const COMPARED_BYTES_MAX: u64 = 1 << 20;
 
 /// A file with one of these words in its path is a cache, a lock or the output of a program.
 const SCRATCH_WORDS: &str = "cache caches pycache pyc pid lock stdout stderr";
+
+const LOG_WORDS: &str = "log logs out err";
 
 /// How much of a write is read to see whether it is a line of a log.
 const LINE_BYTES: usize = 200;
@@ -73,8 +75,8 @@ impl Requests {
         let continued =
             latest.filter(|(_, write)| change.as_ref().is_some_and(|it| it.label == write.change.label));
         let continued = continued.map(|(number, _)| number);
-        if let Some(change) = change.as_ref().filter(|it| is_appended && is_log_line(&it.object, data)) {
-            self.files.logs.insert(change.object.clone());
+        if let Some(change) = change.as_ref().filter(|_| is_appended) {
+            self.files.on_append(&change.object, data);
         }
         let Some(number) = continued else { return self.note_change(call, owner, file, change, Vec::new()) };
         let write = &mut self.writes[number];
@@ -168,14 +170,21 @@ fn words_of(path: &str) -> impl Iterator<Item = &str> {
     path.split(|it: char| !it.is_alphanumeric())
 }
 
-/// A journal is often named like a log, so the name alone is not enough.
-fn is_log_line(path: &str, data: &[u8]) -> bool {
-    let is_among_logs = path.split('/').any(|name| is_among(name, "log logs"));
-    let text = String::from_utf8_lossy(&data[..data.len().min(LINE_BYTES)]);
-    let begins_with_date =
-        matches!(text.trim_start_matches('[').as_bytes(), [b'1' | b'2', _, _, _, b'-' | b'/', ..]);
-    let is_named_like_log = words_of(path).any(|word| is_among(word, "log out err"));
-    is_among_logs || is_named_like_log && (begins_with_date || LogLine::read(&text).level.is_some())
+impl FileUse {
+    pub(super) fn on_sync(&mut self, path: &str) {
+        self.logs.get_mut(&path_pattern(path)).into_iter().for_each(|log| log.is_synced = true);
+    }
+
+    fn on_append(&mut self, pattern: &str, data: &[u8]) {
+        if !words_of(pattern).any(|word| is_among(word, LOG_WORDS)) {
+            return;
+        }
+        let is_among_logs = pattern.split('/').any(|name| is_among(name, "log logs"));
+        let text = String::from_utf8_lossy(&data[..data.len().min(LINE_BYTES)]);
+        let has_date = matches!(text.trim_start_matches('[').as_bytes(), [b'1' | b'2', _, _, _, b'-' | b'/', ..]);
+        let log = self.logs.entry(pattern.to_owned()).or_default();
+        log.is_certain = log.is_certain || is_among_logs || has_date || LogLine::read(&text).level.is_some();
+    }
 }
 
 /// `/data/orders/*.json` for `/data/orders/17.json`.
