@@ -162,7 +162,7 @@ fn a_number_of_runs_is_spread_and_a_larger_one_only_adds_runs() {
         runs(&format!("{all} --seeds 5..7 --runs {}", u64::MAX)),
         runs(&format!("{all} --seeds 5..7"))
     );
-    directory.run(&format!("sweep {all} --runs 1")).expect(0, "leaves out 2 of 3 scenarios");
+    directory.run(&format!("sweep {all} --runs 1")).expect(0, "--runs left out 2 of the scenarios");
     directory.run("sweep calm.json --runs 500 --for 0s").expect(0, "499 runs not started");
     directory.run("sweep --runs 0").expect(2, "--runs");
 }

@@ -140,7 +140,7 @@ fn the_report_of_a_broken_rule_suggests_commands_that_work() {
     assert!(directory.path("harm.html").is_file());
     directory.shell(&command(&found.stdout, "Replay:")).expect(0, "can affect the users");
     let kept = directory.shell(&command(&found.stdout, "Keep:")).expect(0, "already shrunk");
-    directory.shell(&command(&kept.stdout, "Run:")).expect(1, "can affect the users");
+    directory.shell(&(command(&kept.stdout, "Run:") + " --all-rows")).expect(1, "can affect the users");
     directory.run("shrink --candidates 5").expect(0, "\nHarm:    seaworthy harm ");
 }
 

@@ -45,14 +45,12 @@ fn a_sweep_counts_marks_and_lists_those_never_reached() {
     let directory = TestDirectory::with_fields(
         r#""duration": "2s", "timeline": { "at": "1s", "do": { "isolate": "leader" } }"#,
     );
-    let short = directory
-        .run("sweep a.json --seeds 3")
-        .expect(0, "  - marks never reached: compaction_held_back, ")
-        .stdout;
-    assert!(short.contains(" more (see --all-rows)") && !short.contains("quorum_lost"), "{short}");
+    let short = directory.run("sweep a.json --seeds 3").expect(0, " more, see --all-rows)").stdout;
+    assert!(!short.contains("marks"), "{short}");
     directory
         .run("sweep a.json --seeds 3 --all-rows")
         .expect(0, "marks: quorum_lost (3)\n")
+        .expect(0, "  - marks never reached: compaction_held_back, ")
         .expect(0, " write_overload\n");
     let marks = |arguments: &str| json(&directory.run(arguments).stdout)["marks"].clone();
     let whole = marks("sweep a.json --seeds 3 --format json");

@@ -56,7 +56,8 @@ impl Suite {
     /// For a sweep, looks for the parts in its full report.
     #[track_caller]
     pub(super) fn expect(&self, command: &str, code: i32, parts: &[&str]) {
-        let options = if command.starts_with("sweep ") && !parts.is_empty() { " --all-rows" } else { "" };
+        let is_short = command.starts_with("sweep ") && !command.contains("--all-rows");
+        let options = if is_short && !parts.is_empty() { " --all-rows" } else { "" };
         let result = self.0.run(&format!("{command}{options}")).expect(code, "");
         let text = Vec::from_iter((result.stdout + &result.stderr).split_whitespace()).join(" ");
         assert!(parts.iter().all(|part| text.contains(part)), "{text}");

@@ -94,7 +94,9 @@ fn changed_results(directory: &TestDirectory, causes: &[causes::Cause], step: us
     let texts = fs::read_to_string(directory.path("texts.txt")).unwrap_or_default();
     let texts = texts.lines().chain(std::iter::repeat(""));
     let changes = commands.iter().zip(texts).step_by(step).filter_map(|((code, arguments), text)| {
-        let result = directory.run(arguments);
+        // A gap that the user cannot close is only in the full report.
+        let shows_gap = arguments.starts_with("merge ") && !text.is_empty() && *code == 0;
+        let result = directory.run(&format!("{arguments}{}", if shows_gap { " --all-rows" } else { "" }));
         assert!(!result.stdout.is_empty(), "{arguments}\n{}", result.stderr);
         let change = match result.code == *code {
             true if result.text().contains(text) => {

@@ -129,7 +129,8 @@ impl<'a> Comparison<'a> {
         doubled.retain(|name, count| in_doubt.contains_key(name) && 1 < *count);
         // A write that only a repetition causes is how the callee recognizes one.
         doubled.retain(|name, count| {
-            let usual = self.examples_of(kind).iter().filter_map(|example| traces_of(*example).get(name).copied());
+            let usual =
+                self.examples_of(kind).iter().filter_map(|example| traces_of(*example).get(name).copied());
             usual.max().is_some_and(|usual| usual < *count)
         });
         (!doubled.is_empty()).then_some((Effect::Doubled, doubled))

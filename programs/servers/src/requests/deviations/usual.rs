@@ -122,7 +122,9 @@ impl<'a> Comparison<'a> {
         let (store, object) = (&write.callee, &write.change.object);
         match write.change.nature {
             Nature::NewFile => true,
-            Nature::Repeatable | Nature::Rewrite | Nature::Cumulative => has_word(&write.change.label, VISIT_WORDS),
+            Nature::Repeatable | Nature::Rewrite | Nature::Cumulative => {
+                has_word(&write.change.label, VISIT_WORDS)
+            }
             Nature::Call => write.handled_by.is_some_and(|position| {
                 let mut natures = self.writes_of(position).map(|(_, it)| it.change.nature).peekable();
                 natures.peek().is_some() && natures.all(|nature| nature == Nature::NewFile)
@@ -251,10 +253,14 @@ impl<'a> Comparison<'a> {
 fn logs(all: &Requests) -> BTreeSet<&str> {
     let candidates = &all.files.logs;
     let of_tests = all.writes.get(all.end_of_setup()..).unwrap_or_default();
-    let is_elsewhere = |it: &&Write| it.is_kept() && it.change.nature != Nature::Take && !candidates.contains_key(&it.change.object);
+    let is_elsewhere = |it: &&Write| {
+        it.is_kept() && it.change.nature != Nature::Take && !candidates.contains_key(&it.change.object)
+    };
     let storing = BTreeSet::from_iter(of_tests.iter().filter(is_elsewhere).map(|write| &write.caller));
     let is_log = |write: &&Write| {
-        candidates.get(&write.change.object).is_some_and(|log| !log.is_synced && (log.is_certain || storing.contains(&write.caller)))
+        candidates
+            .get(&write.change.object)
+            .is_some_and(|log| !log.is_synced && (log.is_certain || storing.contains(&write.caller)))
     };
     all.writes.iter().filter(is_log).map(|write| write.change.object.as_str()).collect()
 }

@@ -181,7 +181,8 @@ impl FileUse {
         }
         let is_among_logs = pattern.split('/').any(|name| is_among(name, "log logs"));
         let text = String::from_utf8_lossy(&data[..data.len().min(LINE_BYTES)]);
-        let has_date = matches!(text.trim_start_matches('[').as_bytes(), [b'1' | b'2', _, _, _, b'-' | b'/', ..]);
+        let has_date =
+            matches!(text.trim_start_matches('[').as_bytes(), [b'1' | b'2', _, _, _, b'-' | b'/', ..]);
         let log = self.logs.entry(pattern.to_owned()).or_default();
         log.is_certain = log.is_certain || is_among_logs || has_date || LogLine::read(&text).level.is_some();
     }

@@ -6,13 +6,13 @@ use crate::base::time::Time;
 use crate::engine::trace::{Recording, RecordingLimit, TraceLine};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
 use crate::frontend::cli::formats::failure::{
-    announce_controls, announce_failure, complete, save, save_first,
+    announce_controls, announce_failure, complete, print, save, save_first,
 };
 use crate::frontend::cli::formats::kept_tests::note_single_run;
 use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
-use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
+use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped, print_warnings};
 use crate::output::artifact::long_runs::{WHOLE_HISTORY, WHOLE_TRACE, for_each_line, is_long};
 use crate::scenarios::Scenario;
@@ -187,8 +187,13 @@ fn report_with_controls(
     output: &mut Output,
 ) -> Result<(), Error> {
     output.flush()?;
-    complete(run, &arguments.outcome.out);
-    arguments.outcome.format.reporter().single_run(output, run, how)?;
+    let added = complete(run, &arguments.outcome.out);
+    let reporter = arguments.outcome.format.reporter();
+    // A trace takes the place of the explanation, but cannot show what the controls have found.
+    if how.is_traced && reporter.explains_causes() && !is_quiet() {
+        print(output, added)?;
+    }
+    reporter.single_run(output, run, how)?;
     Ok(output.flush()?)
 }
 
