@@ -3,12 +3,14 @@
 //! A suspect's run has passed, so there is no failure to save. Instead we repeat the run with the suspect's id in the scenario's
 //! `fail_on_suspects`. That run fails at the suspect, so `replay`, `shrink` and `keep` treat it like any other saved failure.
 
+use super::controls::compare_with_controls;
 use super::known_runs::listed_id;
 use super::{Source, Summary, catch_panic};
 use crate::base::property::Property;
 use crate::base::safe_text::{path_argument, portable_path};
 use crate::base::short_text::grouped;
 use crate::engine::report::{RunReport, Suspect};
+use crate::engine::trace::Recording;
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::artifact::{self, SUSPECTS};
 use crate::output::explanation::{Brief, Explanation};
@@ -132,7 +134,10 @@ impl SuspectSources {
             }
             let (argument, seed) =
                 suspect.argument.as_ref().zip(suspect.seed).expect("a sweep names each example");
-            let mut saved = self.save_one(simulator, suspect, (argument, seed), &out);
+            // Control runs are slow, and only the suspect that ends a sweep's output has room for their result.
+            let is_told = summary.failures.is_empty() && summary.briefs_of_suspects.is_empty();
+            let wants_controls = || is_told && !must_stop();
+            let mut saved = self.save_one(simulator, suspect, (argument, seed), &out, &wants_controls);
             if let (Err(_), Some(version)) = (&saved, summary.earlier_version_of(argument, seed)) {
                 saved =
                     find_saved(simulator, suspect, &out).map(|folder| (folder, Brief::default())).ok_or_else(
@@ -156,20 +161,28 @@ impl SuspectSources {
         suspect: &Suspect,
         (argument, seed): (&str, u64),
         out: &Path,
+        wants_controls: &dyn Fn() -> bool,
     ) -> Result<(String, Brief), String> {
         let source = self.0.get(argument).ok_or("its scenario no longer exists")?;
         let _noted = journal::begin_named(source.argument(), seed);
         let mut scenario = source.scenario(seed).into_owned();
         scenario.fail_on_suspects.push(suspect.id.clone());
         let save = || {
-            let (report, recording) =
+            let (report, mut recording) =
                 simulator.execute(RunRequest::new(&scenario, seed).recorded_within(WHOLE_HISTORY));
             if report.violated() != Some(Property::SUSPECT) {
                 return Err("repeating the run did not show it again".to_owned());
             }
             let folder =
                 artifact::write(out, &scenario, &report, &recording).map_err(|error| error.to_string())?;
-            Ok((portable_path(folder), Explanation::new(&report, &recording).brief(&report, &recording)))
+            let brief_of =
+                |recording: &Recording| Explanation::new(&report, recording).brief(&report, recording);
+            let brief = brief_of(&recording);
+            if wants_controls() {
+                compare_with_controls(simulator, &scenario, &report, &mut recording);
+            }
+            // A control run that was cut short proves nothing.
+            Ok((portable_path(folder), if wants_controls() { brief_of(&recording) } else { brief }))
         };
         catch_panic(save).map_err(|panic| panic.to_string())?
     }

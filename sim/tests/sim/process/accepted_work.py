@@ -1,4 +1,4 @@
-"""A shop with one kind of request, whose way of doing the work is chosen by `WORK`. With `FIXED`, each way is correct."""
+"""A shop with one kind of request, which does its work in the way that `WORK` names. With `FIXED`, it is correct."""
 
 import contextlib
 import os

@@ -1,6 +1,7 @@
 //! Recognizes the commits to SQLite by the operations on its rollback journal or its write-ahead log.
 
 use super::FileCall;
+use super::ordinary::path_pattern;
 use super::sqlite::{self, Tables, Wal};
 use crate::machine::files::FileChange;
 use crate::requests::protocols::Change;
@@ -81,7 +82,7 @@ impl Requests {
     ) {
         let transaction = self.files.transactions.remove(&call.id_of(database)).expect("a commit ends one");
         let name = call.files.place(database).map_or("", |(_, name)| name);
-        let callee = format!("{name} of {}", call.disk());
+        let callee = format!("{} of {}", path_pattern(name), call.disk());
         let end_of_journal = match call.call {
             Call::Remove { directory, name } => call.files.file_named(*directory, name),
             _ => None,

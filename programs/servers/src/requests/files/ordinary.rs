@@ -189,14 +189,33 @@ impl FileUse {
 }
 
 /// `/data/orders/*.json` for `/data/orders/17.json`.
-fn path_pattern(path: &str) -> String {
+pub(super) fn path_pattern(path: &str) -> String {
     let pattern = |name: &str| {
         let has_digit = |text: &str| text.contains(|it: char| it.is_ascii_digit());
-        match name.rsplit_once('.') {
-            _ if !has_digit(name) => name.to_owned(),
-            Some((_, extension)) if !has_digit(extension) => format!("*.{extension}"),
-            _ => "*".to_owned(),
+        let is_extension =
+            |text: &str| !text.is_empty() && !has_digit(&text[..text.floor_char_boundary(text.len() - 1)]);
+        match name.rsplit_once('.').filter(|(_, it)| is_extension(it) && !it.starts_with(char::is_numeric)) {
+            Some((stem, extension)) if has_digit(stem) => format!("*.{extension}"),
+            None if has_digit(name) => "*".to_owned(),
+            _ => name.to_owned(),
         }
     };
     Vec::from_iter(path.split('/').map(pattern)).join("/")
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_name_with_a_digit_is_an_id_but_an_extension_is_not() {
+        for (path, pattern) in [
+            ("/data/orders/17.json", "/data/orders/*.json"),
+            ("/data/db.sqlite3", "/data/db.sqlite3"),
+            ("/data/7f/a3.mp4", "/data/*/*.mp4"),
+            ("/data/wal.1", "/data/*"),
+            ("/data/.tmp-1234", "/data/*"),
+            ("/data/état.", "/data/état."),
+        ] {
+            assert_eq!(super::path_pattern(path), pattern);
+        }
+    }
 }
