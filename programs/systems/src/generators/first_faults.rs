@@ -62,8 +62,8 @@ pub(crate) fn write(script: &mut Script<'_>) {
             ready,
             if turn.is_multiple_of(2) { FileFault::Kill } else { FileFault::Crash },
         );
-        // Neighbours often break the same thing, so each run has faults from all over the list.
-        let mut starts = starts_for(ready, all.into_iter().skip(number).step_by(write_runs).collect());
+        let share = all.len().div_ceil(write_runs);
+        let mut starts = starts_for(ready, all.into_iter().skip(number * share).take(share).collect());
         let repeatable =
             ready.drivers.iter().enumerate().filter(|(_, (it, _))| it.kind != TestKind::SingletonDriver);
         let last = repeatable.cycle().nth((run.seed % ready.drivers.len() as u64) as usize);

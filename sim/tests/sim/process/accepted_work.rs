@@ -127,7 +127,7 @@ fn the_first_start_is_killed_between_its_migrations() {
     }
     require!(linux_host);
     let runs = "sweep first-faults --seeds 2 --jobs 1";
-    shop("migration", "", "").expect(runs, 1, &["table orders already exists"]);
+    shop("migration", "", "").0.run(runs).expect(1, "table orders already exists");
     shop("migration", ", FIXED = '1'", "").expect(runs, 0, &[]);
     shop("migration", "", "unsupported_faults = ['interrupt_start']").expect(runs, 0, &[]);
 }

@@ -33,7 +33,12 @@ impl Requests {
                 self.note_change(call, owner, *file, change, Vec::new());
                 false
             }
-            Call::Write { file, offset, data } => self.follow_write(call, owner, (*file, *offset, data)),
+            Call::Write { file, offset, data } => {
+                let is_noted = self.follow_write(call, owner, (*file, *offset, data));
+                // A fault just after a line of a log would test nothing new.
+                is_noted
+                    && self.files.logs.get(&path_pattern(&files.path(*file))).is_none_or(|log| log.is_synced)
+            }
             Call::Resize { file, size: 0 } if 0 < files.size(*file) => {
                 let change = change_of("truncate", &files.path(*file), Nature::Repeatable, None);
                 self.note_change(call, owner, *file, change, Vec::new());

@@ -137,7 +137,7 @@ impl ExchangeCounts {
         let names = Vec::from_iter(spared.iter().map(|(name, _)| (*name).clone()));
         let at_least = if self.kinds.len() == NAMES_MAX { "at least " } else { "" };
         let writes = match spared.iter().filter(|(_, kind)| kind.writes).count() {
-            0 => "none of them a recognized write".to_owned(),
+            0 => "none of which commits a recognized write".to_owned(),
             count => format!("including {}", counted(count as u64, "write", "writes")),
         };
         (!names.is_empty()).then(|| Gap {

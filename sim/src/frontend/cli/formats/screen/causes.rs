@@ -19,10 +19,12 @@ const HEADLINE_ROWS_MIN: usize = 2;
 /// The most rows of each part of a cause.
 const HEADLINE_ROWS: usize = 5;
 const DETAIL_ROWS: usize = 5;
-const DETAIL_ROWS_ABOVE_LEAD: usize = 3;
 const NOTE_ROWS: usize = 6;
 const STEP_ROWS: usize = 3;
 const FURTHER_ID_ROWS: usize = 4;
+
+/// The rows that the details keep, however long the account of what happened is.
+const DETAIL_ROWS_BESIDE_LEAD: usize = 3;
 
 const STEPS_MAX: usize = 8;
 
@@ -148,10 +150,11 @@ impl Cause {
         let run = self.run.as_ref().map_or_else(Vec::new, |text| room.line(&faint(text), 1));
         let further_ids = each_line(self.ids.get(1..).unwrap_or_default(), FURTHER_ID_ROWS, room);
         let brief = self.brief.as_ref().filter(|_| !is_quiet());
-        let has_lead = brief.is_some_and(|brief| !brief.lead.is_empty());
-        let details =
-            each_line(&self.headline[1..], if has_lead { DETAIL_ROWS_ABOVE_LEAD } else { DETAIL_ROWS }, room);
-        let lead = brief.map_or_else(Vec::new, |brief| sentences(&brief.lead, room));
+        let details = &self.headline[1..];
+        let lead = room.part(usize::MAX, rows_of_all(details).min(DETAIL_ROWS_BESIDE_LEAD), |room| {
+            brief.map_or_else(Vec::new, |brief| sentences(&brief.lead, room))
+        });
+        let details = each_line(details, DETAIL_ROWS, room);
         let has_hint = is_alone && self.is_saved && !is_quiet();
         let hint = if has_hint { room.take(vec![faint(FULL_REPORT)]) } else { Vec::new() };
         let steps = brief.map_or_else(Vec::new, |brief| notes_and_steps(brief, room));
