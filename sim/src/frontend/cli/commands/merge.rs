@@ -145,7 +145,7 @@ fn repeated(simulator: &Simulator, failure: &Failure, sweep: String) -> Option<S
     let saved = failure.artifact.as_ref().and_then(|folder| artifact::read(folder, system).ok());
     let folder = failure.artifact.as_deref().filter(|_| saved.is_some());
     // Standard input had the scenario only on the machine of the shard.
-    let argument = Some(&*failure.argument).filter(|_| !failure.is_of_standard_input());
+    let argument = (!failure.is_of_standard_input()).then_some(&*failure.argument);
     let scenario = match saved {
         Some(saved) => saved.scenario,
         None => Source::find(argument?, system).ok()?.scenario(seed).into_owned(),
