@@ -132,7 +132,8 @@ impl Object for Counter {
                 None => sentence!("No later read returned the full sum"),
             };
             let since = record.call(read);
-            let (miss, suspect) = (self.miss_text(record, read, since), self.suspect(record, read, since));
+            let miss = self.miss_text(record, read, since);
+            let suspect = self.suspect(record, read, since);
             sentence!("{}. {}, so an addition is lost{}", miss, later, suspect)
         });
         None
@@ -228,8 +229,8 @@ impl Counter {
             self.is_wrong = true;
             record.report(Rule::CounterLost, || {
                 let since = record.settled_before(read);
-                let (miss, suspect) =
-                    (self.miss_text(record, read, since), self.suspect(record, read, since));
+                let miss = self.miss_text(record, read, since);
+                let suspect = self.suspect(record, read, since);
                 sentence!("{}. The system had time to settle, so an addition is lost{}", miss, suspect)
             });
         }

@@ -135,7 +135,8 @@ fn table_after<'a>(page: &'a str, text: &str) -> Vec<Vec<&'a str>> {
 /// The README quotes the first row of the bugs found, which sums up the yardstick's searches.
 #[test]
 fn the_readme_and_the_measurements_sum_up_the_searches_for_unseen_bugs() {
-    let (measurements, yardstick) = (read("docs/measurements.md"), read("examples/yardstick/README.md"));
+    let measurements = read("docs/measurements.md");
+    let yardstick = read("examples/yardstick/README.md");
     let seeds = table_after(&yardstick, "### Unseen bugs of a server");
     let sum =
         |column: usize| seeds.iter().map(|row| row[column].parse::<u32>().expect("a count")).sum::<u32>();

@@ -21,7 +21,8 @@ impl<R: Replica> ServerJudge<'_, R> {
     ) -> Violation {
         let name = run.name_of(deviation.host);
         let work = printable(&deviation.work, NAME_MAX);
-        let (writes, time) = (writes_text(&deviation.writes), deviation.began_at - Time::ZERO);
+        let writes = writes_text(&deviation.writes);
+        let time = deviation.began_at - Time::ZERO;
         let arrival = format!("The request arrived at {time}");
         let (template, account, details) = match &deviation.effect {
             Effect::HalfDone { failure, made, possible } => {

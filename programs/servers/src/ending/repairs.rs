@@ -31,7 +31,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if is_control || !self.judges_work() || !self.has_had_fault() {
             return false;
         }
-        let (now, steps) = (self.world.now, self.world.observers.steps);
+        let now = self.world.now;
+        let steps = self.world.observers.steps;
         let servers = self.servers();
         let wait = servers.last_checks.repairs.get_or_insert(RepairWait {
             began_at: now,

@@ -76,7 +76,8 @@ impl Requests {
 
 /// The beginning of the name of a connection's latest exchange, such as ``api → db `INSERT INTO items` ``.
 fn call_of(Link { caller, callee, turn, .. }: &Link) -> Option<String> {
-    let (caller, callee) = (caller.service.as_ref()?, callee.service.as_ref()?);
+    let caller = caller.service.as_ref()?;
+    let callee = callee.service.as_ref()?;
     Some(match turn.label.as_deref()? {
         "" => format!("{caller} → {callee}"),
         label => format!("{caller} → {callee} `{}`", printable(label, NAME_MAX)),

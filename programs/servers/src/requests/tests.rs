@@ -397,7 +397,8 @@ fn a_request_whose_body_follows_its_headers_is_one_write() {
 
 #[test]
 fn a_lost_message_does_no_harm_if_the_worker_finds_the_job_by_itself() {
-    let (request, result) = (["HSET order:1 a 1", ENQUEUE], "SADD shipped 1");
+    let request = ["HSET order:1 a 1", ENQUEUE];
+    let result = "SADD shipped 1";
     for (later, is_reported) in [(&[result][..], false), (&[], true)] {
         let mut application = Application::default();
         for _ in 0..2 {

@@ -100,7 +100,9 @@ impl ControlRuns<'_> {
         if !(1..=1 << BISECTIONS_MAX).contains(&faults.len()) {
             return None;
         }
-        let (mut passing, mut failing, mut how) = (0, faults.len(), Outcome::Fails);
+        let mut passing = 0;
+        let mut failing = faults.len();
+        let mut how = Outcome::Fails;
         while passing + 1 < failing {
             let count = passing.midpoint(failing);
             match self.outcome(&self.with_only(&faults[..count])) {
@@ -134,7 +136,8 @@ impl ControlRuns<'_> {
     }
 
     fn passes_without_stalls_from(&self, time: Time, failing: &Scenario) -> bool {
-        let (mut calmer, end) = (failing.clone(), time.since_start());
+        let mut calmer = failing.clone();
+        let end = time.since_start();
         for rule in &mut calmer.fault_points {
             rule.before = Some(rule.before.map_or(end, |before| before.min(end)));
         }

@@ -62,7 +62,8 @@ fn claim_interruption(event: &TimelineEvent, unclaimed: &mut Vec<&Exchange>) -> 
 /// When a fault struck that waits for a call of its node. `None` for any other fault.
 fn delayed_strike(event: &TimelineEvent, trace: &[TraceLine]) -> Option<Time> {
     use FaultKind::*;
-    let (kind, awaits_call) = (event.action.fault_kind()?, event.action.facts().awaits_call);
+    let kind = event.action.fault_kind()?;
+    let awaits_call = event.action.facts().awaits_call;
     let is_strike = |line: &TraceLine| match (kind, line.event()) {
         (CrashAt | CrashMidStep | TearWrite, Some(TraceEvent::Ended(Ending::PowerLoss)))
         | (KillAt, Some(TraceEvent::Ended(Ending::Killed)))

@@ -55,7 +55,8 @@ impl<'a> Exchanges<'a> {
 
     /// The work of a service that a fault has met, or the call whose reply was due on a link.
     fn met_by_chance(&self, line: &TraceLine) -> Option<Work<'a>> {
-        let (at, node) = (line.at, line.node?);
+        let at = line.at;
+        let node = line.node?;
         if let Some(Record::Cut { from, to, .. }) = line.record {
             let due = self.all.iter().rfind(|it| (it.callee, it.caller) == (from, to) && is_open(it, at));
             return due.map(|call| self.work_of(call));

@@ -126,7 +126,8 @@ impl Narrative<'_> {
     }
 
     fn add_interruption(&mut self, call: &Exchange, at: Time, fault: ExchangeFault) {
-        let (caller, callee) = (self.exchanges.name(call.caller), self.exchanges.name(call.callee));
+        let caller = self.exchanges.name(call.caller);
+        let callee = self.exchanges.name(call.callee);
         let text = match fault {
             ExchangeFault::LoseReply => {
                 format!("the connection breaks, and the reply never reaches {caller}")
@@ -141,7 +142,8 @@ impl Narrative<'_> {
     }
 
     fn add_fault(&mut self, at: Time, tells_losses: bool) {
-        let (trace, names) = (self.trace, &self.recording.services);
+        let trace = self.trace;
+        let names = &self.recording.services;
         // A partition has a line for each link, and a change of speed has none, so their actions say more.
         let is_cut = |line: &usize| matches!(trace[*line].record, Some(Record::Cut { .. }));
         let lines = Vec::from_iter(strikes(trace, at).filter(|line| !is_cut(line)));

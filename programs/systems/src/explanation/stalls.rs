@@ -22,8 +22,10 @@ pub(super) fn cut_short_at(trace: &[TraceLine], at: Time) -> Option<(usize, usiz
 pub(super) fn cut_short(trace: &[TraceLine], needs: &Needs) -> Option<String> {
     let Needs::Faults(faults) = needs else { return None };
     let (stall, end) = cut_short_at(trace, faults.last)?;
-    let (stall, end) = (&trace[stall], &trace[end]);
-    let (node, place) = (end.node?, &begun(stall).filter(|_| faults.earlier.contains(&stall.at))?.place);
+    let stall = &trace[stall];
+    let end = &trace[end];
+    let node = end.node?;
+    let place = &begun(stall).filter(|_| faults.earlier.contains(&stall.at))?.place;
     Some(format!(
         "When the process of {node} ended at {} ({}), one of its threads had been stalled since {} at \
          {place}, while the others kept running.",

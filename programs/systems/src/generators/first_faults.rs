@@ -158,7 +158,8 @@ fn faults_of_first_start(start: &ServerRun<'_>, ready: &ReadySuite) -> Vec<Vec<A
 fn interrupt_first_start(run: &mut ServerRun<'_>, start: &ServerRun<'_>, faults: Vec<AimedFault>) {
     let ready = start.survey.start.suite.as_ref().expect("the faults come from its survey");
     run.scenario = start_until(start, ready.end);
-    (run.scenario.shared_start, run.scenario.liveness.check) = (None, true);
+    run.scenario.shared_start = None;
+    run.scenario.liveness.check = true;
     run.scenario.timeline.clear();
     run.scenario.faults_during_setup = true;
     let length = whole_micros(ready.first_start.length) + run.election_timeouts(1);

@@ -26,7 +26,8 @@ fn of_pytest(lines: &[&str]) -> Option<String> {
 
 fn of_jest(lines: &[&str]) -> Option<String> {
     lines.windows(2).rev().find_map(|pair| {
-        let (expected, received) = (pair[0].trim(), pair[1].trim());
+        let expected = pair[0].trim();
+        let received = pair[1].trim();
         (expected.starts_with("Expected") && received.starts_with("Received"))
             .then(|| format!("{expected}, {received}"))
     })

@@ -75,7 +75,8 @@ fn merged_shards_look_like_the_whole_sweep() {
     let passing = "sweep swarm --seeds 4";
     assert_eq!(merged(passing).expect(0, "Tried ").stdout, directory.run(passing).stdout);
     let failing = "sweep failing.json --seeds 4";
-    let (whole, merged) = (directory.run(failing).stdout, merged(failing));
+    let whole = directory.run(failing).stdout;
+    let merged = merged(failing);
     assert!(merged.stdout.lines().all(|line| whole.lines().any(|own| own == line)), "{}", merged.stdout);
     merged.expect(1, "\nEXPECTATION missed: ").command_after_one_cause();
 }

@@ -38,7 +38,8 @@ impl Section {
 pub(super) fn tables(sections: &[Section]) -> String {
     let mut text = String::new();
     for section in sections {
-        let (mut rows, mut columns) = (Vec::new(), ["key", "meaning"]);
+        let mut rows = Vec::new();
+        let mut columns = ["key", "meaning"];
         for path in section.types {
             let (file, name) = path.split_once("::").expect("a type follows the file");
             let place = Place { file, section, sections };

@@ -126,7 +126,8 @@ impl Content {
     }
 
     pub(super) fn read(&self, offset: u64, length: u64) -> Vec<u8> {
-        let (first, end) = (offset / SECTOR, offset.saturating_add(length).min(self.size).max(offset));
+        let first = offset / SECTOR;
+        let end = offset.saturating_add(length).min(self.size).max(offset);
         let mut bytes = Vec::new();
         for number in first..end.div_ceil(SECTOR) {
             bytes.extend_from_slice(self.sectors.get(&number).map_or(&[0; SECTOR as usize], |it| &it[..]));

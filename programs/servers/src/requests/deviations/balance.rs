@@ -111,7 +111,8 @@ pub(super) fn ratio(causes: &Series<'_>, effects: &Series<'_>, rounds: &[Range<u
 
 /// An effect that nothing is owed for pays no later cause, so a job that is done twice cannot hide a later one that is lost.
 pub(super) fn balance(causes: &[Entry], effects: &[Entry], ratio: Ratio) -> Balance {
-    let (mut balance, mut owed) = (Balance::default(), 0);
+    let mut balance = Balance::default();
+    let mut owed = 0;
     let mut causes = causes.iter().peekable();
     for effect in effects.iter().map(Some).chain([None]) {
         while let Some(cause) = causes.next_if(|cause| effect.is_none_or(|it| cause.number < it.number)) {

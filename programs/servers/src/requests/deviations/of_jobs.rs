@@ -39,7 +39,9 @@ struct Account<'a> {
 impl<'a> Comparison<'a> {
     /// Also counts the services whose background work has no known cause.
     pub(super) fn of_jobs(&self, counts: &mut ExchangeCounts) -> Vec<Deviation> {
-        let (series, rounds, deferred) = (self.series(), self.calm_rounds(), self.deferred());
+        let series = self.series();
+        let rounds = self.calm_rounds();
+        let deferred = self.deferred();
         let causes =
             Vec::from_iter(series.iter().filter(|(name, _)| !deferred.contains(name)).map(|(_, it)| it));
         let mut accounts = Vec::new();
@@ -60,7 +62,8 @@ impl<'a> Comparison<'a> {
 
     /// Whether workers have done all the work that follows writes like `cause`, as when they also poll for jobs whose message is lost.
     pub(super) fn has_no_open_jobs(&self, cause: &'a Write) -> bool {
-        let (series, rounds) = (self.series(), self.calm_rounds());
+        let series = self.series();
+        let rounds = self.calm_rounds();
         let results = self.deferred().into_iter().map(|name| &series[&name]);
         let results = results.filter(|it| it.first().change.nature != Nature::Take);
         let mut accounts = results.filter_map(|it| self.account(it, &[&series[&series_of(cause)]], &rounds));

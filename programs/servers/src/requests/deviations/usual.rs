@@ -119,7 +119,8 @@ impl<'a> Comparison<'a> {
     /// Whether a write does no harm without the rest of its request: it notes a visit, adds a file that nothing refers to, or
     /// empties a cache.
     pub(super) fn is_harmless_alone(&self, write: &Write) -> bool {
-        let (store, object) = (&write.callee, &write.change.object);
+        let store = &write.callee;
+        let object = &write.change.object;
         match write.change.nature {
             Nature::NewFile => true,
             Nature::Repeatable | Nature::Rewrite | Nature::Cumulative => {
@@ -202,7 +203,8 @@ impl<'a> Comparison<'a> {
 
     /// The writes that would show in the data if this one were made twice: itself, or those that its callee has made for it.
     pub(super) fn traces_of(&self, write: &'a Write) -> Vec<&'a Write> {
-        let (mut traces, mut level) = (Vec::new(), vec![write]);
+        let mut traces = Vec::new();
+        let mut level = vec![write];
         for _ in 0..CALL_DEPTH_MAX {
             // A request that fails may leave a temporary file behind.
             let is_abandoned = |it: &Write| {

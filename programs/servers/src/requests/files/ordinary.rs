@@ -99,7 +99,8 @@ impl Requests {
         file: u64,
         to: (u64, &str),
     ) -> bool {
-        let (files, path) = (call.files, call.files.path_in(to.0, to.1));
+        let files = call.files;
+        let path = call.files.path_in(to.0, to.1);
         let stored_by = self.withdraw_own_writes(call, owner, file);
         let content = |file| files.read(file, 0, COMPARED_BYTES_MAX);
         let change = match files.file_named(to.0, to.1) {

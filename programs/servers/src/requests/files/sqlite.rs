@@ -73,7 +73,8 @@ pub(super) fn changes(before: Option<&Tables>, after: Option<&Tables>) -> Vec<Ch
             size: None,
         }];
     };
-    let (mut changes, empty) = (Vec::new(), BTreeMap::new());
+    let mut changes = Vec::new();
+    let empty = BTreeMap::new();
     for (table, rows) in after {
         let old = before.get(table).unwrap_or(&empty);
         let added = rows.keys().filter(|id| !old.contains_key(id)).count();
@@ -108,9 +109,10 @@ impl<'a> Wal<'a> {
     ) -> Option<[Self; 2]> {
         let page_size = number(&files.read(file, 8, 4), 0, 4).filter(|size| *size <= 1 << 16)?;
         let empty = || Self { file, pages: BTreeMap::new(), pending: (offset, data), page_size };
-        let (mut before, mut after) = (empty(), empty());
-        let (frames, frame_size) =
-            ((offset + data.len() as u64).checked_sub(WAL_HEADER)?, FRAME_HEADER + page_size);
+        let mut before = empty();
+        let mut after = empty();
+        let frames = (offset + data.len() as u64).checked_sub(WAL_HEADER)?;
+        let frame_size = FRAME_HEADER + page_size;
         // A frame begins with the number of its page, and then has the size of the database if it commits.
         let frame = |position: u64| {
             let start = WAL_HEADER + position * frame_size;

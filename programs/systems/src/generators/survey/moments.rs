@@ -107,8 +107,10 @@ fn storing_nodes<'a>(events: impl IntoIterator<Item = &'a SurveyEvent>) -> BTree
 /// The numbers by which a `file_fault` finds the end of each write of one node, and then the beginning, each with its time.
 fn around_writes<'a>(events: impl Iterator<Item = &'a SurveyEvent>) -> Vec<(u32, Span)> {
     let mut countdown = Countdown::new(FileFault::Kill, u32::MAX, true);
-    let (mut ends, mut beginnings) = (Vec::new(), Vec::new());
-    let (mut before_last_point, mut beginning) = (0, None);
+    let mut ends = Vec::new();
+    let mut beginnings = Vec::new();
+    let mut before_last_point = 0;
+    let mut beginning = None;
     for event in events {
         match &event.kind {
             SurveyEventKind::FilePoint(point, path) => {

@@ -278,7 +278,8 @@ pub fn break_options(steps: &[ShownStep]) -> Option<String> {
 impl ShownStep {
     /// The columns before the text: the mark of a fact, the time and the step's number.
     pub fn columns(&self) -> String {
-        let (mark, at) = (if self.is_fact { '*' } else { ' ' }, Duration::from(self.at.since_start()));
+        let mark = if self.is_fact { '*' } else { ' ' };
+        let at = Duration::from(self.at.since_start());
         format!("{mark}{:>3}.{:06}s {:>7}  ", at.as_secs(), at.subsec_micros(), self.number)
     }
 

@@ -220,7 +220,8 @@ fn write_page(
         warn_of_missing_page(trace);
         return Ok(());
     };
-    let (scenario, argument) = (&run.source.scenario(run.seed), lasting_argument(run.source));
+    let scenario = &run.source.scenario(run.seed);
+    let argument = lasting_argument(run.source);
     RunPage { scenario, report, recording, saved: run.folder(), argument }.write(trace.html.as_deref())
 }
 

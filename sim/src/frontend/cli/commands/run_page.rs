@@ -69,7 +69,8 @@ impl<'a> RunPage<'a> {
         let by_seed = self.argument.map(|argument| format!("{} --seed {seed}", path_argument(argument)));
         let mut targets = Vec::from_iter(self.saved.map(path_argument).into_iter().chain(by_seed));
         if targets.is_empty() {
-            let (scenario, fingerprint) = (self.scenario.to_short_json(), Some(Fingerprint(fingerprint)));
+            let scenario = self.scenario.to_short_json();
+            let fingerprint = Some(Fingerprint(fingerprint));
             targets.push(shell_quoted(&Link { scenario, seed, fingerprint }.fragment()));
         }
         targets

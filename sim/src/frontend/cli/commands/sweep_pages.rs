@@ -47,7 +47,8 @@ pub(super) fn write(path: &Path, page: &SweepPage<'_>, timeline: Timeline<'_>) -
 /// The page of a run of this process; `None` if the run was not recorded.
 pub(super) fn timeline(run: &ExaminedRun<'_>, sweep: String) -> Option<String> {
     let Outcome::Finished(report) = &run.outcome else { return None };
-    let (scenario, recording) = (&run.source.scenario(run.seed), run.recording.as_ref()?);
+    let scenario = &run.source.scenario(run.seed);
+    let recording = run.recording.as_ref()?;
     let page =
         RunPage { scenario, report, recording, saved: run.folder(), argument: lasting_argument(run.source) };
     Some(page.text(program_of_pages(), Some(sweep)))

@@ -36,7 +36,8 @@ pub(crate) fn print_run(output: &mut Output, report: &RunReport) -> io::Result<(
 /// A line for each suspect that `--known` lists.
 pub(crate) fn known(summary: &Summary) -> impl Iterator<Item = String> {
     summary.suspects().iter().filter_map(|suspect| {
-        let (reason, runs) = (suspect.known.as_ref()?, counted(suspect.runs, "run"));
+        let reason = suspect.known.as_ref()?;
+        let runs = counted(suspect.runs, "run");
         Some(format!("{UNSURE}known suspect {}, {runs}: {reason}{UNSURE:#}", suspect.id))
     })
 }

@@ -25,7 +25,8 @@ fn deliveries_by_role(coverage: &Coverage) -> String {
     let row = |(kind, by_role): (&String, &BTreeMap<String, [u64; 3]>)| {
         let cells = ROLES.map(|role| {
             let by_term = by_role.get(role.name()).copied().unwrap_or_default();
-            let (all, parts) = (grouped(by_term.iter().sum()), by_term.map(count).join(" · "));
+            let all = grouped(by_term.iter().sum());
+            let parts = by_term.map(count).join(" · ");
             format!("<td class=\"number\">{all}<small>{parts}</small></td>")
         });
         format!("<tr><th><span class=\"name\">{}</span></th>{}</tr>\n", Text(kind, NAME_MAX), cells.concat())

@@ -131,7 +131,8 @@ fn axis(runs: u64) -> String {
     let mut round = (0..19).flat_map(|power| [1, 2, 5].map(|digit| digit * 10_u64.pow(power)));
     let step = round.find(|step| runs / step < 8).unwrap_or(runs);
     let tick = |run: u64| {
-        let (x, y) = (percent(scaled(run, runs, WIDTH)), FAILURES.bottom);
+        let x = percent(scaled(run, runs, WIDTH));
+        let y = FAILURES.bottom;
         format!(
             "<g class=\"tick\"><line class=\"grid\" x1=\"{x}\" x2=\"{x}\" y1=\"{y}\" y2=\"{}\"/><text x=\"{x}\" y=\"{}\">{}</text></g>\n",
             y + 5,
