@@ -3,9 +3,10 @@
 
 use super::clients::{await_start_and_recovery, choose_final_checks};
 use super::parts::ServerRun;
-use super::parts::aimed_faults::AimedFault;
+use super::parts::aimed_faults::{AimedFault, share_starts};
 use super::parts::outages::POWER_LOSS;
-use super::parts::survey_results::{Moment, ReadySuite, Urgency};
+use super::parts::survey_results::{ExchangePoint, Moment, Pace, ReadySuite, Urgency};
+use super::parts::times::BEYOND_LEASES;
 use super::short_runs::{STARTS_PER_ROUND, short_run, start_of_short_runs, write_any_window};
 use super::starts::after_start;
 use super::survey::start::start_until;
@@ -22,6 +23,12 @@ use seaworthy_terms::TestKind;
 /// The writes share at most so many runs, and a run gets at least so many of their faults.
 const RUNS_OF_WRITES: usize = 5;
 const FAULTS_PER_RUN: usize = 8;
+
+/// A turn tries so many moments of one kind for each node, and later turns try the next ones.
+const MOMENTS_PER_TURN: usize = 12;
+
+/// A first start is killed at most so often in one run.
+const STATEMENTS_PER_RUN: usize = 12;
 
 /// The most runs of first starts, before the writes get their next turn.
 const RUNS_OF_FIRST_STARTS: usize = 3;
@@ -43,10 +50,8 @@ pub(crate) fn write(script: &mut Script<'_>) {
     };
     let of_start = faults_of_first_start(&start, ready);
     let start_runs = of_start.len().min(RUNS_OF_FIRST_STARTS);
-    let write_runs = faults_of_writes(&start, ready, FileFault::Kill)
-        .len()
-        .div_ceil(FAULTS_PER_RUN)
-        .clamp(1, RUNS_OF_WRITES);
+    let write_runs =
+        faults_of_writes(&start, ready, 0).len().div_ceil(FAULTS_PER_RUN).clamp(1, RUNS_OF_WRITES);
     let mut order =
         Vec::from_iter((0..write_runs).map(|it| (it, false)).chain((0..start_runs).map(|it| (it, true))));
     order.sort_shared();
@@ -57,13 +62,10 @@ pub(crate) fn write(script: &mut Script<'_>) {
             let place = (turn % of_start.len() as u64) as usize * start_runs + number;
             return interrupt_first_start(run, &start, of_start[place % of_start.len()].clone());
         }
-        let all = faults_of_writes(
-            &start,
-            ready,
-            if turn.is_multiple_of(2) { FileFault::Kill } else { FileFault::Crash },
-        );
+        let all = faults_of_writes(&start, ready, turn);
         let share = all.len().div_ceil(write_runs);
-        let mut starts = starts_for(ready, all.into_iter().skip(number * share).take(share).collect());
+        let mut starts =
+            share_starts(ready, all.into_iter().skip(number * share).take(share), most_suite_starts);
         let repeatable =
             ready.drivers.iter().enumerate().filter(|(_, (it, _))| it.kind != TestKind::SingletonDriver);
         let last = repeatable.cycle().nth((run.seed % ready.drivers.len() as u64) as usize);
@@ -75,26 +77,38 @@ pub(crate) fn write(script: &mut Script<'_>) {
 }
 
 /// Each fault with the position of its driver. Ends come last, because a later repetition of a job could hide a lost one.
-fn faults_of_writes(
-    start: &ServerRun<'_>,
-    ready: &ReadySuite,
-    ending: FileFault,
-) -> Vec<(usize, AimedFault)> {
+fn faults_of_writes(start: &ServerRun<'_>, ready: &ReadySuite, turn: u64) -> Vec<(usize, AimedFault)> {
     let mut of_exchanges = interruptions(start);
-    of_exchanges.retain(|(point, fault)| {
-        point.urgency != Urgency::Other
-            && *fault != ExchangeFault::DelayReply
-            && !start.has_test_commands_at(point.callers[0])
-    });
+    of_exchanges
+        .retain(|(point, fault)| is_obvious(point, *fault) && !start.has_test_commands_at(point.callers[0]));
     of_exchanges.sort_shared_by_key(|(_, fault)| {
         (*fault == ExchangeFault::KillCaller, *fault != ExchangeFault::LoseReply)
     });
     let of_exchanges = of_exchanges
         .into_iter()
-        .map(|(point, fault)| (point.driver, AimedFault::Exchange(point, fault, Span::ZERO)));
-    let of_moments =
-        ready.moments.iter().filter_map(|moment| Some((moment.driver, end_at(start, moment, ending)?)));
+        .map(|(point, fault)| (point.driver, AimedFault::Exchange(point, fault, BEYOND_LEASES)));
+    let ending = if turn.is_multiple_of(2) { FileFault::Kill } else { FileFault::Crash };
+    let of_moments = moments_of_turn(&ready.moments, turn / 2)
+        .filter_map(|moment| Some((moment.driver, end_at(start, moment, ending)?)));
     of_exchanges.chain(of_moments).collect()
+}
+
+/// A late reply takes long, so it is only for a worker whose job another node can take over meanwhile.
+fn is_obvious(point: &ExchangePoint, fault: ExchangeFault) -> bool {
+    let has_rival = point.is_background_work && 1 < point.callers.len();
+    point.urgency != Urgency::Other && (fault != ExchangeFault::DelayReply || has_rival)
+}
+
+fn moments_of_turn(moments: &[Moment], turn: u64) -> impl Iterator<Item = &Moment> {
+    let is_alike = |one: &Moment, other: &Moment| {
+        one.driver == other.driver
+            && one.nodes == other.nodes
+            && one.file_operation.is_some() == other.file_operation.is_some()
+    };
+    moments.chunk_by(is_alike).flat_map(move |alike| {
+        let mut parts = alike.chunks(MOMENTS_PER_TURN);
+        parts.nth((turn % parts.len() as u64) as usize).unwrap_or_default()
+    })
 }
 
 /// `None` if the service may be neither killed nor lose power there.
@@ -113,29 +127,16 @@ fn end_at(start: &ServerRun<'_>, moment: &Moment, preferred: FileFault) -> Optio
     Some(AimedFault::End(moment.clone(), fault))
 }
 
-/// Gives each fault a start of its driver, as far as that is affordable. A node can wait for only one file operation at a time.
-fn starts_for(ready: &ReadySuite, faults: Vec<(usize, AimedFault)>) -> Vec<(usize, Vec<AimedFault>)> {
-    let mut starts = Vec::<(usize, Vec<AimedFault>)>::new();
-    for (driver, fault) in faults {
-        let (command, pace) = &ready.drivers[driver];
-        let most = match (command.kind, &fault) {
-            (TestKind::SingletonDriver, _) => 1,
-            (TestKind::Suite, AimedFault::Exchange(..)) => {
-                (SUITE_PACKETS_MAX / pace.packets.len().max(1)).max(2)
-            }
-            _ => usize::MAX,
-        };
-        let own = Vec::from_iter(starts.iter_mut().filter(|(it, _)| *it == driver));
-        let is_full = most <= own.len();
-        match own.into_iter().min_by_key(|(_, faults)| faults.len()).filter(|_| is_full) {
-            Some((_, faults)) => faults.push(fault),
-            None => starts.push((driver, vec![fault])),
-        }
+/// How many starts of a suite a run can afford. Every end of a service gets its own, because a node can wait for only one file
+/// operation at a time.
+fn most_suite_starts(pace: &Pace, fault: &AimedFault) -> usize {
+    match fault {
+        AimedFault::Exchange(..) => (SUITE_PACKETS_MAX / pace.packets.len().max(1)).max(2),
+        _ => usize::MAX,
     }
-    starts
 }
 
-/// The faults of each run. One run serves all statements, because a service that is killed at one starts again and reaches the next.
+/// The faults of each run. One run serves several statements, because a service that is killed at one starts again and reaches the next.
 fn faults_of_first_start(start: &ServerRun<'_>, ready: &ReadySuite) -> Vec<Vec<AimedFault>> {
     let is_allowed = |node, kind| start.system.supports(kind) && !start.is_exempt(node, kind);
     let may_interrupt =
@@ -151,7 +152,7 @@ fn faults_of_first_start(start: &ServerRun<'_>, ready: &ReadySuite) -> Vec<Vec<A
     let moments = ready.first_start.moments.iter().filter(|moment| may_interrupt(moment.nodes[0]));
     let at_files =
         moments.filter_map(|moment| end_at(start, moment, FileFault::Kill)).map(|fault| vec![fault]);
-    [kills.collect::<Vec<_>>()].into_iter().filter(|it| !it.is_empty()).chain(at_files).collect()
+    Vec::from_iter(kills).chunks(STATEMENTS_PER_RUN).map(<[_]>::to_vec).chain(at_files).collect()
 }
 
 /// The tests begin once the faults are over, and show whether the application has come up whole.
@@ -176,4 +177,32 @@ fn interrupt_first_start(run: &mut ServerRun<'_>, start: &ServerRun<'_>, faults:
     run.end_at(end + Span::millis(1));
     await_start_and_recovery(run);
     choose_final_checks(run);
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use seaworthy_core::types::NodeId;
+
+    #[test]
+    fn only_a_worker_with_a_rival_gets_a_late_reply() {
+        for (is_background_work, nodes, is_late) in [(true, 2, true), (true, 1, false), (false, 2, false)] {
+            let callers = (1..=nodes).map(|node| NodeId::new(node).into()).collect();
+            let point = ExchangePoint { is_background_work, callers, ..ExchangePoint::default() };
+            assert_eq!(is_obvious(&point, ExchangeFault::DelayReply), is_late);
+            assert!(is_obvious(&point, ExchangeFault::LoseReply));
+        }
+    }
+
+    #[test]
+    fn later_turns_reach_the_moments_that_the_first_leaves_out() {
+        let moment =
+            |driver, nth| Moment { driver, nodes: Vec::new(), file_operation: Some(nth), delay: Span::ZERO };
+        let moments = Vec::from_iter((1..=14).map(|nth| moment(0, nth)).chain([moment(1, 99)]));
+        let numbers =
+            |turn| Vec::from_iter(moments_of_turn(&moments, turn).filter_map(|it| it.file_operation));
+        assert_eq!(numbers(0), Vec::from_iter((1..=12).chain([99])));
+        assert_eq!(numbers(1), [13, 14, 99]);
+        assert_eq!(numbers(2), numbers(0));
+    }
 }

@@ -2,7 +2,7 @@
 
 use super::ServerRun;
 use super::outages::{KILL, POWER_LOSS};
-use super::survey_results::{ExchangePoint, Moment};
+use super::survey_results::{ExchangePoint, Moment, Pace, ReadySuite};
 use seaworthy_engine::base::time::Span;
 use seaworthy_engine::scenarios::model::{Action, ExchangeFault, FileFault};
 use seaworthy_search::generators::language::draw::whole_micros;
@@ -19,6 +19,31 @@ pub(crate) enum AimedFault {
     End(Moment, FileFault),
     /// All services lose power once the driver's work is done.
     PowerLossAfterwards,
+}
+
+/// Gives each fault a start of the driver at its position. A singleton runs once and a suite is costly, so their faults may have to
+/// share starts.
+pub(crate) fn share_starts(
+    ready: &ReadySuite,
+    faults: impl Iterator<Item = (usize, AimedFault)>,
+    most_suite_starts: fn(&Pace, &AimedFault) -> usize,
+) -> Vec<(usize, Vec<AimedFault>)> {
+    let mut starts = Vec::<(usize, Vec<AimedFault>)>::new();
+    for (driver, fault) in faults {
+        let (command, pace) = &ready.drivers[driver];
+        let most = match command.kind {
+            TestKind::SingletonDriver => 1,
+            TestKind::Suite => most_suite_starts(pace, &fault),
+            _ => usize::MAX,
+        };
+        let own = Vec::from_iter(starts.iter_mut().filter(|(it, _)| *it == driver));
+        let is_full = most <= own.len();
+        match own.into_iter().min_by_key(|(_, faults)| faults.len()).filter(|_| is_full) {
+            Some((_, faults)) => faults.push(fault),
+            None => starts.push((driver, vec![fault])),
+        }
+    }
+    starts
 }
 
 impl ServerRun<'_> {

@@ -116,6 +116,8 @@ pub(crate) struct ExchangePoint {
     pub(crate) min_reply_bytes: Option<u32>,
     pub(crate) nth: u32,
     pub(crate) has_reply: bool,
+    /// Whether the caller makes it for no request, as a worker does.
+    pub(crate) is_background_work: bool,
     /// The time from the start of the driver.
     pub(crate) delay: Span,
     pub(crate) urgency: Urgency,

@@ -192,6 +192,7 @@ fn points_of(run: &ServerRun<'_>, driver: usize, watch: &Watch) -> (Vec<Exchange
             min_reply_bytes,
             nth,
             has_reply: exchange.replied.is_some(),
+            is_background_work: exchange.cause.is_none(),
             delay: time_of(exchange) - watch.own.start,
             urgency: urgency_of(exchange, &own),
             follows_write: own[..position].iter().any(|it| is_write_for_same_request(it, exchange)),

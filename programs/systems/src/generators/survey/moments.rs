@@ -14,8 +14,8 @@ use seaworthy_servers::machine::countdown::Countdown;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-/// The most moments of one kind for one node.
-const MOMENTS_MAX: usize = 12;
+/// The most statements of a first start. Later ones usually load sample data.
+const STATEMENTS_MAX: usize = 240;
 
 /// A kill at a fixed time is likely to hit a gap of this length.
 const GAP_MIN: Span = Span::millis(20);
@@ -75,7 +75,7 @@ pub(super) fn first_start(run: &ServerRun<'_>, events: &[SurveyEvent]) -> FirstS
         it.effect == Effect::Write || is_among(&verb, MIGRATION_VERBS)
     };
     for (position, exchange) in
-        exchanges.iter().enumerate().filter(|(_, it)| is_migration(it)).take(MOMENTS_MAX)
+        exchanges.iter().enumerate().filter(|(_, it)| is_migration(it)).take(STATEMENTS_MAX)
     {
         let name = Vec::from_iter(words(&exchange.text).take(NAME_WORDS)).join(&b' ');
         let text = String::from_utf8_lossy(&name).into_owned();
@@ -131,7 +131,6 @@ fn around_writes<'a>(events: impl Iterator<Item = &'a SurveyEvent>) -> Vec<(u32,
     let mut known = BTreeSet::new();
     ends.extend(beginnings);
     ends.retain(|(nth, _)| *nth <= countdown.count && known.insert(*nth));
-    ends.truncate(MOMENTS_MAX);
     ends
 }
 
@@ -149,5 +148,5 @@ fn gaps_before_writes(run: &ServerRun<'_>, node: NodeId, events: &[&SurveyEvent]
         let is_deferred = !events.iter().filter_map(|it| exchange_in(it)).any(is_for_request);
         (GAP_MIN <= gap && is_deferred).then(|| (answered_at + gap / 2).since_start())
     };
-    answers.filter_map(middle).take(MOMENTS_MAX).collect()
+    answers.filter_map(middle).collect()
 }

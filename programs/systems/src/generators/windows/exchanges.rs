@@ -1,8 +1,8 @@
 //! A request that changes two things can be interrupted between them. So each fault meets each exchange of the drivers in turn.
 
 use crate::generators::parts::ServerRun;
-use crate::generators::parts::aimed_faults::AimedFault;
-use crate::generators::parts::survey_results::{ExchangePoint, ReadySuite, Urgency};
+use crate::generators::parts::aimed_faults::{AimedFault, share_starts};
+use crate::generators::parts::survey_results::{ExchangePoint, Pace, Urgency};
 use crate::generators::parts::times::BEYOND_LEASES;
 use ExchangeFault::*;
 use seaworthy_engine::base::fault::FaultKind;
@@ -32,7 +32,7 @@ enum Tier {
     Other,
 }
 
-fn tier((point, fault): &Interruption) -> Tier {
+fn tier(point: &ExchangePoint, fault: ExchangeFault) -> Tier {
     let splits_request = match fault {
         KillCaller => point.precedes_write,
         LoseRequest => point.follows_write,
@@ -68,7 +68,7 @@ pub(crate) fn interruptions(run: &ServerRun<'_>) -> Vec<Interruption> {
         .flat_map(|fault| ready.exchanges.iter().map(move |point| (point, fault)));
     let mut all = Vec::from_iter(all.filter(is_possible).map(|(point, fault)| (point.clone(), fault)));
     // Each kind of request is split once before any is split twice. A kill comes first, because no retry can hide it.
-    all.sort_shared_by_key(|it @ (point, fault)| match tier(it) {
+    all.sort_shared_by_key(|(point, fault)| match tier(point, *fault) {
         Tier::BetweenWrites => (Tier::BetweenWrites, point.urgency, *fault != KillCaller, point.depth),
         tier => (tier, point.urgency, false, 0),
     });
@@ -88,11 +88,14 @@ fn groups(run: &ServerRun<'_>) -> Vec<Vec<Interruption>> {
     let all = interruptions(run);
     let drivers = run.survey.start.suite.as_ref().map_or(&[][..], |ready| &ready.drivers);
     let has_suite = drivers.iter().any(|(command, _)| command.kind == TestKind::Suite);
-    let (splitting, rest) =
-        all.split_at(all.partition_point(|it| has_suite && tier(it) == Tier::BetweenWrites));
+    let (splitting, rest) = all.split_at(
+        all.partition_point(|(point, fault)| has_suite && tier(point, *fault) == Tier::BetweenWrites),
+    );
     let mut groups = Vec::from_iter(splitting.chunks(SUITE_STARTS_MAX).map(<[_]>::to_vec));
     // Other interruptions fill up the last run that has writes.
-    let urgent = rest.partition_point(|it| tier(it) != Tier::Other).next_multiple_of(INTERRUPTIONS_PER_RUN);
+    let urgent = rest
+        .partition_point(|(point, fault)| tier(point, *fault) != Tier::Other)
+        .next_multiple_of(INTERRUPTIONS_PER_RUN);
     let (writes, others) = rest.split_at(urgent.min(rest.len()));
     for part in [writes, others] {
         // Neighbours often break the same thing, so each run has exchanges from all over its part of the list.
@@ -110,31 +113,17 @@ pub(crate) fn one_exchange(run: &mut ServerRun<'_>, interruption: Option<Interru
 /// Starts a driver for each interruption, and lets the services recover in between. A reply is held back for the time `delay`.
 fn interrupt(run: &mut ServerRun<'_>, chosen: Vec<Interruption>, delay: Span) {
     let Some(ready) = &run.survey.start.suite else { return };
-    let aimed = |(point, fault)| AimedFault::Exchange(point, fault, delay);
-    let starts =
-        starts(ready, chosen).into_iter().map(|(driver, all)| (driver, all.into_iter().map(aimed).collect()));
-    run.start_drivers_with(starts.collect(), run.election_timeouts(1));
+    let aimed =
+        chosen.into_iter().map(|(point, fault)| (point.driver, AimedFault::Exchange(point, fault, delay)));
+    run.start_drivers_with(share_starts(ready, aimed, most_suite_starts), run.election_timeouts(1));
 }
 
-/// The starts of drivers, each with its interruptions. A suite is costly and a singleton runs once, so theirs must share starts.
-fn starts(ready: &ReadySuite, chosen: Vec<Interruption>) -> Vec<(usize, Vec<Interruption>)> {
-    let mut starts = Vec::<(usize, Vec<Interruption>)>::new();
-    for interruption in chosen {
-        let driver = interruption.0.driver;
-        let (command, pace) = &ready.drivers[driver];
-        let affordable = (SUITE_PACKETS_MAX / pace.packets.len().max(1)).min(SUITE_STARTS_MAX);
-        let most = match (command.kind, tier(&interruption)) {
-            (TestKind::Suite, Tier::BetweenWrites) => affordable.max(2),
-            (TestKind::Suite, Tier::OfWrite) => affordable.max(1),
-            (TestKind::Suite | TestKind::SingletonDriver, _) => 1,
-            _ => usize::MAX,
-        };
-        let own = Vec::from_iter(starts.iter_mut().filter(|(it, _)| *it == driver));
-        let is_full = most <= own.len();
-        match own.into_iter().min_by_key(|(_, interruptions)| interruptions.len()).filter(|_| is_full) {
-            Some((_, interruptions)) => interruptions.push(interruption),
-            None => starts.push((driver, vec![interruption])),
-        }
+fn most_suite_starts(pace: &Pace, fault: &AimedFault) -> usize {
+    let AimedFault::Exchange(point, fault, _) = fault else { return 1 };
+    let affordable = (SUITE_PACKETS_MAX / pace.packets.len().max(1)).min(SUITE_STARTS_MAX);
+    match tier(point, *fault) {
+        Tier::BetweenWrites => affordable.max(2),
+        Tier::OfWrite => affordable.max(1),
+        Tier::Other => 1,
     }
-    starts
 }
