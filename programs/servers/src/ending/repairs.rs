@@ -28,7 +28,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     pub(super) fn awaits_repairs(&mut self) -> bool {
         // Control runs only ask how the suite fares.
         let is_control = self.world.declaration.suite_control.is_some_and(|it| it != SuiteControl::NoExcuse);
-        if is_control || !self.judges_work() || !self.has_had_fault() {
+        if is_control || !self.judges_work() || !self.can_repair() || !self.has_had_fault() {
             return false;
         }
         let now = self.world.now;
@@ -48,17 +48,24 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         !servers.requests.deviations(now, true).0.is_empty()
     }
 
+    fn judges_work(&self) -> bool {
+        let declaration = &self.world.declaration;
+        declaration.has_services() && !declaration.unchecked.excuses(rule::HALF_DONE_REQUEST)
+    }
+
     /// An application that cannot recover cannot repair anything either.
-    fn judges_work(&mut self) -> bool {
+    fn can_repair(&mut self) -> bool {
         let (judge, run) = self.judge();
-        run.declaration.has_services()
-            && !run.declaration.unchecked.excuses(rule::HALF_DONE_REQUEST)
-            && judge.excuse_of_services(&run).is_none()
+        judge.excuse_of_services(&run).is_none()
     }
 
     /// Call it at the end of a run.
     pub(super) fn suspect_deviations(&mut self) -> Step {
         if !self.judges_work() {
+            return Ok(());
+        }
+        if !self.can_repair() {
+            self.servers().requests.counts.note_run_without_recovery();
             return Ok(());
         }
         let now = self.world.now;

@@ -357,6 +357,23 @@ fn each_job_must_be_done_once() {
 }
 
 #[test]
+fn a_write_that_excuses_an_unfinished_job_is_named_as_a_gap() {
+    let worker = ["LPOP jobs", "INCRBY total 1"];
+    for (commands, is_named) in
+        [(&[worker[0], "SADD failed 1"][..], true), (&[worker[0], "SADD failed 1", worker[1]], false)]
+    {
+        let mut application = Application::with_jobs(&worker);
+        assert!(application.handle("POST /jobs", &[ENQUEUE], 200).work(commands).verdict().is_empty());
+        let gaps = application.requests.counts.gaps(ExchangeChoice::Random);
+        assert_eq!(
+            gaps.iter().any(|gap| gap.what.ends_with("as failed: `SADD failed` by api")),
+            is_named,
+            "{gaps:?}"
+        );
+    }
+}
+
+#[test]
 fn a_job_that_is_enqueued_twice_must_still_be_done_once() {
     let worker = ["LPOP jobs", "INCRBY total 1"];
     for (second, expected) in

@@ -331,7 +331,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     }
 
     pub(crate) fn has_had_fault(&self) -> bool {
-        self.planned_faults().any(|kind| self.world.counts.faults.contains_key(&kind))
+        let struck = &self.world.counts.faults;
+        !struck.is_empty() && self.planned_faults().any(|kind| struck.contains_key(&kind))
             || self.world.effects.fault_points.points.iter().any(|point| 0 < point.fired)
     }
 

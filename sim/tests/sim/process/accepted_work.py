@@ -46,12 +46,16 @@ def unsynced(order):
             os.fsync(file.fileno())
 
 
-def retry(order):
+def call_until_answered(request):
     for _ in range(20):
         with contextlib.suppress(OSError):
-            return call("bank", f"POST /charges/{order}")
+            return call("bank", request)
         time.sleep(0.2)
     raise ConnectionError
+
+
+def retry(order):
+    call_until_answered(f"POST /charges/{order}")
 
 
 def swallowed(order):
@@ -83,6 +87,30 @@ def worker():
     while order := JOBS.get():
         time.sleep(0.2)
         sql(f"BEGIN; INSERT INTO items VALUES ({order}); DELETE FROM outbox WHERE id = {order}; COMMIT;")
+
+
+def saga(order):
+    if FIXED:
+        sql(f"INSERT INTO outbox VALUES ({order})")
+    try:
+        call("bank", f"PUT /holds/{order}")
+    except OSError:
+        cancel_unfinished()
+        raise
+    sql(f"BEGIN; INSERT INTO orders VALUES ({order}); DELETE FROM outbox WHERE id = {order}; COMMIT;")
+
+
+def cancel_unfinished():
+    for order in rows("SELECT id FROM outbox"):
+        call_until_answered(f"DELETE /holds/{order}")
+        sql(f"DELETE FROM outbox WHERE id = {order}")
+
+
+def record_hold(order):
+    with open("/data/new", "w") as file:
+        file.write(f'{{"changed": {time.time()}}}')
+    os.rename("/data/new", f"/data/{order}.json")
+    os.sync()
 
 
 def migration(order):
@@ -117,4 +145,9 @@ def serve(handle):
 create_tables()
 if sys.argv[1] == "api" and (WORK == "job" or (WORK == "swallowed" and FIXED)):
     threading.Thread(target=worker if WORK == "job" else relay).start()
-serve(globals()[WORK] if sys.argv[1] == "api" else charge)
+if sys.argv[1] == "api" and WORK == "saga":
+    cancel_unfinished()
+if sys.argv[1] == "api":
+    serve(globals()[WORK])
+else:
+    serve(record_hold if WORK == "saga" else charge)

@@ -44,7 +44,8 @@ fn shop(work: &str, variables: &str, of_api: &str) -> Suite {
     let system = SYSTEM
         .replace("VARIABLES", &format!("WORK = '{work}'{journal}{variables}"))
         .replace("OF_API", of_api);
-    let shop = Suite::new(&(system + if ["retry", "swallowed"].contains(&work) { BANK } else { "" }), &[]);
+    let shop =
+        Suite::new(&(system + if ["retry", "swallowed", "saga"].contains(&work) { BANK } else { "" }), &[]);
     fs::write(shop.0.path("shop.py"), include_str!("accepted_work.py")).unwrap();
     fs::write(shop.0.path("order.sh"), ORDER).unwrap();
     shop
@@ -105,6 +106,19 @@ fn a_missing_write_is_no_suspect_if_a_relay_makes_it_minutes_later() {
         shop.0.replace("x.json", r#""nodes": 2"#, r#""nodes": 3"#);
         shop.expect("run x.json", code, &[part]);
     }
+}
+
+#[test]
+fn a_record_in_another_service_is_half_done_unless_a_compensation_cancels_it() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    is_reported_until_fixed(
+        "saga",
+        "",
+        "half done: it made `PUT /holds/#` in bank, but not `INSERT INTO orders`",
+    );
 }
 
 #[test]

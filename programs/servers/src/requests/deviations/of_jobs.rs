@@ -37,7 +37,7 @@ struct Account<'a> {
 }
 
 impl<'a> Comparison<'a> {
-    /// Also counts the services whose background work has no known cause.
+    /// Also counts the background work that has no known cause, and the writes that excuse an unfinished job.
     pub(super) fn of_jobs(&self, counts: &mut ExchangeCounts) -> Vec<Deviation> {
         let series = self.series();
         let rounds = self.calm_rounds();
@@ -50,14 +50,22 @@ impl<'a> Comparison<'a> {
             match deferred.contains(&name).then(|| self.account(effects, &causes, &rounds)).flatten() {
                 Some(account) => accounts.push(account),
                 // A fault can separate a call from its request, and services change their files whenever they start.
-                None if self.is_made_for_requests(effects) || effects.first().is_to_own_disk() => {}
+                None if self.is_made_for_requests(effects) => {}
+                None if effects.first().is_to_own_disk() && !deferred.contains(&name) => {}
                 None => counts.note_background_writes(name.0),
             }
         }
-        let gives_up_jobs = series.values().any(|it| self.may_give_up_job(it));
-        let of_services = accounts.chunk_by(|one, other| one.effect.caller == other.effect.caller);
-        let found = of_services.flat_map(|it| [unfinished(it).filter(|_| !gives_up_jobs), repeated(it)]);
-        found.flatten().collect()
+        let marks =
+            Vec::from_iter(series.iter().filter(|(_, it)| self.may_give_up_job(it)).map(|(name, _)| name));
+        let mut found = Vec::new();
+        for of_service in accounts.chunk_by(|one, other| one.effect.caller == other.effect.caller) {
+            if let Some(job) = unfinished(of_service) {
+                marks.iter().for_each(|(service, (_, label))| counts.note_mark_of_failed_job(service, label));
+                found.extend(marks.is_empty().then_some(job));
+            }
+            found.extend(repeated(of_service));
+        }
+        found
     }
 
     /// Whether workers have done all the work that follows writes like `cause`, as when they also poll for jobs whose message is lost.

@@ -117,23 +117,28 @@ impl<'a> Comparison<'a> {
     /// The writes that have taken effect for a call whose reply was lost or was an error, and again for a later one.
     fn doubled(&self, position: usize, kind: Kind<'a>) -> Option<(Effect, Tally<'a>)> {
         self.all.requests[position].broken_after?;
-        let traces_of =
-            |position| tally_of(self.writes_of(position).flat_map(|(_, write)| self.traces_of(write)));
-        let in_doubt =
-            self.writes_of(position).filter(|(_, it)| !it.is_confirmed || it.outcome == Outcome::Possible);
+        let writes = self.writes_of(position).map(|(_, write)| write);
+        let in_doubt = writes.filter(|it| !it.is_confirmed || it.outcome == Outcome::Possible);
+        let doubled = Tally::from_iter(in_doubt.flat_map(|call| self.doubled_by(call, position, kind)));
+        (!doubled.is_empty()).then_some((Effect::Doubled, doubled))
+    }
+
+    /// Only repetitions of the same call count. Another call that changes the same data may be a compensation.
+    fn doubled_by(&self, call: &'a Write, position: usize, kind: Kind<'a>) -> Tally<'a> {
+        let traces_of = |position| {
+            let alike = self.writes_of(position).filter(|(_, write)| name_of(write) == name_of(call));
+            tally_of(alike.flat_map(|(_, write)| self.traces_of(write)))
+        };
         // Whether a second message does harm depends on its consumer, so that is a question about jobs.
-        let in_doubt =
-            in_doubt.flat_map(|(_, write)| self.traces_of(write)).filter(|it| !self.is_message(it));
-        let in_doubt = tally_of(in_doubt);
+        let own = tally_of(self.traces_of(call).into_iter().filter(|it| !self.is_message(it)));
         let mut doubled = traces_of(position);
-        doubled.retain(|name, count| in_doubt.contains_key(name) && 1 < *count);
         // A write that only a repetition causes is how the callee recognizes one.
         doubled.retain(|name, count| {
             let usual =
                 self.examples_of(kind).iter().filter_map(|example| traces_of(*example).get(name).copied());
-            usual.max().is_some_and(|usual| usual < *count)
+            own.contains_key(name) && usual.max().is_some_and(|usual| usual < *count)
         });
-        (!doubled.is_empty()).then_some((Effect::Doubled, doubled))
+        doubled
     }
 
     fn is_message(&self, write: &Write) -> bool {

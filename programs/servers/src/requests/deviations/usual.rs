@@ -127,8 +127,10 @@ impl<'a> Comparison<'a> {
                 has_word(&write.change.label, VISIT_WORDS)
             }
             Nature::Call => write.handled_by.is_some_and(|position| {
-                let mut natures = self.writes_of(position).map(|(_, it)| it.change.nature).peekable();
-                natures.peek().is_some() && natures.all(|nature| nature == Nature::NewFile)
+                // A service that stores only JSON keeps records, which count without any reference to them.
+                let mut changes = self.writes_of(position).map(|(_, it)| &it.change);
+                changes.clone().all(|it| it.nature == Nature::NewFile)
+                    && changes.any(|it| !it.object.ends_with(".json"))
             }),
             Nature::Removal => {
                 self.filled_by_reads.contains(&(&**store, &**object))

@@ -1,6 +1,6 @@
 //! Which exchanges between services no fault has interrupted, and which work could not be compared with its usual effects.
 
-use super::not_judged::Gap;
+use super::not_judged::{Gap, is_zero};
 use super::suite_counts::counted;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::{first_items, grouped, printable};
@@ -29,6 +29,12 @@ pub struct ExchangeCounts {
     /// The services that have made writes for no request, and without a known cause.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     background_writers: BTreeSet<String>,
+    /// The writes that may have marked a job as failed, in a run that left a job unfinished.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    marks_of_failed_jobs: BTreeSet<String>,
+    /// The runs whose work was not compared at all, because the application could not recover.
+    #[serde(skip_serializing_if = "is_zero")]
+    runs_without_recovery: u64,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -89,6 +95,17 @@ impl ExchangeCounts {
         self.background_writers.insert(service.to_owned());
     }
 
+    pub fn note_mark_of_failed_job(&mut self, service: &str, label: &str) {
+        insert_within_limit(
+            &mut self.marks_of_failed_jobs,
+            format!("`{}` by {service}", printable(label, 100)),
+        );
+    }
+
+    pub fn note_run_without_recovery(&mut self) {
+        self.runs_without_recovery += 1;
+    }
+
     /// Forgets what only matters to the rule `suspect.half_done_request`.
     pub fn forget_unchecked_writes(&mut self) {
         *self = Self { kinds: std::mem::take(&mut self.kinds), ..Self::default() };
@@ -99,6 +116,10 @@ impl ExchangeCounts {
         other.uncompared.iter().for_each(|name| insert_within_limit(&mut self.uncompared, name.clone()));
         self.unreadable.extend(other.unreadable.iter().cloned());
         self.background_writers.extend(other.background_writers.iter().cloned());
+        for name in &other.marks_of_failed_jobs {
+            insert_within_limit(&mut self.marks_of_failed_jobs, name.clone());
+        }
+        self.runs_without_recovery += other.runs_without_recovery;
     }
 
     pub fn gaps(&self, choice: ExchangeChoice) -> Vec<Gap> {
@@ -128,6 +149,18 @@ impl ExchangeCounts {
             "these services write in the background, and no test showed what causes that, so their jobs were not checked",
             "Let a test wait until the job that it starts is done.",
         );
+        add(
+            &self.marks_of_failed_jobs,
+            "unfinished jobs were not reported, because these writes may have marked them as failed",
+            "If your application must finish every job, check that in a test.",
+        );
+        if 0 < self.runs_without_recovery {
+            let runs = counted(self.runs_without_recovery, "run", "runs");
+            gaps.push(Gap::new(
+                format!("accepted work was not checked in {runs} with a damaged disk or a service that stayed down"),
+                "If your services need not survive such faults, list them in `unsupported_faults`.",
+            ));
+        }
         gaps
     }
 
