@@ -4,6 +4,7 @@ mod recovery;
 pub(crate) mod livelocks;
 pub(crate) mod last_checks;
 mod repairs;
+mod long_waits;
 mod report;
 mod circumstances;
 mod second_reads;

@@ -40,6 +40,8 @@ pub(crate) struct Process {
     pub(crate) has_peers: bool,
     /// Whether the process has changed a file or used the network.
     pub(crate) has_had_effect: bool,
+    /// When it last did.
+    pub(crate) active_at: Time,
     /// How many restarts in a row by its supervisor have led to it. Each other start is that of an operator.
     pub(crate) restarts: u32,
     /// When its program has exited with 0 and was not started again, if a fault had happened by then.

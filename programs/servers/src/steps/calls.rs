@@ -198,8 +198,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             )
         };
         let count = calls.iter().filter(|call| has_effect(call)).count() as u64;
-        self.world.nodes.machines[node].process.has_had_effect |=
-            calls.iter().any(|call| has_effect(call) && !matches!(call, Call::Report(_)));
+        if calls.iter().any(|call| has_effect(call) && !matches!(call, Call::Report(_))) {
+            let process = &mut self.world.nodes.machines[node].process;
+            process.has_had_effect = true;
+            process.active_at = self.world.now;
+        }
         let crashes = self.world.hosts[node].crash_mid_step && 0 < count;
         if crashes {
             keep_first_effects(&mut calls, self.world.random.below(Stream::Disk(id), count + 1), has_effect);
@@ -219,7 +222,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             // What a job has prepared for others is durable, like the files of `install`.
             self.sync_volumes_of(node);
         }
-        self.world.arm_timer(node);
+        self.world.arm_timer_from(node, self.earliest_timer(node));
         if is_interrupted { self.interrupt_start(id) } else { Ok(()) }
     }
 

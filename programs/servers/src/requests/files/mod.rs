@@ -90,13 +90,18 @@ impl FileUse {
 }
 
 impl Requests {
+    /// Whether a host is a database or a replica.
+    pub(crate) fn is_store(&self, host: HostId) -> bool {
+        self.files.stores.contains(&host)
+    }
+
     /// Returns whether the call completes a write.
     pub(crate) fn on_file_call(&mut self, call: &FileCall<'_>) -> bool {
         let host = call.party.host;
         if call.party.service.is_none() {
             return false;
         }
-        if self.files.stores.contains(&host) {
+        if self.is_store(host) {
             if let Call::Write { file, .. } = call.call {
                 self.on_file_write_of_store(host, call.change_of(*file));
             }
@@ -118,7 +123,7 @@ impl Requests {
         if let Some(owner) = self.files.syncs.remove(&(host, id)) {
             self.step.follow(owner);
         }
-        if self.files.stores.contains(&host) {
+        if self.is_store(host) {
             self.on_sync_of_store(host);
         }
     }

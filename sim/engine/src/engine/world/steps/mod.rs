@@ -12,6 +12,7 @@ mod background_work;
 
 use super::{Nodes, Stop, World};
 use crate::base::observation::RequestKind;
+use crate::base::time::Time;
 use crate::checking::{ClientRequest, Delivery, Moment, Observation};
 use crate::engine::breakpoint;
 use crate::engine::event::Event;
@@ -202,10 +203,15 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Arms the node's timer, so that it fires at the deadline or earlier.
     pub fn arm_timer(&mut self, node: usize) {
+        self.arm_timer_from(node, self.now);
+    }
+
+    /// A deadline before the time `earliest` is put off until then.
+    pub fn arm_timer_from(&mut self, node: usize, earliest: Time) {
         let host = &mut self.hosts[node];
         let Some(replica) = &host.replica else { return };
         let Some(due) = host.clock.earliest(replica.deadline()) else { return };
-        let due = due.max(self.now);
+        let due = due.max(earliest);
         if let Some(timer_id) = host.timer.arm(due) {
             self.queue.schedule(due, Event::Timeout { node: host.id, timer_id });
         }
