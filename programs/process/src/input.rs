@@ -29,7 +29,7 @@ pub(super) enum NodeInput<'a> {
     /// The node's `deadline` has passed. Set a later one, or omit it to cancel the timer.
     Timeout,
     /// Delivers a message's JSON, exactly as the node `from` sent it. Messages can be lost, delayed, reordered and
-    /// duplicated. So can a node's messages to itself, but a partition never blocks those.
+    /// duplicated. That includes the messages that a node sends to itself, although a partition never blocks those.
     #[serde(skip)]
     Message { from: u64, message: &'a str },
     /// A client's request reaches a Raft's leader. Append it in this output, or drop it for good, unless you declare

@@ -282,8 +282,8 @@ pub struct Commands {
     /// name of at most 100 bytes. It runs without arguments, with the same files, user and variables as the service's main
     /// process, which may sleep or exit with 0.
     ///
-    /// So that no check is left out by accident, Seaworthy stops with an error if a command is not executable or is nested too
-    /// deeply, or if a program has no known prefix. Begin the names of other programs and folders with `helper_`. Documents,
+    /// Seaworthy stops with an error if a command is not executable or is nested too deeply, or if a program has no known
+    /// prefix, because a check might otherwise be left out. Begin the names of other programs and folders with `helper_`. Documents,
     /// data, hidden files, editors' backups, and scripts that have no prefix and are not executable are ignored.
     ///
     /// A run uses one template, and reports call its commands `TEMPLATE/FILE`. Subfolders of the same name in several services

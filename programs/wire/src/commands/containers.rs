@@ -43,8 +43,8 @@ pub struct Container {
     pub root: Option<PathBuf>,
     /// The name of the image to use, if `root` contains several. By default, `root` must contain exactly one image.
     ///
-    /// You can omit `docker.io/library/`, `localhost/` and `:latest`, unless that makes the name ambiguous. Of several platforms,
-    /// Seaworthy uses `linux/amd64`.
+    /// You can omit `docker.io/library/`, `localhost/` and `:latest`, unless that makes the name ambiguous. If an image has several
+    /// platforms, Seaworthy uses `linux/amd64`.
     ///
     /// `variables` override the image's Env. Seaworthy adds $ID, $IP and its other variables unless the image sets them, and
     /// takes $HOME from /etc/passwd. A missing WorkingDir is created, and so is a directory for each of the image's Volumes that

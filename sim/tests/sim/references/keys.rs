@@ -93,7 +93,9 @@ impl Section<'_> {
     fn row(&self, name: &str, key: &Value, details: &mut Details, gaps: &mut Vec<String>) -> [String; 3] {
         let description = summary(key);
         let paragraphs = key["description"].as_str().and_then(|text| text.split_once("\n\n"));
-        let link = paragraphs.map(|(_, rest)| details.add(below(&self.paths[0], name), rest));
+        // A key that several tables share belongs to none of them in particular.
+        let heading = if self.paths.len() == 1 { below(&self.paths[0], name) } else { name.into() };
+        let link = paragraphs.map(|(_, rest)| details.add(heading, rest));
         let is_required = items(&self.schema["required"]).contains(&name.into());
         let default = if is_required { Some(" Required.") } else { sentence_on_default(key) };
         let example = key["examples"].get(0).or(self.example.get(name)).map(as_toml);
