@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from itertools import takewhile
 from pathlib import Path
 
-BLOCK = re.compile(r"^ *```\w*\n(.*?)^ *```", re.DOTALL | re.MULTILINE)
+BLOCK = re.compile(r"^ *```[\w,]*\n(.*?)^ *```", re.DOTALL | re.MULTILINE)
 # The examples in a help text end with a description, after two spaces.
 COMMAND = re.compile(r"^ *(?:\$ )?(?:[A-Z_]+=\S+ )*(seaworthy(?:-server)? (?:\S| (?! ))+)", re.MULTILINE)
 # Patterns in a block, and what stands for them in a command line.
@@ -16,6 +16,9 @@ REPLACEMENTS = {
     r"cargo run (--release )?-- ": "seaworthy ",
     r" *\\\n *": " ",
     r"\$\(.*\)": "output",
+    r"\$\{\{.*\}\}": "1",
+    # After a pipe, in a step of a workflow, and as the image of `docker run`.
+    r'(\||run:|:/work") seaworthy ': "\nseaworthy ",
     # Placeholders that are not valid values.
     r"--(etcd|faults|rounds) [A-Z]+\b": "",
     " …": "",

@@ -76,22 +76,6 @@ fn commands_print_what_the_documents_show() {
     assert!(10 <= commands, "only {commands} commands were found");
 }
 
-/// The commands in `console` blocks take too long to be run. With `--help` at their end, they are only parsed.
-#[test]
-fn commands_without_output_have_valid_options() {
-    // The options that inspect a server exist only on Unix.
-    require!(unix);
-    for (document, text) in documents() {
-        let blocks = blocks(&text).filter(|(language, _)| *language == "console");
-        for command in blocks.flat_map(|(_, block)| block.lines()).filter_map(after_prompt) {
-            let is_for_the_shell = |word: &str| word.starts_with(['#', '|', '<', '>', '&', '\\']);
-            let words = command.split_whitespace().take_while(|word| !is_for_the_shell(word));
-            let result = CommandResult::of(seaworthy(root()).args(words).arg("--help"));
-            assert_eq!(result.code, 0, "{document}: {command}\n{}", result.stderr);
-        }
-    }
-}
-
 /// A newcomer should be able to finish the manual. Generated text doesn't count, because people only look things up in it.
 #[test]
 fn the_manual_stays_short() {
