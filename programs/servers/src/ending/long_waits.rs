@@ -5,11 +5,11 @@ use seaworthy_engine::base::suite_control::SuiteControl;
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::interface::replica::Replica;
 
-/// A database is idle if it has neither sent nor written anything for this long.
-const IDLE: Span = Span::seconds(2);
+/// A database is idle if nobody has sent it anything for this long.
+const IDLE_MIN: Span = Span::seconds(2);
 
-/// The least time between two timers of an idle database.
-const IDLE_PERIOD: Span = Span::seconds(1);
+/// Its timers may then be late by this fraction of the time for which it has been idle.
+const IDLE_PER_DELAY: u64 = 10;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
     /// When a node's timer may fire next. The application's own services are never held back, because they may count their ticks.
@@ -20,9 +20,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             matches!(self.world.declaration.suite_control, Some(SuiteControl::LongerWait { .. }));
         let is_long_wait =
             servers.last_checks.repairs.is_some() || is_longer_wait && self.makes_last_checks();
-        let is_idle_database = is_long_wait
-            && servers.machines[node].process.active_at + IDLE <= now
-            && servers.requests.is_store(self.world.hosts[node].id.into());
-        if is_idle_database { now + IDLE_PERIOD } else { now }
+        if !is_long_wait || !servers.requests.is_store(self.world.hosts[node].id.into()) {
+            return now;
+        }
+        let process = &servers.machines[node].process;
+        let idle = now - process.called_at.unwrap_or(process.started_at);
+        if idle < IDLE_MIN { now } else { now + idle / IDLE_PER_DELAY }
     }
 }

@@ -38,10 +38,10 @@ pub(crate) struct Process {
     pub(crate) connection_ended_at: Option<Time>,
     /// Whether anything has arrived from another host.
     pub(crate) has_peers: bool,
+    /// When another host last connected to it or sent it data.
+    pub(crate) called_at: Option<Time>,
     /// Whether the process has changed a file or used the network.
     pub(crate) has_had_effect: bool,
-    /// When it last did.
-    pub(crate) active_at: Time,
     /// How many restarts in a row by its supervisor have led to it. Each other start is that of an operator.
     pub(crate) restarts: u32,
     /// When its program has exited with 0 and was not started again, if a fault had happened by then.
@@ -58,6 +58,9 @@ pub(crate) struct Process {
 impl Process {
     /// Remembers what has happened to its connections, which may later explain a failure.
     pub(crate) fn note_connection_event(&mut self, event: &HostEvent, now: Time) {
+        if matches!(event, HostEvent::Accepted { .. } | HostEvent::Received { .. }) {
+            self.called_at = Some(now);
+        }
         match event {
             HostEvent::Failed { .. } => self.connection_failed_at = Some(now),
             HostEvent::Ended { .. } => self.connection_ended_at = Some(now),

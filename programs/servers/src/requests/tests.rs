@@ -7,6 +7,7 @@ use seaworthy_wire::host::StreamError;
 const TESTS: u64 = 1;
 const API: u64 = 2;
 const REDIS: u64 = 3;
+const BANK: u64 = 4;
 
 const ORDER: [&str; 3] = ["HSET order:1 a 1", "DECR stock", "RPUSH jobs 1"];
 
@@ -24,7 +25,10 @@ fn host(number: u64) -> HostId {
 }
 
 fn party(node: u64) -> Party {
-    Party { host: host(node), service: [None, Some("api"), Some("redis")][node as usize - 1].map(Rc::from) }
+    Party {
+        host: host(node),
+        service: [None, Some("api"), Some("redis"), Some("bank")][node as usize - 1].map(Rc::from),
+    }
 }
 
 /// The streams of a connection, at its caller and at its callee.
@@ -382,6 +386,43 @@ fn a_job_that_is_enqueued_twice_must_still_be_done_once() {
         let mut application = Application::with_jobs(&worker);
         application.handle("POST /jobs", &["~RPUSH jobs 1", ENQUEUE], 200).work(&worker).work(second);
         assert_eq!(application.verdict(), expected);
+    }
+}
+
+#[test]
+fn a_declined_call_finishes_its_job_once() {
+    let charge = |application: &mut Application, (card, status): (u64, u16)| {
+        application.requests.end_step();
+        let link = application.send([API, BANK], &format!("POST /charges/{card} HTTP/1.1\r\n\r\n"));
+        application.receive(BANK, streams(link)[1]);
+        if status == 200 {
+            let write = application.send([BANK, REDIS], "INCR charges\r\n");
+            application.receive(REDIS, streams(write)[1]);
+            application.requests.on_send(Time::ZERO, host(REDIS), streams(write)[1], b":1\r\n", true);
+            application.receive(BANK, streams(write)[0]);
+        }
+        let reply = format!("HTTP/1.1 {status} X\r\n\r\n");
+        application.requests.on_send(Time::ZERO, host(BANK), streams(link)[1], reply.as_bytes(), true);
+        application.receive(API, streams(link)[0]);
+    };
+    let two_jobs = |application: &mut Application, calls: &[(u64, u16)]| {
+        application.handle("POST /jobs", &[ENQUEUE], 200).handle("POST /jobs", &[ENQUEUE], 200);
+        application.work(&["LPOP jobs", "LPOP jobs"]);
+        calls.iter().for_each(|call| charge(application, *call));
+    };
+    for (calls, expected) in [
+        (&[(3, 402), (4, 200)][..], None),
+        (&[(3, 402), (3, 402), (4, 200)], None),
+        (&[(3, 402), (4, 200), (4, 200)], Some("RepeatedJob")),
+        (&[(3, 402)], Some("UnfinishedJob")),
+    ] {
+        let mut application = Application::default();
+        application.requests.begin_round();
+        two_jobs(&mut application, &[(1, 402), (2, 200)]);
+        application.requests.end_calm(false);
+        two_jobs(&mut application, calls);
+        let expected = expected.map(|it| format!("RPUSH jobs: {it} POST /charges/#"));
+        assert_eq!(application.verdict(), Vec::from_iter(expected), "{calls:?}");
     }
 }
 

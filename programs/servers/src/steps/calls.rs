@@ -198,11 +198,8 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             )
         };
         let count = calls.iter().filter(|call| has_effect(call)).count() as u64;
-        if calls.iter().any(|call| has_effect(call) && !matches!(call, Call::Report(_))) {
-            let process = &mut self.world.nodes.machines[node].process;
-            process.has_had_effect = true;
-            process.active_at = self.world.now;
-        }
+        self.world.nodes.machines[node].process.has_had_effect |=
+            calls.iter().any(|call| has_effect(call) && !matches!(call, Call::Report(_)));
         let crashes = self.world.hosts[node].crash_mid_step && 0 < count;
         if crashes {
             keep_first_effects(&mut calls, self.world.random.below(Stream::Disk(id), count + 1), has_effect);

@@ -12,6 +12,7 @@ import time
 FIXED = bool(os.environ.get("FIXED"))
 WORK = os.environ["WORK"]
 JOBS = queue.Queue()
+TABLES = ["orders", "items", "outbox", "charges", "request_log"]
 
 
 def sql(script):
@@ -120,12 +121,12 @@ def migration(order):
 def charge(order):
     is_idempotent = FIXED or WORK != "retry"
     condition = f"WHERE {order} NOT IN charges" if is_idempotent else ""
-    sql(f"INSERT INTO charges SELECT {order} {condition}")
+    sql(f"BEGIN; INSERT INTO request_log VALUES ({order}); INSERT INTO charges SELECT {order} {condition}; COMMIT;")
 
 
 def create_tables():
     if rows("PRAGMA user_version") == [0]:
-        tables = "".join(f"CREATE TABLE {name} (id INTEGER);" for name in ["orders", "items", "outbox", "charges"])
+        tables = "".join(f"CREATE TABLE {name} (id INTEGER);" for name in TABLES)
         script = f"{tables} PRAGMA user_version = 1;"
         sql(script if WORK == "migration" and not FIXED else f"BEGIN; {script} COMMIT;")
     sql(f"PRAGMA journal_mode = {os.environ['JOURNAL']}")

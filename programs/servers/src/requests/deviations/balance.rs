@@ -2,11 +2,18 @@
 
 use crate::requests::Write;
 use crate::requests::protocols::Outcome;
+use seaworthy_engine::base::shared_sort::SharedSort;
 use seaworthy_engine::base::time::Time;
 use std::ops::Range;
 
-/// All writes of one name by one service, each with its number. It is never empty.
-pub(super) struct Series<'a>(pub(super) Vec<(usize, &'a Write)>);
+/// All writes of one name by one service.
+#[derive(Default)]
+pub(super) struct Series<'a> {
+    /// Each with its number. It is never empty.
+    pub(super) writes: Vec<(usize, &'a Write)>,
+    /// The calls that have ended their job with a refusal, as when a card is declined.
+    pub(super) declines: Vec<Entry>,
+}
 
 /// Without faults, so many `causes` are followed by so many `effects`.
 #[derive(Clone, Copy)]
@@ -31,22 +38,40 @@ pub(super) struct Entry {
     at: Time,
     /// Whether it may be the effect of all earlier causes together.
     is_batch: bool,
+    /// Whether it does no harm without a cause.
+    is_harmless: bool,
 }
 
 impl Entry {
     pub(super) fn of((number, write): (usize, &Write)) -> Self {
-        Self { number, at: write.at, is_batch: false }
+        Self { number, at: write.at, is_batch: false, is_harmless: false }
+    }
+
+    pub(super) fn of_decline(call: (usize, &Write)) -> Self {
+        Self { is_harmless: true, ..Self::of(call) }
     }
 }
 
 impl<'a> Series<'a> {
     pub(super) fn first(&self) -> &'a Write {
-        self.0[0].1
+        self.writes[0].1
+    }
+
+    /// Adds the declines among these `numbers` to the entries.
+    pub(super) fn with_declines(
+        &self,
+        entries: impl Iterator<Item = Entry>,
+        numbers: Range<usize>,
+    ) -> Vec<Entry> {
+        let declines = self.declines.iter().copied().filter(|it| numbers.contains(&it.number));
+        let mut all = Vec::from_iter(entries.chain(declines));
+        all.sort_shared_by_key(|entry| entry.number);
+        all
     }
 
     fn done_in(&self, numbers: &Range<usize>) -> impl Iterator<Item = (usize, &'a Write)> {
         let is_done = |write: &Write| matches!(write.outcome, Outcome::Done | Outcome::Possible);
-        self.0.iter().copied().filter(move |(number, write)| numbers.contains(number) && is_done(write))
+        self.writes.iter().copied().filter(move |(number, write)| numbers.contains(number) && is_done(write))
     }
 
     /// The writes from number `since` on, without those that their request has repeated because it got no reply.
@@ -54,9 +79,9 @@ impl<'a> Series<'a> {
         let is_retried = move |position: usize, write: &Write| {
             let request = |it: &Write| it.owner.map(|owner| owner.request);
             let is_retry = |(_, later): &(usize, &Write)| request(later) == request(write) && later.is_kept();
-            !write.is_confirmed && write.owner.is_some() && self.0[position + 1..].iter().any(is_retry)
+            !write.is_confirmed && write.owner.is_some() && self.writes[position + 1..].iter().any(is_retry)
         };
-        let writes = self.0.iter().copied().enumerate();
+        let writes = self.writes.iter().copied().enumerate();
         writes
             .filter(move |(position, (number, write))| since <= *number && !is_retried(*position, write))
             .map(|(_, it)| it)
@@ -74,8 +99,10 @@ impl<'a> Series<'a> {
     /// The effects that may have been made. One that changes nothing counts too, unless it is a poll.
     pub(super) fn tried(&self, since: usize, rounds: &[Range<usize>]) -> Vec<Entry> {
         let calm = since..rounds.last().map_or(since, |round| round.end);
-        let is_poll =
-            self.0.iter().any(|(number, write)| *number < calm.end && write.outcome == Outcome::NoEffect);
+        let is_poll = self
+            .writes
+            .iter()
+            .any(|(number, write)| *number < calm.end && write.outcome == Outcome::NoEffect);
         let usual_size = self.done_in(&calm).filter_map(|(_, write)| write.change.size).max().unwrap_or(0);
         let is_tried = |write: &Write| match write.outcome {
             Outcome::Done | Outcome::Possible => write.destroyed_at.is_none(),
@@ -86,18 +113,16 @@ impl<'a> Series<'a> {
             let is_large = write.change.size.is_none_or(|size| 5 * usual_size < 4 * size);
             Entry { is_batch: is_large && write.outcome != Outcome::NoEffect, ..Entry::of((number, write)) }
         };
-        self.0
-            .iter()
-            .copied()
-            .filter(|(number, write)| since <= *number && is_tried(write))
-            .map(entry)
-            .collect()
+        let tried = self.writes.iter().copied().filter(|(number, write)| since <= *number && is_tried(write));
+        self.with_declines(tried.map(entry), since..usize::MAX)
     }
 }
 
 /// `None` unless each calm round has both writes in the same ratio, and no effect comes before its cause.
 pub(super) fn ratio(causes: &Series<'_>, effects: &Series<'_>, rounds: &[Range<usize>]) -> Option<Ratio> {
-    let entries = |round| [causes, effects].map(|it| Vec::from_iter(it.done_in(round).map(Entry::of)));
+    let entries = |round: &Range<usize>| {
+        [causes, effects].map(|it| it.with_declines(it.done_in(round).map(Entry::of), round.clone()))
+    };
     let all = Vec::from_iter(rounds.iter().map(entries));
     let [causes, effects] =
         all.iter().rfind(|[_, effects]| !effects.is_empty())?.each_ref().map(|it| it.len() as u64);
@@ -121,7 +146,7 @@ pub(super) fn balance(causes: &[Entry], effects: &[Entry], ratio: Ratio) -> Bala
             balance.trailing = 0;
         }
         if let Some(effect) = effect {
-            if owed == 0 {
+            if owed == 0 && !effect.is_harmless {
                 balance.first_surplus.get_or_insert(effect.at);
                 balance.trailing += 1;
             }

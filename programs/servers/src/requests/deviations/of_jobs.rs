@@ -79,11 +79,30 @@ impl<'a> Comparison<'a> {
     }
 
     fn series(&self) -> BTreeMap<SeriesName<'a>, Series<'a>> {
-        let mut series = BTreeMap::new();
+        let mut series = BTreeMap::<_, Series<'a>>::new();
         for (number, write) in self.all.writes.iter().enumerate().filter(|(_, write)| self.matters(write)) {
-            series.entry(series_of(write)).or_insert(Series(Vec::new())).0.push((number, write));
+            series.entry(series_of(write)).or_default().writes.push((number, write));
         }
+        series.values_mut().for_each(|it| it.declines = self.declines_in(&it.writes));
         series
+    }
+
+    /// The refused background calls that were not made again. They count only if the tests cause some without faults.
+    fn declines_in(&self, writes: &[(usize, &'a Write)]) -> Vec<Entry> {
+        let content = |write: &Write| write.handled_by.map(|position| self.all.requests[position].content);
+        let is_final = |position: usize, call: &Write| {
+            call.handled_by.is_some()
+                && writes[position + 1..].iter().all(|(_, later)| content(later) != content(call))
+        };
+        let declines = writes.iter().copied().enumerate().filter(|(position, (number, call))| {
+            call.outcome == Outcome::Refused && self.is_in_background(*number) && is_final(*position, call)
+        });
+        let mut declines = declines.map(|(_, call)| call).peekable();
+        if declines.peek().is_some_and(|(number, _)| *number < self.all.end_of_calm()) {
+            declines.map(Entry::of_decline).collect()
+        } else {
+            Vec::new()
+        }
     }
 
     fn series_in_background(&self, numbers: Range<usize>) -> BTreeSet<SeriesName<'a>> {
@@ -98,7 +117,7 @@ impl<'a> Comparison<'a> {
 
     /// A rare background write that only faults bring about may be how the application marks a job as failed.
     fn may_give_up_job(&self, series: &Series<'a>) -> bool {
-        let done = Vec::from_iter(series.0.iter().filter(|(_, write)| write.outcome == Outcome::Done));
+        let done = Vec::from_iter(series.writes.iter().filter(|(_, write)| write.outcome == Outcome::Done));
         let is_new = done.first().is_some_and(|(number, _)| self.all.end_of_calm() <= *number);
         is_new
             && done.len() <= GIVEN_UP_JOBS_MAX
@@ -124,7 +143,7 @@ impl<'a> Comparison<'a> {
     }
 
     fn is_made_for_requests(&self, series: &Series<'a>) -> bool {
-        series.0.iter().any(|(number, _)| !self.is_in_background(*number))
+        series.writes.iter().any(|(number, _)| !self.is_in_background(*number))
     }
 
     /// `None` if the calm rounds show no cause. If they show several possible ones, all must agree that something is wrong.
@@ -178,7 +197,8 @@ impl<'a> Comparison<'a> {
         is_on_queue: bool,
         cause: &Write,
     ) -> Vec<Entry> {
-        let is_made_at_start = effects.0.iter().any(|(number, write)| *number < since && write.is_kept());
+        let is_made_at_start =
+            effects.writes.iter().any(|(number, write)| *number < since && write.is_kept());
         let is_harmful = |write: &'a Write| match write.change.nature {
             // The state of a job changes whenever it is delivered.
             Nature::Rewrite | Nature::NewFile if is_on_queue => false,
@@ -186,13 +206,9 @@ impl<'a> Comparison<'a> {
             Nature::Push if write.callee != cause.callee => false,
             _ => !self.traces_of(write).is_empty(),
         };
-        effects
-            .0
-            .iter()
-            .copied()
-            .filter(|(_, write)| !is_made_at_start && is_harmful(write))
-            .map(Entry::of)
-            .collect()
+        let harmful =
+            effects.writes.iter().copied().filter(|(_, write)| !is_made_at_start && is_harmful(write));
+        effects.with_declines(harmful.map(Entry::of), since..usize::MAX)
     }
 }
 

@@ -16,6 +16,9 @@ const METRIC_WORDS: &str = "metric metrics stats statistics heartbeat heartbeats
 /// A write with one of these words in its label only records that a client was there.
 const VISIT_WORDS: &str = "session sessions last rate ratelimit";
 
+/// A table or a key with one of these words in its name notes each call, even one that is recognized as a repetition.
+const AUDIT_WORDS: &str = "log logs audit";
+
 /// The most services through which a call is followed.
 const CALL_DEPTH_MAX: u32 = 8;
 
@@ -41,6 +44,8 @@ pub(super) struct Comparison<'a> {
     filled_by_reads: BTreeSet<Object<'a>>,
     /// The patterns of the files that are logs.
     logs: BTreeSet<&'a str>,
+    /// The services that store something for requests, other than in an audit log.
+    keepers_of_data: BTreeSet<&'a str>,
 }
 
 impl<'a> Comparison<'a> {
@@ -54,6 +59,7 @@ impl<'a> Comparison<'a> {
             bookkeeping: BTreeSet::new(),
             filled_by_reads: filled_by_reads(all),
             logs: logs(all),
+            keepers_of_data: keepers_of_data(all),
         };
         comparison.sort_writes();
         for (position, request) in all.requests.iter().enumerate() {
@@ -214,7 +220,9 @@ impl<'a> Comparison<'a> {
                 it.change.nature == Nature::NewFile && request.is_some_and(|it| !has_succeeded(it))
             };
             let is_kept = |it: &&Write| it.is_kept() && !is_abandoned(it);
-            traces.extend(level.iter().copied().filter(is_kept).filter(|it| it.change.nature.accumulates()));
+            let is_data = |it: &Write| !is_to_audit_log(it) || !self.keepers_of_data.contains(&*it.caller);
+            let shows = |it: &&Write| it.change.nature.accumulates() && is_data(it);
+            traces.extend(level.iter().copied().filter(is_kept).filter(shows));
             let calls = level.iter().filter_map(|it| it.handled_by);
             level = calls.flat_map(|position| self.writes_of(position).map(|(_, write)| write)).collect();
         }
@@ -267,6 +275,16 @@ fn logs(all: &Requests) -> BTreeSet<&str> {
             .is_some_and(|log| !log.is_synced && (log.is_certain || storing.contains(&write.caller)))
     };
     all.writes.iter().filter(is_log).map(|write| write.change.object.as_str()).collect()
+}
+
+fn is_to_audit_log(write: &Write) -> bool {
+    has_word(&write.change.object, AUDIT_WORDS)
+}
+
+fn keepers_of_data(all: &Requests) -> BTreeSet<&str> {
+    let of_requests =
+        all.writes.iter().filter(|it| it.owner.is_some() && it.is_kept() && !is_to_audit_log(it));
+    of_requests.map(|write| &*write.caller).collect()
 }
 
 /// A worker's write can coincide with one read, so it takes two.
