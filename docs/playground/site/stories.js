@@ -111,7 +111,7 @@ export const STORIES = [
       ["c1 #0 ⇨ OK", "n1 leads, and a client sets x to “old”."],
       ["n2@2 ⇨ leader", "n1 is cut off, and does not learn that the other two elect n2."],
       ["c1 #1 ⇨ OK", "The client sets x to “new” at n2 and gets OK, so every later read must return “new”."],
-      ["n1 ← c2", "Another client asks n1 for x, where it is still “old”."],
+      ["c2 #2 asks", "Another client asks n1 for x, where it is still “old”."],
     ],
     withoutBug: [
       [

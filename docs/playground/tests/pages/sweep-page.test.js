@@ -44,7 +44,7 @@ async function assertHostileTextIsText(page) {
   assert.deepEqual(await page.locator("#scenarios small").allTextContents(), [FILE]);
   assert.deepEqual(await page.locator("#marks-missed .name").allTextContents(), [MISSED]);
   assert.deepEqual(await page.locator("#marks-reached .name").allTextContents(), [MARK]);
-  await shows(page, "#gaps li:first-child", "no answer was checked: no client sent a request. Add a workload");
+  await shows(page, "#gaps li:nth-child(2)", "no answer was checked: no client sent a request. Add a workload");
   const failed = parseInt(await shows(page, "#verdict b", "FAILED"));
   assert.deepEqual(await cells(page, BROKEN), ["violated", `${6 - failed}`, `${failed}`, "0", "cause 1"]);
   assert.deepEqual(await cells(page, KEPT), ["held", "6", "0", "0", ""]);
