@@ -427,6 +427,18 @@ fn a_declined_call_finishes_its_job_once() {
 }
 
 #[test]
+fn a_write_that_requests_also_make_is_no_measure_of_jobs() {
+    let update = "SADD updated 1";
+    let mut application = Application::default();
+    application.requests.begin_round();
+    application.handle("POST /jobs", &[ENQUEUE], 200).work(&["LPOP jobs", update]);
+    application.handle("POST /confirm", &[update], 200).requests.end_calm(false);
+    assert!(
+        application.handle("POST /jobs", &[ENQUEUE], 200).work(&["LPOP jobs", update]).verdict().is_empty()
+    );
+}
+
+#[test]
 fn one_write_may_finish_a_batch_of_jobs() {
     for (usual, batch) in [("SADD done 1", "SADD done 2 3"), ("SET cursor 1", "SET cursor 3")] {
         let mut application = Application::with_jobs(&["LPOP jobs", usual]);

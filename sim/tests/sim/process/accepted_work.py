@@ -1,6 +1,7 @@
 """A shop with one kind of request, which does its work in the way that `WORK` names. With `FIXED`, it is correct."""
 
 import contextlib
+import itertools
 import os
 import queue
 import socket
@@ -12,6 +13,7 @@ import time
 FIXED = bool(os.environ.get("FIXED"))
 WORK = os.environ["WORK"]
 JOBS = queue.Queue()
+COPIES = itertools.cycle("ab")
 TABLES = ["orders", "items", "outbox", "charges", "request_log"]
 
 
@@ -53,6 +55,13 @@ def call_until_answered(request):
             return call("bank", request)
         time.sleep(0.2)
     raise ConnectionError
+
+
+def two_copies(order):
+    with open(f"/data/state.{next(COPIES) if FIXED else 'a'}", "w") as file:
+        file.write(f"{order}\n")
+        file.flush()
+        os.sync()
 
 
 def retry(order):
@@ -119,7 +128,7 @@ def migration(order):
 
 
 def charge(order):
-    is_idempotent = FIXED or WORK != "retry"
+    is_idempotent = (FIXED or WORK != "retry") and not os.environ.get("CHARGES_AGAIN")
     condition = f"WHERE {order} NOT IN charges" if is_idempotent else ""
     sql(f"BEGIN; INSERT INTO request_log VALUES ({order}); INSERT INTO charges SELECT {order} {condition}; COMMIT;")
 

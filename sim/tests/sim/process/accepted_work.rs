@@ -109,6 +109,25 @@ fn a_missing_write_is_no_suspect_if_a_relay_makes_it_minutes_later() {
 }
 
 #[test]
+fn a_relay_doubles_a_write_whose_reply_its_request_has_lost() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let shop = shop("swallowed", ", FIXED = '1', CHARGES_AGAIN = '1'", "");
+    shop.expect(FIRST_RUN, 3, &["`INSERT INTO charges` (2 times) in shop.db of bank"]);
+}
+
+#[test]
+fn a_file_may_be_rewritten_in_place_only_if_it_has_a_second_copy() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    is_reported_until_fixed("two_copies", "", "it made `truncate /data/state.a` in api, but not");
+}
+
+#[test]
 fn a_record_in_another_service_is_half_done_unless_a_compensation_cancels_it() {
     if is_left_to_gate() {
         return;

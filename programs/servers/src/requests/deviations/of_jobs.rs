@@ -89,10 +89,11 @@ impl<'a> Comparison<'a> {
 
     /// The refused background calls that were not made again. They count only if the tests cause some without faults.
     fn declines_in(&self, writes: &[(usize, &'a Write)]) -> Vec<Entry> {
-        let content = |write: &Write| write.handled_by.map(|position| self.all.requests[position].content);
         let is_final = |position: usize, call: &Write| {
             call.handled_by.is_some()
-                && writes[position + 1..].iter().all(|(_, later)| content(later) != content(call))
+                && writes[position + 1..]
+                    .iter()
+                    .all(|(_, later)| self.content_of(later) != self.content_of(call))
         };
         let declines = writes.iter().copied().enumerate().filter(|(position, (number, call))| {
             call.outcome == Outcome::Refused && self.is_in_background(*number) && is_final(*position, call)
@@ -138,21 +139,22 @@ impl<'a> Comparison<'a> {
             .collect()
     }
 
-    fn is_in_background(&self, number: usize) -> bool {
-        self.background.binary_search(&number).is_ok()
-    }
-
     fn is_made_for_requests(&self, series: &Series<'a>) -> bool {
         series.writes.iter().any(|(number, _)| !self.is_in_background(*number))
     }
 
-    /// `None` if the calm rounds show no cause. If they show several possible ones, all must agree that something is wrong.
+    /// `None` if the calm rounds show no cause, or that requests make the same write for reasons of their own. If they show several possible ones, all must agree that something is wrong.
     fn account(
         &self,
         effects: &Series<'a>,
         all: &[&Series<'a>],
         rounds: &[Range<usize>],
     ) -> Option<Account<'a>> {
+        let mut calm =
+            effects.writes.iter().filter(|(number, _)| rounds.iter().any(|it| it.contains(number)));
+        if calm.any(|(number, _)| !self.is_in_background(*number)) {
+            return None;
+        }
         let effect = effects.first();
         let mut causes = Vec::from_iter(all.iter().filter_map(|it| Some((*it, ratio(it, effects, rounds)?))));
         // The write to a queue that this service works on is a likelier cause than anything else that the tests do.

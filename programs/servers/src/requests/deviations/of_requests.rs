@@ -116,29 +116,51 @@ impl<'a> Comparison<'a> {
 
     /// The writes that have taken effect for a call whose reply was lost or was an error, and again for a later one.
     fn doubled(&self, position: usize, kind: Kind<'a>) -> Option<(Effect, Tally<'a>)> {
-        self.all.requests[position].broken_after?;
-        let writes = self.writes_of(position).map(|(_, write)| write);
-        let in_doubt = writes.filter(|it| !it.is_confirmed || it.outcome == Outcome::Possible);
+        let request = &self.all.requests[position];
+        // A service that goes down forgets even the replies that it has got.
+        let has_forgotten = matches!(request.end, Some((End::ServiceEnded, _)));
+        let is_in_doubt = |write: &&Write| {
+            has_forgotten
+                || request.broken_after.is_some()
+                    && (!write.is_confirmed || write.outcome == Outcome::Possible)
+        };
+        let in_doubt = self.writes_of(position).map(|(_, write)| write).filter(is_in_doubt);
         let doubled = Tally::from_iter(in_doubt.flat_map(|call| self.doubled_by(call, position, kind)));
         (!doubled.is_empty()).then_some((Effect::Doubled, doubled))
     }
 
     /// Only repetitions of the same call count. Another call that changes the same data may be a compensation.
     fn doubled_by(&self, call: &'a Write, position: usize, kind: Kind<'a>) -> Tally<'a> {
-        let traces_of = |position| {
-            let alike = self.writes_of(position).filter(|(_, write)| name_of(write) == name_of(call));
-            tally_of(alike.flat_map(|(_, write)| self.traces_of(write)))
+        let alike = |position| {
+            self.writes_of(position).map(|(_, write)| write).filter(|write| name_of(write) == name_of(call))
         };
+        let traces_of = |calls: Vec<&'a Write>| tally_of(calls.into_iter().flat_map(|it| self.traces_of(it)));
+        let is_retried = self.all.requests[position].broken_after.is_some();
+        let of_request = if is_retried { alike(position).collect() } else { vec![call] };
         // Whether a second message does harm depends on its consumer, so that is a question about jobs.
         let own = tally_of(self.traces_of(call).into_iter().filter(|it| !self.is_message(it)));
-        let mut doubled = traces_of(position);
+        let mut doubled = traces_of([of_request, self.later_repetitions(call, position)].concat());
         // A write that only a repetition causes is how the callee recognizes one.
         doubled.retain(|name, count| {
-            let usual =
-                self.examples_of(kind).iter().filter_map(|example| traces_of(*example).get(name).copied());
+            let usual = self
+                .examples_of(kind)
+                .iter()
+                .filter_map(|example| traces_of(alike(*example).collect()).get(name).copied());
             own.contains_key(name) && usual.max().is_some_and(|usual| usual < *count)
         });
         doubled
+    }
+
+    /// The background calls with the same content as this call of a request, unless another request makes such a call too.
+    fn later_repetitions(&self, call: &Write, position: usize) -> Vec<&'a Write> {
+        let Some(content) = self.content_of(call) else { return Vec::new() };
+        let all = self.all.writes.iter().enumerate();
+        let copies = all.filter(|(_, it)| it.caller == call.caller && self.content_of(it) == Some(content));
+        let (later, of_requests): (Vec<_>, Vec<_>) =
+            copies.partition(|(number, _)| self.is_in_background(*number));
+        let is_unique =
+            of_requests.iter().all(|(_, it)| it.owner.is_some_and(|owner| owner.request == position));
+        later.into_iter().map(|(_, write)| write).filter(|write| is_unique && call.at <= write.at).collect()
     }
 
     fn is_message(&self, write: &Write) -> bool {

@@ -122,13 +122,14 @@ impl<'a> Comparison<'a> {
             || lifetime().is_none_or(|it| REPAIR_TIME < it)
     }
 
-    /// Whether a write does no harm without the rest of its request: it notes a visit, adds a file that nothing refers to, or
-    /// empties a cache.
+    /// Whether a write does no harm without the rest of its request: it notes a visit, adds a file that nothing refers to,
+    /// overwrites one of two copies, or empties a cache.
     pub(super) fn is_harmless_alone(&self, write: &Write) -> bool {
         let store = &write.callee;
         let object = &write.change.object;
         match write.change.nature {
             Nature::NewFile => true,
+            Nature::Repeatable | Nature::Rewrite if self.has_second_copy(write) => true,
             Nature::Repeatable | Nature::Rewrite | Nature::Cumulative => {
                 has_word(&write.change.label, VISIT_WORDS)
             }
@@ -144,6 +145,19 @@ impl<'a> Comparison<'a> {
             }
             _ => false,
         }
+    }
+
+    /// Whether its service also overwrites a file whose name differs only in its extension, as `state.a` does from `state.b`.
+    fn has_second_copy(&self, write: &Write) -> bool {
+        let Some((stem, _)) = write.change.object.split_once('.') else { return false };
+        let is_copy = |other: &Write| {
+            other.callee == write.callee
+                && other.change.object != write.change.object
+                && other.change.object.split_once('.').is_some_and(|(other_stem, _)| other_stem == stem)
+                && other.is_kept()
+                && matches!(other.change.nature, Nature::Repeatable | Nature::Rewrite)
+        };
+        write.is_to_own_disk() && !stem.ends_with(['*', '/']) && self.all.writes.iter().any(is_copy)
     }
 
     fn learn_usual_writes(&mut self) {
@@ -176,6 +190,15 @@ impl<'a> Comparison<'a> {
             is_common && !repeated.contains(key)
         });
         makers.into_keys().collect()
+    }
+
+    pub(super) fn is_in_background(&self, number: usize) -> bool {
+        self.background.binary_search(&number).is_ok()
+    }
+
+    /// A hash of an HTTP request that has arrived, which its repetitions share.
+    pub(super) fn content_of(&self, call: &Write) -> Option<u64> {
+        call.handled_by.map(|position| self.all.requests[position].content)
     }
 
     /// The writes of a request with their numbers.
