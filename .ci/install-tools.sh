@@ -34,7 +34,7 @@ missing=()
 for program in "${!package_of[@]}"; do
     type -P "$program" >/dev/null || missing+=("${package_of[$program]}")
 done
-{ /usr/bin/python3 -c 'import redis' || python3 -c 'import redis'; } 2>/dev/null || missing+=(python3-redis)
+/usr/bin/python3 -c 'import redis' 2>/dev/null || missing+=(python3-redis)
 # A host of Linux programs has only the folders of the system on its path.
 [[ -x /usr/bin/python3 ]] || missing+=(python3)
 if ((${#missing[@]} > 0)); then

@@ -5,20 +5,20 @@
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
 static int counter;
 
-static void *add(void *none) {
+static void *add(void *amount) {
   pthread_mutex_lock(&lock);
   int seen = counter;
   pthread_mutex_unlock(&lock);
   pthread_mutex_lock(&lock);
-  counter = seen + 1;
+  counter = seen + *(int *)amount;
   pthread_mutex_unlock(&lock);
-  return none;
+  return NULL;
 }
 
 int main(void) {
   pthread_t other;
-  pthread_create(&other, NULL, add, NULL);
-  add(NULL);
+  pthread_create(&other, NULL, add, &(int){2});
+  add(&(int){1});
   pthread_join(other, NULL);
-  puts(counter == 2 ? "right" : "lost");
+  puts(counter == 3 ? "right" : "lost");
 }
