@@ -182,6 +182,10 @@ fn a_cluster_that_has_lost_its_majority_continues_from_a_survivor() {
     assert!(refused.contains("without n2, a majority of the voters n1, n2, n3 is left"), "{refused}");
     assert!(fail(&recover("1", "2,4")).contains("n4 is not among the voters"));
     let report = succeed(&recover("1", "2,3"));
+    let without_digits = |line: &str| line.trim().replace(char::is_numeric, "");
+    let mut page = include_str!("../../../docs/store.md").lines();
+    page.find(|line| line.contains("$ seaworthy-server backup recover"));
+    assert_eq!(page.next().map(without_digits), report.lines().next().map(without_digits));
     assert!(report.contains("are lost: n1 has not received them"), "{report}");
     assert!(report.contains("The backup may contain writes that were never acknowledged"), "{report}");
 
