@@ -248,6 +248,10 @@ impl Requests {
             // A client may close its half of the connection and still wait for the reply.
             _ => {}
         }
+        // A program never closes a stream that has failed.
+        if let HostEvent::Failed { .. } = event {
+            self.streams.remove(&(host, *stream));
+        }
     }
 
     /// A program sends data. `is_exposed` says whether a fault could interrupt the exchange.

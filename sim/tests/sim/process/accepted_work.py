@@ -99,6 +99,19 @@ def worker():
         sql(f"BEGIN; INSERT INTO items VALUES ({order}); DELETE FROM outbox WHERE id = {order}; COMMIT;")
 
 
+def tally(order):
+    sql(f"INSERT INTO outbox VALUES ({order // 10})")
+
+
+def count_orders():
+    while not time.sleep(0.1):
+        for row in rows("SELECT rowid FROM outbox"):
+            order = f"(SELECT id FROM outbox WHERE rowid = {row})"
+            add = f"INSERT INTO totals VALUES ({order}, 1) ON CONFLICT DO UPDATE SET count = count + 1"
+            writes = f"{add}; DELETE FROM outbox WHERE rowid = {row};"
+            sql(f"BEGIN; {writes} COMMIT;" if FIXED else writes)
+
+
 def saga(order):
     if FIXED:
         sql(f"INSERT INTO outbox VALUES ({order})")
@@ -136,7 +149,7 @@ def charge(order):
 def create_tables():
     if rows("PRAGMA user_version") == [0]:
         tables = "".join(f"CREATE TABLE {name} (id INTEGER);" for name in TABLES)
-        script = f"{tables} PRAGMA user_version = 1;"
+        script = f"{tables} CREATE TABLE totals (id INTEGER PRIMARY KEY, count); PRAGMA user_version = 1;"
         sql(script if WORK == "migration" and not FIXED else f"BEGIN; {script} COMMIT;")
     sql(f"PRAGMA journal_mode = {os.environ['JOURNAL']}")
 
@@ -155,6 +168,8 @@ def serve(handle):
 create_tables()
 if sys.argv[1] == "api" and (WORK == "job" or (WORK == "swallowed" and FIXED)):
     threading.Thread(target=worker if WORK == "job" else relay).start()
+if WORK == "tally":
+    threading.Thread(target=count_orders).start()
 if sys.argv[1] == "api" and WORK == "saga":
     cancel_unfinished()
 if sys.argv[1] == "api":

@@ -128,6 +128,25 @@ fn a_file_may_be_rewritten_in_place_only_if_it_has_a_second_copy() {
 }
 
 #[test]
+fn a_job_that_is_an_upsert_can_be_done_twice() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let two_orders = format!(
+        "customer=$RANDOM$RANDOM\nfor item in 1 2; do {} || exit; done",
+        ORDER.replace("$RANDOM$RANDOM", "$customer$item")
+    );
+    for (variables, code, part) in
+        [("", 3, "did a job twice: it made `UPDATE totals`"), (", FIXED = '1'", 0, "")]
+    {
+        let shop = shop("tally", variables, "");
+        fs::write(shop.0.path("order.sh"), &two_orders).unwrap();
+        shop.expect("sweep first-faults --seeds 2 --jobs 1", code, &[part]);
+    }
+}
+
+#[test]
 fn a_record_in_another_service_is_half_done_unless_a_compensation_cancels_it() {
     if is_left_to_gate() {
         return;

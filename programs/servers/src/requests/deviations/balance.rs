@@ -1,5 +1,6 @@
 //! Sets one series of writes against another that it causes.
 
+use super::has_same_object;
 use crate::requests::Write;
 use crate::requests::protocols::Outcome;
 use seaworthy_engine::base::shared_sort::SharedSort;
@@ -53,6 +54,17 @@ impl Entry {
 }
 
 impl<'a> Series<'a> {
+    /// Those of the series in which the same service changes the same table or key as in `write`, whose own series is among them.
+    pub(super) fn joined<'s>(all: impl Iterator<Item = &'s Self>, write: &Write) -> Self
+    where
+        'a: 's,
+    {
+        let alike = all.filter(|it| it.first().caller == write.caller && has_same_object(it.first(), write));
+        let mut writes = Vec::from_iter(alike.flat_map(|it| it.writes.iter().copied()));
+        writes.sort_shared_by_key(|(number, _)| *number);
+        Self { writes, declines: Vec::new() }
+    }
+
     pub(super) fn first(&self) -> &'a Write {
         self.writes[0].1
     }

@@ -47,7 +47,13 @@ impl<'a> Comparison<'a> {
         let mut accounts = Vec::new();
         for name in self.series_in_background(self.all.end_of_setup()..usize::MAX) {
             let effects = &series[&name];
-            match deferred.contains(&name).then(|| self.account(effects, &causes, &rounds)).flatten() {
+            let account = |effects: &Series<'a>| self.account(effects, &causes, &rounds);
+            // An upsert is sometimes an insertion and sometimes an update, and only both together follow their cause.
+            let of_table = || {
+                let joined = Series::joined(deferred.iter().map(|it| &series[it]), effects.first());
+                account(&joined).filter(|_| effects.first().is_to_own_disk())
+            };
+            match deferred.contains(&name).then(|| account(effects).or_else(of_table)).flatten() {
                 Some(account) => accounts.push(account),
                 // A fault can separate a call from its request, and services change their files whenever they start.
                 None if self.is_made_for_requests(effects) => {}
@@ -179,6 +185,8 @@ impl<'a> Comparison<'a> {
             Vec::from_iter(causes.iter().map(|(it, ratio)| balance(&it.possible(since), &traces, *ratio)));
         let surplus = most.iter().map(|it| it.first_surplus.filter(|_| it.trailing < PERIODIC_WRITES));
         let surplus_at = surplus.collect::<Option<Vec<_>>>().and_then(|it| it.into_iter().max());
+        let mut writes = effects.writes.iter().map(|(_, write)| *write);
+        let effect = writes.find(|write| Some(write.at) == surplus_at).unwrap_or(effect);
         Some(Account { effect, cause: cause.first(), is_on_queue, missing_since, surplus_at })
     }
 

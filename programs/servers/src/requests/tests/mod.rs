@@ -1,3 +1,5 @@
+mod jobs;
+
 use super::deviations::{Deviation, Effect, WriteCount};
 use super::*;
 use seaworthy_core::types::NodeId;
@@ -223,23 +225,6 @@ fn background_work_can_complete_a_request() {
 }
 
 #[test]
-fn only_a_write_that_no_request_makes_shows_background_work() {
-    for (command, is_reported) in [("GET orders", false), (ORDER[1], false), ("SADD archive 1", true)] {
-        let mut application = Application::with_one_order();
-        application.requests.begin_round();
-        application.requests.end_step();
-        application.execute(&[command]);
-        application.verdict();
-        let gaps = application.requests.counts.gaps(ExchangeChoice::Random);
-        assert_eq!(
-            gaps.iter().any(|gap| gap.what.ends_with("were not checked: api")),
-            is_reported,
-            "{command}"
-        );
-    }
-}
-
-#[test]
 fn a_name_in_a_path_counts_as_an_id_if_it_keeps_changing() {
     let mut application = Application::default();
     application.handle("POST /users/ann/orders", &ORDER, 200).handle("POST /users/bob/orders", &ORDER, 200);
@@ -319,6 +304,15 @@ fn a_successful_request_must_make_each_write_once() {
 }
 
 #[test]
+fn a_doubled_write_stays_doubled_if_its_store_ends_later() {
+    let mut application = Application::with_one_order();
+    let [insert, take, push] = ORDER;
+    application.handle("POST /orders/2", &[insert, "~DECR stock", take, push], 200);
+    application.requests.on_end_of(party(REDIS));
+    assert_eq!(application.verdict(), ["POST /orders/#: Doubled DECR stock"]);
+}
+
+#[test]
 fn a_key_that_expires_soon_needs_no_removal() {
     for (fill, is_missed) in [("SET price:1 5 EX 30", false), ("SETEX price:1 86400 5", true)] {
         let mut application = Application::default();
@@ -343,111 +337,6 @@ fn a_failed_request_that_has_only_emptied_a_cache_is_not_half_done() {
 }
 
 #[test]
-fn each_job_must_be_done_once() {
-    let worker @ [take, result, done] = ["LMOVE jobs taken LEFT LEFT", "INCRBY total 1", "LREM taken 1 1"];
-    let again = "LMOVE taken jobs LEFT LEFT";
-    for (commands, expected) in [
-        (&worker[..], None),
-        (&[take], Some("UnfinishedJob INCRBY total, LREM taken")),
-        (&[take, again, take, result, done], None),
-        (&[take, result, again, take, result, done], Some("RepeatedJob INCRBY total")),
-        (&[take, "SADD failed 1"], None),
-    ] {
-        let mut application = Application::with_jobs(&worker);
-        application.handle("POST /jobs", &[ENQUEUE], 200).work(commands);
-        let verdict = application.handle("POST /jobs", &[ENQUEUE], 200).work(&worker).verdict();
-        assert_eq!(verdict, Vec::from_iter(expected.map(|it| format!("RPUSH jobs: {it}"))), "{commands:?}");
-    }
-}
-
-#[test]
-fn a_write_that_excuses_an_unfinished_job_is_named_as_a_gap() {
-    let worker = ["LPOP jobs", "INCRBY total 1"];
-    for (commands, is_named) in
-        [(&[worker[0], "SADD failed 1"][..], true), (&[worker[0], "SADD failed 1", worker[1]], false)]
-    {
-        let mut application = Application::with_jobs(&worker);
-        assert!(application.handle("POST /jobs", &[ENQUEUE], 200).work(commands).verdict().is_empty());
-        let gaps = application.requests.counts.gaps(ExchangeChoice::Random);
-        assert_eq!(
-            gaps.iter().any(|gap| gap.what.ends_with("as failed: `SADD failed` by api")),
-            is_named,
-            "{gaps:?}"
-        );
-    }
-}
-
-#[test]
-fn a_job_that_is_enqueued_twice_must_still_be_done_once() {
-    let worker = ["LPOP jobs", "INCRBY total 1"];
-    for (second, expected) in
-        [(&worker[..], &["RPUSH jobs: RepeatedJob INCRBY total"][..]), (&worker[..1], &[])]
-    {
-        let mut application = Application::with_jobs(&worker);
-        application.handle("POST /jobs", &["~RPUSH jobs 1", ENQUEUE], 200).work(&worker).work(second);
-        assert_eq!(application.verdict(), expected);
-    }
-}
-
-#[test]
-fn a_declined_call_finishes_its_job_once() {
-    let charge = |application: &mut Application, (card, status): (u64, u16)| {
-        application.requests.end_step();
-        let link = application.send([API, BANK], &format!("POST /charges/{card} HTTP/1.1\r\n\r\n"));
-        application.receive(BANK, streams(link)[1]);
-        if status == 200 {
-            let write = application.send([BANK, REDIS], "INCR charges\r\n");
-            application.receive(REDIS, streams(write)[1]);
-            application.requests.on_send(Time::ZERO, host(REDIS), streams(write)[1], b":1\r\n", true);
-            application.receive(BANK, streams(write)[0]);
-        }
-        let reply = format!("HTTP/1.1 {status} X\r\n\r\n");
-        application.requests.on_send(Time::ZERO, host(BANK), streams(link)[1], reply.as_bytes(), true);
-        application.receive(API, streams(link)[0]);
-    };
-    let two_jobs = |application: &mut Application, calls: &[(u64, u16)]| {
-        application.handle("POST /jobs", &[ENQUEUE], 200).handle("POST /jobs", &[ENQUEUE], 200);
-        application.work(&["LPOP jobs", "LPOP jobs"]);
-        calls.iter().for_each(|call| charge(application, *call));
-    };
-    for (calls, expected) in [
-        (&[(3, 402), (4, 200)][..], None),
-        (&[(3, 402), (3, 402), (4, 200)], None),
-        (&[(3, 402), (4, 200), (4, 200)], Some("RepeatedJob")),
-        (&[(3, 402)], Some("UnfinishedJob")),
-    ] {
-        let mut application = Application::default();
-        application.requests.begin_round();
-        two_jobs(&mut application, &[(1, 402), (2, 200)]);
-        application.requests.end_calm(false);
-        two_jobs(&mut application, calls);
-        let expected = expected.map(|it| format!("RPUSH jobs: {it} POST /charges/#"));
-        assert_eq!(application.verdict(), Vec::from_iter(expected), "{calls:?}");
-    }
-}
-
-#[test]
-fn a_write_that_requests_also_make_is_no_measure_of_jobs() {
-    let update = "SADD updated 1";
-    let mut application = Application::default();
-    application.requests.begin_round();
-    application.handle("POST /jobs", &[ENQUEUE], 200).work(&["LPOP jobs", update]);
-    application.handle("POST /confirm", &[update], 200).requests.end_calm(false);
-    assert!(
-        application.handle("POST /jobs", &[ENQUEUE], 200).work(&["LPOP jobs", update]).verdict().is_empty()
-    );
-}
-
-#[test]
-fn one_write_may_finish_a_batch_of_jobs() {
-    for (usual, batch) in [("SADD done 1", "SADD done 2 3"), ("SET cursor 1", "SET cursor 3")] {
-        let mut application = Application::with_jobs(&["LPOP jobs", usual]);
-        application.handle("POST /jobs", &[ENQUEUE], 200).handle("POST /jobs", &[ENQUEUE], 200);
-        assert!(application.work(&["LPOP jobs", "LPOP jobs", batch]).verdict().is_empty(), "{batch}");
-    }
-}
-
-#[test]
 fn a_request_that_cannot_even_resolve_a_name_is_no_example_of_success() {
     let mut application = Application::with_one_order();
     application.requests.begin_round();
@@ -463,22 +352,6 @@ fn a_request_whose_body_follows_its_headers_is_one_write() {
     application.requests.on_send(Time::ZERO, host(TESTS), streams(link)[0], b"{}", true);
     let outcomes = Vec::from_iter(application.requests.writes.iter().map(|write| write.outcome));
     assert_eq!(outcomes, [Outcome::Superseded, Outcome::Sent]);
-}
-
-#[test]
-fn a_lost_message_does_no_harm_if_the_worker_finds_the_job_by_itself() {
-    let request = ["HSET order:1 a 1", ENQUEUE];
-    let result = "SADD shipped 1";
-    for (later, is_reported) in [(&[result][..], false), (&[], true)] {
-        let mut application = Application::default();
-        for _ in 0..2 {
-            application.requests.begin_round();
-            application.handle("POST /orders", &request, 200).work(&["LPOP jobs", result]);
-        }
-        application.requests.end_calm(false);
-        application.handle("POST /orders", &[request[0], "!RPUSH jobs 2"], 200).work(later);
-        assert_eq!(!application.verdict().is_empty(), is_reported);
-    }
 }
 
 #[test]
