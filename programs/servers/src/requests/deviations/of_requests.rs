@@ -154,7 +154,7 @@ impl<'a> Comparison<'a> {
     /// The background calls with the same content as this call of a request, unless another request makes such a call too.
     fn later_repetitions(&self, call: &Write, position: usize) -> Vec<&'a Write> {
         let Some(content) = self.content_of(call) else { return Vec::new() };
-        let all = self.all.writes.iter().enumerate();
+        let all = self.all.writes.iter().enumerate().filter(|(_, write)| self.matters(write));
         let copies = all.filter(|(_, it)| it.caller == call.caller && self.content_of(it) == Some(content));
         let (later, of_requests): (Vec<_>, Vec<_>) =
             copies.partition(|(number, _)| self.is_in_background(*number));

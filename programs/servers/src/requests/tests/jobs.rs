@@ -68,24 +68,13 @@ fn a_job_that_is_enqueued_twice_must_still_be_done_once() {
 
 #[test]
 fn a_declined_call_finishes_its_job_once() {
-    let charge = |application: &mut Application, (card, status): (u64, u16)| {
-        application.requests.end_step();
-        let link = application.send([API, BANK], &format!("POST /charges/{card} HTTP/1.1\r\n\r\n"));
-        application.receive(BANK, streams(link)[1]);
-        if status == 200 {
-            let write = application.send([BANK, REDIS], "INCR charges\r\n");
-            application.receive(REDIS, streams(write)[1]);
-            application.requests.on_send(Time::ZERO, host(REDIS), streams(write)[1], b":1\r\n", true);
-            application.receive(BANK, streams(write)[0]);
-        }
-        let reply = format!("HTTP/1.1 {status} X\r\n\r\n");
-        application.requests.on_send(Time::ZERO, host(BANK), streams(link)[1], reply.as_bytes(), true);
-        application.receive(API, streams(link)[0]);
-    };
     let two_jobs = |application: &mut Application, calls: &[(u64, u16)]| {
         application.handle("POST /jobs", &[ENQUEUE], 200).handle("POST /jobs", &[ENQUEUE], 200);
         application.work(&["LPOP jobs", "LPOP jobs"]);
-        calls.iter().for_each(|call| charge(application, *call));
+        for (card, status) in calls {
+            let link = application.work(&[]).charge(*card, *status);
+            application.receive(API, streams(link)[0]);
+        }
     };
     for (calls, expected) in [
         (&[(3, 402), (4, 200)][..], None),
@@ -98,7 +87,7 @@ fn a_declined_call_finishes_its_job_once() {
         two_jobs(&mut application, &[(1, 402), (2, 200)]);
         application.requests.end_calm(false);
         two_jobs(&mut application, calls);
-        let expected = expected.map(|it| format!("RPUSH jobs: {it} POST /charges/#"));
+        let expected = expected.map(|it| format!("RPUSH jobs: {it} POST /charges"));
         assert_eq!(application.verdict(), Vec::from_iter(expected), "{calls:?}");
     }
 }
@@ -137,5 +126,21 @@ fn a_lost_message_does_no_harm_if_the_worker_finds_the_job_by_itself() {
         application.requests.end_calm(false);
         application.handle("POST /orders", &[request[0], "!RPUSH jobs 2"], 200).work(later);
         assert_eq!(!application.verdict().is_empty(), is_reported);
+    }
+}
+
+#[test]
+fn background_work_doubles_a_call_only_if_it_has_the_same_content() {
+    for (card, expected) in [(2, &["POST /orders: Doubled INCR charges"][..]), (3, &[])] {
+        let mut application = Application::default();
+        let request = application.begin("POST /orders");
+        let link = application.charge(1, 200);
+        application.receive(API, streams(link)[0]);
+        application.answer(request, 200);
+        application.begin("POST /orders");
+        application.charge(2, 200);
+        application.requests.on_end_of(party(API));
+        application.work(&[]).charge(card, 200);
+        assert_eq!(application.verdict(), expected);
     }
 }

@@ -112,6 +112,22 @@ impl Application {
         self
     }
 
+    /// Calls the bank, which counts the charge if it accepts it. The body follows the headers, and the reply is still on its way.
+    fn charge(&mut self, card: u64, status: u16) -> usize {
+        let link = self.send([API, BANK], "POST /charges HTTP/1.1\r\n\r\n");
+        self.requests.on_send(Time::ZERO, host(API), streams(link)[0], card.to_string().as_bytes(), true);
+        self.receive(BANK, streams(link)[1]);
+        if status == 200 {
+            let write = self.send([BANK, REDIS], "INCR charges\r\n");
+            self.receive(REDIS, streams(write)[1]);
+            self.requests.on_send(Time::ZERO, host(REDIS), streams(write)[1], b":1\r\n", true);
+            self.receive(BANK, streams(write)[0]);
+        }
+        let reply = format!("HTTP/1.1 {status} X\r\n\r\n");
+        self.requests.on_send(Time::ZERO, host(BANK), streams(link)[1], reply.as_bytes(), true);
+        link
+    }
+
     fn with_one_order() -> Self {
         let mut application = Self::default();
         application.handle("POST /orders/1", &ORDER, 200);
