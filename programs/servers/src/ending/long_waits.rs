@@ -12,7 +12,7 @@ const IDLE_MIN: Span = Span::seconds(2);
 const IDLE_PER_DELAY: u64 = 10;
 
 impl<R: Replica> ServerRun<'_, '_, R> {
-    /// When a node's timer may fire next. The application's own services are never held back, because they may count their ticks.
+    /// When a node's timer may fire next. Only databases and replicas are held back, because other services may count their ticks.
     pub(crate) fn earliest_timer(&self, node: usize) -> Time {
         let now = self.world.now;
         let servers = &self.world.nodes;

@@ -112,6 +112,22 @@ def count_orders():
             sql(f"BEGIN; {writes} COMMIT;" if FIXED else writes)
 
 
+def notify(order):
+    sql(f"INSERT INTO orders VALUES ({order})")
+    with socket.create_connection(("bank", 6379), timeout=2) as connection:
+        connection.sendall(f"RPUSH orders {order}\r\n".encode())
+        connection.recv(100)
+
+
+def ticking_database():
+    listener = socket.create_server(("", 6379))
+    listener.settimeout(0.1)
+    while True:
+        with contextlib.suppress(OSError), listener.accept()[0] as connection:
+            connection.recv(100)
+            connection.sendall(b":1\r\n")
+
+
 def saga(order):
     if FIXED:
         sql(f"INSERT INTO outbox VALUES ({order})")
@@ -168,6 +184,8 @@ def serve(handle):
 create_tables()
 if sys.argv[1] == "api" and (WORK == "job" or (WORK == "swallowed" and FIXED)):
     threading.Thread(target=worker if WORK == "job" else relay).start()
+if sys.argv[1] == "bank" and WORK == "notify":
+    threading.Thread(target=ticking_database).start()
 if WORK == "tally":
     threading.Thread(target=count_orders).start()
 if sys.argv[1] == "api" and WORK == "saga":

@@ -2,6 +2,7 @@
 
 use super::test_commands::Suite;
 use crate::amount::is_left_to_gate;
+use crate::test_directory::json;
 use std::fs;
 
 const SYSTEM: &str = r#"
@@ -44,11 +45,20 @@ fn shop(work: &str, variables: &str, of_api: &str) -> Suite {
     let system = SYSTEM
         .replace("VARIABLES", &format!("WORK = '{work}'{journal}{variables}"))
         .replace("OF_API", of_api);
-    let shop =
-        Suite::new(&(system + if ["retry", "swallowed", "saga"].contains(&work) { BANK } else { "" }), &[]);
+    let shop = Suite::new(
+        &(system + if ["retry", "swallowed", "saga", "notify"].contains(&work) { BANK } else { "" }),
+        &[],
+    );
     fs::write(shop.0.path("shop.py"), include_str!("accepted_work.py")).unwrap();
     fs::write(shop.0.path("order.sh"), ORDER).unwrap();
     shop
+}
+
+/// Writes `x.json`, in which the second order's call to the bank is lost.
+fn write_scenario_with_lost_call(shop: &Suite) {
+    let lose_charge = r#"{"interrupt_exchange": {"callers": [1], "callees": [3], "fault": "lose_request", "nth": 1, "for": "1s"}}"#;
+    shop.scenario(&[(0, "suite"), (9, lose_charge), (9, "suite")]);
+    shop.0.replace("x.json", r#""nodes": 2"#, r#""nodes": 3"#);
 }
 
 const FIRST_RUN: &str = "sweep first-faults --seeds 1 --jobs 1";
@@ -97,13 +107,11 @@ fn a_missing_write_is_no_suspect_if_a_relay_makes_it_minutes_later() {
     }
     require!(linux_host);
     is_reported_until_fixed("swallowed", "", "half done");
-    let lose_charge = r#"{"interrupt_exchange": {"callers": [1], "callees": [3], "fault": "lose_request", "nth": 1, "for": "1s"}}"#;
     for (variables, code, part) in
         [("", 3, "answered `POST /orders/#` with success, but never made"), (", FIXED = '1'", 0, "")]
     {
         let shop = shop("swallowed", variables, "");
-        shop.scenario(&[(0, "suite"), (9, lose_charge), (9, "suite")]);
-        shop.0.replace("x.json", r#""nodes": 2"#, r#""nodes": 3"#);
+        write_scenario_with_lost_call(&shop);
         shop.expect("run x.json", code, &[part]);
     }
 }
@@ -144,6 +152,20 @@ fn a_job_that_is_an_upsert_can_be_done_twice() {
         fs::write(shop.0.path("order.sh"), &two_orders).unwrap();
         shop.expect("sweep first-faults --seeds 2 --jobs 1", code, &[part]);
     }
+}
+
+#[test]
+fn an_idle_database_takes_few_steps_while_a_run_waits_for_repairs() {
+    if is_left_to_gate() {
+        return;
+    }
+    require!(linux_host);
+    let shop = shop("notify", "", "");
+    write_scenario_with_lost_call(&shop);
+    let report = json(&shop.0.run("run x.json --format json").expect(3, "half_done_request").stdout);
+    let [seconds, steps] = ["virtual_seconds", "steps"].map(|key| report[key].as_f64().unwrap());
+    // It would tick ten times per second.
+    assert!(360.0 < seconds && steps < 3.0 * seconds, "{steps} steps in {seconds}s");
 }
 
 #[test]

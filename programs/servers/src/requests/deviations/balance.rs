@@ -54,7 +54,7 @@ impl Entry {
 }
 
 impl<'a> Series<'a> {
-    /// Those of the series in which the same service changes the same table or key as in `write`, whose own series is among them.
+    /// Joins the series in which the service of `write` changes the same object. `all` must include that of `write` itself.
     pub(super) fn joined<'s>(all: impl Iterator<Item = &'s Self>, write: &Write) -> Self
     where
         'a: 's,

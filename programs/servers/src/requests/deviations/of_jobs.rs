@@ -50,8 +50,8 @@ impl<'a> Comparison<'a> {
             let account = |effects: &Series<'a>| self.account(effects, &causes, &rounds);
             // An upsert is sometimes an insertion and sometimes an update, and only both together follow their cause.
             let of_table = || {
-                let joined = Series::joined(deferred.iter().map(|it| &series[it]), effects.first());
-                account(&joined).filter(|_| effects.first().is_to_own_disk())
+                let write = Some(effects.first()).filter(|it| it.is_to_own_disk())?;
+                account(&Series::joined(deferred.iter().map(|it| &series[it]), write))
             };
             match deferred.contains(&name).then(|| account(effects).or_else(of_table)).flatten() {
                 Some(account) => accounts.push(account),
