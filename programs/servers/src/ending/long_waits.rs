@@ -8,7 +8,7 @@ use seaworthy_engine::interface::replica::Replica;
 /// A database is idle if nobody has sent it anything for this long.
 const IDLE_MIN: Span = Span::seconds(2);
 
-/// Its timers may then be late by this fraction of the time for which it has been idle.
+/// For every so many seconds that a database has been idle, its timers may fire one second late.
 const IDLE_PER_DELAY: u64 = 10;
 
 impl<R: Replica> ServerRun<'_, '_, R> {

@@ -54,7 +54,7 @@ impl Entry {
 }
 
 impl<'a> Series<'a> {
-    /// Joins the series in which the service of `write` changes the same object. `all` must include that of `write` itself.
+    /// Merges everything that one service writes to one table or file. `write` selects both, and its own series must be in `all`.
     pub(super) fn joined<'s>(all: impl Iterator<Item = &'s Self>, write: &Write) -> Self
     where
         'a: 's,

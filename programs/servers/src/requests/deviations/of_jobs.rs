@@ -149,7 +149,8 @@ impl<'a> Comparison<'a> {
         series.writes.iter().any(|(number, _)| !self.is_in_background(*number))
     }
 
-    /// `None` if the calm rounds show no cause, or that requests make the same write for reasons of their own. If they show several possible ones, all must agree that something is wrong.
+    /// `None` if the calm rounds show no cause, or if requests also make this write in them. If there are several possible causes,
+    /// all must agree that something is wrong.
     fn account(
         &self,
         effects: &Series<'a>,
