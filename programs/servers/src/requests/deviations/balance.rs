@@ -65,6 +65,12 @@ impl<'a> Series<'a> {
         Self { writes, declines: Vec::new() }
     }
 
+    /// The writes with these numbers, of which there must be at least one.
+    pub(super) fn only(&self, has_number: impl Fn(usize) -> bool) -> Self {
+        let writes = self.writes.iter().copied().filter(|(number, _)| has_number(*number));
+        Self { writes: writes.collect(), declines: self.declines.clone() }
+    }
+
     pub(super) fn first(&self) -> &'a Write {
         self.writes[0].1
     }

@@ -37,7 +37,7 @@ struct Account<'a> {
 }
 
 impl<'a> Comparison<'a> {
-    /// Also counts the background work that has no known cause, and the writes that excuse an unfinished job.
+    /// Also notes the background writes that have no account, and the writes that excuse an unfinished job.
     pub(super) fn of_jobs(&self, counts: &mut ExchangeCounts) -> Vec<Deviation> {
         let series = self.series();
         let rounds = self.calm_rounds();
@@ -47,7 +47,9 @@ impl<'a> Comparison<'a> {
         let mut accounts = Vec::new();
         for name in self.series_in_background(self.all.end_of_setup()..usize::MAX) {
             let effects = &series[&name];
-            let account = |effects: &Series<'a>| self.account(effects, &causes, &rounds);
+            let account = |effects: &Series<'a>| {
+                self.account(effects, &causes, &rounds).filter(|_| !self.is_shared(effects, &rounds))
+            };
             // An upsert is sometimes an insertion and sometimes an update, and only both together follow their cause.
             let of_table = || {
                 let write = Some(effects.first()).filter(|it| it.is_to_own_disk())?;
@@ -55,6 +57,9 @@ impl<'a> Comparison<'a> {
             };
             match deferred.contains(&name).then(|| account(effects).or_else(of_table)).flatten() {
                 Some(account) => accounts.push(account),
+                None if deferred.contains(&name) && self.is_shared(effects, &rounds) => {
+                    counts.note_shared_write(name.0, name.1.1);
+                }
                 // A fault can separate a call from its request, and services change their files whenever they start.
                 None if self.is_made_for_requests(effects) => {}
                 None if effects.first().is_to_own_disk() && !deferred.contains(&name) => {}
@@ -80,7 +85,11 @@ impl<'a> Comparison<'a> {
         let rounds = self.calm_rounds();
         let results = self.deferred().into_iter().map(|name| &series[&name]);
         let results = results.filter(|it| it.first().change.nature != Nature::Take);
-        let mut accounts = results.filter_map(|it| self.account(it, &[&series[&series_of(cause)]], &rounds));
+        let causes = [&series[&series_of(cause)]];
+        let mut accounts = results.filter_map(|it| match self.is_shared(it, &rounds) {
+            true => self.account(&it.only(|number| self.is_in_background(number)), &causes, &rounds),
+            false => self.account(it, &causes, &rounds),
+        });
         accounts.any(|account| account.missing_since.is_none())
     }
 
@@ -149,19 +158,20 @@ impl<'a> Comparison<'a> {
         series.writes.iter().any(|(number, _)| !self.is_in_background(*number))
     }
 
-    /// `None` if the calm rounds show no cause, or if requests also make this write in them. If there are several possible causes,
-    /// all must agree that something is wrong.
+    /// Whether requests make this background write too, even without faults. We sometimes have to guess who made a write, so such
+    /// a series may excuse a lost message, but never leads to a suspect.
+    fn is_shared(&self, series: &Series<'a>, rounds: &[Range<usize>]) -> bool {
+        let mut calm = series.writes.iter().filter(|(number, _)| rounds.iter().any(|it| it.contains(number)));
+        calm.any(|(number, _)| !self.is_in_background(*number))
+    }
+
+    /// `None` if the calm rounds show no cause. If there are several possible causes, all must agree that something is wrong.
     fn account(
         &self,
         effects: &Series<'a>,
         all: &[&Series<'a>],
         rounds: &[Range<usize>],
     ) -> Option<Account<'a>> {
-        let mut calm =
-            effects.writes.iter().filter(|(number, _)| rounds.iter().any(|it| it.contains(number)));
-        if calm.any(|(number, _)| !self.is_in_background(*number)) {
-            return None;
-        }
         let effect = effects.first();
         let mut causes = Vec::from_iter(all.iter().filter_map(|it| Some((*it, ratio(it, effects, rounds)?))));
         // The write to a queue that this service works on is a likelier cause than anything else that the tests do.

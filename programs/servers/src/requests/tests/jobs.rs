@@ -102,6 +102,11 @@ fn a_write_that_requests_also_make_is_no_measure_of_jobs() {
     assert!(
         application.handle("POST /jobs", &[ENQUEUE], 200).work(&["LPOP jobs", update]).verdict().is_empty()
     );
+    let gaps = application.requests.counts.gaps(ExchangeChoice::Random);
+    assert!(
+        gaps.iter().any(|gap| gap.what.ends_with("requests make them too: `SADD updated` by api")),
+        "{gaps:?}"
+    );
 }
 
 #[test]
@@ -117,15 +122,21 @@ fn one_write_may_finish_a_batch_of_jobs() {
 fn a_lost_message_does_no_harm_if_the_worker_finds_the_job_by_itself() {
     let request = ["HSET order:1 a 1", ENQUEUE];
     let result = "SADD shipped 1";
-    for (later, is_reported) in [(&[result][..], false), (&[], true)] {
+    for (by_hand, later, is_reported) in [
+        (&[][..], &[result][..], false),
+        (&[], &[], true),
+        (&[result], &[result], false),
+        (&[result], &[], true),
+    ] {
         let mut application = Application::default();
         for _ in 0..2 {
             application.requests.begin_round();
             application.handle("POST /orders", &request, 200).work(&["LPOP jobs", result]);
+            application.handle("POST /shipments", by_hand, 200);
         }
         application.requests.end_calm(false);
         application.handle("POST /orders", &[request[0], "!RPUSH jobs 2"], 200).work(later);
-        assert_eq!(!application.verdict().is_empty(), is_reported);
+        assert_eq!(!application.verdict().is_empty(), is_reported, "{by_hand:?} {later:?}");
     }
 }
 

@@ -29,6 +29,9 @@ pub struct ExchangeCounts {
     /// The services that have made writes for no request, and without a known cause.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     background_writers: BTreeSet<String>,
+    /// The background writes that requests also make, so that their number says nothing about jobs.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    shared_writes: BTreeSet<String>,
     /// The writes that may have marked a job as failed, in a run that left a job unfinished.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     marks_of_failed_jobs: BTreeSet<String>,
@@ -95,11 +98,12 @@ impl ExchangeCounts {
         self.background_writers.insert(service.to_owned());
     }
 
+    pub fn note_shared_write(&mut self, service: &str, label: &str) {
+        insert_within_limit(&mut self.shared_writes, name_of_write(service, label));
+    }
+
     pub fn note_mark_of_failed_job(&mut self, service: &str, label: &str) {
-        insert_within_limit(
-            &mut self.marks_of_failed_jobs,
-            format!("`{}` by {service}", printable(label, 100)),
-        );
+        insert_within_limit(&mut self.marks_of_failed_jobs, name_of_write(service, label));
     }
 
     pub fn note_run_without_recovery(&mut self) {
@@ -116,6 +120,10 @@ impl ExchangeCounts {
         other.uncompared.iter().for_each(|name| insert_within_limit(&mut self.uncompared, name.clone()));
         self.unreadable.extend(other.unreadable.iter().cloned());
         self.background_writers.extend(other.background_writers.iter().cloned());
+        other
+            .shared_writes
+            .iter()
+            .for_each(|name| insert_within_limit(&mut self.shared_writes, name.clone()));
         for name in &other.marks_of_failed_jobs {
             insert_within_limit(&mut self.marks_of_failed_jobs, name.clone());
         }
@@ -148,6 +156,11 @@ impl ExchangeCounts {
             &self.background_writers,
             "these services write in the background, and no test showed what causes that, so their jobs were not checked",
             "Let a test wait until the job that it starts is done.",
+        );
+        add(
+            &self.shared_writes,
+            "a job could lose or repeat these writes unnoticed, because requests make them too",
+            "Check the results of those jobs in a test.",
         );
         add(
             &self.marks_of_failed_jobs,
@@ -183,6 +196,10 @@ impl ExchangeCounts {
             remedy: choice.remedy().into(),
         })
     }
+}
+
+fn name_of_write(service: &str, label: &str) -> String {
+    format!("`{}` by {service}", printable(label, 100))
 }
 
 fn insert_within_limit(names: &mut BTreeSet<String>, name: String) {
