@@ -250,6 +250,39 @@ fn a_flag_beside_the_outcome_is_a_remark() {
 }
 
 #[test]
+fn an_answer_that_says_missing_does_not_make_a_flag_a_remark() {
+    let file = r#"
+        {"op": "get", "key": "x", "start": 1, "end": 2, "output": {"value": "missing", "bounced": false}}
+        {"op": "put", "key": "x", "value": "a", "start": 3, "end": 4, "output": {"bounced": false}}
+        {"op": "put", "key": "x", "value": "b", "start": 5, "end": 6, "output": {"bounced": true}}
+        {"op": "get", "key": "x", "start": 7, "end": 8, "output": {"value": "a", "bounced": false}}"#;
+    let report = read(file, &FileOptions::default()).0.unwrap();
+    assert_eq!(report.dependences[0].confirmation, "--column ignored=output.bounced");
+}
+
+#[test]
+fn answers_inside_an_unknown_map_give_no_firm_violation() {
+    let file = |answer: &str| {
+        format!(
+            r#"{{"op": "put", "value": "a", "start": 1, "end": 2}}
+               {{"op": "put", "value": "b", "start": 3, "end": 4}}
+               {{"op": "get", "start": 5, "end": 6, "output": {{"seen": "{answer}"}}}}"#
+        )
+    };
+    let report = read(&file("b"), &FileOptions::default()).0.unwrap();
+    assert!(report.rests_on_guess);
+    assert!(
+        matches!(&report.warnings[..], [only] if only.ends_with("--column output=MAP.FIELD")),
+        "{report:?}"
+    );
+    let named = with_columns(&[(Role::Output, "output.seen")]);
+    for (answer, expected) in [("b", "ok register"), ("a", "violation register")] {
+        assert_eq!(result_with(file(answer).as_bytes(), &named), expected);
+        assert!(!read(&file(answer), &named).0.unwrap().rests_on_guess);
+    }
+}
+
+#[test]
 fn no_flag_is_said_to_confirm_a_guess_if_it_changes_the_verdict() {
     // `--outcome ok=-1` would make the answer of the last read an outcome.
     let file = "op,key,input,output,start,end\nput,x,a,-1,1,2\nget,x,,a,3,4\nput,y,-1,,5,6\nget,y,,-1,7,8\n";

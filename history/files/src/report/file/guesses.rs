@@ -190,6 +190,10 @@ impl<'a> Guesses<'a> {
             return;
         }
         let may_be_swapped = self.pass.survey.has_cas && observed.names.name_of(Role::Swapped).is_none();
+        // An answer such as "missing" also counts as an outcome, but its field says nothing about failures.
+        let is_answer = |name| observed.names.roles().any(|used| used == (Role::Output, name));
+        let has_outcomes =
+            observed.names.roles().any(|(role, name)| role == Role::Outcome && !is_answer(name));
         for field in
             observed.names.ignored().filter(|field| !field.outcome_roles().is_empty()).take(COLUMNS_MAX)
         {
@@ -198,7 +202,7 @@ impl<'a> Guesses<'a> {
                 self.add_ignored(field, Role::Swapped);
             }
             // Beside a field for the outcome, a flag such as `cached` is a remark.
-            if is_flag && observed.names.name_of(Role::Outcome).is_some() && !field.is_named_like_outcome() {
+            if is_flag && has_outcomes && !field.is_named_like_outcome() {
                 continue;
             }
             for role in field.outcome_roles() {

@@ -11,7 +11,7 @@ pub(super) mod dependence;
 pub(super) mod several_files;
 
 use super::by_rules::Findings;
-use super::{Detail, Report, ReportedVerdict, Rules, ShownOperation, Workload};
+use super::{Detail, Report, ReportedVerdict, Rules, ShownOperation, StandardModel, Workload};
 use crate::formats::{
     Doubt, Events, Format, Function, Observed, Origins, Place, Quotation, ReadError, ReadOptions, Role,
 };
@@ -214,7 +214,7 @@ fn judge(
     let findings = pass.findings.take();
     let untried = "too many guesses to try them in all combinations; name the fields that do not matter with --column \
                    ignored=NAME";
-    let guesses = signs_of_misreading(&pass)
+    let guesses = signs_of_misreading(&pass, &options)
         .filter(|_| dependences.is_empty())
         .or((!is_complete).then(|| untried.to_owned()));
     let rests_on_guess = !dependences.is_empty() || guesses.is_some();
@@ -225,7 +225,7 @@ fn judge(
     let why_unchecked = why_unchecked(&pass, findings.as_ref(), is_constraining);
     let weakness = match pass.is_linearizable() {
         Some(true) if why_unchecked.is_none() && pass.workload.is_some() => pass.survey.evidence.weakness(),
-        Some(false) if dependences.is_empty() && !options.is_initial_unknown => {
+        Some(false) if !rests_on_guess && !options.is_initial_unknown => {
             pass.survey.other_spelling(&pass.initial)
         }
         _ => None,
@@ -306,9 +306,18 @@ fn unmatched_column(role: Role, name: &str) -> String {
     format!("`{}` matches no field", Choice::Column(role, name.to_owned()))
 }
 
-/// The warning that the recorder may have caused the verdict in a way that no flag undoes.
-fn signs_of_misreading(pass: &Pass) -> Option<String> {
+/// The warning that the recorder may have caused the verdict in a way that none of the tried flags undoes.
+fn signs_of_misreading(pass: &Pass, options: &FileOptions) -> Option<String> {
     let is_linearizable = pass.is_linearizable()?;
+    let is_layout_open = !pass.observed.is_of_jepsen && options.rules.is_none();
+    let is_register = pass.workload == Some(Workload::Standard(StandardModel::Register));
+    if is_layout_open
+        && is_register
+        && !is_linearizable
+        && let Some(warning) = pass.survey.wrapped_answers()
+    {
+        return Some(warning);
+    }
     for doubt in pass.observed.doubts.iter().filter(|_| !pass.observed.is_of_jepsen) {
         if let Doubt::NoTime(field) = doubt {
             return Some(format!(

@@ -189,14 +189,29 @@ impl Survey {
         }
     }
 
-    /// The warning that reads and writes seem to spell their values differently, as `b'a'` and `a`.
-    pub(super) fn other_spelling(&self, initial: &Value) -> Option<String> {
+    /// If no read returned a written value: the last answer that `is_example` accepts, and the last written value.
+    fn unrelated_values(&self, is_example: impl Fn(&Value) -> bool) -> Option<[&Value; 2]> {
         let reads =
             || self.seen.iter().filter(|(_, seen)| seen.0 == ValueUse::Read).map(|((_, value), _)| value);
         if self.has_appends || self.reads_written_value || reads().any(|value| self.is_written(value)) {
             return None;
         }
-        let examples = [reads().rfind(|value| *value != initial)?, self.last_written.as_ref()?];
+        Some([reads().rfind(|value| is_example(value))?, self.last_written.as_ref()?])
+    }
+
+    /// The warning that the recorder seems to put each answer into a map or a list, as in `{"seen": 7}`.
+    pub(super) fn wrapped_answers(&self) -> Option<String> {
+        let examples = self.unrelated_values(Value::is_list).filter(|[_, written]| !written.is_list())?;
+        let [read, written] = examples.map(|value| shortened(&value.to_string(), SHOWN_MAX));
+        Some(format!(
+            "reads return maps or lists such as {read}, but writes have plain values such as {written}; record only the \
+             value, or name its field with --column output=MAP.FIELD"
+        ))
+    }
+
+    /// The warning that reads and writes seem to spell their values differently, as `b'a'` and `a`.
+    pub(super) fn other_spelling(&self, initial: &Value) -> Option<String> {
+        let examples = self.unrelated_values(|value| value != initial)?;
         let is_alike = matches!(examples, [Value::Integer(_), Value::Integer(_)])
             || examples[0].text().len() == examples[1].text().len();
         let [read, written] = examples.map(|value| shortened(&value.to_string(), SHOWN_MAX));
