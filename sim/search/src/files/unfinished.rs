@@ -84,6 +84,9 @@ fn remove_abandoned(parent: &Path) {
             && lock.try_lock().is_ok()
         {
             let _ = fs::remove_dir_all(&folder);
+            // Some file systems keep an open file, and with it the folder, until the file is closed.
+            drop(lock);
+            let _ = fs::remove_dir(&folder);
         }
     }
 }
@@ -96,7 +99,8 @@ fn owner_of(name: &str) -> Option<u32> {
 /// Only Linux can rule that out here.
 fn may_be_running(process: u32) -> bool {
     let processes = Path::new("/proc");
-    !processes.join("self").exists() || processes.join(process.to_string()).exists()
+    let lists_processes = cfg!(target_os = "linux") && processes.join("self").exists();
+    !lists_processes || processes.join(process.to_string()).exists()
 }
 
 #[cfg(test)]
