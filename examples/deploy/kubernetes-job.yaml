@@ -38,7 +38,7 @@ spec:
           persistentVolumeClaim: { claimName: seaworthy }
       containers:
         - name: sweep
-          image: registry.example.com/seaworthy:0.2.0 # Your build of the Containerfile.
+          image: registry.example.com/seaworthy:0.3.0 # Your build of the Containerfile.
           # The log mixes both outputs, so --quiet keeps progress out of the result.
           args: [sweep, --seeds=0..0, --swarm-seeds=10000, --shard=auto/16, --jobs=4, --resume, --format=json, --quiet]
           volumeMounts:

@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>seaworthy</groupId>
   <artifactId>seaworthy-sim</artifactId>
-  <version>0.2.0</version>
+  <version>0.3.0</version>
   <description>Runs the nodes of a replicated system in the simulator Seaworthy</description>
 
   <properties>

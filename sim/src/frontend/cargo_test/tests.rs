@@ -64,7 +64,7 @@ fn a_failure_names_the_property_the_seed_and_the_command() {
     let shown = as_on_unix(&failure, out.path());
     insta::assert_snapshot!(shown, @r#"
         VIOLATION election_safety at 3.39s (step 12): n1@3 and n2@3 both lead
-        seed 5 · scenario sample · fingerprint 00c0ffee00000005 · seaworthy 0.2.0
+        seed 5 · scenario sample · fingerprint 00c0ffee00000005 · seaworthy 0.3.0
 
         Shrunk to 1 node, 0 faults, 0 operations, 0 events:
         election_safety at 3.39s (step 12): n1@3 and n2@3 both lead

@@ -100,7 +100,7 @@ fn the_headline_says_how_the_run_ended() {
         expected violation: election_safety at 3.39s (step 12): two lead
           since long
     "#);
-    insta::assert_snapshot!(run_identity(&sample(7, Verdict::Ok)), @"seed 7 · scenario sample · fingerprint 00c0ffee00000007 · seaworthy 0.2.0");
+    insta::assert_snapshot!(run_identity(&sample(7, Verdict::Ok)), @"seed 7 · scenario sample · fingerprint 00c0ffee00000007 · seaworthy 0.3.0");
 }
 
 #[test]

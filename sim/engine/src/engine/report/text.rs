@@ -40,7 +40,7 @@ pub fn headline(report: &RunReport) -> (&'static str, String) {
     }
 }
 
-/// The line that identifies a run: `seed 7 · scenario x · fingerprint 00c0ffee00c0ffee · seaworthy 0.2.0`.
+/// The line that identifies a run: `seed 7 · scenario x · fingerprint 00c0ffee00c0ffee · seaworthy 0.3.0`.
 pub fn run_identity(report: &RunReport) -> String {
     format!(
         "seed {} · scenario {} · fingerprint {} · seaworthy {VERSION}",

@@ -92,7 +92,7 @@ fn the_history_and_the_text_for_people_have_the_documented_format() {
     let repro = text(REPRO).replace(&test_command(7).unwrap(), "THIS TEST");
     insta::assert_snapshot!(repro, @r#"
         VIOLATION election_safety at 3.39s (step 12): n1@3 and n2@3 both lead
-        seed 7 · scenario sample · fingerprint 00c0ffee00000007 · seaworthy 0.2.0
+        seed 7 · scenario sample · fingerprint 00c0ffee00000007 · seaworthy 0.3.0
 
           Property: At most one leader is ever elected in a term (Raft §5.2).
            0.001000s       1  n1, n2, n3 boot

@@ -336,7 +336,7 @@ fn the_data_has_the_documented_fields() {
           "schema_version": 0,
           "seed": "7",
           "verdict": "ok",
-          "version": "0.2.0",
+          "version": "0.3.0",
           "why": null,
           "wrong": null
         }
