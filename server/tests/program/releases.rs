@@ -37,10 +37,14 @@ fn unpack(archive: &str) -> Result<TempDir> {
     Ok(root)
 }
 
-/// Each command of `store.expected.txt` gets the answer beside it, and the cluster takes a write.
+/// Each command of `store.expected.txt` gets the answer beside it, and the cluster takes a write. The stored file `name` can have
+/// its own `store.expected.txt` in its folder.
 async fn assert_has_the_stored_answers(addresses: &[String], name: &str) -> Result {
     let mut client = Client::new(Endpoints::new(addresses.to_vec(), None), SETTINGS);
-    for line in include_str!("../releases/store.expected.txt").lines() {
+    let own = stored(name).with_file_name("store.expected.txt");
+    for line in
+        std::fs::read_to_string(if own.exists() { own } else { stored("store.expected.txt") })?.lines()
+    {
         let (command, expected) = line.split_once('\t').expect("a line has a command and its answer");
         assert_eq!(
             client.execute(Command::parse(command)?).await?.to_string(),
@@ -48,7 +52,7 @@ async fn assert_has_the_stored_answers(addresses: &[String], name: &str) -> Resu
             "{name}: {command}"
         );
     }
-    assert_eq!(client.execute(Command::parse("APPEND log y")?).await?, Answer::Integer(4), "{name}");
+    assert_eq!(client.execute(Command::parse("APPEND new y")?).await?, Answer::Integer(1), "{name}");
     Ok(())
 }
 
@@ -105,11 +109,17 @@ clusters! {
     files_of_681aaf6e_open_after_a_kill: "681aaf6e/cluster-files-killed.tar.gz", "files", 0x8c600f550745ada5;
     json_of_681aaf6e_opens_after_a_stop: "681aaf6e/cluster-json-clean.tar.gz", "json", 0xab1faa4a8fdeefb6;
     json_of_681aaf6e_opens_after_a_kill: "681aaf6e/cluster-json-killed.tar.gz", "json", 0xab1faa4a8fdeefb6;
+    files_of_594f6168_open_after_a_kill: "594f6168/cluster-files-killed.tar.gz", "files", 0xe6b37bbce98c9dee;
 }
 
 #[tokio::test]
 async fn a_backup_of_the_store_is_restored() -> Result {
-    for name in ["2111e44/store.backup", "681aaf6e/store.backup", "681aaf6e/recovered.backup"] {
+    for name in [
+        "2111e44/store.backup",
+        "681aaf6e/store.backup",
+        "681aaf6e/recovered.backup",
+        "594f6168/store.backup",
+    ] {
         assert_backup_is_restored(name).await?;
     }
     Ok(())

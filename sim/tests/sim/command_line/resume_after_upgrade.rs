@@ -13,8 +13,12 @@ const FOLDER_SWEEP: &str = "sweep tests --seeds 4 --resume";
 const CAUSE: &str = "expectation-b381646e";
 
 fn stored(name: &str) -> TestDirectory {
+    stored_by("0.1.7", name)
+}
+
+fn stored_by(version: &str, name: &str) -> TestDirectory {
     let directory = TestDirectory { dir: tempfile::tempdir().unwrap() };
-    let archive = format!("{}/tests/stored-progress/0.1.7/{name}.tar.gz", env!("CARGO_MANIFEST_DIR"));
+    let archive = format!("{}/tests/stored-progress/{version}/{name}.tar.gz", env!("CARGO_MANIFEST_DIR"));
     tar::Archive::new(GzDecoder::new(fs::File::open(archive).unwrap())).unpack(&directory.dir).unwrap();
     directory
 }
@@ -58,6 +62,12 @@ fn a_nightly_sweep_keeps_its_counts_and_says_which_version_made_them() {
     assert_eq!([&summary["runs"], &summary["distinct_fingerprints"]], [5, 5]);
     assert_eq!(summary["earlier_versions"], json!({"0.1.7": 3}));
     directory.run("sweep --coverage --resume").expect(2, "--resume needs --for too");
+}
+
+#[test]
+fn a_sweep_with_mutants_keeps_its_counts() {
+    let (_, summary) = resume(&stored_by("0.2.0", "raft-with-mutants"), "sweep --for 0s --resume", 0);
+    assert_eq!((&summary["runs"], &summary["earlier_versions"]), (&json!(4), &json!({"0.2.0": 3})));
 }
 
 #[test]

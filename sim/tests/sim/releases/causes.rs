@@ -84,6 +84,22 @@ pub(super) fn of(release: &str, archive: &str) -> &'static [Cause] {
             ("replay suspect", "same violation"),
             ("known.txt --fail-on-suspects", "known suspect suspect.failed_stop-6d646dec, 1 run"),
         ],
+        ("594f6168", "saved-failures") => &[
+            ("replay read_unconfirmed", "VIOLATION *[linearizability.read_quorum]"),
+            ("replay any_round_confirms", "VIOLATION *[linearizability.read_quorum]"),
+            ("replay lease_from_receipt", "VIOLATION *[lease_exclusivity.length]"),
+        ],
+        ("594f6168", "mutants-and-deadlines") => &[
+            ("replay mutant", "VIOLATION *[vote_once.granted]"),
+            ("--known known.txt", "known cause vote_once.granted-4e7e7212 in 1 run"),
+            ("replay deadline", "VIOLATION liveness at 7s *[liveness.leader]"),
+            ("shrunk-deadline.json", "ok expected violation: liveness at 7s *[liveness.leader]"),
+            ("kept-deadline.json", "VIOLATION liveness at 7s *[liveness.leader]"),
+        ],
+        ("594f6168", "accepted-work") => &[
+            ("replay suspect", "SUSPECT *[suspect.half_done_request]"),
+            ("--known known.txt", "known cause suspect.half_done_request-05a4dc6b in 1 run"),
+        ],
         _ => &[],
     }
 }

@@ -5,43 +5,10 @@ use crate::program::seaworthy;
 use std::path::Path;
 
 /// Written by `.ci/record-release`.
-const RELEASED: &str = include_str!("../../released/cb7c272c/check-verdicts.txt");
+const RELEASED: &str = include_str!("../../released/594f6168/check-verdicts.txt");
 
 /// The files in their order, each with the exit code of the release and the right one. Each needs a line in the changelog.
-const CORRECTED: &[(&str, i32, i32)] = &[
-    ("csv-cells.csv", 0, 4),
-    ("edn-initial.edn", 1, 3),
-    ("failed-cas.txt", 0, 4),
-    ("failed-timeout.csv", 0, 3),
-    ("guess-passes.csv", 0, 3),
-    ("initial-hint.txt", 1, 3),
-    ("layouts/01.edn", 1, 3),
-    ("layouts/10.json", 1, 3),
-    ("layouts/11.csv", 0, 3),
-    ("layouts/12.csv", 1, 3),
-    ("layouts/13.json", 1, 3),
-    ("layouts/15.csv", 1, 3),
-    ("layouts/18.edn", 0, 3),
-    ("layouts/19.csv", 0, 3),
-    ("layouts/20.csv", 1, 3),
-    ("layouts/28.jsonl", 1, 3),
-    ("layouts/32.csv", 0, 3),
-    ("layouts/33.csv", 1, 3),
-    ("layouts/34.jsonl", 1, 3),
-    ("lost-write-in-a-log.log", 0, 3),
-    ("nemesis-vector.edn", 0, 4),
-    ("nil-read.edn", 0, 3),
-    ("no-values.csv", 0, 4),
-    ("nothing-constrains.edn", 0, 4),
-    ("old-values.csv", 1, 3),
-    ("outcome-ignored.csv", 1, 3),
-    ("same-time.csv", 0, 3),
-    ("text-for-number.edn", 0, 3),
-    ("two-doubts-cas-and-result.jsonl", 1, 3),
-    ("word-for-nil.csv", 0, 3),
-    ("workflow-command.csv", 1, 3),
-    ("wrong-cause.csv", 1, 2),
-];
+const CORRECTED: &[(&str, i32, i32)] = &[];
 
 #[test]
 fn no_verdict_of_the_last_release_changes_unnoticed() {

@@ -1,7 +1,7 @@
 //! The ids, shards and saved runs that releases made of the failures in `tests/known-failures` still identify those failures.
 
 use super::json_subset::assert_contains;
-use super::stored_files::{NINTH, names_in, releases};
+use super::stored_files::{NINTH, TENTH, names_in, releases};
 use crate::amount::plain_or_gate;
 use crate::program::CommandResult;
 use crate::requirements;
@@ -10,6 +10,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 
 const SWEEP: &str = "sweep scenario.json --seeds 1 --jobs 1 --fail-on-suspects";
+
+/// The releases that have a `failures.tar.gz`.
+const WITH_ARCHIVES: [&str; 2] = [NINTH, TENTH];
 
 /// The ids that these releases printed for each failure.
 fn ids_by_failure(of_releases: &[String]) -> BTreeMap<String, BTreeSet<String>> {
@@ -78,20 +81,26 @@ fn each_released_id_covers_its_failure_and_no_other() {
 #[test]
 fn a_saved_failure_or_suspect_is_repeated() {
     require!(bash);
-    let stored = TestDirectory::of_archive(NINTH, "failures");
-    for (failure, _) in runnable(&ids_by_failure(&[NINTH.into()])) {
-        let same = if failure == "expectation" { "same missed expectation" } else { "same violation" };
-        let replay = format!("replay '{}'", stored.path(failure).join("saved").display());
-        run(&TestDirectory::new(), failure, &replay).expect(1, same);
+    for release in WITH_ARCHIVES {
+        let stored = TestDirectory::of_archive(release, "failures");
+        for (failure, _) in runnable(&ids_by_failure(&[release.into()])) {
+            let same = if failure == "expectation" { "same missed expectation" } else { "same violation" };
+            let replay = format!("replay '{}'", stored.path(failure).join("saved").display());
+            run(&TestDirectory::new(), failure, &replay).expect(1, same);
+        }
     }
 }
 
 /// Merging needs neither the system nor the Linux host. It derives the ids of earlier releases from the shard's evidence.
 #[test]
 fn a_shard_keeps_its_causes_and_suspects_and_matches_each_released_id() {
-    let directory = TestDirectory::of_archive(NINTH, "failures");
+    WITH_ARCHIVES.into_iter().for_each(assert_shards_keep_their_causes);
+}
+
+fn assert_shards_keep_their_causes(release: &str) {
+    let directory = TestDirectory::of_archive(release, "failures");
     let ids = ids_by_failure(&names_in(&releases()));
-    for failure in ids_by_failure(&[NINTH.into()]).keys().step_by(plain_or_gate(3, 1)) {
+    for failure in ids_by_failure(&[release.into()]).keys().step_by(plain_or_gate(3, 1)) {
         let merge = format!("merge {failure}/shard.json --fail-on-suspects");
         let merged = json(&directory.run(&format!("{merge} --format json")).expect(1, "").stdout);
         let mut stored = json(&directory.read(&format!("{failure}/shard.json")));

@@ -23,6 +23,7 @@ const SIXTH: &str = "280ac651";
 const SEVENTH: &str = "22c8f7f2";
 const EIGHTH: &str = "6dab60a3";
 pub(super) const NINTH: &str = "cb7c272c";
+pub(super) const TENTH: &str = "594f6168";
 
 /// This scenario's bug shows only if a snapshot is half sent at a fixed time, and snapshots are sent faster than it assumes.
 const OUTDATED: &str = "scenarios/planted/snapshots-mixed.json";
@@ -116,7 +117,7 @@ fn assert_stored_exit_codes(release: &str) {
     archives.retain(|name| name.starts_with("sim-"));
     let least = match release {
         NINTH => 1,
-        SEVENTH | EIGHTH => 2,
+        SEVENTH | EIGHTH | TENTH => 2,
         SIXTH => 3,
         _ => 4,
     };
@@ -151,12 +152,13 @@ fn linux_programs_give_their_stored_exit_codes_and_causes() {
 #[test]
 fn a_stored_suspect_is_replayed_listed_and_merged() {
     require!(linux_host);
-    let directory = TestDirectory::of_archive(NINTH, "sdk-suspects");
     // A simulated host has only the system's folders on its path.
     if !Path::new("/usr/bin/python3").exists() {
         return crate::skip::needs("/usr/bin/python3");
     }
-    assert_stored_results(&directory, NINTH, "suspects");
+    for (release, name) in [(NINTH, "suspects"), (TENTH, "accepted-work")] {
+        assert_stored_results(&TestDirectory::of_archive(release, &format!("sdk-{name}")), release, name);
+    }
 }
 
 #[test]
@@ -193,7 +195,7 @@ fn every_file_of_a_later_release_gives_its_stored_exit_code() {
     let mut later = names_in(&releases());
     later.retain(|name| name != FIRST && name != "README.md");
     assert!(
-        [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH]
+        [SECOND, THIRD, FOURTH, FIFTH, SIXTH, SEVENTH, EIGHTH, NINTH, TENTH]
             .iter()
             .all(|release| later.iter().any(|name| name == release))
     );
@@ -214,10 +216,12 @@ fn every_record_of_a_saved_failure_is_read() {
         (SEVENTH, "saved-failures"),
         (EIGHTH, "saved-failures"),
         (NINTH, "waits-and-late-messages"),
+        (TENTH, "saved-failures"),
+        (TENTH, "mutants-and-deadlines"),
     ] {
         let directory = TestDirectory::unpacked(release, name);
         let mut replays = directory.stored_commands();
-        replays.retain(|(_, arguments)| arguments.starts_with("replay "));
+        replays.retain(|(_, arguments)| arguments.starts_with("replay ") && !arguments.contains("--known"));
         assert!(!replays.is_empty(), "{release} {name}");
         for (_, arguments) in replays {
             let folder = arguments.rsplit(' ').next().unwrap();
@@ -241,6 +245,7 @@ fn every_record_of_a_saved_failure_is_read() {
             let same =
                 if result["verdict"] == "violation" { "same violation" } else { "same missed expectation" };
             let version = match release {
+                TENTH => "0.2.0",
                 NINTH => "0.1.7",
                 EIGHTH => "0.1.6",
                 SEVENTH => "0.1.5",

@@ -5,7 +5,7 @@ use crate::amount::is_left_to_gate;
 use crate::test_directory::{TestDirectory, json};
 
 /// What `tests/system-files/run` printed with the release's program.
-const RELEASED: &str = include_str!("../../released/cb7c272c/system-files.txt");
+const RELEASED: &str = include_str!("../../released/594f6168/system-files.txt");
 
 /// The lines of the released transcript that today's lacks. A command may print more lines, and its JSON may have more keys.
 fn lost_lines(now: &str, released: &str) -> Vec<String> {

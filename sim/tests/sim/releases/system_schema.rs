@@ -4,7 +4,7 @@ use crate::test_directory::{TestDirectory, json};
 use serde_json::{Value, json};
 
 /// The output of `seaworthy schema --system`.
-const RELEASED: &str = include_str!("../../released/cb7c272c/system.schema.json");
+const RELEASED: &str = include_str!("../../released/594f6168/system.schema.json");
 
 /// The places at which `now` lacks a key or a default of `released`, or is stricter.
 fn losses(now: &Value, released: &Value, place: &str) -> Vec<String> {
