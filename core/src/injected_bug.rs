@@ -345,4 +345,8 @@ pub enum Bug {
     IdleLearnerNeverPromoted,
     /// A transfer of the leadership holds writes back for as long as its target is catching up.
     TransferWaitsForCatchUp,
+    /// The refusal of an old heartbeat moves the next index forward, so the search for the common entry starts again.
+    LateRefusalRestartsSearch,
+    /// In a joint configuration, the answers of the incoming voters alone extend a lease.
+    LeaseIgnoresOutgoingVoters,
 }

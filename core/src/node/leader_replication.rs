@@ -196,8 +196,8 @@ impl<B: Bugs> Node<B> {
         match outcome {
             // An index beyond the log cannot answer anything that was sent.
             AppendOutcome::Accepted { matched } if matched <= last => {
+                follower.update_catch_up(now, matched, last, election_timeouts);
                 follower.accepted(matched, current);
-                follower.update_catch_up(now, last, election_timeouts);
                 self.advance_commit(now, effects);
                 self.advance_transfer(effects);
             }
@@ -208,14 +208,14 @@ impl<B: Bugs> Node<B> {
                 self.marks.note::<B>(Mark::FollowerLostState);
                 effects.events.push(Event::StateLost { node: from });
             }
-            AppendOutcome::Rejected { refused, hint } if follower.is_current_refusal(refused) => {
-                self.on_refusal(from, refused, hint);
-            }
             AppendOutcome::Rejected { hint, .. } if hint.index < follower.matched => {
                 // Either an old message or a follower that lost entries. The answer to a new round will tell.
                 if let State::Leader(leadership) = &mut self.state {
                     leadership.in_doubt = true;
                 }
+            }
+            AppendOutcome::Rejected { refused, hint } if follower.is_current_refusal(refused) => {
+                self.on_refusal(from, refused, hint);
             }
             _ => {}
         }

@@ -1,6 +1,7 @@
 //! The leader's timer: heartbeats, and the check that a quorum still answers (CheckQuorum, thesis §6.2).
 
 use super::Node;
+use super::progress::Progress;
 use super::role_state::State;
 use crate::effect::Effects;
 use crate::injected_bug::Bugs;
@@ -22,11 +23,12 @@ impl<B: Bugs> Node<B> {
             self.remind_of_transfer(effects);
             let State::Leader(leadership) = &mut self.state else { return };
             // The messages of the last round may be lost. A new round instead of a mere heartbeat is needed for reads
-            // that arrived since, for a lease, which ends when rounds end, and for a doubtful reply: an answer to a new
-            // round cannot be late.
+            // that arrived since, for a lease, which ends when rounds end, and for a doubtful reply or the question how much
+            // of a snapshot has arrived: an answer to a new round cannot be late.
             let reads_wait = leadership.reads.back().is_some_and(|read| leadership.round < read.round);
             let in_doubt = core::mem::take(&mut leadership.in_doubt);
-            if reads_wait || in_doubt || self.config.lease_drift_ppm.is_some() {
+            let sends_snapshot = leadership.followers.iter().any(Progress::is_receiving_snapshot);
+            if reads_wait || in_doubt || sends_snapshot || self.config.lease_drift_ppm.is_some() {
                 self.begin_round(now, effects);
             } else {
                 self.broadcast(now, effects);

@@ -12,6 +12,8 @@ use core::time::Duration;
 ///
 /// - `matched < next`.
 /// - The entries between them have been sent and are not acknowledged yet.
+/// - A late or repeated reply undoes no progress. If a reply reports less than the leader already knows, it counts only if it
+///   answers a contact round that began after the leader learned that.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Progress {
     /// The follower.
@@ -20,8 +22,8 @@ pub struct Progress {
     pub matched: LogIndex,
     /// The next entry to send (Raft Figure 2, nextIndex).
     pub next: LogIndex,
-    /// The contact round in which `matched` was learned. A reply to a later round was sent after that acknowledgement.
-    matched_round: Round,
+    /// The contact round in which `matched` or `newcomer` was learned. A reply to a later round was sent after that.
+    learned_round: Round,
     /// The latest contact round that the follower has answered in this term.
     pub(super) answered: Round,
     /// When the follower last answered anything in this term.
@@ -63,6 +65,10 @@ pub(super) struct SnapshotTransfer {
     pub(super) snapshot: Box<Snapshot>,
     /// How many bytes have arrived.
     received: u64,
+    /// The contact round in which `received` last rose. A reply to this round or an earlier one may be older than that.
+    learned_round: Round,
+    /// The round of the reply that last showed a loss. A reply to an earlier round may count bytes that the follower no longer has.
+    loss_round: Round,
     /// Up to where the bytes have been sent; `None` before the first chunk.
     pub(super) sent: Option<u64>,
     /// Whether chunks arrive, so that they can follow each other without waiting for replies. Before that the follower
@@ -108,7 +114,17 @@ pub(super) struct CatchUp {
 impl SnapshotTransfer {
     fn new(snapshot: &Snapshot) -> Self {
         let (id, snapshot) = (snapshot.id(), Box::new(snapshot.clone()));
-        Self { id, snapshot, received: 0, sent: None, flows: false, asked: None, refusal: None }
+        Self {
+            id,
+            snapshot,
+            received: 0,
+            learned_round: Round::ZERO,
+            loss_round: Round::ZERO,
+            sent: None,
+            flows: false,
+            asked: None,
+            refusal: None,
+        }
     }
 
     /// Whether the next chunk can be sent.
@@ -142,23 +158,28 @@ impl SnapshotTransfer {
         self.asked.get_or_insert((round, self.sent.unwrap_or(0)));
     }
 
-    /// The follower says how much it holds. A chunk is lost if nothing new has arrived although the follower was asked
-    /// after the chunk. Without that condition this may be a late reply, and to send chunks again for each of them would
-    /// start a second stream of chunks.
-    pub(super) fn on_reply(&mut self, reply: &TransferReply) {
+    /// The follower says how much it holds, and the leader learns that in the `current` round.
+    ///
+    /// A chunk is lost if nothing new has arrived although the follower was asked after the chunk. Without that condition
+    /// this may be a late reply, and to send chunks again for each of them would start a second stream of chunks. The follower
+    /// holds fewer bytes than before if it has restarted, or has found them damaged.
+    pub(super) fn on_reply(&mut self, reply: &TransferReply, current: Round) {
         let TransferReply { received, refusal, round, .. } = *reply;
         let is_new = self.received < received;
-        let is_lost = !is_new && self.asked.is_some_and(|(asked, sent)| asked <= round && received < sent);
-        let sent = self.sent.unwrap_or(0).max(received);
-        self.received = received;
-        self.flows |= is_new;
-        if is_lost || self.refusal != refusal {
-            (self.sent, self.flows, self.asked) = (Some(received), false, None);
-        } else {
-            self.sent = Some(sent);
-            self.asked = self.asked.filter(|(_, sent)| received < *sent);
+        let has_dropped_bytes = received < self.received;
+        if round < self.loss_round || has_dropped_bytes && round <= self.learned_round {
+            return;
         }
-        self.refusal = refusal;
+        let is_lost = !is_new && self.asked.is_some_and(|(asked, sent)| asked <= round && received < sent);
+        self.received = received;
+        if is_lost || has_dropped_bytes || self.refusal != refusal {
+            (self.sent, self.flows, self.asked) = (Some(received), false, None);
+            (self.loss_round, self.refusal) = (round, refusal);
+        } else if is_new {
+            self.sent = self.sent.max(Some(received));
+            self.asked = self.asked.filter(|(_, sent)| received < *sent);
+            (self.flows, self.learned_round) = (true, current);
+        }
     }
 }
 
@@ -196,7 +217,7 @@ impl Progress {
             node,
             matched: LogIndex::ZERO,
             next: last.next(),
-            matched_round: Round::ZERO,
+            learned_round: Round::ZERO,
             answered: Round::ZERO,
             contact: now,
             newcomer: None,
@@ -208,7 +229,7 @@ impl Progress {
     /// The follower holds everything up to `matched`, as the leader learns in `round`.
     pub(super) fn accepted(&mut self, matched: LogIndex, round: Round) {
         if self.matched < matched {
-            self.matched_round = round;
+            self.learned_round = round;
         }
         self.matched = self.matched.max(matched);
         self.next = self.next.max(self.matched.next());
@@ -239,13 +260,13 @@ impl Progress {
         !self.may_precede(round) && hint < self.matched
     }
 
-    /// Whether a reply in `round` may have been sent before the follower's latest acknowledgement.
+    /// Whether a reply in `round` may have been sent before the one from which the leader last learned something.
     pub(super) fn may_precede(&self, round: Round) -> bool {
-        round <= self.matched_round
+        round <= self.learned_round
     }
 
-    /// Whether a refusal of `refused` is new information: neither late nor repeated, and behind what the follower has
-    /// acknowledged.
+    /// Whether `refused` belongs to a message that is still unanswered. The refusal may be late all the same, because the
+    /// heartbeats after different probes can name the same entry.
     pub(super) fn is_current_refusal(&self, refused: LogIndex) -> bool {
         match self.state {
             ProgressState::Probe { sent, .. } => {
@@ -259,11 +280,19 @@ impl Progress {
     }
 
     /// The logs may agree up to `agreed`, and differ somewhere behind it: the next message probes there.
+    ///
+    /// A refusal never moves `next` forward. Otherwise each refused heartbeat would restart the search for the common entry,
+    /// and a search that takes longer than a heartbeat interval would never end.
     pub(super) fn refused(&mut self, agreed: LogIndex) {
         let sent = self.next.previous();
         let until = if let ProgressState::Probe { until, .. } = self.state { until } else { sent };
-        self.next = agreed.max(self.matched).next();
+        self.next = agreed.min(sent).max(self.matched).next();
         self.state = ProgressState::Probe { sent: None, until };
+    }
+
+    /// The leader learns in `round` that the follower is a new member, which has started as `incarnation`.
+    pub(super) fn welcome(&mut self, incarnation: u64, round: Round) {
+        (self.newcomer, self.learned_round) = (Some(incarnation), round);
     }
 
     /// The next entry has been compacted away: the follower gets `snapshot`, from the first byte on.
@@ -285,15 +314,29 @@ impl Progress {
         goes_on.then_some(transfer.id.last.index)
     }
 
-    /// Starts the next catch-up round, with a log that now ends at `last`, if this one is complete. It counts as short
-    /// if it took less than the first of the two `election_timeouts`, the shortest, and is valid for the longest.
-    pub(super) fn update_catch_up(&mut self, now: Instant, last: LogIndex, election_timeouts: [Duration; 2]) {
-        if self.catch_up.target <= self.matched {
-            let [min, max] = election_timeouts;
-            let is_short = now.since(self.catch_up.since) < min;
-            let valid_until = if is_short { now + max } else { Instant::default() };
-            self.catch_up = CatchUp { target: last, since: now, valid_until };
+    /// Starts the next catch-up round, with a log that now ends at `last`, if the acknowledgement of `matched` completes this one.
+    /// It counts as short if it took less than the first of the two `election_timeouts`, the shortest, and is valid for the
+    /// longest. Call this before [`Self::accepted`].
+    pub(super) fn update_catch_up(
+        &mut self,
+        now: Instant,
+        matched: LogIndex,
+        last: LogIndex,
+        election_timeouts: [Duration; 2],
+    ) {
+        if matched < self.catch_up.target {
+            return;
         }
+        let [min, max] = election_timeouts;
+        let valid_until = if now.since(self.catch_up.since) < min {
+            now + max
+        } else if self.matched < matched {
+            Instant::default()
+        } else {
+            // The follower had nothing to catch up with, so this may be a late copy of an earlier acknowledgement.
+            self.catch_up.valid_until
+        };
+        self.catch_up = CatchUp { target: last, since: now, valid_until };
     }
 
     /// The number of unacknowledged messages with entries.

@@ -180,7 +180,8 @@ impl<B: Bugs> Node<B> {
             // The log holds everything that the snapshot stands for, and perhaps entries behind it, which must stay.
             // All that was missing is the knowledge that it is committed.
             self.marks.note::<B>(Mark::SnapshotNotNeeded);
-            self.incoming_snapshot = None;
+            // A late chunk must not end the transfer of a newer snapshot.
+            self.incoming_snapshot.take_if(|incoming| incoming.id.last.index <= last.index);
             self.raise_commit(last.index, effects);
             if chunk.bytes.is_empty() {
                 return self.answer_heartbeat(from, chunk.round, last.index, effects);
@@ -194,6 +195,12 @@ impl<B: Bugs> Node<B> {
         let sender = (from, self.hard_state.term, round);
         let incoming = match &mut self.incoming_snapshot {
             Some(incoming) if incoming.id == id => incoming,
+            // A leader never goes back to an older snapshot, so this chunk is late.
+            Some(incoming)
+                if incoming.sender.1 == self.hard_state.term && last.index < incoming.id.last.index =>
+            {
+                return;
+            }
             Some(incoming) if incoming.is_complete => {
                 // The layer above checks one snapshot at a time.
                 let body = Body::SnapshotReply { round, snapshot: id, received: 0, refusal: None };
@@ -349,14 +356,15 @@ impl<B: Bugs> Node<B> {
         reply: TransferReply,
         effects: &mut Effects,
     ) {
+        let current = self.round();
         let Some(follower) = self.record_contact(now, from, reply.round) else { return };
         if let ProgressState::Snapshot(transfer) = &mut follower.state
             && transfer.id == reply.id
             && reply.received <= reply.id.size
         {
             let before = transfer.refusal;
-            transfer.on_reply(&reply);
-            if let Some(refusal) = reply.refusal.filter(|refusal| before != Some(*refusal)) {
+            transfer.on_reply(&reply, current);
+            if let Some(refusal) = transfer.refusal.filter(|refusal| before != Some(*refusal)) {
                 effects.events.push(Event::SnapshotRefused { node: from, refusal });
             }
         }
@@ -378,8 +386,9 @@ impl<B: Bugs> Node<B> {
             // A repeated message: the follower may have received the snapshot since.
             return;
         }
-        if LogIndex::ZERO < follower.matched && follower.may_precede(round) {
-            // Either an old message, from before the acknowledgement, or the disk was lost since. The answer to a new
+        let has_answered = LogIndex::ZERO < follower.matched || follower.newcomer.is_some();
+        if has_answered && follower.may_precede(round) {
+            // Either the message is older than that answer, or the follower has started again since. The answer to a new
             // round will tell.
             leadership.in_doubt = true;
             return;
@@ -397,7 +406,7 @@ impl<B: Bugs> Node<B> {
     pub(super) fn welcome_newcomer(&mut self, position: usize, incarnation: u64, effects: &mut Effects) {
         let State::Leader(leadership) = &mut self.state else { return };
         let follower = &mut leadership.followers[position];
-        follower.newcomer = Some(incarnation);
+        follower.welcome(incarnation, leadership.round);
         let node = follower.node;
         self.begin_snapshot(position);
         self.replicate_to_node(node, effects);

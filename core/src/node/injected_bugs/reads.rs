@@ -7,7 +7,7 @@ use crate::effect::Effects;
 use crate::injected_bug::{Bug, Bugs};
 use crate::input::Input;
 use crate::message::{Body, Message};
-use crate::types::{Instant, LogIndex};
+use crate::types::{Instant, LogIndex, Round};
 use core::ops::ControlFlow::{self, Break, Continue};
 
 impl<B: Bugs> Node<B> {
@@ -97,6 +97,13 @@ impl<B: Bugs> Node<B> {
             return;
         };
         let Some(length) = self.config.lease_duration() else { return };
+        let voters = &self.configurations.latest().voters;
+        if bugs.has(Bug::LeaseIgnoresOutgoingVoters) && !voters.outgoing.voters().is_empty() {
+            let (me, own) = (self.config.id, leadership.round.0);
+            let answered = |voter| leadership.value_of(voter, me, own, |follower| follower.answered.0);
+            let round = Round(voters.incoming.reached_by_quorum(answered));
+            leadership.lease.extend(round, length);
+        }
         let lease = &mut leadership.lease;
         if old.lease.until < lease.until && bugs.has(Bug::LeaseOutlastsGrant) {
             lease.until = lease.until + 2 * self.config.election_timeout_max - length;

@@ -208,6 +208,9 @@ impl<B: Bugs> Node<B> {
                 let agreed =
                     self.log.last_possible_match(*hint).map_or(LogIndex::ZERO, |agreed| agreed.index);
                 let next = agreed.min(refused.previous()).max(follower.matched).next();
+                if bugs.has(Bug::LateRefusalRestartsSearch) {
+                    follower.next = follower.next.max(next);
+                }
                 let lacks_base = next == self.log.base().index;
                 if bugs.has(Bug::NoBacktracking) {
                     follower.refused(*refused);

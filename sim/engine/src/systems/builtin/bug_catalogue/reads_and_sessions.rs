@@ -82,6 +82,14 @@ pub const BUGS: &[InjectedBug] = &[
         3,
     ),
     bug(
+        "lease_ignores_outgoing_voters",
+        &[Bug::LeaseIgnoresOutgoingVoters],
+        "in a joint configuration, a leader extends its lease when only the incoming voters have answered",
+        "",
+        &[P::LeaseExclusivity],
+        3,
+    ),
+    bug(
         "lease_without_grant",
         &[Bug::LeaseWithoutGrant],
         "voters grant no lease, but the leader reads as if they did",

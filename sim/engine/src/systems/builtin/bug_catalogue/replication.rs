@@ -253,4 +253,12 @@ pub const BUGS: &[InjectedBug] = &[
         &[P::ANSWER_RATE, P::Liveness, P::Availability, P::NODE_AVAILABILITY, P::REQUESTS_ANSWERED, P::CATCH_UP],
         3,
     ),
+    bug(
+        "late_refusal_restarts_search",
+        &[Bug::LateRefusalRestartsSearch],
+        "the refusal of an old heartbeat moves the next index forward, so the search for the common entry never ends",
+        "Seaworthy 0.2.0",
+        NO_PROGRESS,
+        3,
+    ),
 ];
