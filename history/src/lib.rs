@@ -64,14 +64,18 @@ pub use value::Name;
 pub use value::Value;
 pub use value::small_string::Text;
 
-/// The parts of the checker that `seaworthy-history-files` also uses. They may change in any release.
+/// The parts of the checker that our other crates also use. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
     pub use crate::check::part_checker::PartChecker;
     pub use crate::check::split_by_key::Parts;
     pub use crate::formats::date::billionths;
     pub use crate::formats::encoding::Decoder;
+    pub use crate::online::state_series::StateSeries;
     pub use crate::part::selected_operations::{Role, Selection};
     pub use crate::search::Found;
     pub use crate::value::parse_integer::{integer, leading_number};
+
+    /// The path of this file, as the location of a panic gives it.
+    pub const SOURCE_FILE: &str = file!();
 }

@@ -2,6 +2,7 @@
 
 mod window;
 mod owned_key;
+pub(crate) mod state_series;
 
 use crate::check::Budget;
 use crate::check::part_checker::PartChecker;

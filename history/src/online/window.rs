@@ -4,6 +4,7 @@
 //! different searches. An order that continues the fixed one proves that the history is linearizable. A violation is only
 //! reported if there is no order since the checkpoint, whatever happened before it: [`Selection::role_since`].
 
+use super::state_series::StateSeries;
 use crate::check::Budget;
 use crate::check::part_checker::PartChecker;
 use crate::explanation::Suspect;
@@ -11,6 +12,7 @@ use crate::model::Model;
 use crate::operation::{Operation, Outcome};
 use crate::part::selected_operations::{Role, Selection};
 use crate::search::Found;
+use std::borrow::Cow;
 
 /// The recent operations of one part. All numbers are indices in `operations`.
 ///
@@ -23,12 +25,14 @@ pub(super) struct Window<M: Model> {
     operations: Vec<Operation<M::Command, M::Answer>>,
     /// The operations that have not ended, each after the number of its call, in ascending order.
     open: Vec<(u64, u32)>,
-    /// The result of the forgotten operations.
-    start: Moment<M::State>,
+    /// The moment after the forgotten operations.
+    start: Moment,
     /// The operation that came directly after the forgotten ones; `None` if there are none.
     checkpoint: Option<u32>,
     /// Operations that have taken effect, each with the moment after it.
-    order: Vec<(u32, Moment<M::State>)>,
+    order: Vec<(u32, Moment)>,
+    /// The state at the start, and after each operation of the order.
+    states: StateSeries<M::State>,
     /// Operations that may or must take effect after these.
     pending: Vec<u32>,
 }
@@ -44,9 +48,8 @@ pub(super) enum Status {
 }
 
 /// A place in the order.
-#[derive(Clone, Debug)]
-struct Moment<S> {
-    state: S,
+#[derive(Clone, Copy, Debug)]
+struct Moment {
     /// The latest call of the operations before it.
     last_call: u64,
     /// The highest [position](Operation::position) among the operations before this moment.
@@ -59,9 +62,10 @@ impl<M: Model> Window<M> {
             status: Status::Ordered,
             operations: Vec::new(),
             open: Vec::new(),
-            start: Moment { state: model.initial(), last_call: 0, position: None },
+            start: Moment { last_call: 0, position: None },
             checkpoint: None,
             order: Vec::new(),
+            states: StateSeries::new(model.initial()),
             pending: Vec::new(),
         }
     }
@@ -108,13 +112,13 @@ impl<M: Model> Window<M> {
         (operation.outcome, operation.end, operation.position) =
             (outcome, time, position.filter(|_| is_certain));
         if let position @ Some(_) = operation.position {
-            self.take_back(self.order.partition_point(|(_, after)| after.position <= position));
+            self.take_back(model, self.order.partition_point(|(_, after)| after.position <= position));
         }
         let Some(pending) = self.pending.iter().rposition(|other| *other == index) else {
             // Another answer needed it while it was open.
             let place = self.order.iter().rposition(|(other, _)| *other == index).expect("it is not pending");
-            if position.is_some() || self.after(model, self.moment(place), index).is_none() {
-                self.take_back(place);
+            if position.is_some() || self.after(model, place, &self.state(model, place), index).is_none() {
+                self.take_back(model, place);
             }
             return;
         };
@@ -175,10 +179,11 @@ impl<M: Model> Window<M> {
         if start.position.is_some() && indices.iter().any(|index| self.is_too_late(start, *index)) {
             return Found::NoOrder;
         }
-        let selection =
-            Selection { model, history: &self.operations, indices: &indices, start: &start.state };
+        let state = self.state(model, prefix);
+        let selection = Selection { model, history: &self.operations, indices: &indices, start: &*state };
         let found = checker.decide(&selection, &|_| Role::Recorded, steps(indices.len()));
         if found == Found::Order {
+            self.states.truncate(prefix, replay(model, &self.operations, &self.order));
             self.order.truncate(prefix);
             let mut optional = Vec::new();
             for index in checker.order() {
@@ -201,7 +206,8 @@ impl<M: Model> Window<M> {
         };
         let old = &self.order[..self.order.len().saturating_sub(keep)];
         let Some(place @ 1..) = old.iter().rposition(is_checkpoint) else { return };
-        self.start = self.moment(place).clone();
+        self.start = self.moment(place);
+        self.states.forget_before(place, replay(model, &self.operations, &self.order));
         self.order.drain(..place);
         let since = self.operations[self.order[0].0 as usize].call;
         // In another order, these could take effect after the checkpoint.
@@ -228,10 +234,10 @@ impl<M: Model> Window<M> {
         checker: &mut PartChecker<M::State>,
         budget: Budget,
     ) -> bool {
-        let fits = |place| model.fits(answer, &model.step(&self.moment(place).state, read).0);
+        let fits = |state: &M::State| model.fits(answer, &model.step(state, read).0);
         if self.status == Status::Abandoned
             || self.checkpoint.is_some()
-            || (0..=self.order.len()).rev().any(fits)
+            || self.states.any(replay(model, &self.operations, &self.order), fits)
         {
             return true;
         }
@@ -241,7 +247,7 @@ impl<M: Model> Window<M> {
             vec![Operation { process: 0, command, outcome, call: 0, end: u64::MAX - 1, position: None }];
         history.extend_from_slice(&self.operations);
         let indices: Vec<u32> = (0..history.len() as u32).collect();
-        let selection = Selection { model, history: &history, indices: &indices, start: &self.start.state };
+        let selection = Selection { model, history: &history, indices: &indices, start: self.states.first() };
         checker.decide(&selection, &|_| Role::Recorded, budget.attempt(1, history.len())) != Found::NoOrder
     }
 
@@ -251,30 +257,33 @@ impl<M: Model> Window<M> {
     }
 
     pub(super) fn suspect<'a>(&'a self, model: &'a M, indices: &'a [u32]) -> Suspect<'a, M> {
-        let selection = Selection { model, history: &self.operations, indices, start: &self.start.state };
+        let selection = Selection { model, history: &self.operations, indices, start: self.states.first() };
         Suspect { selection, checkpoint: self.checkpoint }
     }
 
     /// The moment after this many operations of the order.
-    fn moment(&self, place: usize) -> &Moment<M::State> {
-        place.checked_sub(1).map_or(&self.start, |last| &self.order[last].1)
+    fn moment(&self, place: usize) -> Moment {
+        place.checked_sub(1).map_or(self.start, |last| self.order[last].1)
     }
 
-    /// The moment after an operation; `None` if it cannot take effect at the one `before`.
-    fn after(&self, model: &M, before: &Moment<M::State>, index: u32) -> Option<Moment<M::State>> {
+    /// The state after this many operations of the order.
+    fn state(&self, model: &M, place: usize) -> Cow<'_, M::State> {
+        self.states.at(place, replay(model, &self.operations, &self.order))
+    }
+
+    /// The moment and the state after an operation; `None` if it cannot take effect at `place`, which has this `state`.
+    fn after(&self, model: &M, place: usize, state: &M::State, index: u32) -> Option<(Moment, M::State)> {
         let Operation { command, outcome, call, position, .. } = &self.operations[index as usize];
-        let (given, next) = model.step(&before.state, command);
+        let (before, (given, next)) = (self.moment(place), model.step(state, command));
         let fits =
             *outcome != Outcome::Failed && outcome.answer().is_none_or(|seen| model.fits(seen, &given));
-        (fits && !self.is_too_late(before, index)).then(|| Moment {
-            state: next.unwrap_or_else(|| before.state.clone()),
-            last_call: before.last_call.max(*call),
-            position: before.position.max(*position),
-        })
+        let moment =
+            Moment { last_call: before.last_call.max(*call), position: before.position.max(*position) };
+        (fits && !self.is_too_late(before, index)).then(|| (moment, next.unwrap_or_else(|| state.clone())))
     }
 
     /// Whether the time or the position of an operation puts it before this moment.
-    fn is_too_late(&self, moment: &Moment<M::State>, index: u32) -> bool {
+    fn is_too_late(&self, moment: Moment, index: u32) -> bool {
         let Operation { outcome, end, position, .. } = &self.operations[index as usize];
         outcome.is_certain()
             && (*end < moment.last_call || (position.is_some() && *position < moment.position))
@@ -282,14 +291,18 @@ impl<M: Model> Window<M> {
 
     /// Adds an operation to the end of the order. Returns false if it does not fit there.
     fn append(&mut self, model: &M, index: u32) -> bool {
-        let Some(after) = self.after(model, self.moment(self.order.len()), index) else { return false };
-        self.order.push((index, after));
+        let Some((moment, state)) = self.after(model, self.order.len(), self.states.last(), index) else {
+            return false;
+        };
+        self.order.push((index, moment));
+        self.states.push(state);
         true
     }
 
     /// Makes the operations from this place of the order on pending again.
-    fn take_back(&mut self, place: usize) {
+    fn take_back(&mut self, model: &M, place: usize) {
         if place < self.order.len() {
+            self.states.truncate(place, replay(model, &self.operations, &self.order));
             self.pending.extend(self.order.drain(place..).map(|(index, _)| index));
             self.status = Status::Unchecked;
         }
@@ -304,4 +317,13 @@ impl<M: Model> Window<M> {
         let Operation { command, outcome, .. } = &self.operations[index as usize];
         outcome.is_certain() || (self.is_optional(index) && !model.effect(command, None).is_read())
     }
+}
+
+/// The step of a [`StateSeries`] that follows `order`.
+fn replay<M: Model>(
+    model: &M,
+    operations: &[Operation<M::Command, M::Answer>],
+    order: &[(u32, Moment)],
+) -> impl Fn(&M::State, usize) -> Option<M::State> {
+    move |state, place| model.step(state, &operations[order[place].0 as usize].command).1
 }

@@ -22,6 +22,7 @@ use seaworthy_core::Application;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::LogIndex;
 use seaworthy_history::Model;
+use seaworthy_history::internal::StateSeries;
 use std::collections::{BTreeMap, VecDeque};
 use std::hash::{Hash, Hasher};
 use xxhash_rust::xxh3::Xxh3Default;
@@ -32,8 +33,8 @@ const KEPT_FOR_STALE_READS: usize = 10_000;
 /// The states of a model, and the operations that have not ended.
 pub(crate) struct LinearizableInAppliedOrder<M: Model> {
     model: M,
-    /// For each [part](Model::key), by the hash of its key: its recent states, each with the index of its write.
-    parts: BTreeMap<u64, VecDeque<(LogIndex, M::State)>>,
+    /// Each [part](Model::key), by the hash of its key.
+    parts: BTreeMap<u64, Part<M>>,
     /// The number of states that a part keeps although no linearizable read needs them.
     kept: usize,
     open: SortedMap<OperationId, OpenOperation<M>>,
@@ -42,6 +43,42 @@ pub(crate) struct LinearizableInAppliedOrder<M: Model> {
     /// The newest state that a client has seen.
     seen: Seen,
     answers: SeenAnswers,
+}
+
+/// The recent states of one part.
+struct Part<M: Model> {
+    states: StateSeries<M::State>,
+    /// The index of the write that led to the first state.
+    first_index: LogIndex,
+    /// The writes that led to the other states.
+    writes: VecDeque<(LogIndex, M::Command)>,
+}
+
+impl<M: Model> Part<M> {
+    fn index_at(&self, place: usize) -> LogIndex {
+        place.checked_sub(1).map_or(self.first_index, |write| self.writes[write].0)
+    }
+
+    /// The place of the state that the part had at `index`.
+    fn place_of(&self, index: LogIndex) -> usize {
+        self.writes.partition_point(|(written, _)| *written <= index)
+    }
+
+    /// Forgets the states from before the index `needed`, except among the newest `kept` ones.
+    fn forget(&mut self, model: &M, needed: LogIndex, kept: usize) {
+        let count = self.place_of(needed).min((self.writes.len() + 1).saturating_sub(kept));
+        self.first_index = self.index_at(count);
+        self.states.forget_before(count, replay(model, &self.writes));
+        self.writes.drain(..count);
+    }
+}
+
+/// The step of a [`StateSeries`] that follows `writes`.
+fn replay<M: Model>(
+    model: &M,
+    writes: &VecDeque<(LogIndex, M::Command)>,
+) -> impl Fn(&M::State, usize) -> Option<M::State> {
+    move |state, place| model.step(state, &writes[place].1).1
 }
 
 struct OpenOperation<M: Model> {
@@ -74,17 +111,21 @@ impl<M: Model> LinearizableInAppliedOrder<M> {
         }
     }
 
-    /// The model, and the states of the part that a command uses. There is at least one.
-    fn part(&mut self, command: &M::Command) -> (&M, &mut VecDeque<(LogIndex, M::State)>) {
+    /// The model, and the part that a command uses.
+    fn part(&mut self, command: &M::Command) -> (&M, &mut Part<M>) {
         let mut key = Xxh3Default::new();
         self.model.key(command).hash(&mut key);
-        let initial = || VecDeque::from([(LogIndex::ZERO, self.model.initial())]);
+        let initial = || Part {
+            states: StateSeries::new(self.model.initial()),
+            first_index: LogIndex::ZERO,
+            writes: VecDeque::new(),
+        };
         (&self.model, self.parts.entry(key.finish()).or_insert_with(initial))
     }
 
     /// The index of the state that an answer shows, or why the answer is wrong.
     fn place(&mut self, open: &OpenOperation<M>, answer: &M::Answer) -> Result<LogIndex, Sentence> {
-        let (model, states) = self.part(&open.command);
+        let (model, part) = self.part(&open.command);
         let Some(mode) = open.mode else {
             return match &open.executed {
                 Some((index, right)) if model.fits(answer, right) => Ok(*index),
@@ -97,18 +138,19 @@ impl<M: Model> LinearizableInAppliedOrder<M> {
                 None => Err("no node has applied it".into()),
             };
         };
-        let fits =
-            |(_, state): &&(LogIndex, M::State)| model.fits(answer, &model.step(state, &open.command).0);
+        let fits = |state: &M::State| model.fits(answer, &model.step(state, &open.command).0);
+        let step = replay(model, &part.writes);
         if mode == ReadMode::Stale {
-            let is_possible = LogIndex::ZERO < states[0].0 || states.iter().rev().any(|state| fits(&state));
+            let is_possible = LogIndex::ZERO < part.first_index || part.states.any(step, fits);
             return is_possible
                 .then_some(LogIndex::ZERO)
                 .ok_or_else(|| "no state so far gives this answer".into());
         }
         let Seen { index, by } = open.seen;
-        let oldest = states.partition_point(|(written, _)| *written <= index) - 1;
-        states.range(oldest..).find(fits).map(|(index, _)| *index).ok_or_else(|| {
-            let right = short_debug(&model.step(&states[oldest].1, &open.command).0);
+        let oldest = part.place_of(index);
+        let found = part.states.find(oldest..part.writes.len() + 1, &step, fits);
+        found.map(|place| part.index_at(place)).ok_or_else(|| {
+            let right = short_debug(&model.step(&part.states.at(oldest, &step), &open.command).0);
             let state = match index {
                 LogIndex::ZERO => "the initial state".into(),
                 _ => format!(
@@ -179,19 +221,20 @@ where
         operation: OperationId,
         command: &A::Command,
     ) -> Result<(), Violation> {
-        let command = M::Command::from(command.clone());
+        let write = M::Command::from(command.clone());
         let needed = self.open.values().map(|open| open.seen.index).fold(self.seen.index, Ord::min);
         let kept = self.kept;
-        let (model, states) = self.part(&command);
-        let (answer, next) = model.step(&states.back().expect("a part has a state").1, &command);
-        states.extend(next.map(|state| (index, state)));
-        while kept < states.len() && states[1].0 <= needed {
-            states.pop_front();
+        let (model, part) = self.part(&write);
+        let (answer, next) = model.step(part.states.last(), &write);
+        if let Some(state) = next {
+            part.states.push(state);
+            part.writes.push_back((index, write));
         }
+        part.forget(model, needed, kept);
         if let Some(open) = self.open.get_mut(&operation) {
             open.executed = Some((index, answer));
         } else if self.refused.contains(&operation) {
-            let (number, command) = (operation.0, short_debug(&command));
+            let (number, command) = (operation.0, short_debug(&M::Command::from(command.clone())));
             let detail =
                 format!("operation {number}: {command} was refused, but ran as {}", nth_applied(index))
                     .about(&[&operation]);

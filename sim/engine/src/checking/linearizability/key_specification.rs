@@ -3,13 +3,13 @@
 //! It is written from the documentation of the commands and shares no code with the store that the replicas run.
 //! Otherwise a mistake in the common code would go unnoticed.
 
+use rpds::{RedBlackTreeMapSync, RedBlackTreeSetSync};
 use seaworthy_core::kv::{Answer, Command, VALUE_MAX, ValueType};
 use seaworthy_core::types::Bytes;
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
-/// The value of a key. Cheap to clone. A hash without fields and a set without members do not exist: the key is
-/// missing.
+/// The value of a key. A hash without fields and a set without members do not exist: the key is missing.
+///
+/// A changed hash or set shares most of its tree with the original, so a write costs little however large the value is.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum State {
     /// The key does not exist.
@@ -17,9 +17,9 @@ pub enum State {
     /// The bytes of a STRING.
     String(Bytes),
     /// The fields of a HASH, with their values.
-    Hash(Arc<BTreeMap<Bytes, Bytes>>),
+    Hash(RedBlackTreeMapSync<Bytes, Bytes>),
     /// The members of a SET.
-    Set(Arc<BTreeSet<Bytes>>),
+    Set(RedBlackTreeSetSync<Bytes>),
 }
 
 /// The result of a command in a state.
@@ -131,7 +131,7 @@ impl State {
     }
 
     fn set_fields(&self, pairs: &[(Bytes, Bytes)]) -> Step {
-        let nothing = BTreeMap::new();
+        let nothing = RedBlackTreeMapSync::new_sync();
         let before = match self {
             Self::Missing => &nothing,
             Self::Hash(fields) => fields,
@@ -141,10 +141,11 @@ impl State {
             return Step::unchanged(Answer::Integer(0));
         }
         let mut fields = before.clone();
-        fields.extend(pairs.iter().cloned());
-        let answer = Answer::Integer((fields.len() - before.len()) as u64);
+        pairs.iter().for_each(|(field, value)| fields.insert_mut(field.clone(), value.clone()));
+        let answer = Answer::Integer((fields.size() - before.size()) as u64);
         // A field given twice can leave everything as it was.
-        Step { answer, next: (fields != *before).then(|| Self::Hash(Arc::new(fields))) }
+        let has_changed = pairs.iter().any(|(field, _)| fields.get(field) != before.get(field));
+        Step { answer, next: has_changed.then_some(Self::Hash(fields)) }
     }
 
     fn remove_fields(&self, gone: &[Bytes]) -> Step {
@@ -153,19 +154,18 @@ impl State {
             Self::Hash(fields) => fields,
             Self::String(_) | Self::Set(_) => return Step::unchanged(self.wrong_type()),
         };
-        let mut fields = BTreeMap::clone(before);
-        fields.retain(|field, _| !gone.contains(field));
-        let removed = before.len() - fields.len();
-        let next = match fields.len() {
+        let mut fields = before.clone();
+        let removed = gone.iter().filter(|field| fields.remove_mut(*field)).count();
+        let next = match fields.size() {
             _ if removed == 0 => None,
             0 => Some(Self::Missing),
-            _ => Some(Self::Hash(Arc::new(fields))),
+            _ => Some(Self::Hash(fields)),
         };
         Step { answer: Answer::Integer(removed as u64), next }
     }
 
     fn add_members(&self, new: &[Bytes]) -> Step {
-        let nothing = BTreeSet::new();
+        let nothing = RedBlackTreeSetSync::new_sync();
         let before = match self {
             Self::Missing => &nothing,
             Self::Set(members) => members,
@@ -175,9 +175,9 @@ impl State {
             return Step::unchanged(Answer::Integer(0));
         }
         let mut members = before.clone();
-        members.extend(new.iter().cloned());
-        let answer = Answer::Integer((members.len() - before.len()) as u64);
-        Step { answer, next: Some(Self::Set(Arc::new(members))) }
+        new.iter().for_each(|member| members.insert_mut(member.clone()));
+        let answer = Answer::Integer((members.size() - before.size()) as u64);
+        Step { answer, next: Some(Self::Set(members)) }
     }
 
     fn remove_members(&self, gone: &[Bytes]) -> Step {
@@ -186,13 +186,12 @@ impl State {
             Self::Set(members) => members,
             Self::String(_) | Self::Hash(_) => return Step::unchanged(self.wrong_type()),
         };
-        let mut members = BTreeSet::clone(before);
-        members.retain(|member| !gone.contains(member));
-        let removed = before.len() - members.len();
-        let next = match members.len() {
+        let mut members = before.clone();
+        let removed = gone.iter().filter(|member| members.remove_mut(*member)).count();
+        let next = match members.size() {
             _ if removed == 0 => None,
             0 => Some(Self::Missing),
-            _ => Some(Self::Set(Arc::new(members))),
+            _ => Some(Self::Set(members)),
         };
         Step { answer: Answer::Integer(removed as u64), next }
     }

@@ -1,11 +1,9 @@
 //! The key-value store as a model for the checker, with the facts about its commands that keep the search small.
 
 use super::key_specification::{State, Step, depend, never_changes};
-use crate::base::shared_sort::tree_of;
 use seaworthy_core::kv::{Answer, Command};
 use seaworthy_core::types::Bytes;
 use seaworthy_history::{Effect, Key, Model, Name};
-use std::sync::Arc;
 
 /// The store whose commands are [`Command`]s, except for KEYS.
 #[derive(Clone, Copy, Debug)]
@@ -47,10 +45,10 @@ impl Model for Store {
             (Del { .. }, Some(Answer::Integer(1))) => Effect::ConditionalWrite(State::Missing),
             (Get { .. } | Cas { .. }, Some(Answer::Value(value))) => read(string(value)),
             (HGetAll { .. }, Some(Answer::Pairs(pairs))) if !pairs.is_empty() => {
-                read(State::Hash(Arc::new(tree_of(pairs.iter().cloned()))))
+                read(State::Hash(pairs.iter().cloned().collect()))
             }
             (SMembers { .. }, Some(Answer::Members(members))) if !members.is_empty() => {
-                read(State::Set(Arc::new(tree_of(members.iter().cloned()))))
+                read(State::Set(members.iter().cloned().collect()))
             }
             // Each of them has an answer that it gives for a missing key only.
             (

@@ -5,7 +5,6 @@ use super::super::printed_answer::parse_answer;
 use super::random_history::HistoryGenerator;
 use seaworthy_core::kv::{Answer, Command, Store, VALUE_MAX, Value};
 use seaworthy_core::types::Bytes;
-use std::sync::Arc;
 
 fn key() -> Bytes {
     Bytes::from("k")
@@ -17,9 +16,9 @@ fn held(store: &Store) -> State {
         Some((_, Value::String(value))) => State::String(value.clone()),
         Some((_, Value::Hash(fields))) => {
             let pairs = fields.iter().map(|(field, value)| (field.clone(), value.clone()));
-            State::Hash(Arc::new(pairs.collect()))
+            State::Hash(pairs.collect())
         }
-        Some((_, Value::Set(members))) => State::Set(Arc::new(members.keys().cloned().collect())),
+        Some((_, Value::Set(members))) => State::Set(members.keys().cloned().collect()),
     }
 }
 
