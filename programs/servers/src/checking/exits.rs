@@ -325,7 +325,7 @@ impl<R: Replica> ServerJudge<'_, R> {
 
     /// Whether a run should go on after its time to recover, because a node exits too slowly to have shown a loop.
     pub(crate) fn awaits_exit_loop(run: &ServerSituation<'_, R>) -> bool {
-        let end = Time::ZERO + run.scenario.duration + run.scenario.liveness.within + Supervisor::LOOP_TIME;
+        let end = Time::ZERO + run.scenario.duration + run.scenario.time_to_recover() + Supervisor::LOOP_TIME;
         run.hosts.iter().any(|host| run.machine(host).supervisor.may_be_in_loop(run.now))
             && run.now < end
             && !is_loop_excused(run)

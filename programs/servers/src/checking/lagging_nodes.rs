@@ -117,7 +117,7 @@ impl<R: Replica> ServerJudge<'_, R> {
         let mut workloads = run.declaration.workloads().iter();
         let may_lag = unchecked.names(row_of(rule_of_delay))
             || workloads.any(|it| Some(it.kind) == wrong.command.kind() && it.may_lag());
-        let time_limit = run.declaration.final_reads_time_limit(run.scenario.liveness.within);
+        let time_limit = run.declaration.final_reads_time_limit(run.scenario.time_to_recover());
         let later_write = later_write(&operations, loss, node);
         let mut reads = reads_to_repeat(&operations, &wrong.command);
         reads.extend(later_write.as_ref().map(|it| it.read.clone()).filter(|read| !reads.contains(read)));

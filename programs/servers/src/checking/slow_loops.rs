@@ -34,7 +34,7 @@ impl<R: Replica> ServerJudge<'_, R> {
             failures.longest_life = failures.longest_life.max(run.now - process.started_at);
             failures
                 .late
-                .extend((end_of_faults + run.scenario.liveness.within < run.now).then(|| exit.clone()));
+                .extend((end_of_faults + run.scenario.time_to_recover() < run.now).then(|| exit.clone()));
         }
     }
 

@@ -13,7 +13,7 @@ const SLOW_START: Span = Span::seconds(5);
 impl<R: Replica> ServerSituation<'_, R> {
     /// The scenario's `liveness.within`, plus the time that the restarted services need to start.
     pub(crate) fn time_to_recover(&self) -> Span {
-        self.scenario.liveness.within + self.time_of_restarts()
+        self.scenario.time_to_recover() + self.time_of_restarts()
     }
 
     /// The replicas of a service start side by side, but one service may have to wait for another.

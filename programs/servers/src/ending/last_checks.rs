@@ -129,7 +129,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         // The first check may have begun too early.
         let least = Span::micros(2 * timeouts.fold(READY_TIMEOUT, u64::max));
         let run = self.situation();
-        run.scenario.liveness.within.max(least) + run.time_of_restarts()
+        run.scenario.time_to_recover().max(least) + run.time_of_restarts()
     }
 
     pub(crate) fn service_checks(&self) -> ServiceChecks {

@@ -28,7 +28,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         if self.extend_time_of_tests()? {
             return Ok(());
         }
-        let within = self.world.scenario.liveness.within;
+        let within = self.world.scenario.time_to_recover();
         if self.world.clients.are_in_final_reads() {
             return self.move_deadline(self.world.now + within.max(Span::seconds(1)));
         }
@@ -110,7 +110,11 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             // Enough for a server that lags, after subscribers and slow nodes have taken their time.
             let end = self.world.now
                 + Span(
-                    3 * self.world.declaration.final_reads_time_limit(self.world.scenario.liveness.within).0,
+                    3 * self
+                        .world
+                        .declaration
+                        .final_reads_time_limit(self.world.scenario.time_to_recover())
+                        .0,
                 );
             if self.world.clients.await_final_reads() {
                 let (judge, run) = self.judge();

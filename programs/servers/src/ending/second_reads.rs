@@ -7,13 +7,13 @@ use crate::checking::DoubtedLoss;
 use crate::event::ServerEvent;
 use seaworthy_core::state_machine::{Operation, Outcome, Request};
 use seaworthy_core::types::{NodeId, SessionId, Token};
+use seaworthy_engine::base::catch_panic::catch_panic;
 use seaworthy_engine::base::history::ClientId;
 use seaworthy_engine::base::property::{Property, Violation};
 use seaworthy_engine::base::time::{Span, Time};
 use seaworthy_engine::base::workloads::{Answer, Carrier, Command, Kind, KindExt};
 use seaworthy_engine::engine::agenda::Due;
 use seaworthy_engine::engine::event::Event;
-use seaworthy_engine::engine::judging::until_panic;
 use seaworthy_engine::engine::report::Cutoff;
 use seaworthy_engine::engine::world::{MAX_PENDING, Stop};
 use seaworthy_engine::interface::replica::{Replica, ReplyOf};
@@ -57,7 +57,9 @@ impl<R: Replica> ServerRun<'_, '_, R> {
         self.servers().inspector = None;
         self.world.nodes.followed = None;
         // The run has failed already. If a limit or another failure cuts the reads short, the answers so far decide.
-        until_panic(|| self.read_in_rounds(&mut loss).err().unwrap_or(Stop::Ended));
+        if let Err(panic) = catch_panic(|| self.read_in_rounds(&mut loss)) {
+            self.world.observers.judge.on_panic(&panic);
+        }
         self.world.set_time(end);
         self.world.observers.steps = steps;
         loss.verdict()

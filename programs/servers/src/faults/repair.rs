@@ -47,7 +47,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
             let supervisor = &mut self.world.nodes.machines[node].supervisor;
             supervisor.begin_anew();
             supervisor.skips.deadline =
-                skips_starts.then_some(self.world.now + self.world.scenario.liveness.within);
+                skips_starts.then_some(self.world.now + self.world.scenario.time_to_recover());
             self.heal_host(node)?;
         }
         self.wake_tests();

@@ -188,7 +188,7 @@ impl<R: Replica> ServerRun<'_, '_, R> {
     /// A fault or a lagging member may spoil a join for good. As a real operator would, this one removes the node and tries once more.
     fn start_over_if_stuck(&mut self) {
         let now = self.world.now;
-        let half = Span(self.world.scenario.liveness.within.0 / 2);
+        let half = Span(self.world.scenario.time_to_recover().0 / 2);
         let faults_end = Time::ZERO + self.world.scenario.duration;
         let members = &mut self.servers().members;
         if let Some(&(MemberStep::Promote, node)) = members.steps.front()

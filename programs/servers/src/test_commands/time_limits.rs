@@ -55,7 +55,7 @@ impl Repetition {
 
 impl<R: Replica> ServerRun<'_, '_, R> {
     pub(crate) fn time_without_faults(&mut self) -> Span {
-        self.world.scenario.liveness.within.max(TIME_LIMIT) + self.situation().time_of_restarts()
+        self.world.scenario.time_to_recover().max(TIME_LIMIT) + self.situation().time_of_restarts()
     }
 
     /// The time to recover is over. Returns whether the commands get more.

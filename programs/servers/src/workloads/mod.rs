@@ -156,7 +156,7 @@ impl<A: Application> WorkloadCommands<A> {
             other => other.row().read_name.is_some(),
         };
         let copies = Copies::new(lagging.iter().copied().filter(is_compared).collect());
-        let time_limit = declaration.final_reads_time_limit(scenario.liveness.within);
+        let time_limit = declaration.final_reads_time_limit(scenario.time_to_recover());
         let trial = QueueTrial::new(
             scenario.liveness.check && !PropertyRule::named(Rule::QueueLost.name()).is_ok_and(is_off),
         );

@@ -171,7 +171,7 @@ fn choose_last_command<'r>(
     let is_repeated = |(it, pace): &&Driver| pace.length.is_some() && it.kind != TestKind::SingletonDriver;
     let waits_long = has_slow_driver && run.seed % SLOW_DRIVER_ODDS == 1;
     if waits_long {
-        run.scenario.liveness.within = run.scenario.liveness.within.max(SLOW_DRIVER_TIMEOUT);
+        run.scenario.change_time_to_recover(|time| time.max(SLOW_DRIVER_TIMEOUT));
     }
     let is_wanted = |kind: TestKind| if waits_long { kind == TestKind::Finally } else { kind.is_last() };
     let commands = ready.suite.select(&ready.template, is_wanted);

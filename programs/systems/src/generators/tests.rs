@@ -78,7 +78,7 @@ fn each_scenario_is_valid_for_its_server_and_leaves_it_time_to_recover() {
             );
             assert_eq!(scenario.faults_after_first_answer, system.declaration.has_clients);
             let least = Span(15 * scenario.cluster.election_timeout_max.0).max(Span::seconds(60));
-            assert!(least <= scenario.liveness.within, "{scenario}");
+            assert!(least <= scenario.time_to_recover(), "{scenario}");
         }
     }
 }

@@ -97,7 +97,7 @@ impl ServerRuns<'_> {
         if has_hung || has_passed || without_faults.failure_without_faults.is_some() {
             return Ok(SuiteControls { without_faults, longer_wait: SuiteCourse::default() });
         }
-        let wait = LONGER_WAIT.max(scenario.liveness.within * WAIT_FACTOR);
+        let wait = LONGER_WAIT.max(scenario.time_to_recover() * WAIT_FACTOR);
         let mut longer_wait = run(SuiteControl::LongerWait { wait, watch_from: None })?;
         if longer_wait.recovery.is_some() {
             let watched = run(SuiteControl::LongerWait { wait, watch_from: longer_wait.last_failure })?;

@@ -29,7 +29,7 @@ pub(crate) impl SystemDescription {
         };
         scenario.cluster.nodes = declaration.voters_near(nodes);
         declaration.design.scale(&mut scenario);
-        scenario.liveness.within = scenario.liveness.within.max(TIME_LIMIT);
+        scenario.change_time_to_recover(|time| time.max(TIME_LIMIT));
         self.adapt(scenario.clone(), 0).unwrap_or(scenario)
     }
 

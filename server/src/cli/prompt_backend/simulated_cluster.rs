@@ -312,6 +312,11 @@ impl RealTimeWorld<'_> {
             (Some(end_reason), _) => Err(ClientError::Unknown { reason: end_reason.clone() }),
             (None, Some(Completion::Ok(answer))) => Ok(answer.clone()),
             (None, Some(Completion::Unknown)) => Err(ClientError::Unknown { reason: timed_out() }),
+            (None, Some(Completion::Failed)) if self.world.clients.was_too_large(ClientId(CLIENT)) => {
+                Err(ClientError::Refused {
+                    reason: crate::client::refusal_text(seaworthy_core::raft::Refusal::TooLarge),
+                })
+            }
             (None, Some(Completion::Failed) | None) => Err(ClientError::Unavailable { reason: timed_out() }),
         };
         // The prompt may have stopped waiting.

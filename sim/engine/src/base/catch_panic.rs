@@ -70,12 +70,13 @@ fn install_hook() {
 
 fn describe(info: &PanicHookInfo<'_>) -> Panic {
     let location = info.location().map_or_else(|| UNKNOWN_LOCATION.to_owned(), ToString::to_string);
-    // The path of a downloaded crate differs between machines up to its name.
+    Panic { message: message_of(info.payload()), location: portable_location(&location).to_owned() }
+}
+
+/// Removes everything before the name of a downloaded crate, because that part differs between machines.
+pub(crate) fn portable_location(location: &str) -> &str {
     let in_crate = location.split_once("/registry/src/").and_then(|(_, rest)| rest.split_once('/'));
-    Panic {
-        message: message_of(info.payload()),
-        location: in_crate.map_or(&*location, |(_, path)| path).to_owned(),
-    }
+    in_crate.map_or(location, |(_, path)| path)
 }
 
 fn message_of(payload: &(dyn Any + Send)) -> String {

@@ -252,9 +252,9 @@ impl Design {
     /// The values must satisfy 1 ms ≤ `heartbeat_interval` < `election_timeout_min` ≤ `election_timeout_max` ≤ 120 s.
     ///
     /// For example, if your `election_timeout_min` is ten times the scenario's, its latencies and faults last ten times as long.
-    /// Your own scenario files keep their times, but your timeouts replace theirs. Their `liveness.within` grows by the factor
-    /// by which your `election_timeout_max` exceeds the file's, and never shrinks. It stays as written only in a file that
-    /// changes it from its default and leaves the three timeouts at theirs.
+    /// Your own scenario files keep their times, but your timeouts replace theirs. The default `liveness.within` follows your
+    /// timeouts. If a file sets timeouts of its own, or sets `liveness.within` to 5s, that time grows by the factor by which your
+    /// `election_timeout_max` exceeds the file's. Any other time stays as written.
     ///
     /// ```
     /// # use seaworthy_engine::base::design::Design;

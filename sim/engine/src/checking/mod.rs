@@ -51,6 +51,7 @@ pub use general::facts_agree::{Statement, kind_of_fact};
 pub(crate) use general::linearizable::LinearizableStore;
 pub use general::linearizable_by_search::LinearizableBySearch;
 pub(crate) use general::linearizable_in_applied_order::LinearizableInAppliedOrder;
+pub(crate) use general::message_storms::PERIOD as STORM_PERIOD;
 pub(crate) use general::workloads::WorkloadChecker;
 pub use general::workloads::checker_without;
 pub use observation::Observation;
@@ -90,6 +91,9 @@ use seaworthy_core::kv;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::AppliedEntry;
 use seaworthy_core::types::{LogIndex, NodeId, Term, Token};
+
+/// The path of this file, as the location of a panic gives it.
+pub(crate) const SOURCE_FILE: &str = file!();
 
 /// All checkers of one run.
 #[derive(Debug)]
@@ -227,6 +231,8 @@ impl Checkers {
             }
             Observation::VoteRequest { voter, last } => self.on_vote_request(voter, last),
             Observation::SnapshotStored { bytes } => self.on_snapshot_size(bytes),
+            // Only the checker of storms needs it.
+            Observation::LongHeldMessages { .. } => {}
             Observation::TransferRequest { node } => {
                 self.observed.environment.told_to_transfer =
                     Some((self.observed.node(node).last_view.term, node));

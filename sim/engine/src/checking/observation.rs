@@ -199,6 +199,8 @@ pub enum Observation<'a> {
     VoteRequest { voter: NodeId, last: EntryId },
     /// A node has stored a snapshot of this size, which is 0 if the system does not tell it.
     SnapshotStored { bytes: u64 },
+    /// A sync that has hung for a long time ends `at` this time, and `count` messages have waited for it.
+    LongHeldMessages { at: Time, count: u64 },
     /// An operator has told a node to transfer its leadership.
     TransferRequest { node: NodeId },
     /// The hosts and links have these grades from `at` on.

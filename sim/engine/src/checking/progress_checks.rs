@@ -94,6 +94,11 @@ impl Checkers {
         }
     }
 
+    /// The size of the largest snapshot that a node has stored, or 0 if the system doesn't report sizes.
+    pub(crate) fn largest_snapshot(&self) -> u64 {
+        self.storms.largest_snapshot
+    }
+
     pub(super) fn on_client_request(&mut self, request: ClientRequest) {
         if let Some(checker) = self.progress.answer_rate() {
             checker.on_request(request);
@@ -112,6 +117,11 @@ impl Checkers {
     ) -> Result<(), Violation> {
         if let Some(checker) = self.progress.answer_rate().filter(|_| refusal.is_none()) {
             checker.on_answer(at, token, &self.observed.environment.health)?;
+        }
+        if let Some(checker) = &mut self.progress.availability
+            && refusal == Some(&Refusal::TooLarge)
+        {
+            checker.on_final_refusal(at);
         }
         let Some(checker) = &mut self.progress.requests_answered else { return Ok(()) };
         self.observed.unchecked.filter(checker.on_reply(at, node, token, refusal))

@@ -39,10 +39,11 @@ impl DeclaredDesign {
         }
         if let Some(own) = self.timeouts.filter(|own| *own != scenario.cluster.timeouts()) {
             let Scenario { cluster, liveness, .. } = scenario.to_mut();
-            let is_for_other_timeouts = liveness.within == Liveness::default().within
-                || cluster.timeouts() != Cluster::default().timeouts();
-            if is_for_other_timeouts && cluster.election_timeout_max < own.election_max {
-                liveness.within = liveness.within.scaled(cluster.election_timeout_max, own.election_max);
+            if let Some(within) = &mut liveness.within
+                && (*within == Liveness::USUAL_WITHIN || cluster.timeouts() != Cluster::default().timeouts())
+                && cluster.election_timeout_max < own.election_max
+            {
+                *within = within.scaled(cluster.election_timeout_max, own.election_max);
             }
             cluster.election_timeout_min = own.election_min;
             self.shape(cluster);

@@ -35,6 +35,10 @@ impl Scenario {
         // The default is no workload, so that a workload with default values must still have a field.
         let none = model::Workload { clients: 0, ..model::Workload::default() };
         defaults.workload = self.workload.as_ref().map(|_| none);
+        if self.is_shrunk_or_kept() && self.liveness.check {
+            // Such a file must state this field, even as `null`, because older ones left it out if it was exactly 5s.
+            defaults.liveness.within = Some(crate::base::time::Span::ZERO);
+        }
         json_format::format_json(&json_format::without_defaults(&self.flat_json(), &defaults.flat_json()))
     }
 

@@ -108,12 +108,21 @@ impl std::str::FromStr for Span {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
-        let duration = parse_duration(text).ok_or(
-            "write a duration as a number and a unit, such as \"150ms\" or \"2.5s\" (ns, us, ms, s, min, h)",
-        )?;
+        let duration = parse_duration(text).ok_or_else(|| match is_too_precise(text) {
+            true => "it has too much precision: round it to a whole number of nanoseconds, or use a smaller unit",
+            false => "write a duration as a number and a unit, such as \"150ms\" or \"2.5s\" (ns, us, ms, s, min, h)",
+        })?;
         let nanoseconds = u64::try_from(duration.as_nanos());
         nanoseconds.map(Span).map_err(|_| "a duration can be at most about 584 years".into())
     }
+}
+
+/// Whether `text`, which is no duration, would be one without the digits after its decimal point.
+fn is_too_precise(text: &str) -> bool {
+    text.split_once('.').is_some_and(|(whole, rest)| {
+        let unit = rest.trim_start_matches(|character: char| character.is_ascii_digit());
+        unit.len() < rest.len() && parse_duration(&format!("{whole}{unit}")).is_some()
+    })
 }
 
 impl Serialize for Span {

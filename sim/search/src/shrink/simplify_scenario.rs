@@ -137,7 +137,7 @@ fn shorten_run(search: &mut Search<'_>) {
         return;
     }
     search.take(1, &|scenario, _| {
-        let within = Liveness::default().within.min(scenario.liveness.within);
+        let within = scenario.liveness.within.map(|within| within.min(Liveness::USUAL_WITHIN));
         Some(Scenario { liveness: Liveness { within, ..scenario.liveness.clone() }, ..scenario.clone() })
             .filter(|changed| changed != scenario)
     });

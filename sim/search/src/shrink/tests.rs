@@ -75,8 +75,9 @@ fn a_failure_that_every_change_loses_is_given_up_soon_and_kept() {
 #[test]
 fn the_search_has_a_short_wait_and_the_result_the_whole() {
     let (shrunk, runs) = shrunk(NO_LEADER, |_| Some("refused_pre_vote_tells_nothing"), |_, _| {});
-    assert_eq!((shrunk.scenario.liveness.within, shrunk.scenario.workload), (Span::seconds(20), None));
-    let with_whole_wait = runs.iter().filter(|(scenario, ..)| scenario.liveness.within == Span::seconds(20));
+    assert_eq!((shrunk.scenario.time_to_recover(), shrunk.scenario.workload), (Span::seconds(20), None));
+    let with_whole_wait =
+        runs.iter().filter(|(scenario, ..)| scenario.time_to_recover() == Span::seconds(20));
     assert!(5 * with_whole_wait.count() < runs.len(), "{} runs", runs.len());
 }
 
@@ -84,11 +85,11 @@ fn the_search_has_a_short_wait_and_the_result_the_whole() {
 #[test]
 fn a_result_that_needs_the_short_wait_is_not_taken() {
     let bug = |scenario: &Scenario| {
-        (scenario.workload.is_some() || scenario.liveness.within < Span::seconds(20))
+        (scenario.workload.is_some() || scenario.time_to_recover() < Span::seconds(20))
             .then_some("refused_pre_vote_tells_nothing")
     };
     let ShrunkScenario { scenario, .. } = shrunk(NO_LEADER, bug, |_, _| {}).0;
-    assert_eq!(scenario.liveness.within, Span::seconds(20));
+    assert_eq!(scenario.time_to_recover(), Span::seconds(20));
     assert_eq!(scenario.workload.map(|workload| workload.clients), Some(1));
 }
 

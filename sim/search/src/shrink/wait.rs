@@ -10,7 +10,8 @@ const TIMEOUTS: u64 = 8;
 /// Reduces the scenario while it has a short wait. A result counts only if it fails with the whole wait too; otherwise the
 /// cluster may just have been slow, and the search starts again.
 pub(super) fn with_short_wait(search: &mut Search<'_>, reduce: fn(&mut Search<'_>)) {
-    let (given, whole) = (search.best_candidate(), search.best.liveness.within);
+    let (given, written) = (search.best_candidate(), search.best.liveness.within);
+    let whole = search.best.time_to_recover();
     let short = Span(TIMEOUTS * search.longest_election_timeout().0);
     let waits =
         search.best.liveness.check && search.best.duration.0 + whole.0 <= given.run.report.virtual_time.0;
@@ -19,20 +20,20 @@ pub(super) fn with_short_wait(search: &mut Search<'_>, reduce: fn(&mut Search<'_
     if waits
         && short < whole
         && search.best.injected.is_empty()
-        && search.take(1, &|best, _| Some(waiting(best, short))).is_some()
+        && search.take(1, &|best, _| Some(waiting(best, Some(short)))).is_some()
     {
         search.on_short_wait(whole.0.div_ceil(short.0));
         reduce(search);
         search.take_smallest();
         search.enter("confirming with the full wait");
-        if search.confirm(waiting(&search.best, whole), given) {
+        if search.confirm(waiting(&search.best, written), given) {
             return;
         }
     }
     reduce(search);
 }
 
-fn waiting(scenario: &Scenario, within: Span) -> Scenario {
+fn waiting(scenario: &Scenario, within: Option<Span>) -> Scenario {
     let within = if scenario.liveness.check { within } else { scenario.liveness.within };
     Scenario { liveness: Liveness { within, ..scenario.liveness.clone() }, ..scenario.clone() }
 }

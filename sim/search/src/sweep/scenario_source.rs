@@ -88,7 +88,7 @@ impl Source {
     pub(crate) fn without_bugs(&self) -> Option<Self> {
         match self {
             Self::Fixed { argument, file, scenario, diagnostics } if !scenario.injected.is_empty() => {
-                let mut scenario = Box::new(scenario.control());
+                let mut scenario = Box::new(scenario.without_bugs());
                 scenario.name.push_str("-without-bugs");
                 let argument = format!("{argument}{WITHOUT_BUGS}");
                 // The scenario with its bugs has shown the warnings.

@@ -105,7 +105,7 @@ impl Draw {
         });
         scenario.liveness = Liveness {
             check: self.flip(),
-            within: self.span(),
+            within: self.maybe(Self::span),
             surviving_quorum: self.flip(),
             recovery_check: self.flip(),
         };

@@ -119,7 +119,7 @@ impl ServerRun<'_> {
     /// Longer than most timeouts. TCP and clients back off for about as long as an outage has lasted, so the time to recover grows too.
     pub(crate) fn long_length(&mut self) -> Span {
         let length = self.span_of_any_magnitude(self.long_time(), self.long_time() * 8);
-        self.scenario.liveness.within += length;
+        self.scenario.change_time_to_recover(|time| time + length);
         length
     }
 

@@ -34,7 +34,8 @@ pub(super) fn catch_up(run: &mut ServerRun<'_>) {
 /// The follower has old keys, and misses their deletion and `backlog` further writes, or else a few.
 pub(crate) fn absence_and_return(run: &mut ServerRun<'_>, absence: &'static Outage, backlog: u64) {
     // A slow server may still be working on the backlog when the faults end.
-    run.scenario.liveness.within += run.election_timeouts(backlog / u64::from(STARTED_CLIENTS)) / 2;
+    let time_to_catch_up = run.election_timeouts(backlog / u64::from(STARTED_CLIENTS)) / 2;
+    run.scenario.change_time_to_recover(|time| time + time_to_catch_up);
     run.load(Load::of(&[WriteNewKey], 3).at(&[Leader]));
     run.wait(run.updates(4));
     if run.draw.one_in(2) {

@@ -64,7 +64,7 @@ pub(super) fn check(
             _ if tries.tried == 0 => {
                 CheckResult::Warning("it never started, because a driver did not exit".into())
             }
-            _ => CheckResult::Warning(format!("it did not finish within {}", scenario.liveness.within)),
+            _ => CheckResult::Warning(format!("it did not finish within {}", scenario.time_to_recover())),
         };
         report(name, result);
     }

@@ -233,7 +233,7 @@ fn check_log(
     let is_member = || view.membership.contains(node.id) && node.configurations.at(applied).contains(node.id);
     if let Some(interval) = limits.snapshot_interval
         && !may_wait
-        && covered.0 + interval.get() < applied.0
+        && covered.0.saturating_add(interval.get()) < applied.0
         && is_member()
     {
         failure(
@@ -247,7 +247,7 @@ fn check_log(
     }
     let held = view.usage.log_entries.map_or(view.last.index.0 - covered.0, |held| held as u64);
     let long_log = outside.long_log_base.map_or(0, |base| view.last.index.0 - base.0);
-    let kept = (view.last.index.0 - covered.0 + limits.trailing_entries).max(long_log);
+    let kept = (view.last.index.0 - covered.0).saturating_add(limits.trailing_entries).max(long_log);
     if held > kept {
         failure(
             rule::LOG_SIZE,

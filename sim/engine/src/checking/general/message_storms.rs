@@ -1,7 +1,8 @@
 //! Storms: messages that keep causing more messages, without any other reason.
 //!
 //! A busy cluster sends many messages too, but each has a reason nearby: a timeout, a request, a sync, or an entry that is appended or
-//! applied. So a storm is a second with a great many messages, and few such reasons.
+//! applied. So a storm is a second with a great many messages, and few such reasons. A message that has waited for a
+//! second, for example behind a disk that hangs, is a reason too, because its own reason lies in an earlier period.
 
 use crate::base::property::{About, Violation, rule};
 use crate::base::short_text::grouped;
@@ -10,7 +11,7 @@ use crate::base::time::{Span, Time};
 use crate::checking::Observation;
 use seaworthy_core::types::NodeId;
 
-const PERIOD: Span = Span::seconds(1);
+pub(crate) const PERIOD: Span = Span::seconds(1);
 
 /// The messages that a period may have without any reason.
 const MESSAGES_MAX: u64 = 100_000;
@@ -27,11 +28,11 @@ pub(crate) struct MessageStorms {
     now: Time,
     sent: u64,
     delivered: u64,
-    /// The steps, and the entries that were appended or applied. All but the `delivered` are reasons.
+    /// The steps, the entries that were appended or applied, and the messages that waited long for a disk. All but the `delivered` are reasons.
     events: u64,
     /// The messages between each pair of nodes, once the period is halfway to a storm.
     links: SortedMap<(NodeId, NodeId), u64>,
-    largest_snapshot: u64,
+    pub(crate) largest_snapshot: u64,
 }
 
 impl MessageStorms {
@@ -46,7 +47,15 @@ impl MessageStorms {
                 self.events += 1;
             }
             Observation::Appended { .. } | Observation::Applied { .. } => self.events += 1,
-            Observation::Delivered(_) => self.delivered += 1,
+            Observation::Delivered(delivery) => {
+                self.delivered += u64::from(delivery.arrived.at < delivery.sent.at + PERIOD);
+            }
+            Observation::LongHeldMessages { at, count } => {
+                // The replies to these messages must fall into the same period.
+                let reasons = self.events.saturating_sub(self.delivered);
+                self.begin_period(at);
+                self.events = reasons + count;
+            }
             Observation::SnapshotStored { bytes } => self.largest_snapshot = self.largest_snapshot.max(bytes),
             Observation::Released { from, to, .. } => {
                 self.sent += 1;

@@ -131,6 +131,11 @@ impl Availability {
         }
     }
 
+    /// A node has refused a write that no cluster could carry out, which is its answer. Other refusals only ask for a retry.
+    pub(crate) fn on_final_refusal(&mut self, at: Time) {
+        self.writes.answered_at = at;
+    }
+
     /// A request has arrived at a node.
     pub(crate) fn on_request(
         &mut self,

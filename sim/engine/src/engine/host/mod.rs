@@ -55,7 +55,7 @@ pub struct Host<R: Replica> {
     pub clock: Clock,
     pub(crate) timer: Timer,
     /// Messages whose write is not durable yet, oldest first.
-    pub(crate) held: Vec<(WriteSeq, NodeId, R::Message)>,
+    pub(crate) held: Vec<HeldMessage<R::Message>>,
     /// The facts that the node has stated whose write isn't durable yet, with their keys.
     pub(crate) held_facts: VecDeque<(WriteSeq, String, Statement)>,
     /// Replies that wait for a blocking sync.
@@ -184,6 +184,14 @@ impl<R: Replica> Host<R> {
         self.background_work = 0;
         self.replica.take()
     }
+}
+
+/// A message that waits until a write is durable.
+pub(crate) struct HeldMessage<M> {
+    pub(crate) after: WriteSeq,
+    pub(crate) since: Time,
+    pub(crate) to: NodeId,
+    pub(crate) message: M,
 }
 
 impl Timer {

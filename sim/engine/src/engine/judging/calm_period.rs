@@ -34,7 +34,7 @@ impl<R: Replica> Judge<R> {
         let calm_since = *self.calm_since.get_or_insert(self.grading.touched_at);
         self.check_lasting_properties(run)?;
         let hold_since = self.custom.as_ref().and_then(|custom| custom.hold_since);
-        let within = run.scenario.liveness.within;
+        let within = run.scenario.time_to_recover();
         let start = hold_since.filter(|_| calm_since + within <= run.now).unwrap_or(calm_since);
         if run.now < start + within {
             return Ok(start + within);
@@ -58,7 +58,7 @@ impl<R: Replica> Judge<R> {
             return Ok(());
         };
         let held_since = custom.hold_since.take();
-        let Some(calm_since) = self.calm_since.filter(|since| *since + run.scenario.liveness.within <= now)
+        let Some(calm_since) = self.calm_since.filter(|since| *since + run.scenario.time_to_recover() <= now)
         else {
             return Ok(());
         };

@@ -194,7 +194,9 @@ impl<R: Replica> Judge<R> {
         self.find_faults(run, at);
         self.grading.grade(run, at);
         let observation = Observation::Graded { at, grades: &self.grading.grades };
+        self.is_in_checkers = true;
         let verdict = self.checkers.as_mut().map_or(Ok(()), |checkers| checkers.check(&observation));
+        self.is_in_checkers = false;
         self.grading.grades.touched = 0;
         Ok(verdict?)
     }

@@ -31,7 +31,7 @@ pub(super) fn operations<A: Application>(
         checkers.push(Box::new(WorkloadChecker::new(
             carrier,
             declaration,
-            scenario.liveness.within,
+            scenario.time_to_recover(),
             scenario.cluster.servers(),
         )));
     }

@@ -110,7 +110,7 @@ impl FinalNodeCheck {
             demanded: declaration.calm_services.of(&scenario.calm_cluster()).unwrap_or_default(),
             checks_members: !declaration.unchecked.excuses(rule::MEMBERS_SERVE),
             checks_old_keys: !declaration.unchecked.excuses(rule::OLD_KEYS_CHANGE),
-            time_limit: declaration.final_reads_time_limit(scenario.liveness.within),
+            time_limit: declaration.final_reads_time_limit(scenario.time_to_recover()),
             deadline: Time::ZERO,
             nodes: Vec::new(),
             records: SortedMap::new(),

@@ -96,6 +96,8 @@ struct Shared<A: Application> {
     /// Whether the clients of the workload check with last operations that the cluster answers.
     probes: bool,
     skips_backlog: bool,
+    /// Whether the scenario sets `max_entry_bytes` below its default.
+    has_small_entries: bool,
     think: Sampler,
     attempt_timeout: Span,
     operation_timeout: Span,
@@ -153,6 +155,7 @@ impl<A: Application> Clients<A> {
             think: Sampler::from(&workload.think_time),
             attempt_timeout: workload.attempt_timeout.max(MIN_PAUSE),
             operation_timeout: workload.operation_timeout.max(MIN_PAUSE),
+            has_small_entries: scenario.cluster.max_entry_bytes < Cluster::default().max_entry_bytes,
             overtime: Span::ZERO,
             overtime_after_faults: Span::ZERO,
             misdirected: workload.misdirected.get(),
@@ -197,7 +200,7 @@ impl<A: Application> Clients<A> {
             self.shared.overtime = Span(timeout.0.min(CLIENT_TIMEOUT_MAX.0) * 2);
             // The time to recover must be enough to try each node.
             self.shared.overtime_after_faults =
-                self.shared.overtime.min(Span(scenario.liveness.within.0 / 8));
+                self.shared.overtime.min(Span(scenario.time_to_recover().0 / 8));
         }
         self.shared.nodes.retain(|node| declaration.roles.has_clients_at(*node));
         if declaration.changes_members() {
@@ -305,6 +308,11 @@ impl<A: Application> Clients<A> {
     /// and the last ones of each client after [`Clients::stop`].
     pub fn open(&self) -> usize {
         self.clients.values().map(Client::open).sum()
+    }
+
+    /// Whether the last operation of `client` was refused as too large.
+    pub fn was_too_large(&self, client: ClientId) -> bool {
+        self.clients.get(&client).is_some_and(|client| client.was_too_large)
     }
 }
 

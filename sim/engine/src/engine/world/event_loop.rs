@@ -10,10 +10,10 @@
 use super::nodes::Occasion;
 use super::waits::Scheduled;
 use super::{Nodes, Phase, Step, Stop, World, limits};
+use crate::base::catch_panic::catch_panic;
 use crate::base::interruption::RunDeadline;
 use crate::engine::agenda::Due;
 use crate::engine::event::Event;
-use crate::engine::judging::until_panic;
 use crate::engine::report::{Cutoff, RunReport};
 use crate::engine::trace::Recording;
 use crate::interface::replica::{InputOf, Replica};
@@ -23,7 +23,7 @@ use crate::interface::replica::{InputOf, Replica};
 pub const MAX_PENDING: usize = 200_000;
 
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
-    /// Runs to the end. A panic ends the run as a violation, so that it has a trace and can be shrunk.
+    /// Runs to the end.
     pub fn run(self) -> (RunReport, Recording) {
         self.run_with(|_| Ok(()))
     }
@@ -31,20 +31,25 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Like [`Self::run`], but calls `before_event` each time round the loop.
     pub fn run_with(mut self, mut before_event: impl FnMut(&mut Self) -> Step) -> (RunReport, Recording) {
         let deadline = RunDeadline::from_now();
-        let stop = until_panic(|| {
+        let stop = self.until_panic(|world| {
             loop {
-                if let Err(stop) = before_event(&mut self).and_then(|()| self.step()) {
+                if let Err(stop) = before_event(world).and_then(|()| world.step()) {
                     break stop;
                 }
                 if deadline.ends_run() {
-                    break self.interrupt();
+                    break world.interrupt();
                 }
-                if let Some(limit) = self.observers.limit {
-                    self.keep_recording_within(limit);
+                if let Some(limit) = world.observers.limit {
+                    world.keep_recording_within(limit);
                 }
             }
         });
         self.into_report(stop)
+    }
+
+    /// Calls `work`. If the system panics, that ends the run as a violation.
+    pub fn until_panic(&mut self, work: impl FnOnce(&mut Self) -> Stop) -> Stop {
+        catch_panic(|| work(self)).unwrap_or_else(|panic| self.observers.judge.on_panic(&panic))
     }
 
     /// Handles the next event.

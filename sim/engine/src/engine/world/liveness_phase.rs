@@ -7,7 +7,6 @@ use crate::base::time::Span;
 use crate::engine::event::Event;
 use crate::engine::judging::{FurtherChecks, LastRequests};
 use crate::interface::replica::Replica;
-use crate::scenarios::model::Liveness;
 
 /// The number of steps between two checks for convergence, because a check costs more than a step.
 const SETTLED_EVERY: u64 = 32;
@@ -15,8 +14,12 @@ const SETTLED_EVERY: u64 = 32;
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Sets the time by which the cluster must have recovered, which includes the time that its nodes need to start.
     pub fn set_deadline_of_recovery(&mut self, time_to_start: Span) {
-        let Liveness { check, within, .. } = self.scenario.liveness;
-        let limit = time_to_start + if check { within } else { FINAL_READS_TIME_LIMIT };
+        let within = if self.scenario.liveness.check {
+            self.scenario.time_to_recover()
+        } else {
+            FINAL_READS_TIME_LIMIT
+        };
+        let limit = time_to_start + within;
         self.queue.schedule_last(self.now + self.clients.overtime_ahead() + limit, Event::LivenessDeadline);
     }
 
@@ -26,11 +29,13 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if !self.scenario.liveness.check {
             return if self.clients.open() == 0 { Err(Stop::Ended) } else { Ok(()) };
         }
-        if !are_steady || !self.observers.steps.is_multiple_of(SETTLED_EVERY) || self.clients.open() != 0 {
+        if !are_steady || !self.observers.steps.is_multiple_of(SETTLED_EVERY) {
             return Ok(());
         }
+        let are_answered = self.clients.open() == 0;
         let (judge, run) = self.judge();
-        if judge.has_converged(&run) { self.continue_recovery_check() } else { Ok(()) }
+        judge.look_for_progress(&run);
+        if are_answered && judge.has_converged(&run) { self.continue_recovery_check() } else { Ok(()) }
     }
 
     pub(super) fn on_liveness_deadline(&mut self) -> Step {
@@ -38,7 +43,12 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             return Ok(());
         }
         let Err(violation) = self.check_recovery(None) else { return Err(Stop::Ended) };
-        let detail = format!("{} after the last fault: {}", self.scenario.liveness.within, violation.detail);
+        let (judge, run) = self.judge();
+        if let Some(deadline) = judge.extend_deadline(&run) {
+            self.queue.schedule_last(deadline, Event::LivenessDeadline);
+            return Ok(());
+        }
+        let detail = format!("{} after the last fault: {}", judge.time_given(&run), violation.detail);
         self.on_missed_recovery(Violation { detail, ..violation })
     }
 
@@ -63,7 +73,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Fails the run, unless the faults have left too few nodes, or the cluster deserves more time.
     pub fn on_missed_recovery(&mut self, violation: Violation) -> Step {
-        let within = self.scenario.liveness.within;
+        let within = self.scenario.time_to_recover();
         let (judge, run) = self.judge();
         let may_follow_damage = violation.property != Property::NoPanic && judge.is_held_up_by_damage(&run);
         if violation.property != Property::Liveness && !may_follow_damage {

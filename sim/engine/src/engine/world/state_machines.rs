@@ -87,6 +87,8 @@ impl<R: Replica> Nodes for StateMachines<R> {
         }
         world.begin_recovery(leaves_minority_down)?;
         world.set_deadline_of_recovery(Span::ZERO);
+        let (judge, run) = world.judge();
+        judge.watch_progress(&run);
         Ok(())
     }
 

@@ -38,6 +38,8 @@ pub struct Waits {
     /// The total length of the waits that have ended.
     delay: Span,
     written_duration: Span,
+    /// The number of waits in the timeline.
+    count: usize,
 }
 
 struct CurrentWait {
@@ -62,6 +64,7 @@ impl Waits {
             current: None,
             delay: Span::ZERO,
             written_duration: scenario.duration,
+            count: scenario.waits().count(),
         }))
     }
 }
@@ -135,6 +138,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     #[cold]
     #[inline(never)]
     pub(super) fn follow_waits(&mut self) -> Result<(), Stop> {
+        if self.waits.as_ref().is_some_and(|waits| waits.ended.len() == waits.count) {
+            return Ok(());
+        }
         let now = self.now;
         let states = self.node_states();
         let guesses_leader = !N::SHOW_TERMS_AND_MEMBERS && self.counts.elections == 0;
@@ -190,12 +196,14 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         };
         let is_open = |from, to| !self.network.is_cut(from, to) && !self.network.is_clogged(from, to);
         let role = |node| self.declaration.roles.of(node).name;
+        // Comparing the names would take most of the time of a run without roles.
+        let have_same_role = |one, other| std::ptr::eq(role(one), role(other)) || role(one) == role(other);
         let state = |node: NodeId| {
             let peers = self
                 .hosts
                 .iter()
                 .map(|host| host.id)
-                .filter(|peer| is_member(*peer) && role(*peer) == role(node));
+                .filter(|peer| is_member(*peer) && have_same_role(*peer, node));
             let is_reached =
                 |peer: &NodeId| *peer == node || runs(*peer) && is_open(node, *peer) && is_open(*peer, node);
             NodeState {

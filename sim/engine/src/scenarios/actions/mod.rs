@@ -162,7 +162,7 @@ pub enum Action {
     /// Backs up the durable data on a node's disk.
     BackUp(Target),
     /// Stops a node, restores its latest backup if there is one, and restarts it with the same number. The node forgets any votes
-    /// and entries that it acknowledged after the backup.
+    /// and entries that it acknowledged after the backup, so even a correct Raft can then violate `durability.lost_disk`.
     RestoreBackup(Target),
     /// Makes a client issue one operation.
     Invoke {

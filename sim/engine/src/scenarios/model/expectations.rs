@@ -12,8 +12,10 @@ use serde::{Deserialize, Serialize};
 pub struct Liveness {
     /// Whether to run this phase.
     pub check: bool,
-    /// How long the cluster may take to elect a leader, answer every operation, and bring all replicas to the same state.
-    pub within: Span,
+    /// How long the cluster may take to elect a leader, answer every operation, and bring all replicas to the same state. A time
+    /// that you set is exact. Without it, the cluster gets at least 5s, and more if the scenario has long timeouts or delays, or a
+    /// node is still catching up.
+    pub within: Option<Span>,
     /// Whether to bring back only a quorum: a random set of nodes that is just large enough to form a quorum in every known
     /// membership configuration. The other nodes stay down. If `false`, all nodes come back.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -144,8 +146,14 @@ pub enum Predicate {
     InstalledSnapshot(u64),
 }
 
+impl Liveness {
+    /// The time to recover that a scenario with the default settings gets.
+    #[doc(hidden)]
+    pub const USUAL_WITHIN: Span = Span::seconds(5);
+}
+
 impl Default for Liveness {
     fn default() -> Self {
-        Self { check: true, within: Span::seconds(5), surviving_quorum: false, recovery_check: false }
+        Self { check: true, within: None, surviving_quorum: false, recovery_check: false }
     }
 }

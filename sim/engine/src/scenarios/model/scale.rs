@@ -26,7 +26,8 @@ impl Scenario {
 
     fn spans(&mut self) -> Vec<&mut Span> {
         let Self { cluster, network, disk, .. } = self;
-        let mut spans = vec![&mut self.duration, &mut self.liveness.within, &mut cluster.heartbeat_interval];
+        let mut spans = vec![&mut self.duration, &mut cluster.heartbeat_interval];
+        spans.extend(&mut self.liveness.within);
         spans.extend([&mut cluster.election_timeout_min, &mut cluster.election_timeout_max]);
         spans.extend(self.shared_start.as_mut().map(|start| &mut start.until));
         let mut random = vec![&mut network.latency, &mut network.client_latency, &mut disk.sync];

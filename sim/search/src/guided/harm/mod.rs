@@ -94,7 +94,9 @@ impl<'a> HarmSearch<'a> {
         let own = simulator.system().declaration.design.timeouts.map_or(Span::ZERO, |own| own.election_max);
         let least =
             Span(TIMEOUTS_TO_RECOVER * own.max(scenario.cluster.election_timeout_max).0).min(MAX_SPAN);
-        scenario.liveness.within = scenario.liveness.within.max(least);
+        if scenario.time_to_recover() < least {
+            scenario.liveness.within = Some(least);
+        }
         match rule {
             Some(rule) if rule.can_be_followed() => {
                 Ok(Self { simulator, scenario, seed, broken, rule, avoided: Vec::new() })
@@ -225,8 +227,8 @@ impl<'a> HarmSearch<'a> {
             || scenario.injected.is_empty() || run(&scenario.without_bugs()).verdict == Verdict::Ok;
         let lasts = || {
             let mut longer = scenario.clone();
-            longer.liveness.within.0 *= WAIT_FACTOR;
-            harm.at.0 < scenario.duration.0 + scenario.liveness.within.0
+            longer.change_time_to_recover(|time| time * WAIT_FACTOR);
+            harm.at.0 < scenario.duration.0 + scenario.time_to_recover().0
                 || run(&longer).verdict == Verdict::Violation
         };
         (passes_without_bugs() && lasts()).then_some(harm)

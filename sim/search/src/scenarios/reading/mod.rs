@@ -64,6 +64,7 @@ impl SystemDescription {
             if self.declaration.server.is_some() && old_defaults::was_saved(text, &scenario) {
                 self.declaration.rule_out_defaults(&mut scenario);
             }
+            old_defaults::keep_time_to_recover(text, &mut scenario);
             return Ok((self.declaration.with_defaults(&scenario).into_owned(), diagnostics));
         }
         for problem in problems {

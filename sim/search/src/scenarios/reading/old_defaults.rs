@@ -1,7 +1,11 @@
-//! Recognizes the scenarios that Seaworthy saved. Up to 0.1.7, the final checks and the usual host faults were off by default, so
-//! those files left them out. They must stay off, or a saved failure might no longer show. Later files state them.
+//! Recognizes the scenarios that Seaworthy saved when a default was different. Such a file left the setting out, and must keep
+//! the old value, or its failure might no longer show. Later files state these settings.
+//!
+//! - Up to 0.1.7, the final checks and the usual host faults were off.
+//! - Up to 0.2.0, the time to recover was exactly 5s.
 
 use crate::scenarios::Scenario;
+use crate::scenarios::model::Liveness;
 use serde_json::Value as Json;
 
 /// Settings of our own Raft that every release wrote into a saved run, a generated scenario and a fuzzer's input. They mean
@@ -9,12 +13,9 @@ use serde_json::Value as Json;
 const WRITTEN_IN_FULL: [&str; 4] =
     ["max_inflight_bytes", "max_apply_entries", "max_chunk_bytes", "session_lifetime"];
 
-/// What `keep` put before the failure in a claim.
-const KEPT_RESULTS: [&str; 2] = [" The result was once: ", " Original failure: "];
-
 /// Whether Seaworthy wrote `text`, from which `scenario` was read.
 pub(super) fn was_saved(text: &str, scenario: &Scenario) -> bool {
-    if scenario.is_shrunk() || KEPT_RESULTS.iter().any(|words| scenario.claim.contains(words)) {
+    if scenario.is_shrunk_or_kept() {
         return true;
     }
     let json = |text: &str| serde_json::from_str::<Json>(text).ok();
@@ -23,4 +24,14 @@ pub(super) fn was_saved(text: &str, scenario: &Scenario) -> bool {
     // seeds, and has every value in the form in which Seaworthy writes it.
     WRITTEN_IN_FULL.iter().all(|key| file["cluster"].get(key).is_some())
         || !scenario.seeds.is_empty() && json(&scenario.to_short_json()) == Some(file)
+}
+
+/// Sets the time to recover, if `scenario` was read from the `text` of a shrunk or kept failure that leaves it out. Other saved
+/// files have always stated it.
+pub(super) fn keep_time_to_recover(text: &str, scenario: &mut Scenario) {
+    let is_stated =
+        || serde_json::from_str::<Json>(text).is_ok_and(|file| file["liveness"].get("within").is_some());
+    if scenario.liveness.check && scenario.is_shrunk_or_kept() && !is_stated() {
+        scenario.liveness.within.get_or_insert(Liveness::USUAL_WITHIN);
+    }
 }

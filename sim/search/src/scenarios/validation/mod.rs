@@ -132,8 +132,8 @@ impl Validator<'_> {
             self.report("E0217", &Path::ROOT.key("claim"), message, help);
         }
         self.positive(&Path::ROOT.key("duration"), *duration);
-        if liveness.check {
-            self.positive(&Path::ROOT.key("liveness").key("within"), liveness.within);
+        if let Some(within) = liveness.within.filter(|_| liveness.check) {
+            self.positive(&Path::ROOT.key("liveness").key("within"), within);
         }
     }
 

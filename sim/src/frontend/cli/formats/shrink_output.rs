@@ -96,7 +96,7 @@ pub(crate) fn reason_for_size(
                 .into(),
         );
     }
-    let (wait, steps) = (scenario.liveness.within, steps_of_wait(report, recording));
+    let (wait, steps) = (scenario.time_to_recover(), steps_of_wait(report, recording));
     (scenario.duration.0 + wait.0 <= report.virtual_time.0 && MANY_STEPS <= steps).then(|| {
         let [steps, all] = [steps, report.steps].map(grouped);
         format!("{steps} of the {all} steps are spent in the final {wait} wait; with a shorter wait, a correct system might fail too")

@@ -56,7 +56,7 @@ fn views<'a>(run: &'a Run<'_>) -> impl DoubleEndedIterator<Item = (Time, &'a Vie
 
 /// The last views of the nodes that run at the end, if the faults have been over for the time that the cluster has to recover.
 fn after_recovery<'a>(run: &'a Run<'_>) -> Option<Vec<&'a View>> {
-    let since = run.ago(run.scenario.liveness.within);
+    let since = run.ago(run.scenario.time_to_recover());
     run.records().find(|(at, record)| *record == Record::Healed && *at <= since)?;
     let mut last = BTreeMap::from_iter(views(run).map(|(_, view)| (view.node, view)));
     last.retain(|node, _| run.records().all(|(_, record)| record != Record::ShutDown { node: *node }));
@@ -86,7 +86,7 @@ pub(super) fn has_no_leader(run: &Run<'_>) -> bool {
 
 /// A client has had no answer in the last half of the time to recover, although its requests have reached living nodes.
 pub(super) fn living_nodes_do_not_answer(run: &Run<'_>) -> bool {
-    let since = run.ago(Span(run.scenario.liveness.within.0 / 2));
+    let since = run.ago(Span(run.scenario.time_to_recover().0 / 2));
     let mut waiting = BTreeSet::from_iter(run.records().filter_map(|(at, record)| match record {
         Record::RequestDelivered { client, .. } if since <= at => Some(client),
         _ => None,
@@ -115,7 +115,7 @@ pub(super) fn operator_waits(run: &Run<'_>) -> bool {
         run.recording.applied.iter().rev().filter(|applied| applied.owner == Owner::RecoveryCheck);
     let Some(last) = asked.next() else { return has_no_leader(run) || member_lags(run) };
     let first = asked.take_while(|earlier| earlier.action == last.action).last().unwrap_or(last);
-    first.at <= run.ago(run.scenario.liveness.within)
+    first.at <= run.ago(run.scenario.time_to_recover())
 }
 
 pub(super) fn time_stands_still(run: &Run<'_>) -> bool {

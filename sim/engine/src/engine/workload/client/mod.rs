@@ -51,6 +51,8 @@ pub(super) struct Client<A: Application> {
     at_dead_node_since: Option<Time>,
     /// The end of the final reads, while the client takes part in them.
     final_reads_until: Option<Time>,
+    /// Whether its last operation was refused as too large.
+    pub(super) was_too_large: bool,
 }
 
 /// The source of a client's operations.
@@ -123,6 +125,7 @@ impl<A: Application> Client<A> {
             time_at_dead_nodes: Span::ZERO,
             at_dead_node_since: None,
             final_reads_until: None,
+            was_too_large: false,
         }
     }
 
@@ -250,6 +253,13 @@ impl<A: Application> Client<A> {
                 }
                 self.give_up(context);
             }
+            (Err(Refusal::TooLarge), _) => {
+                // Every retry would be refused too.
+                open.undecided.retain(|undecided| *undecided != token);
+                open.is_too_large = true;
+                let completion = open.without_answer();
+                self.complete(completion, context);
+            }
             (Err(Refusal::Unknown { .. }), _) if open.is_sent_once(context) => self.give_up(context),
             (Err(refusal), _) => {
                 if !matches!(refusal, Refusal::Unknown { .. }) {
@@ -365,6 +375,7 @@ impl<A: Application> Client<A> {
             undecided: Vec::new(),
             refusals: 0,
             heard: false,
+            is_too_large: false,
         });
         match sending.map_or(Ok(()), |sending| open.adopt(*sending, context)) {
             Ok(()) => self.begin_request(context),
@@ -464,8 +475,11 @@ impl<A: Application> Client<A> {
         {
             self.late_duplicate = Some((open.target, request, open.mode));
         }
-        // Without an answer, as after the loss of the session, the probe is repeated.
-        if let Some(probe) = open.probe.filter(|_| !answered) {
+        self.was_too_large = open.is_too_large;
+        // Without an answer, as after the loss of the session, the probe is repeated. A probe is small, so only a scenario that
+        // lowers the limit of entries explains why it would be too large.
+        let is_rightly_refused = open.is_too_large && context.shared.has_small_entries;
+        if let Some(probe) = open.probe.filter(|_| !answered && !is_rightly_refused) {
             self.probes.push_front(probe);
             self.unanswered_probes += 1;
             self.unanswered_probe = Some((open.operation, open.command));

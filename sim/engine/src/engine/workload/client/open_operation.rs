@@ -45,6 +45,8 @@ pub(super) struct OpenOperation<A: Application> {
     pub(super) refusals: u32,
     /// Whether any node has replied.
     pub(super) heard: bool,
+    /// Whether a node has refused it as too large.
+    pub(super) is_too_large: bool,
 }
 
 /// The stage of an operation.

@@ -125,7 +125,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Starts the time limit of a step, which is that of the liveness phase.
     fn allow_time(&mut self) {
-        let due = self.now + self.scenario.liveness.within;
+        let due = self.now + self.scenario.time_to_recover();
         self.queue.schedule_last(due, Event::LivenessDeadline);
         self.operators.recovery_check.due = Some(due);
     }

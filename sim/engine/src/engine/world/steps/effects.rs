@@ -7,7 +7,7 @@ use crate::base::randomness::Stream;
 use crate::base::time::Time;
 use crate::checking::{Handover, Moment, Observation};
 use crate::engine::event::Event;
-use crate::engine::host::position;
+use crate::engine::host::{HeldMessage, position};
 use crate::engine::network::{LossCause, Route};
 use crate::engine::trace::{Detail, Record};
 use crate::engine::world::faults::memberships_in;
@@ -80,7 +80,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
                 self.buffers.outgoing.push((to, message));
             } else {
                 self.observers.note_detail(|| Detail::Held(R::describe_message(host.id, to, &message)));
-                host.held.push((after, to, message));
+                host.held.push(HeldMessage { after, since: self.now, to, message });
             }
         }
     }

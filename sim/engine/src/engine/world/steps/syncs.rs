@@ -2,7 +2,7 @@
 
 use super::{Nodes, Stop, World};
 use crate::base::randomness::Stream;
-use crate::checking::Observation;
+use crate::checking::{Observation, STORM_PERIOD};
 use crate::engine::duration_sampler::Sampler;
 use crate::engine::event::Event;
 use crate::engine::host::position;
@@ -42,13 +42,19 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             Ok(covered) => covered,
             Err(failure) => return self.on_disk_failure(node, failure),
         };
+        let long_held = self.hosts[node].held.partition_point(|held| held.since + STORM_PERIOD <= self.now);
+        if 0 < long_held {
+            self.observers
+                .judge
+                .observe(&Observation::LongHeldMessages { at: self.now, count: long_held as u64 })?;
+        }
         for _ in 0..covered {
             self.persist_next(node)?;
             let host = &mut self.hosts[node];
             let durable = host.disk.synced();
             self.observers.note(Record::Synced { node: host.id, seq: durable });
-            let released = host.held.extract_if(.., |(after, ..)| *after <= durable);
-            self.buffers.outgoing.extend(released.map(|(_, to, message)| (to, message)));
+            let released = host.held.extract_if(.., |held| held.after <= durable);
+            self.buffers.outgoing.extend(released.map(|held| (held.to, held.message)));
             self.send_outgoing(node)?;
         }
         let seq = self.hosts[node].disk.synced();
