@@ -8,6 +8,7 @@ mod shared_world;
 mod recovery_check;
 mod limits;
 mod time_limits;
+mod stalls;
 mod late_nodes;
 mod message_kinds;
 mod first_answer;

@@ -1,7 +1,8 @@
 //! A node misses something. Then a fault begins that the cluster must tolerate, and nothing else happens for so long that a
 //! cluster or a node which stands still is noticed. In other runs, the next fault or the end of all faults frees it.
 
-use super::language::draw::Odds::Always;
+use super::language::draw::Odds::{Always, Never};
+use super::language::schedule::Impairment;
 use super::language::script::{ROUNDS, Script};
 use super::language::settings::Setting::*;
 use crate::base::capabilities::Feature;
@@ -11,10 +12,22 @@ use crate::base::time::Span;
 use crate::scenarios::model::{Action, CommandName, Distribution, Link, ReadModeName, Workload};
 use crate::scenarios::scalar::{Ppm, Target};
 
+/// One in so many seeds have a [long history](super::long_histories) instead.
+const LONG_HISTORIES: u64 = 3;
+
 pub(super) fn write(script: &mut Script<'_>) {
     let system = script.system;
+    if script.draw.allows_extremes() && script.seed.is_multiple_of(LONG_HISTORIES) {
+        return super::long_histories::write(script, script.seed / LONG_HISTORIES);
+    }
     if system.shows_raft_state() && system.supports(FaultKind::Drop) && script.varies(10) {
         return lossy_link(script);
+    }
+    if system.has(Feature::MembershipChanges)
+        && (2..=4).all(|voters| system.declaration.supports_voters(voters))
+        && script.varies(10)
+    {
+        return replaced_member(script);
     }
     let nodes = script.draw.of(&[(2, 2), (3, 6), (4, 1), (5, 1)]);
     script.cluster_of(nodes, 100);
@@ -46,12 +59,35 @@ pub(super) fn write(script: &mut Script<'_>) {
     }
     script.start();
     script.settle();
+    if !is_busy && script.varies(6) {
+        script.miss_change_of_leader();
+        return serve_until_noticed(script, false);
+    }
     if is_busy || !script.draw.one_in(3) {
         script.absence();
     }
-    if !is_busy {
+    if !is_busy && script.varies(3) {
+        script.schedule.wait(script.heartbeat() * 2);
+        lose_leader_for_long(script);
+    } else if !is_busy {
         script.lasting_fault_of_leader();
     }
+    serve_until_noticed(script, is_busy);
+}
+
+/// The last entry of the leader reaches only the victim, so the next election depends on it. Then the leader is lost.
+pub(super) fn lose_leader_for_long(script: &mut Script<'_>) {
+    script.reach_only(script.victim);
+    script.write();
+    script.schedule.wait(ROUNDS);
+    script.release(100);
+    if 2 < script.voters.len() && script.system.has(Feature::MinorityDown) {
+        script.schedule.impair(&[Impairment::Down(script.leader)]);
+    }
+}
+
+/// Clients keep asking for so long that a cluster or a node which stands still is noticed.
+pub(super) fn serve_until_noticed(script: &mut Script<'_>, is_busy: bool) {
     let pause = if is_busy { ROUNDS } else { script.timeouts(2) };
     script.scenario.workload = Some(Workload {
         clients: if is_busy { 1 } else { 2 },
@@ -65,10 +101,38 @@ pub(super) fn write(script: &mut Script<'_>) {
     });
     script.schedule.wait(script.time_to_notice(3));
     // Where no node shows that it leads, only a cluster that has long been calm owes replies.
-    if !system.shows_raft_state() && script.varies(3) {
+    if !script.system.shows_raft_state() && script.varies(3) {
         script.make_clients_patient();
         script.schedule.wait(script.time_to_notice(0));
     }
+}
+
+/// A member is lost for good, and the others compact the entries that it lacks. Then an operator replaces it with a spare node.
+fn replaced_member(script: &mut Script<'_>) {
+    script.variations = None;
+    script.cluster_of(3, 100);
+    script.choose(&[
+        Learner(Never),
+        Spares(&[(1, 1)]),
+        TrailingEntries(&[(0, 1)]),
+        HeartbeatMillis(&[(30, 1)]),
+    ]);
+    script.prepare_moves();
+    script.choose(&[SurvivingQuorum(Never)]);
+    script.start();
+    script.settle();
+    script.schedule.impair(&[Impairment::Down(script.victim)]);
+    script.writes(1, 3);
+    script.schedule.act(Action::TakeSnapshot(Target::All));
+    script.wait_one_of(&[script.heartbeat(), script.timeouts(3)]);
+    let (lost, spare) = (Target::Node(script.victim), Target::Node(script.scenario.cluster.servers()));
+    let change = |add, remove| Action::ChangeMembership { add, learn: Vec::new(), remove, node: None };
+    if script.draw.one_in(2) {
+        script.schedule.act(change(Vec::new(), vec![lost]));
+        script.schedule.wait(script.timeouts(2));
+    }
+    script.schedule.act(change(vec![spare], vec![lost]));
+    script.schedule.wait(script.timeouts(6));
 }
 
 /// A node returns over a link that stays lossy, and needs many messages to catch up.

@@ -31,7 +31,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     if !is_patient && script.system.has(Feature::LeadershipTransfer) && script.draw.one_in(5) {
         return script.failed_transfers();
     }
-    for _ in 0..script.draw.between(1, 3) {
+    for _ in 0..script.draw.count(1, 3) {
         script.handover(is_patient);
         script.wait_one_of(&[Span::millis(4), ROUNDS, script.heartbeat(), script.timeouts(2)]);
     }
@@ -105,7 +105,7 @@ impl Script<'_> {
         self.schedule.impair(&[Impairment::Drop(Messages::of_link(target, old))]);
         self.write();
         self.schedule.wait(Span(3 * LATENCY.0));
-        for attempt in 0..self.draw.of(&[(1, 1), (2, 3), (3, 1)]) {
+        for attempt in 0..self.draw.count_of(&[(1, 1), (2, 3), (3, 1)]) {
             if 0 < attempt {
                 self.schedule.wait(Span(self.timeouts(1).0 + LATENCY.0));
             }

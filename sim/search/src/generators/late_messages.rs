@@ -70,7 +70,7 @@ pub(super) fn write(script: &mut Script<'_>) {
         }
     };
     script.begin_episodes();
-    for _ in 0..script.draw.of(&[(0, 2), (1, 2), (2, 2), (4, 2)]) {
+    for _ in 0..script.draw.count_of(&[(0, 2), (1, 2), (2, 2), (4, 2)]) {
         script.any_episode(&names);
     }
     let origin = script.play(sighting.episode);

@@ -93,7 +93,16 @@ struct Round {
     faults: Vec<RoundFault>,
 }
 
+/// One in so many runs have [short-lived leaders](super::short_lived_leaders) instead. With the two shares of this generator,
+/// these are about equally many runs for a Raft and for any other system.
+const SHORT_LIVED_IN_RAFT: u64 = 4;
+const SHORT_LIVED_IN_OTHERS: u64 = 20;
+
 pub(super) fn write(script: &mut Script<'_>) {
+    let odds = if script.system.shows_raft_state() { SHORT_LIVED_IN_RAFT } else { SHORT_LIVED_IN_OTHERS };
+    if script.draw.is_extreme(odds) {
+        return super::short_lived_leaders::write(script);
+    }
     let by_timeout = !script.system.shows_raft_state() && script.draw.one_in(5);
     let (layout, timeout, heartbeat) = match by_timeout {
         true => (BY_TIMEOUT, 60, 20),
@@ -105,7 +114,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     script.choose(&[CheckQuorum(Never), Leases(Never)]);
     script.choose(&[Learner(Never), PreVote(OneIn(6)), HeartbeatMillis(&[(heartbeat, 1)])]);
     script.prepare_moves();
-    let count = script.draw.between(3, 6);
+    let count = script.draw.count(3, 6);
     script.rounds(FIRST_LEADER, count, layout);
 }
 
@@ -272,7 +281,7 @@ impl Script<'_> {
             (RoundFault::Rival, Some(rival)) => self.rival(round, rival, partner),
             (RoundFault::StaleLeader, Some(node)) => {
                 self.go_to(round, layout.write);
-                (0..self.draw.of(&[(0, 2), (1, 2), (10, 1)]))
+                (0..self.draw.count_of(&[(0, 2), (1, 2), (10, 1)]))
                     .for_each(|_| self.schedule.write_other_key(Target::Node(node)));
                 self.go_to(round, layout.read);
                 self.schedule.read(Target::Node(node), ReadModeName::Leader);

@@ -76,13 +76,13 @@ impl Script<'_> {
             self.at_moment(moments, 0).fault_for_a_while(moments, Action::Isolate(node));
         }
         self.scattered_elections(moments, elections);
-        for _ in 0..self.draw.of(&[(0, 3), (1, 2), (2, 2), (3, 1)]) {
+        for _ in 0..self.draw.count_of(&[(0, 3), (1, 2), (2, 2), (3, 1)]) {
             self.at_any_moment(moments).operator_request();
         }
         if self.wanted.learner.is_some() || self.draw.one_in(5) {
             self.interrupted_change(moments, latency);
         }
-        for _ in 0..self.draw.of(&[(0, 1), (1, 2), (2, 2), (3, 1)]) {
+        for _ in 0..self.draw.count_of(&[(0, 1), (1, 2), (2, 2), (3, 1)]) {
             self.at_any_moment(moments).any_fault(moments);
         }
         if is_busy && !self.draw.one_in(4) {
@@ -126,7 +126,7 @@ impl Script<'_> {
         }
         // With CheckQuorum, voters that hear a leader vote for no other node, unless the leader asks for it.
         let transfers = are_scheduled && self.scenario.cluster.check_quorum;
-        for _ in 0..self.draw.below(if are_scheduled { 4 } else { 2 }) {
+        for _ in 0..self.draw.count(0, if are_scheduled { 3 } else { 1 }) {
             let next = self.at_any_moment(moments).favoured_node();
             self.schedule.act(if transfers {
                 Action::TransferLeadership(next)

@@ -11,12 +11,15 @@ pub mod language;
 mod staged;
 pub mod late_messages;
 pub(super) mod leader_changes;
+mod short_lived_leaders;
 mod reconfigurations;
 mod aftermaths;
+mod long_histories;
 mod recoveries;
 mod backlogs;
 mod storms;
 mod storage_histories;
+mod replaced_entries;
 mod handovers;
 mod message_orders;
 mod transitions;
@@ -115,14 +118,14 @@ generators! {
     STAGED {
         name: "staged",
         description: "Small random scenarios, in which messages and writes are held until the leader has changed.",
-        shares: Shares { raft: 27, other: 17 },
+        shares: Shares { raft: 26, other: 16 },
         applies_to: |_| true,
         write: staged::write,
     }
     LEADER_CHANGES {
         name: "leader-changes",
-        description: "Small random scenarios, in which each successive leader has a different quorum.",
-        shares: Shares { raft: 6, other: 30 },
+        description: "Small random scenarios, in which each successive leader has a different quorum, or is cut off at once.",
+        shares: Shares { raft: 7, other: 29 },
         applies_to: |_| true,
         write: leader_changes::write,
     }
@@ -135,8 +138,8 @@ generators! {
     }
     AFTERMATHS {
         name: "aftermaths",
-        description: "Random scenarios with a few nodes and one long fault, under which the cluster must make progress.",
-        shares: Shares { raft: 4, other: 1 },
+        description: "Random scenarios with a few nodes, which must make progress under one long fault, or after a long history.",
+        shares: Shares { raft: 6, other: 3 },
         applies_to: |_| true,
         write: aftermaths::write,
     }
@@ -171,7 +174,7 @@ generators! {
     LATE_MESSAGES {
         name: "late-messages",
         description: "Small random scenarios, in which each kind of message in turn is late across each change of the cluster.",
-        shares: Shares { raft: 21, other: 19 },
+        shares: Shares { raft: 19, other: 19 },
         applies_to: |_| true,
         write: late_messages::write,
     }
@@ -423,6 +426,9 @@ impl Generator {
         // The swarm draws all these dimensions itself, and a class of the crash test must keep to its faults.
         if 0 < self.shares.raft && self.name != SWARM.name {
             script.variations = Some(Draw::seeded(!seed));
+        }
+        if 0 < self.shares.raft {
+            script.draw.allow_extremes(seed);
         }
         system.subject.write(self, &mut script);
         script

@@ -22,6 +22,12 @@ pub(super) fn write(script: &mut Script<'_>) {
     if script.varies(5) {
         return restart_after_change(script);
     }
+    if system.has(Feature::Learners)
+        && (3..=4).all(|voters| system.declaration.supports_voters(voters))
+        && script.varies(12)
+    {
+        return split_joint_configuration(script);
+    }
     let nodes = script.draw.of(&[(2, 1), (3, 5), (4, 4), (5, 1)]);
     script.cluster_of(nodes, 100);
     script.scenario.cluster.check_quorum |= script.draw.one_in(2);
@@ -38,7 +44,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     script.choose(&[SurvivingQuorum(AllButOneIn(4).only_if(system.has(Feature::MinorityDown)))]);
     script.start();
     script.schedule.wait(Span(2 * ROUNDS.0));
-    let changes = script.draw.of(&[(1, 3), (2, 2), (3, 2)]);
+    let changes = script.draw.count_of(&[(1, 3), (2, 2), (3, 2)]);
     let missed_from = script.draw.of(&[(0, 2), (changes - 1, 1)]);
     for number in 0..changes {
         let is_last = number + 1 == changes;
@@ -105,6 +111,36 @@ fn restart_after_change(script: &mut Script<'_>) {
     script.schedule.wait(if is_alone { ROUNDS } else { script.timeouts(3) });
     let node = script.draw.any_of(&[Target::Node(leader), Target::All]);
     script.restart(node);
+}
+
+/// A learner replaces a voter in one change, which needs a joint configuration. While that is in force, the leader keeps a
+/// majority of only one of its halves, so it may neither commit, nor answer a read, nor extend its lease.
+fn split_joint_configuration(script: &mut Script<'_>) {
+    // The plot needs exactly these members.
+    script.variations = None;
+    script.cluster_of(4, 100);
+    script.choose(&[Learner(Always), CheckQuorum(AllButOneIn(4)), Leases(AllButOneIn(3))]);
+    script.prepare_moves();
+    script.start();
+    script.settle();
+    let (leader, [staying, leaving, joining]) = (script.leader, [2, 3, 4]);
+    let (add, remove) = (vec![Target::Node(joining)], vec![Target::Node(leaving)]);
+    script.schedule.act(Action::ChangeMembership {
+        add,
+        learn: Vec::new(),
+        remove,
+        node: Some(Target::Node(leader)),
+    });
+    // Some systems switch to a configuration when they append it, and others when they apply it.
+    script.wait_up_to(3);
+    let partner = script.draw.of(&[(joining, 2), (leaving, 1)]);
+    script.schedule.impair(&[Impairment::Separate(leader, partner)]);
+    script.victim = partner;
+    script.schedule.wait(ROUNDS);
+    script.traffic(1, 3);
+    script.wait_one_of(&[script.heartbeat(), script.timeouts(2)]);
+    script.wait_for_election(staying);
+    script.probe(leader);
 }
 
 /// The cluster grows from three voters to five, or shrinks from five to three, while the victim is away. It may learn a part of
@@ -181,7 +217,7 @@ impl Script<'_> {
     fn campaign_alone(&mut self) {
         self.isolate_victim();
         self.write();
-        for _ in 0..10 {
+        for _ in 0..self.draw.stretched(10) {
             self.act(Act::Campaign);
             self.schedule.wait(Span::millis(3));
         }

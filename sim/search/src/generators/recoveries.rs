@@ -31,7 +31,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     script.schedule.wait(script.timeouts(if has_long_transfer { 2 } else { 5 }));
     let (first, others) = (script.victim, script.scenario.cluster.nodes - 1);
     let absent = if has_long_transfer || script.draw.one_in(4) { 1 } else { others };
-    for turn in 0..absent {
+    for turn in 0..script.draw.stretched(absent) {
         script.victim = 2 + (first + turn - 2) % others;
         script.isolate_victim();
         script.wait_one_of(&[ROUNDS, script.timeouts(2), script.timeouts(3)]);

@@ -176,7 +176,7 @@ impl Script<'_> {
         } else {
             self.delay(Messages::of_link(victim, old), victim);
         }
-        (0..self.draw.between(1, 3)).for_each(|_| self.write());
+        (0..self.draw.count(1, 3)).for_each(|_| self.write());
         self.wait_up_to(2);
         self.schedule.wait(Span(ROUNDS.0 / 5));
         let next = self.bystander();

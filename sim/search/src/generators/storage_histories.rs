@@ -25,6 +25,12 @@ enum Event {
 }
 
 pub(super) fn write(script: &mut Script<'_>) {
+    if script.varies(6) {
+        return super::replaced_entries::write(script);
+    }
+    if script.system.has(Feature::Snapshots) && script.varies(10) {
+        return interrupted_transfer(script);
+    }
     let is_passed_on = script.draw.one_in(6);
     let nodes = if is_passed_on { 5 } else { script.draw.of(&[(3, 8), (4, 1), (5, 1)]) };
     script.cluster_of(nodes, 600);
@@ -61,7 +67,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     script.start();
     script.settle();
     let loses_acknowledgements = script.draw.one_in(4);
-    for _ in u64::from(loses_acknowledgements)..script.draw.of(&[(1, 3), (2, 2), (3, 1)]) {
+    for _ in u64::from(loses_acknowledgements)..script.draw.count_of(&[(1, 3), (2, 2), (3, 1)]) {
         script.leave_and_return();
     }
     if loses_acknowledgements {
@@ -77,6 +83,36 @@ pub(super) fn write(script: &mut Script<'_>) {
             script.overthrow(script.victim)
         }
         script.probe(old);
+    }
+}
+
+/// The victim needs a snapshot of many chunks, whose transfer is interrupted. No new leader and no later snapshot starts it afresh.
+fn interrupted_transfer(script: &mut Script<'_>) {
+    script.cluster_of(3, 600);
+    script.choose(&[Leases(Never), HeartbeatMillis(&[(50, 1)]), SnapshotInterval(&[(1_000, 1)])]);
+    script.choose(&[
+        TrailingEntries(&[(0, 1)]),
+        ChunkBytes(&[(4, 1), (8, 1)]),
+        InflightMessages(&[(1, 3), (2, 1)]),
+    ]);
+    script.prepare_moves();
+    script.start();
+    script.settle();
+    script.isolate_victim();
+    script.writes(2, 3);
+    script.schedule.act(Action::TakeSnapshot(Target::Node(script.leader)));
+    script.schedule.wait(ROUNDS);
+    script.release(100);
+    for _ in 0..script.draw.count(1, 3) {
+        script.schedule.wait(script.scenario.cluster.heartbeat_interval);
+        script.wait_up_to(10);
+        match script.draw.below(4) {
+            0 => script.impair_victim(),
+            1 => script.impair_replies(),
+            _ => script.restart(Target::Node(script.victim)),
+        }
+        script.wait_one_of(&[Span::ZERO, script.heartbeat()]);
+        script.release(100);
     }
 }
 
@@ -176,7 +212,7 @@ impl Script<'_> {
         }
         self.append_entries();
         // Its log may be longer than the one that replaces it.
-        (0..self.draw.of(&[(0, 3), (10, 1)]))
+        (0..self.draw.count_of(&[(0, 3), (10, 1)]))
             .for_each(|_| self.schedule.write_other_key(Target::Node(victim)));
         let next = self.bystander();
         self.wait_for_election(next);
@@ -194,7 +230,7 @@ impl Script<'_> {
         if !self.wanted.lost_disk && self.draw.happens(if has_learners { AllButOneIn(3) } else { OneIn(3) }) {
             if self.draw.one_in(2) { self.change_roles(leader) } else { self.change_membership(true) }
         }
-        for _ in 0..self.draw.between(1, 3) {
+        for _ in 0..self.draw.count(1, 3) {
             let length = self.draw.any_magnitude(8);
             self.schedule.write_bytes(leader, length);
             self.wait_up_to(1);
@@ -202,7 +238,7 @@ impl Script<'_> {
     }
 
     fn storage_events(&mut self, least: u64, most: u64) {
-        for _ in 0..self.draw.between(least, most) {
+        for _ in 0..self.draw.count(least, most) {
             let files = u32::from(self.scenario.disk.files);
             let may_damage =
                 self.may_lose_disk() && 2 < self.voters.len() && self.system.supports(FaultKind::CorruptDisk);

@@ -40,7 +40,7 @@ pub(super) fn write(script: &mut Script<'_>) {
     // In a fast storm, faults follow each other within a few round trips, and campaigns do not wait for timeouts.
     let is_fast = script.draw.one_in(2);
     let unit = if is_fast { Span(TIMEOUT.0 / 4) } else { TIMEOUT };
-    let units = script.draw.between(40, 120);
+    let units = script.draw.count(40, 120);
     script.end_at(Span(units * unit.0));
     let loss = Ppm::new(script.draw.between(10, 40) as u32 * 10_000);
     if script.system.supports(FaultKind::Drop) {
@@ -64,7 +64,8 @@ pub(super) fn write(script: &mut Script<'_>) {
 fn busy_clients_and_some_loss(script: &mut Script<'_>) {
     let nodes = script.draw.of(&[(3, 8), (5, 1)]);
     script.cluster_of(nodes, millis(TIMEOUT));
-    script.end_at(Span(7 * TIMEOUT.0));
+    let timeouts = script.draw.stretched(7);
+    script.end_at(TIMEOUT * timeouts);
     if script.draw.one_in(8) {
         script.scenario.network.loss = Ppm::new(script.draw.between(3, 12) as u32 * 10_000);
     } else {

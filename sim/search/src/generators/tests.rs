@@ -196,3 +196,27 @@ fn mutants_are_valid_with_the_shortest_and_the_longest_timeouts() {
         }
     }
 }
+
+/// The number of the first `seeds` of a generator whose scenario fails with an injected bug.
+fn failures(generator: &Generator, bug: &str, seeds: u64) -> usize {
+    let fails = |seed: &u64| {
+        let scenario = Scenario { injected: vec![bug.into()], ..generator.scenario(*seed, &FULL_RAFT) };
+        run(&scenario, *seed).verdict == Verdict::Violation
+    };
+    (0..seeds).filter(fails).count()
+}
+
+#[test]
+fn short_lived_leaders_show_a_search_that_never_ends() {
+    assert!(3 <= failures(&LEADER_CHANGES, "late_refusal_restarts_search", 100));
+}
+
+#[test]
+fn a_slow_sync_spans_the_replacement_of_its_entries() {
+    assert!(2 <= failures(&STORAGE_HISTORIES, "late_write_confirms_replacement", 300));
+}
+
+#[test]
+fn a_leader_keeps_only_the_incoming_half_of_a_joint_configuration() {
+    assert!(2 <= failures(&RECONFIGURATIONS, "lease_ignores_outgoing_voters", 300));
+}

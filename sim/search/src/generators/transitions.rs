@@ -55,7 +55,7 @@ impl Script<'_> {
         if is_long {
             self.lasting_fault_around_return(absence);
         }
-        for _ in 0..if is_long { self.draw.below(2) } else { self.draw.between(1, 3) } {
+        for _ in 0..if is_long { self.draw.below(2) } else { self.draw.count(1, 3) } {
             self.fault_around_return(absence);
         }
         let delay = until - from.max(100) + self.draw.below(catch_up_time);
@@ -75,7 +75,7 @@ impl Script<'_> {
         let until = self.draw.between(260, 360);
         if from == 0 && !self.draw.one_in(3) {
             // It has campaigned alone, so it is behind in its log but ahead in its term.
-            let term = self.draw.between(1, 8);
+            let term = self.draw.count(1, 8);
             self.start_from(vec![InitialDisk { node: self.victim, term, vote: None, log: Vec::new() }]);
         }
         let catch_up_time = millis(self.scenario.cluster.heartbeat_interval) + 4 * latency;
@@ -84,7 +84,7 @@ impl Script<'_> {
 
     /// Writes that the follower misses, and reads that it gets shortly before it leaves and after it has returned.
     fn operations_around_absence(&mut self, Absence { node, from, until, catch_up_time }: Absence) {
-        for client in (FIRST_CLIENT..).take(self.draw.between(3, 8) as usize) {
+        for client in (FIRST_CLIENT..).take(self.draw.count(3, 8) as usize) {
             let command = format!("SET a0 {client}");
             self.at_any(from.max(100), until + 2 * catch_up_time);
             self.schedule.act(Action::Invoke { client, command, node: None, stay: false, read: None });

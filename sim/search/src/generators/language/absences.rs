@@ -21,7 +21,7 @@ impl Script<'_> {
     /// The victim misses a write, and perhaps a change of the membership or a snapshot. Then it returns.
     pub(crate) fn absence(&mut self) {
         self.isolate_victim();
-        (0..self.draw.between(1, 4)).for_each(|_| self.write());
+        (0..self.draw.count(1, 4)).for_each(|_| self.write());
         self.schedule.wait(ROUNDS);
         let cluster = &self.scenario.cluster;
         if self.system.has(Feature::MembershipChanges) && (self.voters.len() as u64) < cluster.servers() {
@@ -32,6 +32,14 @@ impl Script<'_> {
             self.act(Act::Snapshot);
             self.schedule.wait(ROUNDS);
         }
+        self.release(100);
+    }
+
+    /// Another node takes over while the victim hears nothing, for less than an election timeout.
+    pub(crate) fn miss_change_of_leader(&mut self) {
+        let next = self.bystander();
+        self.schedule.impair(&[Impairment::Drop(Messages::to(self.victim))]);
+        self.appoint(next);
         self.release(100);
     }
 
@@ -50,7 +58,7 @@ impl Script<'_> {
                 let next = self.bystander();
                 self.schedule.wait(ROUNDS);
                 self.schedule.impair(&[Impairment::Separate(old, old)]);
-                (0..self.draw.of(&[(1, 1), (3, 1), (10, 2)]))
+                (0..self.draw.count_of(&[(1, 1), (3, 1), (10, 2)]))
                     .for_each(|_| self.schedule.write(Target::Node(old)));
                 self.wait_for_election(next);
                 self.victim = old;

@@ -162,8 +162,8 @@ fn set_duration(scenario: &mut Scenario, duration: Span) {
     }
 }
 
-fn extend_recovery(Scenario { liveness, .. }: &mut Scenario, extra: Span) {
-    liveness.within = Span(liveness.within.0 + extra.0).min(MAX_SPAN);
+fn extend_recovery(scenario: &mut Scenario, extra: Span) {
+    scenario.change_time_to_recover(|time| (time + extra).min(MAX_SPAN));
 }
 
 fn client_of(event: &TimelineEvent) -> Option<u32> {

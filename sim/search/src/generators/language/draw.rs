@@ -1,8 +1,10 @@
 //! The random choices of a generator.
 
+use super::extremes::Extremes;
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Span;
 use crate::scenarios::scalar::Ppm;
+use std::iter::repeat_n;
 
 /// How likely a choice is. A certain one takes no random number.
 #[derive(Clone, Copy)]
@@ -24,11 +26,13 @@ pub struct Draw {
     random: Randomness,
     /// For [`Self::in_turn`]: the digits of the turn that are not used yet, and the sum of the others.
     turn: Option<(u64, u64)>,
+    /// `None` if the scenario keeps to its generator's usual bounds.
+    pub(super) extremes: Option<Box<Extremes>>,
 }
 
 impl Draw {
     pub fn seeded(seed: u64) -> Self {
-        Self { random: Randomness::seeded(seed), turn: None }
+        Self { random: Randomness::seeded(seed), turn: None, extremes: None }
     }
 
     pub fn take_turn(&mut self, turn: u64) {
@@ -82,6 +86,16 @@ impl Draw {
             let allowed = Vec::from_iter(weighted.iter().copied().filter(|(value, _)| is_allowed(*value)));
             (!allowed.is_empty()).then(|| self.of(&allowed))
         })
+    }
+
+    /// Like [`Self::of`], but not random: any series of consecutive turns gets the values about in proportion to their weights.
+    pub(crate) fn spread_over_turns<T: Copy>(weighted: &[(T, u32)], turn: u64) -> T {
+        /// Multiples of the golden ratio cover the range of a `u32` most evenly.
+        const GOLDEN_RATIO: u32 = 0x9e37_79b9;
+        let values =
+            Vec::from_iter(weighted.iter().flat_map(|(value, weight)| repeat_n(*value, *weight as usize)));
+        let fraction = u64::from((turn as u32).wrapping_mul(GOLDEN_RATIO));
+        values[((fraction * values.len() as u64) >> 32) as usize]
     }
 
     pub fn any_of<T: Copy>(&mut self, values: &[T]) -> T {

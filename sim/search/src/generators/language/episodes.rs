@@ -116,7 +116,7 @@ impl Script<'_> {
     pub(crate) fn traffic(&mut self, least: u64, most: u64) {
         // Systems number their requests. A late reply is only mistaken for another if there were many of its kind.
         let favourite = self.draw.below(3);
-        for _ in 0..self.draw.between(least, most) {
+        for _ in 0..self.draw.count(least, most) {
             let key = self.draw.below(2 * KEYS).saturating_sub(KEYS);
             match if self.draw.one_in(2) { favourite } else { self.draw.below(3) } {
                 0 => self.write_key(key, self.leader),
@@ -230,7 +230,7 @@ impl Script<'_> {
         let minority = self.cut_off_leader();
         self.futile_requests();
         // The tail may reach beyond everything that the next leader commits and compacts.
-        for _ in 0..self.draw.any_of(&[0, 0, 4, 10]) {
+        for _ in 0..self.draw.count_of(&[(0, 2), (4, 1), (10, 1)]) {
             self.schedule.write_other_key(Target::Node(old));
         }
         self.wait_up_to(2);
@@ -247,7 +247,7 @@ impl Script<'_> {
     /// Clients and operators ask a leader that is cut off.
     pub(super) fn futile_requests(&mut self) {
         let voters = self.voters.clone();
-        for _ in 0..self.draw.between(1, 4) {
+        for _ in 0..self.draw.count(1, 4) {
             match self.draw.of(&[
                 (Act::Write, 3),
                 (Act::Read, 1),
@@ -315,7 +315,7 @@ impl Script<'_> {
     fn compaction(&mut self) {
         self.schedule.cut_off(&[self.victim]);
         self.writes(1, 3);
-        for _ in 0..self.draw.of(&[(0, 4), (1, 2), (2, 1)]) {
+        for _ in 0..self.draw.count_of(&[(0, 4), (1, 2), (2, 1)]) {
             self.change_membership(true);
             self.wait_for_change();
         }
@@ -384,8 +384,8 @@ impl Script<'_> {
     }
 
     /// The leader commits writes one after the other.
-    pub(super) fn writes(&mut self, least: u64, most: u64) {
-        for _ in 0..self.draw.between(least, most) {
+    pub(crate) fn writes(&mut self, least: u64, most: u64) {
+        for _ in 0..self.draw.count(least, most) {
             let key = self.draw.below(KEYS);
             self.write_key(key, self.leader);
             self.schedule.wait(ROUNDS);

@@ -25,7 +25,7 @@ impl Script<'_> {
     /// If the victim has an initial disk, it may have campaigned alone for some terms.
     pub(crate) fn raise_term_of_victim(&mut self) {
         for disk in self.scenario.cluster.initial.iter_mut().filter(|disk| disk.node == self.victim) {
-            disk.term += self.draw.below(8);
+            disk.term += self.draw.count(0, 7);
         }
     }
 
@@ -57,7 +57,7 @@ impl Script<'_> {
     /// The leader and the victim have each led a term, the victim the later one, and neither reached a majority (Raft Figure 8).
     /// The `follower` may have some entries of the leader. Returns the length of the leader's log.
     pub(crate) fn diverge_logs_with_outvoted_victim(&mut self, follower: u64) -> u64 {
-        let (common, older, newer) = (self.draw.below(2), self.draw.between(1, 8), self.draw.between(1, 8));
+        let (common, older, newer) = (self.draw.below(2), self.draw.count(1, 8), self.draw.count(1, 8));
         let shared = if 4 < self.voters.len() { self.draw.between(1, older) } else { 0 };
         let disk = |node| {
             let own = [(self.leader, 2, older), (follower, 2, shared), (self.victim, 3, newer)]
@@ -81,7 +81,7 @@ impl Draw {
     fn diverged_logs(&mut self, cluster: &Cluster) -> Vec<InitialDisk> {
         let nodes = cluster.nodes as usize;
         let mut logs: Vec<Vec<u64>> = vec![Vec::new(); nodes];
-        let terms = self.between(1, 4);
+        let terms = self.count(1, 4);
         let sharing = self.of(&[(2, 1), (3, 2), (6, 1)]);
         for term in 1..=terms {
             let standing = |log: &Vec<u64>| (log.last().copied(), log.len());
@@ -91,7 +91,7 @@ impl Draw {
             let candidates: Vec<usize> = (0..nodes).filter(|node| electable(&logs[*node])).collect();
             let leader = candidates[self.below(candidates.len() as u64) as usize];
             let burst = if self.one_in(3) { 12 } else { 3 };
-            let count = self.between(1, burst) as usize;
+            let count = self.count(1, burst) as usize;
             logs[leader].extend(repeat_n(term, count));
             for node in (0..nodes).filter(|node| *node != leader) {
                 if self.one_in(sharing) {

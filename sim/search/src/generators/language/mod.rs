@@ -21,5 +21,7 @@ mod commotion;
 mod contested_election;
 mod operators;
 mod variations;
+mod extremes;
+mod slow_recovery;
 mod leaders_learners;
 pub mod claim;

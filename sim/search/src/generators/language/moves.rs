@@ -98,7 +98,7 @@ impl Script<'_> {
 
     /// The writes of a node take some round trips, become durable only at the release, or are lost in a crash then.
     pub(crate) fn impair_disk(&mut self, node: u64) {
-        let slow = Impairment::SlowDisk(node, Span::millis(self.draw.between(5, 60)));
+        let slow = Impairment::SlowDisk(node, Span::millis(self.draw.count(5, 60)));
         let choices = [Impairment::LoseWrites(node), Impairment::StallDisk(node), slow];
         self.schedule.impair(&choices[self.draw.below(3) as usize..]);
     }
@@ -130,7 +130,7 @@ impl Script<'_> {
 
     /// Some acts, of which the next often begins before the last has had its effect.
     pub(crate) fn acts(&mut self, least: u64, most: u64) {
-        for _ in 0..self.draw.between(least, most) {
+        for _ in 0..self.draw.count(least, most) {
             let act = self.any_act();
             self.act(act);
             match self.draw.below(6) {
@@ -264,7 +264,7 @@ impl Script<'_> {
     }
 
     /// After a restart, no voter knows a leader to which it could be loyal.
-    fn restart_all_but(&mut self, spared: &[u64]) {
+    pub(crate) fn restart_all_but(&mut self, spared: &[u64]) {
         for other in (1..=self.scenario.cluster.nodes).filter(|other| !spared.contains(other)) {
             self.restart(Target::Node(other));
         }

@@ -61,6 +61,14 @@ impl Script<'_> {
         self.schedule.now = now;
     }
 
+    /// Operators check that the recovered cluster obeys them, if the system supports all their requests.
+    pub(crate) fn check_recovery(&mut self) {
+        let needs = [Feature::MembershipChanges, Feature::LeadershipTransfer, Feature::StepDown];
+        // The check also needs more nodes than a quorum.
+        self.scenario.liveness.recovery_check =
+            !self.wanted.surviving_quorum && needs.iter().all(|feature| self.system.has(*feature));
+    }
+
     /// Clients wait so long for each reply that a request which a node has lost is noticed.
     pub(crate) fn make_clients_patient(&mut self) {
         let timeout = self.time_to_notice(0);

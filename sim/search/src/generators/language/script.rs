@@ -157,7 +157,7 @@ impl<'a> Script<'a> {
         if ends_after_last_move {
             let end = scenario.duration;
             // Messages that were held arrive for as long as they were held.
-            scenario.liveness.within = Span(end.0 + time_limit.0 + Span::seconds(8).0);
+            scenario.liveness.within = Some(end + time_limit + Span::seconds(8));
             // Without other clients, one begins when the faults have ended, and insists on its answers.
             scenario.workload.get_or_insert_with(|| Workload {
                 clients: 1,

@@ -192,7 +192,7 @@ impl Script<'_> {
         let operation = self.workload().operation_timeout;
         let Scenario { cluster, duration, liveness, .. } = &mut self.scenario;
         let timeouts = cluster.election_timeout_min.0 + cluster.election_timeout_max.0;
-        liveness.within = Span(4 * duration.0 + 40 * timeouts + 4 * operation.0);
+        liveness.within = Some(Span(4 * duration.0 + 40 * timeouts + 4 * operation.0));
     }
 
     /// Makes the election timeouts of one node, mostly the victim, shorter than those of the others: its clock runs fast. To a

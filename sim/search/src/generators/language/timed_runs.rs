@@ -75,8 +75,7 @@ impl Script<'_> {
             scenario.cluster.session_lifetime = u64::from(clients) + draw.between(1, 4);
         }
         let operation_timeout = Span::seconds(2);
-        scenario.liveness.within =
-            Span(40 * scenario.cluster.election_timeout_max.0 + 4 * operation_timeout.0);
+        scenario.liveness.within = Some(scenario.cluster.election_timeout_max * 40 + operation_timeout * 4);
         scenario.workload = Some(Workload {
             clients,
             think_time: Distribution::Uniform { min: Span::ZERO, max: Span(2 * pause.0) },

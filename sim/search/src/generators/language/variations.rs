@@ -6,15 +6,37 @@
 //! - The roles of some members change just before a fault, which may leave a joint configuration in force for long.
 //! - Clients act at the very moment of an operator's request.
 //! - The sender of a held message is lost when that message arrives.
+//! - Operators check the cluster after a change of its members.
+//! - Clients read at the followers for some election timeouts after the last move.
+//! - The cluster [recovers on a slow network](super::slow_recovery), or sends very frequent heartbeats.
 
 use super::operators::is_operator_request;
 use super::schedule::{Schedule, millis};
 use super::script::{LATENCY, ROUNDS, Script};
+use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
-use crate::base::shared_sort::SharedSort;
+use crate::base::shared_sort::{SharedSort, tree_of};
 use crate::base::time::Span;
-use crate::scenarios::model::{Action, Rule, TimelineEvent, Verdict};
+use crate::scenarios::Scenario;
+use crate::scenarios::model::{
+    Action, CommandName, Distribution, ReadModeName, Rule, TimelineEvent, Verdict,
+};
 use crate::scenarios::scalar::Target;
+
+/// One in so many runs that change the membership end with the recovery check.
+const RECOVERY_CHECKS: u64 = 8;
+
+/// One in so many runs without a workload end with reads at the followers.
+const FOLLOWER_READS: u64 = 24;
+
+/// The longest election timeouts for which those reads last. That is enough to judge `node_availability`.
+const FOLLOWER_READ_TIMEOUTS: u64 = 9;
+
+/// One in so many runs recover on a slow network.
+const SLOW_RECOVERIES: u64 = 16;
+
+/// One in so many short runs have very frequent heartbeats.
+const FREQUENT_HEARTBEATS: u64 = 100;
 
 impl Script<'_> {
     /// Whether a variation that has these odds is made.
@@ -25,6 +47,8 @@ impl Script<'_> {
     /// Varies the scenario, whose timeline and rules are complete.
     pub(super) fn vary(&mut self) {
         let Some(draw) = self.variations.take() else { return };
+        let [reads_at_followers, is_slow, has_frequent_heartbeats] =
+            [FOLLOWER_READS, SLOW_RECOVERIES, FREQUENT_HEARTBEATS].map(|odds| self.draw.is_extreme(odds));
         self.draw = draw;
         self.schedule = Schedule::within(&self.system.declaration, &self.scenario.timeline, Span::ZERO);
         self.schedule.end = Some(self.scenario.duration);
@@ -45,6 +69,37 @@ impl Script<'_> {
         }
         self.scenario.timeline.append(&mut self.schedule.events);
         self.scenario.timeline.sort_shared_by_key(|event| event.at);
+        if !self.scenario.liveness.check {
+            return;
+        }
+        let is_change = |event: &TimelineEvent| matches!(event.action, Action::ChangeMembership { .. });
+        if self.scenario.timeline.iter().any(is_change) && self.draw.one_in(RECOVERY_CHECKS) {
+            self.check_recovery();
+        }
+        if reads_at_followers && !is_long && !has_frequent_heartbeats {
+            self.read_at_followers();
+        }
+        if is_slow {
+            self.slow_down_recovery();
+        }
+        if has_frequent_heartbeats && !is_long {
+            self.hasten_heartbeats();
+        }
+    }
+
+    /// The last client can turn to the leader, so it doesn't notice a follower that the moves have left unable to answer.
+    fn read_at_followers(&mut self) {
+        let Scenario { cluster, duration, workload, .. } = &mut self.scenario;
+        let Some(workload) = workload.as_mut().filter(|workload| workload.start == *duration) else { return };
+        // With more heartbeats, the wait would cost more than the moves.
+        let is_cheap = cluster.election_timeout_min <= cluster.heartbeat_interval * 8;
+        if is_cheap && self.system.has(Feature::FollowerReads) {
+            *duration += cluster.election_timeout_max * FOLLOWER_READ_TIMEOUTS;
+            workload.think_time = Distribution::Constant(cluster.election_timeout_min / 2);
+            workload.attempt_timeout = cluster.election_timeout_min / 2;
+            workload.commands = tree_of([(CommandName::Get, 1)]);
+            workload.reads = tree_of([(ReadModeName::Follower, 1)]);
+        }
     }
 
     fn change_roles_before_a_fault(&mut self) {

@@ -1,5 +1,6 @@
 //! Draws the cluster: the number of nodes, and their settings.
 
+use super::EXTREMES;
 use crate::base::fault::FaultKind;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;
@@ -13,10 +14,16 @@ use crate::scenarios::scalar::Ppm;
 /// majorities, or one node, which commits alone.
 const NODES: [(u64, u32); 6] = [(3, 45), (5, 33), (4, 8), (7, 6), (2, 5), (1, 3)];
 
+const MANY_NODES: [(u64, u32); 3] = [(9, 2), (10, 1), (13, 1)];
+
 impl Script<'_> {
     pub(super) fn any_cluster(&mut self) {
-        self.choose(&[Nodes(&NODES)]);
+        let sizes = if self.draw.is_extreme(EXTREMES) { &MANY_NODES[..] } else { &NODES };
+        self.choose(&[Nodes(sizes)]);
         self.any_timing_and_batches();
+        if self.draw.is_extreme(EXTREMES) {
+            self.choose(&[HeartbeatsPerTimeout(&[(25, 1), (50, 1)])]);
+        }
     }
 
     /// The same, but one of these sizes overrides the usual one.

@@ -1,6 +1,6 @@
 //! Draws the environment of the nodes: network, disks and clocks.
 
-use super::STEPS;
+use super::{EXTREMES, STEPS};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
 use crate::generators::language::draw::Odds::OneIn;
@@ -79,12 +79,13 @@ impl Script<'_> {
 }
 
 impl Draw {
-    /// 20 to 80 election timeouts, between 3 and 10 seconds, and at most as long as heartbeats take half of the steps.
+    /// 20 to 80 election timeouts and between 3 and 10 seconds, or rarely ten times that. Heartbeats take at most half of the steps.
     fn duration(&mut self, cluster: &Cluster) -> Span {
         let timeouts = self.between(20, 80);
         let longest = STEPS / 2 * cluster.heartbeat_interval.0 / (2 * cluster.nodes);
         let wanted = Span(timeouts * cluster.election_timeout_min.0);
-        let duration = wanted.clamp(Span::seconds(3), Span::seconds(10)).min(Span(longest));
+        let factor = if self.is_extreme(EXTREMES) { 10 } else { 1 };
+        let duration = (wanted.clamp(Span::seconds(3), Span::seconds(10)) * factor).min(Span(longest));
         Span::millis(duration.0 / 1_000_000)
     }
 

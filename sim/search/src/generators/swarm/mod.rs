@@ -25,13 +25,15 @@ mod tests;
 use super::language::lasting_faults::LastingFault;
 use super::language::schedule::millis;
 use super::language::script::Script;
-use crate::base::capabilities::Feature;
 use crate::base::time::Span;
 use crate::scenarios::model::Fault;
 use faults::ShortFaults;
 
 /// The approximate maximum of steps in a run.
 const STEPS: u64 = 60_000;
+
+/// One in so many runs last ten times as long. As many have the largest clusters, and as many have very frequent heartbeats.
+const EXTREMES: u64 = 24;
 
 /// A new draw belongs at the end, where it leaves the rest of the scenario of each seed as it is.
 pub(super) fn write(script: &mut Script<'_>) {
@@ -47,7 +49,9 @@ pub(super) fn write(script: &mut Script<'_>) {
     faults.nemeses.retain(|nemesis| !script.wanted.leases || nemesis.fault != Fault::JumpClock);
     script.any_files(&mut faults);
     script.rare_conditions(&mut faults);
-    script.perhaps_check_recovery();
+    if !script.wanted.surviving_quorum && script.draw.one_in(2) {
+        script.check_recovery();
+    }
     if !script.perhaps_lasting_fault() {
         script.add_short_faults(faults);
     }
@@ -55,14 +59,6 @@ pub(super) fn write(script: &mut Script<'_>) {
 }
 
 impl Script<'_> {
-    fn perhaps_check_recovery(&mut self) {
-        let needs = [Feature::MembershipChanges, Feature::LeadershipTransfer, Feature::StepDown];
-        // The check also needs more nodes than a quorum.
-        self.scenario.liveness.recovery_check = !self.wanted.surviving_quorum
-            && self.draw.one_in(2)
-            && needs.iter().all(|feature| self.system.has(*feature));
-    }
-
     /// Gives one lasting fault to some of the runs that are long enough to judge the cluster under it. Returns whether it has.
     fn perhaps_lasting_fault(&mut self) -> bool {
         let room = Span(self.scenario.duration.0.saturating_sub(self.time_to_notice(0).0));

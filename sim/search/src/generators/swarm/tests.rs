@@ -57,7 +57,7 @@ fn a_healed_cluster_can_elect_and_commit_within_an_election_timeout() {
         assert!(timeout <= workload.attempt_timeout);
         assert!(2 * workload.attempt_timeout.0 <= workload.operation_timeout.0);
         assert!(workload.sticky_readers + workload.sticky_writers < workload.clients);
-        assert!(40 * cluster.election_timeout_max.0 < liveness.within.0);
+        assert!(40 * cluster.election_timeout_max.0 < liveness.within.unwrap().0);
     }
 }
 

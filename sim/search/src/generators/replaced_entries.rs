@@ -1,0 +1,91 @@
+//! A part of the runs of `storage-histories`: a node has entries that only a minority got, and the next leader replaces them at
+//! an awkward moment for its storage.
+
+use super::language::draw::Odds::Never;
+use super::language::schedule::{Impairment, Messages};
+use super::language::script::{LATENCY, ROUNDS, Script};
+use super::language::settings::Setting::*;
+use crate::base::capabilities::Feature;
+use crate::base::time::Span;
+use crate::scenarios::model::Action;
+use crate::scenarios::scalar::Target;
+
+pub(super) fn write(script: &mut Script<'_>) {
+    let follows_snapshot = script.system.has(Feature::Snapshots) && script.draw.one_in(2);
+    // With three nodes, only the old leader itself can keep entries that the next leader lacks.
+    let nodes = script.draw.of(&[(3, 2), (5, if follows_snapshot { 1 } else { 4 })]);
+    script.cluster_of(nodes, 600);
+    script.choose(&[
+        CheckQuorum(Never),
+        Leases(Never),
+        Learner(Never),
+        PreVote(Never),
+        HeartbeatMillis(&[(50, 1)]),
+    ]);
+    script.choose(&[SnapshotInterval(&[(1_000, 1)]), TrailingEntries(&[(0, 1)])]);
+    script.prepare_moves();
+    script.start();
+    script.settle();
+    let next = script.bystander();
+    let keeper = if script.voters.len() < 5 { script.leader } else { script.victim };
+    if follows_snapshot {
+        script.replace_after_snapshot(keeper, next);
+    } else {
+        script.replace_during_sync(keeper, next);
+    }
+}
+
+impl Script<'_> {
+    /// The slow syncs of `keeper` span the change of leader, so a sync of the old entries ends after the new ones have arrived.
+    fn replace_during_sync(&mut self, keeper: u64, next: u64) {
+        let sync = LATENCY * self.draw.between(3, 12);
+        self.schedule.impair(&[Impairment::SlowDisk(keeper, sync)]);
+        self.reach_only(keeper);
+        for _ in 0..self.draw.count(1, 3) {
+            self.schedule.write_other_key(Target::Node(self.leader));
+            self.wait_up_to(1);
+        }
+        self.schedule.wait(Span::micros(self.draw.below(sync.0 / 1_000)));
+        self.elect_without(keeper, next);
+        self.write();
+        self.schedule.wait(sync * 3);
+    }
+
+    /// All nodes compact their logs, and the stale entries follow directly behind the snapshot of `keeper`. When it returns, the
+    /// new leader may find no common entry in its log, and send a snapshot that `keeper` already covers.
+    fn replace_after_snapshot(&mut self, keeper: u64, next: u64) {
+        self.writes(1, 2);
+        self.schedule.wait(self.heartbeat());
+        self.schedule.act(Action::TakeSnapshot(Target::All));
+        self.schedule.wait(ROUNDS);
+        if self.draw.one_in(3) {
+            self.writes(1, 2);
+            self.schedule.wait(self.heartbeat());
+            self.schedule.act(Action::TakeSnapshot(Target::Node(keeper)));
+        }
+        self.reach_only(keeper);
+        for _ in 0..self.draw.count_of(&[(1, 2), (3, 1), (10, 1)]) {
+            self.schedule.write_other_key(Target::Node(self.leader));
+        }
+        self.schedule.wait(ROUNDS);
+        if self.draw.one_in(2) {
+            // The new leader gets no answer at first, and may fall back to the start of its log.
+            self.schedule.impair(&[Impairment::Drop(Messages::to(keeper))]);
+        }
+        self.elect_without(keeper, next);
+        self.writes(0, 2);
+        self.wait_one_of(&[Span::ZERO, self.heartbeat(), self.timeouts(1)]);
+        self.release(100);
+        self.schedule.wait(self.heartbeat());
+    }
+
+    /// The nodes that lack the entries of the leader and of `keeper` elect `next`.
+    fn elect_without(&mut self, keeper: u64, next: u64) {
+        if self.scenario.cluster.check_quorum {
+            self.restart_all_but(&[next, self.leader, keeper]);
+        }
+        self.schedule.act(Action::Campaign(Target::Node(next)));
+        self.make_leader(next);
+        self.schedule.wait(LATENCY * 3);
+    }
+}

@@ -1,0 +1,89 @@
+//! A part of the runs of `leader-changes`: dozens of leaders follow each other, and each is lost right after its election. Their
+//! logs then differ over many terms, and the last leader must reconcile them on a network that stays slow.
+//!
+//! The timeline waits for each election instead of arranging it, so it works however a system chooses its leader.
+
+use super::language::draw::Odds::Never;
+use super::language::script::Script;
+use super::language::settings::Setting::*;
+use crate::base::fault::FaultKind;
+use crate::base::time::Span;
+use crate::scenarios::model::{Action, Distribution, NodeSituation, Wait, Workload};
+use crate::scenarios::scalar::Target;
+
+/// The numbers of leaders, with their weights.
+const LEADERS: [(u64, u32); 3] = [(8, 1), (16, 4), (32, 3)];
+
+/// How long to wait for each leader, in election timeouts.
+const ELECTION_TIMEOUTS: u64 = 10;
+
+/// How many of a run's leaders keep their links for a few round trips, in percent.
+const LINGERING: [(u64, u32); 3] = [(0, 4), (10, 1), (40, 1)];
+
+/// How many of a run's leaders get a write when they are cut off, in percent.
+const WRITTEN_TO: [(u64, u32); 3] = [(0, 4), (20, 1), (100, 1)];
+
+/// In one of so many runs, the leaders crash instead of being cut off.
+const CRASHES: u64 = 8;
+
+/// The most entries that the attempts of one write can add.
+const ATTEMPTS: u64 = 8;
+
+/// The messages and syncs in a row that the recovery may take for each diverged entry.
+const HOPS_PER_ENTRY: u64 = 8;
+
+pub(super) fn write(script: &mut Script<'_>) {
+    // The variations aim at fixed times, but each wait postpones the rest of the timeline.
+    script.variations = None;
+    let nodes = script.draw.of(&[(3, 5), (5, 1)]);
+    script.cluster_of(nodes, 200);
+    script.choose(&[Learner(Never), Leases(Never), HeartbeatsPerTimeout(&[(4, 1), (10, 2)])]);
+    // Mostly the logs stay whole, because a snapshot would spare the last leader its search.
+    script.choose(&[BatchEntries(&[(1, 1), (2, 1), (64, 8)]), SnapshotInterval(&[(1_000, 7), (3, 1)])]);
+    script.prepare_moves();
+    let latency = script.slow_network();
+    let (lingering, written_to) = (script.draw.of(&LINGERING), script.draw.of(&WRITTEN_TO));
+    let crashes = script.draw.one_in(CRASHES) || !script.system.supports(FaultKind::Isolate);
+    let count = script.draw.count_of(&LEADERS);
+    for _ in 0..count {
+        let leader = script.wait_for_leader();
+        if script.draw.below(100) < lingering {
+            let hops = script.draw.between(1, 4);
+            script.schedule.wait(latency * hops);
+        }
+        if crashes {
+            // The first entry of the leader's term has time to become durable.
+            script.schedule.wait(latency / 2);
+            script.schedule.act(Action::Restart(vec![Target::All]));
+            script.schedule.act(Action::Crash(vec![leader]));
+        } else {
+            script.schedule.act(Action::Heal {});
+            script.schedule.act(Action::Isolate(leader));
+        }
+        if script.draw.below(100) < written_to {
+            script.schedule.write_other_key(leader);
+            script.schedule.insist();
+        }
+    }
+    // Waits don't postpone the start of a workload, so its client must idle until the faults have ended.
+    let think_time = Distribution::Constant(script.timeouts(count));
+    script.scenario.workload = Some(Workload { clients: 1, keys: 1, think_time, ..Workload::default() });
+    script.schedule.wait(Span::millis(1));
+    script.end_at(script.schedule.now);
+    // Some leaders go back one entry per round trip, and then send one entry at a time.
+    let entries = count + count * written_to * ATTEMPTS / 100;
+    script.scenario.liveness.within = Some(script.timeouts(80) + latency * (HOPS_PER_ENTRY * entries));
+}
+
+impl Script<'_> {
+    /// Holds the timeline until a node leads and reaches a majority. Returns a name for that node.
+    fn wait_for_leader(&mut self) -> Target {
+        let wait = Wait {
+            name: Some("$leader".into()),
+            ..Wait::new(NodeSituation::Leader, self.timeouts(ELECTION_TIMEOUTS))
+        };
+        let leader = wait.named().expect("the name is valid");
+        self.schedule.act(Action::WaitUntil(Box::new(wait)));
+        leader
+    }
+}
