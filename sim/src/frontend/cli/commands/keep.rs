@@ -1,6 +1,6 @@
 //! `seaworthy keep`: writes a failure as a regression test.
 
-use super::shrink::shrink_failure;
+use super::shrink::{shrink_failure, without_result};
 use crate::base::program::program;
 use crate::base::safe_text::{path_argument, portable_path};
 use crate::base::time::Span;
@@ -21,7 +21,7 @@ use std::cell::RefCell;
 use std::fs;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Instant;
 
 /// The folder for regression tests, unless another file is named.
@@ -35,14 +35,22 @@ pub(crate) fn keep(
 ) -> Result<Exit, Error> {
     arguments.output.as_deref().filter(|path| *path != "-").map_or(Ok(()), check_new)?;
     let failure = find_failure(simulator, "keep", &arguments.failure)?;
-    let scenario = match regression(simulator, &failure, arguments)? {
-        Some(scenario) => scenario,
-        None => return Ok(Exit::Interrupted),
+    let interrupted = interrupt::watch_and_end_long_runs();
+    let Some(scenario) = regression(simulator, &failure, arguments, interrupted)? else {
+        return Ok(without_result());
+    };
+    let exit = if interrupted.load(Ordering::Relaxed) {
+        stderr_line!(
+            "{UNSURE}INTERRUPTED{UNSURE:#} before the search had ended: the test shows the failure, but could be smaller"
+        );
+        Exit::Interrupted
+    } else {
+        Exit::Ok
     };
     if arguments.output.as_ref().is_some_and(|path| path == "-") {
         output.text(scenario.to_short_json().as_bytes())?;
         output.flush()?;
-        return Ok(Exit::Ok);
+        return Ok(exit);
     }
     let path = create(arguments.output.as_deref(), scenario)?;
     let file = path_argument(&path);
@@ -54,7 +62,7 @@ pub(crate) fn keep(
         output.line(format_args!("Test:    Sweep::<{system}>::file({path:?}){with}.assert_holds()"))?;
     }
     output.flush()?;
-    Ok(Exit::Ok)
+    Ok(exit)
 }
 
 /// The smallest scenario with this failure; `None` if the user has interrupted the search. A panic is kept as it is, and
@@ -63,6 +71,7 @@ fn regression(
     simulator: &Simulator,
     failure: &NamedRun,
     arguments: &KeepArguments,
+    interrupted: &AtomicBool,
 ) -> Result<Option<Scenario>, Error> {
     let NamedRun { scenario, seed } = failure;
     let (started, budget) = (Instant::now(), arguments.limits.budget);
@@ -73,7 +82,6 @@ fn regression(
     if report.as_ref().is_some_and(|report| report.verdict == Verdict::Expectation) {
         return Ok(Some(whole()));
     }
-    let interrupted = interrupt::watch_and_end_long_runs();
     let known =
         report.and_then(|report| saved_shrink_result::find(simulator, &arguments.failure, failure, &report));
     match known.map_or_else(|| shrink_failure(simulator, failure, &limits, interrupted), Ok) {
@@ -84,7 +92,7 @@ fn regression(
                      remove the bug from `injected`"
                 );
             }
-            Ok(Some(with_seeds(simulator, &shrunk, &|| started.elapsed() >= budget.into())))
+            Ok(Some(with_seeds(simulator, &shrunk, interrupted, &|| started.elapsed() >= budget.into())))
         }
         Err(ShrinkError::Panics { .. }) => Ok(Some(whole())),
         Err(ShrinkError::Holds { .. }) => {
@@ -96,13 +104,18 @@ fn regression(
 }
 
 /// The regression test of a shrunk failure. Shows the progress of the search for its seeds.
-fn with_seeds(simulator: &Simulator, shrunk: &ShrunkScenario, is_late: &dyn Fn() -> bool) -> Scenario {
+fn with_seeds(
+    simulator: &Simulator,
+    shrunk: &ShrunkScenario,
+    interrupted: &AtomicBool,
+    is_late: &dyn Fn() -> bool,
+) -> Scenario {
     let state = RefCell::new((Spinner::new(), 0, false));
     let test = shrunk.regression(simulator, &|| {
         let (spinner, tried, is_stopped) = &mut *state.borrow_mut();
         spinner.update(&format!("looking for more failing seeds: {tried} tried"));
         (*tried, *is_stopped) = (*tried + 1, is_late());
-        *is_stopped
+        *is_stopped || interrupted.load(Ordering::Relaxed)
     });
     let (spinner, _, is_stopped) = state.into_inner();
     spinner.finish();
