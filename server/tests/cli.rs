@@ -99,6 +99,18 @@ fn a_saved_session_is_a_scenario_with_the_same_answers() {
 }
 
 #[test]
+#[cfg(feature = "simulator")]
+fn a_simulated_cluster_refuses_large_requests_and_goes_on() {
+    let value = "x".repeat(750_000);
+    let large = format!("HSET h a:{value} b:{value} c:{value}\n").repeat(3);
+    let output = piped(&["start", "memory"], &format!("SET a 1\n{large}GET a\n"));
+    let answers = Vec::from_iter(stdout(&output).lines());
+    assert_eq!(answers.len(), 5, "{answers:?}");
+    assert!(answers[1..4].iter().all(|answer| answer.contains("the request is larger")), "{answers:?}");
+    assert_eq!([answers[0], answers[4]], ["OK", "\"1\""]);
+}
+
+#[test]
 fn real_servers_answer_all_commands_and_wrong_arguments_with_the_usage() {
     let session = [
         ("SET key 'a value'", "OK"),

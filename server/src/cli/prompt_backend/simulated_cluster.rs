@@ -5,10 +5,11 @@
 use super::super::Result;
 use super::super::cluster_status::{ServerStatus, leader, no_server};
 use super::super::prompt_commands::{Fault, Target};
-use crate::client::{ClientError, Failure};
+use crate::client::{ClientError, Failure, refusal_text};
 use crate::driver::{FollowerStatus, Status};
 use crate::new_file::NewFile;
 use seaworthy_core::kv::{Answer, Command};
+use seaworthy_core::raft::Refusal;
 use seaworthy_core::types::NodeId;
 use seaworthy_sim::internal::RaftReplica;
 use seaworthy_sim::internal::built_in::validate;
@@ -313,9 +314,7 @@ impl RealTimeWorld<'_> {
             (None, Some(Completion::Ok(answer))) => Ok(answer.clone()),
             (None, Some(Completion::Unknown)) => Err(ClientError::Unknown { reason: timed_out() }),
             (None, Some(Completion::Failed)) if self.world.clients.was_too_large(ClientId(CLIENT)) => {
-                Err(ClientError::Refused {
-                    reason: crate::client::refusal_text(seaworthy_core::raft::Refusal::TooLarge),
-                })
+                Err(ClientError::Refused { reason: refusal_text(Refusal::TooLarge) })
             }
             (None, Some(Completion::Failed) | None) => Err(ClientError::Unavailable { reason: timed_out() }),
         };

@@ -253,3 +253,18 @@ impl JsonSchema for Target {
 
 /// The longest run, and the longest of all other durations.
 pub const MAX_SPAN: Span = Span::seconds(24 * 60 * 60);
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_fraction_of_a_nanosecond_is_refused_for_its_precision() {
+        for text in ["0.5ns", "1.0000000001s", "0.3333333333ms"] {
+            assert!(text.parse::<Span>().unwrap_err().contains("too much precision"), "{text}");
+        }
+        for text in ["1.5", "1.s", "1.5 days"] {
+            assert!(text.parse::<Span>().unwrap_err().contains("a number and a unit"), "{text}");
+        }
+    }
+}
