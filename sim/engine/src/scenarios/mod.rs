@@ -18,6 +18,8 @@ pub mod json_format;
 pub mod json_text;
 pub mod message_wording;
 
+use crate::base::time::Span;
+
 pub use command_text::CommandText;
 pub use message_wording::{instead_of, shown};
 pub use model::Scenario;
@@ -37,7 +39,7 @@ impl Scenario {
         defaults.workload = self.workload.as_ref().map(|_| none);
         if self.is_shrunk_or_kept() && self.liveness.check {
             // Such a file must state this field, even as `null`, because older ones left it out if it was exactly 5s.
-            defaults.liveness.within = Some(crate::base::time::Span::ZERO);
+            defaults.liveness.within = Some(Span::ZERO);
         }
         json_format::format_json(&json_format::without_defaults(&self.flat_json(), &defaults.flat_json()))
     }

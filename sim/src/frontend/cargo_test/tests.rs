@@ -158,15 +158,15 @@ fn a_random_sweep_runs_the_mix() {
             ("swarm", 1, 2),
             ("message-orders", 5, 10),
             ("transitions", 6, 12),
-            ("staged", 27, 54),
-            ("leader-changes", 6, 12),
+            ("staged", 26, 52),
+            ("leader-changes", 7, 14),
             ("reconfigurations", 17, 34),
-            ("aftermaths", 4, 8),
+            ("aftermaths", 6, 12),
             ("storms", 1, 2),
             ("storage-histories", 6, 12),
             ("handovers", 5, 10),
             ("recoveries", 1, 2),
-            ("late-messages", 21, 42)
+            ("late-messages", 19, 38)
         ]
     );
 }

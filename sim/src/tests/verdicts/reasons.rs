@@ -29,9 +29,10 @@ impl Run<'_> {
     /// Whether for a fifth of the run something has begun and not ended. `change` tells for a record which of the two it is.
     fn lasts<K: Ord>(&self, change: impl Fn(&Record) -> Option<(K, bool)>) -> bool {
         let (mut open, mut since, mut total) = (BTreeSet::new(), Time::ZERO, 0);
-        for (at, record) in
-            self.records.iter().chain([&(Time::ZERO + self.scenario.duration, Record::Healed)])
-        {
+        // Waits may prolong the faults beyond the scenario's duration.
+        let last = self.records.last().map_or(Time::ZERO, |(at, _)| *at);
+        let end = last.max(Time::ZERO + self.scenario.duration);
+        for (at, record) in self.records.iter().chain([&(end, Record::Healed)]) {
             total += if open.is_empty() { 0 } else { at.0 - since.0 };
             since = *at;
             match change(record) {

@@ -78,7 +78,7 @@ fn with_a_time_limit_scenarios_take_turns_and_the_summary_is_the_same() {
     let order = runs.map(|run| format!("{}{}", &run["scenario"].as_str().unwrap()[..3], run["seed"]));
     // A round has one seed of each file and one of the mix, whose short runs come first.
     let order = Vec::from_iter(order);
-    assert_eq!(order[81..86], ["sta26", "fai0", "mes0", "fai0", "tra0"]);
+    assert_eq!(order[79..84], ["sta25", "fai0", "mes0", "fai0", "tra0"]);
     assert_eq!(order[100..], ["sto0", "rec0", "fai1", "fai1"]);
     assert_eq!(summary(&in_turns), summary(&directory.run(sweep)));
 }

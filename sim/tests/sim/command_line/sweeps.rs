@@ -234,11 +234,11 @@ fn sources_take_turns_from_the_first_run_and_the_fingerprint_is_that_of_one_afte
     };
     let fingerprints = |lines: &[Value]| Vec::from_iter(lines.iter().map(|line| line["fingerprint"].clone()));
     let plain = lines("--jobs 1");
-    assert_eq!(plain[124]["fingerprint"], "3f3b7943ec2785f6");
+    assert_eq!(plain[124]["fingerprint"], "051ed1bb1e8efb05");
     assert_eq!(fingerprints(&lines("--jobs 3 --for 1h")), fingerprints(&plain));
     let first_of =
         |name| plain.iter().position(|run| run["scenario"].as_str().unwrap().starts_with(name)).unwrap();
     let firsts =
         ["staged", "leader-changes", "reconfigurations", "first-election", "message-orders", "swarm"];
-    assert_eq!(firsts.map(first_of), [0, 1, 2, 82, 83, 108]);
+    assert_eq!(firsts.map(first_of), [0, 1, 2, 80, 81, 107]);
 }

@@ -2,9 +2,9 @@
 
 use super::{Seaworthy, broken};
 
-/// Elections take so long that the default time to recover is too short for one.
+/// Elections take so long that the time to recover is too short for one.
 const SLOW: &str = r#"{
-    "name": "slow", "claim": "A leader is elected.", "duration": "300ms",
+    "name": "slow", "claim": "A leader is elected.", "duration": "300ms", "liveness": { "within": "5s" },
     "cluster": { "election_timeout_min": "6s", "election_timeout_max": "12s", "heartbeat_interval": "2s" },
     "timeline": [{ "at": "1ms", "do": { "campaign": 1 } }, { "at": "200ms", "do": { "crash": ["all"] } }]
 }"#;

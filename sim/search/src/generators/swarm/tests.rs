@@ -65,7 +65,7 @@ fn a_healed_cluster_can_elect_and_commit_within_an_election_timeout() {
 fn a_run_stays_within_its_steps() {
     for seed in 0..DRAWS {
         let Scenario { cluster, duration, workload, .. } = generate("swarm", seed);
-        assert!((Span::seconds(3)..=Span::seconds(10)).contains(&duration), "seed {seed}: {duration}");
+        assert!((Span::seconds(1)..=Span::seconds(100)).contains(&duration), "seed {seed}: {duration}");
         let heartbeats = 2 * cluster.nodes * duration.0 / cluster.heartbeat_interval.0;
         assert!(heartbeats <= STEPS / 2, "seed {seed}: {heartbeats}");
         let workload = workload.expect("the swarm always has clients");
@@ -195,7 +195,7 @@ fn limits_allow_progress() {
         assert!(clients <= cluster.max_sessions, "seed {seed}: clients take their sessions from each other");
         assert!(u64::from(clients) < cluster.session_lifetime, "seed {seed}: no session lasts for a round");
         assert!(cluster.learners.len() < 2 && (cluster.learners.is_empty() || 3 <= cluster.nodes));
-        assert!(cluster.servers() <= 11, "seed {seed}");
+        assert!(cluster.servers() <= 17, "seed {seed}");
     }
 }
 

@@ -50,14 +50,17 @@ mod tests {
         FuzzInput::decode("input", bytes, &SystemDescription::default()).map_err(|error| error.to_string())
     }
 
+    /// The few scenarios with extreme counts may be longer. The fuzzer runs those if `-max_len` allows it.
     #[test]
-    fn each_random_scenario_fits_into_the_default_length_and_is_read_back() {
+    fn random_scenarios_are_read_back_and_nearly_all_fit_into_the_default_length() {
+        let mut too_long = Vec::new();
         for (scenario, seed) in Mix::random(&SystemDescription::default()).into_scenarios(0..2) {
             let mut input = FuzzInput { scenario, seed: u64::MAX - seed };
             let bytes = input.encode();
-            assert!(bytes.len() <= 4_096, "{} has {} bytes", input.scenario.name, bytes.len());
+            too_long.extend((4_096 < bytes.len()).then(|| input.scenario.name.clone()));
             assert_eq!(decode(&bytes), Ok(input));
         }
+        assert!(too_long.len() <= 4, "of 200 scenarios: {too_long:?}");
     }
 
     #[test]

@@ -85,7 +85,7 @@ pub const BUGS: &[InjectedBug] = &[
         "lease_ignores_outgoing_voters",
         &[Bug::LeaseIgnoresOutgoingVoters],
         "in a joint configuration, a leader extends its lease when only the incoming voters have answered",
-        "",
+        "a mutation of thesis §4.3 and §6.4.1",
         &[P::LeaseExclusivity],
         3,
     ),
