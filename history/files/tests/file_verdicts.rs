@@ -367,3 +367,9 @@ fn of_a_long_contradiction_among_repeated_values_ten_transactions_are_shown() {
     let verdict = verdict(&history, usize::MAX);
     assert!(verdict.contains("only the last 10 of 14 are shown"), "{verdict}");
 }
+
+#[test]
+fn a_file_without_processes_gets_sentences_without_them() {
+    let verdict = verdict("op,value,start,end\nwrite,a,1,2\nwrite,b,3,4\nread,a,5,6\n", usize::MAX);
+    assert!(verdict.contains(r#"read "a" is impossible"#) && !verdict.contains("process"), "{verdict}");
+}

@@ -7,20 +7,24 @@
 //! [`Conventions::pass`] then rewrites each event accordingly, and notes in [`Observed`] what it has met. A reader that has had
 //! to guess adds a [`Doubt`] to that. A report can then name the guesses that concern this file, and no others.
 
+use super::date::Zone;
 use super::event::{Event, EventKind, Function, Process, Visit};
 use super::jepsen_signs::JepsenSigns;
+use super::last_line::LostOperation;
 use super::mistake::Mistake;
 use super::model_mistakes::no_flag;
 use super::names::Names;
 use super::origins::Origins;
 use super::parsed_value::Data;
 use super::role::Role;
+use super::rounding::{Intervals, Precisions, Rounding};
 use super::unit::{Unit, same_date};
 use super::value_words::ValueWords;
 use super::words::letters;
 use super::{Format, ReadOptions};
 use seaworthy_history::internal::integer;
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 /// What the events so far have had.
 #[derive(Clone, Debug, Default)]
@@ -46,6 +50,16 @@ pub(crate) struct Observed {
     pub(crate) has_equal_times: bool,
     /// Whether an event had an earlier time than the one before it.
     pub(crate) has_unsorted_times: bool,
+    /// Whether each record is a whole operation.
+    pub(crate) has_whole_operations: bool,
+    pub(crate) precisions: Precisions,
+    /// Whether the file states several units, which explains why its precisions differ.
+    pub(crate) has_several_units: bool,
+    pub(crate) zones: BTreeSet<Zone>,
+    /// Whether the last line was read as it stands, although its end may be missing.
+    pub(crate) may_be_cut_off: bool,
+    /// The operations on the last lines that were left out.
+    pub(crate) lost: Vec<LostOperation>,
     /// Whether an operation ended with `fail` or `info`.
     pub(crate) has_failures: bool,
     /// Whether some answer could be wrong, other than a read of nil.
@@ -97,11 +111,18 @@ pub(super) struct Sample {
     pub(super) has_command_events: bool,
     last_time: Option<u64>,
     has_unsorted_times: bool,
+    precisions: Precisions,
+    pub(super) has_whole_operations: bool,
+    /// Whether all times become nanoseconds.
+    pub(super) converts_times: bool,
 }
 
 impl Sample {
     pub(super) fn add(&mut self, event: &Event<'_>) {
         self.has_appends |= event.function == Function::Append;
+        if let Some(tick) = event.tick {
+            self.precisions.add(tick, event.kind.is_end());
+        }
         match event.time {
             Some(time) => self.has_unsorted_times |= Some(time) < self.last_time.replace(time),
             None => self.lacks_times |= !event.kind.is_without_answer(),
@@ -139,6 +160,11 @@ pub(crate) struct Conventions {
     pub(crate) uses_times: bool,
     /// See [`ReadOptions::orders_same_time`].
     pub(crate) orders_same_time: bool,
+    /// `None` if the times are taken as they are written.
+    pub(crate) intervals: Option<Intervals>,
+    converts_times: bool,
+    /// See [`ReadOptions::distrusts_last_line`].
+    pub(super) distrusts_last_line: bool,
     are_digits_text: bool,
     /// Whether values are put together from texts. Then `1.0` is not the number 1.
     has_appends: bool,
@@ -155,6 +181,8 @@ impl Conventions {
         let is_of_jepsen = sample.jepsen.is_evident(format);
         let uses_times = match format {
             _ if is_of_jepsen => false,
+            // Whether whole operations overlap can only be told from their times.
+            _ if sample.has_whole_operations && sample.precisions.differ() => true,
             _ if sample.has_unset_times => sample.has_unsorted_times,
             _ if format == Format::Edn || sample.has_command_events => {
                 sample.has_unsorted_times && !sample.lacks_times
@@ -162,7 +190,16 @@ impl Conventions {
             _ => true,
         };
         let are_pairs_keys = !(sample.writes_lists && sample.has_other_than_pairs);
+        let has_coarse_unit = sample.converts_times && sample.precisions.differ();
+        let rounding =
+            options.rounding.or((has_coarse_unit || options.intervals.is_some()).then_some(Rounding::Down));
+        let padded_step = options.intervals.and_then(|intervals| intervals.padded_step);
         Self {
+            intervals: rounding
+                .filter(|rounding| *rounding != Rounding::None)
+                .map(|rounding| Intervals { rounding, padded_step }),
+            converts_times: sample.converts_times,
+            distrusts_last_line: options.distrusts_last_line,
             are_pairs_keys,
             is_nil_unknown: options.is_nil_unknown,
             may_nil_be_unknown: options
@@ -206,7 +243,7 @@ impl Conventions {
             );
             return Err(mistake.cut_if(time < last));
         }
-        let time = event.time;
+        let time = self.stated_time(event);
         self.apply(event);
         event.is_nil_unknown &= self.may_nil_be_unknown;
         if matches!(event.value, Some(Data::Text(_) | Data::List(_)))
@@ -232,9 +269,21 @@ impl Conventions {
         Ok(())
     }
 
+    /// The time by which a lease is measured, also if the lines order the events.
+    #[inline(always)]
+    fn stated_time(&self, event: &Event<'_>) -> Option<u64> {
+        let rounded_down = Intervals { rounding: Rounding::Down, padded_step: None };
+        match self.intervals.or(self.converts_times.then_some(rounded_down)) {
+            Some(intervals) => event.tick.map(|tick| intervals.edge(tick, event.kind.is_end())),
+            None => event.time,
+        }
+    }
+
     #[inline(always)]
     fn apply(&mut self, event: &mut Event<'_>) {
-        if let Some(time) = event.time {
+        if let Some(tick) = event.tick {
+            let time = tick.time;
+            self.observed.precisions.add(tick, event.kind.is_end());
             let (first, last) = self.observed.times.unwrap_or((time, time));
             self.observed.times = Some((first.min(time), last.max(time)));
             if let Some(last) = self.observed.last_time.replace(time)
@@ -245,6 +294,8 @@ impl Conventions {
             }
             if !self.uses_times {
                 event.time = None;
+            } else if let Some(intervals) = self.intervals {
+                event.time = Some(intervals.edge(tick, event.kind.is_end()));
             }
         }
         if let Some(key) = &mut event.key {

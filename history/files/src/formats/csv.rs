@@ -4,12 +4,14 @@
 //! a bar. A compare-and-set has two values: `1 2`. A list or a map needs no quotes, even if it has commas.
 
 use super::event::{EventKind, Function, Visit};
+use super::last_line::Missing;
 use super::mistake::Mistake;
 use super::names::{Field, Names};
 use super::notation::{Notation, Stop};
 use super::parsed_value::Data;
 use super::record::{Record, RecordReader};
 use super::role::Role;
+use super::words::Meaning;
 use csv_core::{ReadFieldResult, ReaderBuilder};
 use memchr::{memchr2, memchr3};
 use std::borrow::Cow;
@@ -111,6 +113,20 @@ impl TableReader {
         }
         records.read(&mut record, visit)?;
         Ok(behind_line_end(text, end))
+    }
+
+    /// What could be missing from a last row that has no line break.
+    pub(super) fn missing_from(&mut self, line: &str, records: &RecordReader) -> Missing {
+        let cells = self.cells.row(line, true).unwrap_or_default();
+        // Without a header, the rows need not have all columns, so nothing says that this one lacks some.
+        let is_short = self.has_header && cells.len() < self.columns.len();
+        let Some(last) = cells.last().filter(|_| !is_short) else { return Missing::Cells };
+        if last.is_quoted || matches!(last.data(false), Data::List(_)) {
+            return Missing::Nothing;
+        }
+        let word = last.text.trim_ascii();
+        let is_known_outcome = !word.is_empty() && records.words.chosen(word).or(Meaning::of(word)).is_some();
+        Missing::behind(self.columns.get(cells.len() - 1).copied().flatten(), is_known_outcome)
     }
 
     /// Whether a line is a row, whatever it starts with: some cell has what its column must have.

@@ -2,6 +2,7 @@
 
 use super::mistake::Mistake;
 use super::parsed_value::Data;
+use super::rounding::Tick;
 use seaworthy_history::internal::integer;
 use std::borrow::Cow;
 
@@ -24,6 +25,8 @@ pub struct Event<'a> {
     pub is_previous_value: bool,
     /// When the event happened. If there are no times, the order of the events is used instead.
     pub time: Option<u64>,
+    /// The time as it is written, with its precision.
+    pub(super) tick: Option<Tick>,
     /// See [`Operation::position`](seaworthy_history::Operation::position).
     pub position: Option<u64>,
     /// Where each of these fields appears in the event's text.
@@ -43,9 +46,15 @@ impl Event<'_> {
             is_nil_unknown: true,
             is_previous_value: false,
             time: None,
+            tick: None,
             position: None,
             places: Places::default(),
         }
+    }
+
+    pub(super) fn set_time(&mut self, tick: Option<Tick>) {
+        self.time = tick.map(|tick| tick.time);
+        self.tick = tick;
     }
 }
 
@@ -130,6 +139,10 @@ impl EventKind {
             Self::Fail => "fail",
             Self::Info => "info",
         }
+    }
+
+    pub(super) fn is_end(self) -> bool {
+        self != Self::Invoke
     }
 
     /// Whether the event ends an operation without an answer.

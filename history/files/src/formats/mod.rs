@@ -16,7 +16,9 @@ mod mistake;
 mod options;
 mod words;
 mod value_words;
+mod rounding;
 mod unit;
+mod date;
 mod role;
 mod names;
 mod time;
@@ -34,6 +36,7 @@ mod origins;
 mod quotation;
 mod conventions;
 mod input;
+mod last_line;
 mod joining;
 mod model_commands;
 mod model_mistakes;
@@ -42,6 +45,7 @@ mod operations_from_events;
 mod workload_commands;
 
 pub(crate) use conventions::{Conventions, Doubt, Observed};
+pub(crate) use date::Zone;
 pub use event::{Event, EventKind, Function, Places, Process};
 pub use mistake::{FormatError, Mistake, ReadError};
 pub use model_commands::Recorded;
@@ -53,6 +57,8 @@ pub use options::ReadOptions;
 pub(crate) use origins::Origins;
 pub use parsed_value::Data;
 pub use role::Role;
+pub(crate) use rounding::Intervals;
+pub use rounding::Rounding;
 pub use seaworthy_history::formats::{EncodingError, Place, Quotation};
 pub use unit::Unit;
 pub(crate) use value_words::ValueUse;
@@ -197,6 +203,10 @@ impl<R: Read> Events<R> {
         for Source { reader: Reader { syntax, records, .. }, .. } in &self.sources {
             observed.has_spaces |= matches!(syntax, Syntax::Table(table) if table.has_spaces);
             observed.names.absorb(&records.names);
+            observed.has_whole_operations |= records.has_operations == Some(true);
+            observed.zones.extend(records.clock.zones.iter().cloned());
+            observed.has_several_units |=
+                1 < records.clock.converted_units.len() && records.end_role() != Role::Duration;
             if self.conventions.writes_nil && observed.written_nil_cell.is_none() {
                 observed.written_nil_cell.clone_from(&records.nil_cell);
             }
@@ -306,9 +316,7 @@ impl<R: Read> Source<R> {
         visit: &mut Visit<'_>,
     ) -> Result<Option<Box<FormatError>>, ReadError> {
         loop {
-            let (length, stop) = self.reader.read_chunk(self.input.chunk(), conventions, visit);
-            self.is_at_start &= length == 0;
-            self.input.skip(length);
+            let stop = self.read_chunk(conventions, visit);
             let is_last = self.input.is_complete;
             let rest = self.input.rest().trim_ascii_start();
             let is_in_last_field = |at| self.input.is_in_last_field(at, self.reader.separator());
@@ -340,10 +348,25 @@ impl<R: Read> Source<R> {
             };
             let error = Box::new(self.input.error(mistake));
             if is_last && reaches_end && !self.is_at_start && memchr(b'\n', rest).is_none() {
+                conventions.observed.lost.push(self.reader.lost_operation(self.input.text()));
                 return Ok(Some(error));
             }
             return Err(ReadError::Format(error));
         }
+    }
+
+    /// Passes the events that are in memory to `visit`, up to one that is not complete or wrong.
+    fn read_chunk(&mut self, conventions: &mut Conventions, visit: &mut Visit<'_>) -> Stop {
+        let (text, ends) = self.input.chunk();
+        let (mut length, mut stop) = self.reader.read_chunk((text, false), conventions, visit);
+        if ends && matches!(stop, Stop::Incomplete) {
+            let (rest, last_stop) = self.reader.read_last_line(&text[length..], conventions, visit);
+            length += rest;
+            stop = last_stop;
+        }
+        self.is_at_start &= length == 0;
+        self.input.skip(length);
+        stop
     }
 }
 
@@ -400,6 +423,8 @@ impl Reader {
             }
             sample.has_command_events =
                 (ahead.records.has_commands, ahead.records.has_operations) == (Some(true), Some(false));
+            sample.has_whole_operations = ahead.records.has_operations == Some(true);
+            sample.converts_times = ahead.records.clock.converts;
             sample.has_unset_times = ahead.records.has_unset_times;
             self.records.written = ahead.records.written;
             self.records.has_operations = ahead.records.has_operations;

@@ -1,6 +1,6 @@
 //! How a file is read where its text leaves a choice.
 
-use super::{EventKind, Format, Function, Role, Unit, ValueMeaning};
+use super::{EventKind, Format, Function, Intervals, Role, Rounding, Unit, ValueMeaning};
 
 /// Controls how a file is interpreted. `None` selects the default for the file's format.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -38,6 +38,8 @@ pub struct ReadOptions {
     /// The time units of fields, by name. `*` matches any field whose unit isn't stated. If you set this, all times are
     /// converted to nanoseconds.
     pub units: Vec<(String, Unit)>,
+    /// How the times were rounded. By default, they count as rounded down if their precisions differ.
+    pub rounding: Option<Rounding>,
     /// The meanings of special words that appear as values.
     pub values: Vec<(ValueMeaning, String)>,
     /// Whether words such as `(nil)` are nil until they are written. The caller must handle wrong guesses.
@@ -45,4 +47,8 @@ pub struct ReadOptions {
     /// Whether the file is judged by [`Rules`](crate::report::Rules). It may then have the commands of workloads, and the
     /// line of each operation is kept.
     pub(crate) is_for_rules: bool,
+    /// How an earlier reading has found that the times must be read, because their precisions differ.
+    pub(crate) intervals: Option<Intervals>,
+    /// Whether a last line without a line break counts as cut off.
+    pub(crate) distrusts_last_line: bool,
 }

@@ -78,7 +78,7 @@ impl Origins {
         }
         let name = match &event.process {
             Process::Number(number) => number.to_string(),
-            Process::Name(name) if name.is_empty() => self.files.len().to_string(),
+            Process::Name(name) if name.is_empty() && self.is_joined => self.files.len().to_string(),
             Process::Name(name) => name.to_string(),
         };
         let (client, _) = self.clients.insert_full((self.files.len() - 1, name));
@@ -131,7 +131,9 @@ impl Origins {
     pub(super) fn operation_name(&self, operation: usize) -> String {
         let Place { file, line } = self.place(operation);
         let place = if self.is_joined { format!("{file}:{line}") } else { format!("line {line}") };
-        format!("{place}, process {}", self.client(operation)).replace(is_unprintable, "\u{fffd}")
+        let client = self.client(operation);
+        let name = if client.is_empty() { place } else { format!("{place}, process {client}") };
+        name.replace(is_unprintable, "\u{fffd}")
     }
 
     /// The number of the client of an operation. No other client has it.

@@ -2,6 +2,7 @@
 
 use super::mistake::Mistake;
 use super::parsed_value::Data;
+use super::rounding::Tick;
 
 /// The unit of the times in a file. They are whole numbers, or numbers with a fraction, such as seconds in Python. The
 /// first events of a file decide.
@@ -29,9 +30,9 @@ impl TimeUnit {
     /// Reads the time at this position. The first fraction is a mistake, since earlier times were read in another unit. The
     /// unit is then the right one for reading the file again.
     #[inline]
-    pub(super) fn read(&mut self, time: &Data, at: u32) -> Result<u64, Mistake> {
+    pub(super) fn read(&mut self, time: &Data, at: u32) -> Result<Tick, Mistake> {
         match time {
-            Data::Integer(number @ 0..) if !self.has_fractions() => Ok(*number as u64),
+            Data::Integer(number @ 0..) if !self.has_fractions() => Ok(Tick::whole(*number as u64)),
             Data::Integer(number) => self.read_text(&number.to_string(), at),
             Data::Text(text) => self.read_text(text, at),
             _ => Err(not_a_time(at)),
@@ -39,7 +40,7 @@ impl TimeUnit {
     }
 
     /// Like `read`, for a time in its written form.
-    pub(super) fn read_text(&mut self, text: &str, at: u32) -> Result<u64, Mistake> {
+    pub(super) fn read_text(&mut self, text: &str, at: u32) -> Result<Tick, Mistake> {
         // Some languages have a comma before the fraction.
         if text.matches(',').count() == 1 && !text.contains('.') {
             return self.read_text(&text.replace(',', "."), at);
@@ -53,7 +54,7 @@ impl TimeUnit {
             whole.parse::<u64>().ok().filter(|_| fraction.bytes().all(|digit| digit.is_ascii_digit()));
         let whole = whole.ok_or_else(|| not_a_time(at))?;
         if !self.has_fractions() && fraction.is_empty() {
-            return Ok(whole);
+            return Ok(Tick::whole(whole));
         }
         if !self.has_fractions() {
             let room = u64::MAX.ilog10().saturating_sub(whole.max(1).ilog10() + 1);
@@ -63,9 +64,11 @@ impl TimeUnit {
         }
         let digits = fraction.bytes().chain(std::iter::repeat(b'0')).take(self.fraction_digits.into());
         let parts = digits.fold(0, |parts, digit| 10 * parts + u64::from(digit - b'0'));
+        let unit = 10_u64.pow(self.fraction_digits.into());
         whole
-            .checked_mul(10_u64.pow(self.fraction_digits.into()))
+            .checked_mul(unit)
             .and_then(|time| time.checked_add(parts))
+            .map(|time| Tick::with_digits(time, unit, fraction.len()))
             .ok_or_else(|| {
                 Mistake::new(
                     at,

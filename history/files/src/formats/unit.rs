@@ -1,5 +1,6 @@
 //! Units of time, as they are written in the names of fields and after numbers.
 
+use super::rounding::Tick;
 use seaworthy_history::internal::billionths;
 
 /// The unit of the numbers in a field that holds times.
@@ -25,6 +26,7 @@ const DATES: std::ops::Range<u64> = 1_200_000_000..4_000_000_000;
 impl Unit {
     pub(super) const NANOSECOND: Self = Self { nanoseconds: 1 };
     pub(super) const SECOND: Self = Self { nanoseconds: 1_000_000_000 };
+    pub(super) const MINUTE: Self = Self { nanoseconds: 60_000_000_000 };
 
     /// The unit with a name such as `ms` or `Seconds`.
     pub fn of_name(name: &str) -> Option<Self> {
@@ -69,27 +71,28 @@ impl Unit {
     }
 
     /// A number of this unit in nanoseconds. It may have a fraction or an exponent.
-    pub(super) fn convert(self, number: &str) -> Option<u64> {
+    pub(super) fn convert(self, number: &str) -> Option<Tick> {
         if number.contains(['e', 'E']) {
             return self.convert(&format!("{:.9}", number.parse::<f64>().ok()?));
         }
         let (whole, fraction) = number.split_once(['.', ',']).unwrap_or((number, ""));
         let whole = whole.parse::<u64>().ok()?.checked_mul(self.nanoseconds)?;
         let part = u128::from(billionths(fraction)?) * u128::from(self.nanoseconds) / 1_000_000_000;
-        whole.checked_add(part as u64)
+        Some(Tick::with_digits(whole.checked_add(part as u64)?, self.nanoseconds, fraction.len()))
     }
 }
 
 /// The nanoseconds of a text such as `12 ms`, or `1m0.5s` as Go writes it. Programs print times such as `0.30000000000000004s`,
 /// which [`parse_duration`](seaworthy_history::formats::parse_duration) would refuse.
-pub(super) fn with_units(mut text: &str) -> Option<u64> {
-    let mut sum = None;
+pub(super) fn with_units(mut text: &str) -> Option<Tick> {
+    let mut sum: Option<Tick> = None;
     while !text.is_empty() {
         let (number, rest) = text.split_at(text.find(char::is_alphabetic)?);
         let (name, rest) =
             rest.split_at(rest.find(|letter: char| !letter.is_alphabetic()).unwrap_or(rest.len()));
         let part = Unit::of_name(if name == "m" { "min" } else { name })?.convert(number.trim())?;
-        (sum, text) = (Some(part.checked_add(sum.unwrap_or(0))?), rest);
+        sum = Some(Tick { time: part.time.checked_add(sum.map_or(0, |sum| sum.time))?, ..part });
+        text = rest;
     }
     sum
 }

@@ -11,6 +11,7 @@ use super::notation::Notation;
 use super::parsed_value::Data;
 use super::parsed_value::pair;
 use super::role::Role;
+use super::rounding::Tick;
 use super::time::TimeUnit;
 use seaworthy_history::internal::leading_number;
 
@@ -43,7 +44,10 @@ pub(super) fn map<'a, const IS_JSON: bool>(
         } else if let Some(at) = cursor.field("key", IS_JSON) {
             (event.key, places.key) = (Some(cursor.value(IS_JSON)?), at);
         } else if let Some(at) = cursor.field("time", IS_JSON) {
-            (event.time, places.time) = (Some(cursor.time(&mut times)?), at);
+            places.time = at;
+            let tick = cursor.time(&mut times)?;
+            event.time = Some(tick.time);
+            event.tick = Some(tick);
         } else if cursor.field("index", IS_JSON).is_some() {
             cursor.number()?;
         } else {
@@ -106,7 +110,10 @@ pub(super) fn row<'a>(
         }
     }
     if has(Role::Time) {
-        (places.time, event.time) = (cursor.comma()?, Some(cursor.time(&mut times)?));
+        places.time = cursor.comma()?;
+        let tick = cursor.time(&mut times)?;
+        event.time = Some(tick.time);
+        event.tick = Some(tick);
     }
     if has(Role::Position) {
         cursor.comma()?;
@@ -199,10 +206,10 @@ impl<'a> Cursor<'a> {
 
     /// A time, which may have a fraction, or more digits than other numbers.
     #[inline(always)]
-    fn time(&mut self, times: &mut TimeUnit) -> Option<u64> {
+    fn time(&mut self, times: &mut TimeUnit) -> Option<Tick> {
         let (number, length) = leading_number(self.rest)?;
         match self.rest[length..].iter().position(|byte| !matches!(byte, b'0'..=b'9' | b'.'))? {
-            0 if !times.has_fractions() => self.take(Some((number as u64, length))),
+            0 if !times.has_fractions() => self.take(Some((Tick::whole(number as u64), length))),
             more => times.read_text(self.take_text(length + more)?, 0).ok(),
         }
     }

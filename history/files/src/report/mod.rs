@@ -122,6 +122,12 @@ fn report_verdict<M: Model>(
     Report::new(history, verdict)
 }
 
+/// An operation in a sentence. A file need not name its processes.
+fn operation_name(text: &str, process: &str) -> String {
+    let text = shortened(text, TEXT_MAX);
+    if process.is_empty() { text.to_string() } else { format!("{text} of process {process}") }
+}
+
 /// The text for an explanation of `operations`. `history` has the names of their processes.
 fn counterexample<M: Model>(
     model: &M,
@@ -147,7 +153,7 @@ fn counterexample<M: Model>(
     };
     let reason = explanation.reason(operations, |operation| {
         let ShownOperation { process, text, .. } = shown(operation, true);
-        format!("{} of process {process}", shortened(&text, TEXT_MAX))
+        operation_name(&text, &process)
     });
     let last = &operations[explanation.last];
     let until = explanation.operations.iter().map(|index| operations[*index].call).fold(last.end, u64::max);

@@ -23,12 +23,15 @@ pub fn timeline(operations: &[ShownOperation], width: usize) -> Vec<String> {
         .flat_map(|operation| [Some((operation.start, false)), operation.end.map(|end| (end, true))])
         .flatten()
         .collect();
-    let names: Vec<String> =
-        operations.iter().map(|one| shortened(&format!("process {}", one.process), PROCESS_MAX)).collect();
+    let name = |operation: &ShownOperation| match &*operation.process {
+        "" => String::new(),
+        process => shortened(&format!("process {process}"), PROCESS_MAX) + "  ",
+    };
+    let names: Vec<String> = operations.iter().map(name).collect();
     let commands: Vec<String> = operations.iter().map(|one| shortened(&one.text, COMMAND_MAX)).collect();
     let widest = |texts: &[String]| texts.iter().map(|text| text.chars().count()).max().unwrap_or(0);
     let (name_width, command_width) = (widest(&names), widest(&commands));
-    let room = width.saturating_sub(name_width + command_width + 4);
+    let room = width.saturating_sub(name_width + command_width + 2);
     let gap = (room.saturating_sub(1) / moments.len().max(1)).clamp(1, GAP_MAX);
     let column = |moment: (u64, bool)| moments.range(..moment).count() * gap;
     let last = moments.len() * gap;
@@ -39,7 +42,7 @@ pub fn timeline(operations: &[ShownOperation], width: usize) -> Vec<String> {
             Some(end) => format!("├{}┤", "─".repeat(column((end, true)) - start - 1)),
             None => format!("├{}?", "─".repeat(last - start - 1)),
         };
-        let line = format!("{name:name_width$}  {command:command_width$}  {:start$}{bar}", "");
+        let line = format!("{name:name_width$}{command:command_width$}  {:start$}{bar}", "");
         lines.push((start, line));
     }
     lines.sort_by_key(|(start, _)| *start);

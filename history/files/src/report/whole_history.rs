@@ -4,12 +4,13 @@ use super::any_model::{Answer, AnyModel, Command};
 use super::contradiction::{Contradiction, INVOLVED_MAX};
 use super::few_reads::among_few_reads;
 
-use super::{Counterexample, Detail, Report, ReportedVerdict, TEXT_MAX, counterexample, report_verdict};
+use super::{
+    Counterexample, Detail, Report, ReportedVerdict, counterexample, operation_name, report_verdict,
+};
 use crate::formats::History;
 use seaworthy_history::internal::Parts;
 use seaworthy_history::internal::Selection;
 use seaworthy_history::models::{CounterCommand, Keyed, KeyedCommand};
-use seaworthy_history::safe_text::shortened;
 use seaworthy_history::{
     Budget, CycleStep, Explanation, InvalidHistory, Model, Operation, Outcome, Verdict, check,
 };
@@ -151,7 +152,7 @@ fn reason(model: &Keyed<AnyModel>, history: &AnyHistory, found: &Contradiction) 
     let name = |index: u32| {
         let operation = &history.operations[index as usize];
         let text = model.describe(&operation.command, operation.outcome.answer());
-        format!("{} of process {}", shortened(&text, TEXT_MAX), history.process_name(operation.process))
+        operation_name(&text, &history.process_name(operation.process))
     };
     let mut reason = format!("{} is impossible: {}", name(found.operations[0]), found.reason);
     if found.has_labels {

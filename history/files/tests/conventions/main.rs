@@ -1,8 +1,10 @@
 //! A file has the same verdict however it is saved, and a verdict that depends on a convention says so.
 
 mod guesses;
+mod last_line;
 mod quotations;
 mod recorders;
+mod rounding;
 mod several_files;
 mod units;
 mod unknown_words;
@@ -47,6 +49,17 @@ fn with_unix_quotes(text: String) -> String {
 
 fn result(file: impl AsRef<[u8]>) -> String {
     result_with(file.as_ref(), &FileOptions::default())
+}
+
+/// The verdict that the command would give.
+fn firm_verdict(file: &str) -> &'static str {
+    let open = &mut || Ok(Box::new(Cursor::new(file.to_owned())) as _);
+    match check_file(open, true, &FileOptions::default()) {
+        Err(_) => "error",
+        Ok(result) if result.rests_on_guess => "undecided",
+        Ok(result) if matches!(result.report.verdict, ReportedVerdict::Linearizable) => "ok",
+        Ok(_) => "violation",
+    }
 }
 
 fn warnings(file: &str) -> Vec<String> {
@@ -233,7 +246,7 @@ fn a_file_that_is_invalid_in_its_encoding_is_refused_with_its_line() {
 fn a_record_may_be_a_whole_operation() {
     for (read, expected) in READS {
         let table = format!(
-            "Client ID;Op;Value;Start;End\na;put;1;0;1,5\nb;put;2;2;3\nb;put;3;3;\na;get;{read};4;5\n"
+            "Client ID;Op;Value;Start;End\na;put;1;0;1,25\nb;put;2;2;3\nb;put;3;3;\na;get;{read};4;5\n"
         );
         assert_eq!(result(table), expected);
         let map = |input: &str, call: u64, output: &str| {

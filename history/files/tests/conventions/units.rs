@@ -32,7 +32,7 @@ fn units_count_wherever_they_are_stated() {
     for (names, times) in [
         ("start_ms,end_us", "1,2000; 3,4000; 5,6000"),
         ("STARTUS,endMilliSeconds", "1000,2; 3000,4; 5000,6"),
-        ("start-secs,ns-end", "0.5,600000000; 7e-1,800000000; 1,1100000000"),
+        ("start-secs,ns-end", "0.5,600000000; 7e-1,800000000; 1.0,1100000000"),
         ("start,end", "900µs,1.2ms; 3 ms,1.5s; 59s,1m0.5s"),
         ("start,end,unit", "1,2,ms; 3000,4000,us; 5,6,ms"),
         ("start_ms,latency_us", "1,900; 3,0; 5,900"),

@@ -4,16 +4,18 @@ use super::RecordReader;
 use super::parts::{Part, Record};
 use crate::formats::Format;
 use crate::formats::conventions::Doubt;
+use crate::formats::date::{Date, Zone};
 use crate::formats::event::EventKind;
 use crate::formats::mistake::Mistake;
 use crate::formats::names::Field;
 use crate::formats::parsed_value::Data;
 use crate::formats::role::Role;
+use crate::formats::rounding::Tick;
 use crate::formats::time::{TimeUnit, not_a_time};
 use crate::formats::unit::{DAY, Unit, same_date, with_units};
 use crate::formats::words::ANY;
-use seaworthy_history::formats::nanoseconds_since_1970;
 use seaworthy_history::safe_text::shell_quoted;
+use std::collections::BTreeSet;
 
 /// If the ends are this many times as large as the starts, they seem to have another unit. It is half the ratio of two
 /// units, because a start may be rounded up.
@@ -36,20 +38,16 @@ pub(in crate::formats) struct Clock {
     date: Option<u64>,
     /// For starts and for ends: their field, the least time, and the greatest one.
     pub(in crate::formats) ranges: [Option<(Field, u64, u64)>; 2],
+    /// The units from which plain numbers and dates were converted, each in nanoseconds.
+    pub(in crate::formats) converted_units: BTreeSet<u64>,
+    /// The zones of the dates. A number counts from a fixed moment, so its zone is known.
+    pub(in crate::formats) zones: BTreeSet<Zone>,
 }
 
 impl Clock {
     pub(super) fn new(chosen: &[(String, Unit)]) -> Self {
         Self { chosen: chosen.to_vec(), converts: !chosen.is_empty(), ..Self::default() }
     }
-}
-
-/// A time as a clock showed it.
-#[derive(Clone, Copy)]
-struct Tick {
-    time: u64,
-    /// How much later it may have been. An end at 3 ms is not before a start at 3,500 µs.
-    slack: u64,
 }
 
 impl Data<'_> {
@@ -73,13 +71,13 @@ impl RecordReader {
         record: &Record<'_>,
         role: Role,
         kind: EventKind,
-    ) -> Result<Option<u64>, Mistake> {
+    ) -> Result<Option<Tick>, Mistake> {
         let Some(part) = record.part(role) else { return Ok(None) };
         if part.data.is_unset_time() {
             self.has_unset_times |= !kind.is_without_answer() && !part.data.word().is_empty();
             return Ok(None);
         }
-        match (self.time(record, role, kind != EventKind::Invoke), self.uses_times) {
+        match (self.time(record, role, kind.is_end()), self.uses_times) {
             (_, Some(false)) => Ok(None),
             (Err(_), None) if self.jepsen.is_evident(self.format) => Ok(None),
             // In EDN the lines order the events if the times cannot.
@@ -91,34 +89,36 @@ impl RecordReader {
         }
     }
 
-    /// The time of a start, or the latest possible one of an end.
+    /// The time of a start or an end.
     pub(super) fn time(
         &mut self,
         record: &Record<'_>,
         role: Role,
         is_end: bool,
-    ) -> Result<Option<u64>, Mistake> {
+    ) -> Result<Option<Tick>, Mistake> {
         let Some(part) = record.part(role).filter(|part| part.data != Data::Nil) else { return Ok(None) };
-        let Tick { mut time, mut slack } = self.tick(record, part)?;
+        let mut tick = self.tick(record, part)?;
         if let Some(start) = record.part(Role::Start).filter(|_| role == Role::Duration) {
-            let start = self.tick(record, start)?;
-            (time, slack) = (time.saturating_add(start.time), slack.max(start.slack));
+            tick = self.tick(record, start)?.plus(tick);
         }
+        let Tick { time, .. } = tick;
         let (_, least, greatest) =
             self.clock.ranges[usize::from(is_end)].get_or_insert((part.field, time, time));
         (*least, *greatest) = (time.min(*least), time.max(*greatest));
-        Ok(Some(if is_end { time.saturating_add(slack) } else { time }))
+        Ok(Some(tick))
     }
 
     fn tick(&mut self, record: &Record<'_>, part: &Part<'_>) -> Result<Tick, Mistake> {
         let (date, span, number) = match &part.data {
-            Data::Integer(number) => (None, None, u64::try_from(*number).ok()),
-            Data::Text(text) => {
-                (nanoseconds_since_1970(text), with_units(text), Unit::NANOSECOND.convert(text))
-            }
+            Data::Integer(number) => (None, None, u64::try_from(*number).ok().map(Tick::whole)),
+            Data::Text(text) => (Date::parse(text), with_units(text), Unit::NANOSECOND.convert(text)),
             _ => (None, None, None),
         };
-        let number = date.or(span).or(number).ok_or_else(|| not_a_time(part.at))?;
+        let (date, zone) = date.map(|date| (date.tick, date.zone)).unzip();
+        let number = date.or(span).or(number).ok_or_else(|| not_a_time(part.at))?.time;
+        if part.field.role != Some(Role::Duration) && self.clock.zones.len() < 2 {
+            self.clock.zones.insert(zone.unwrap_or(Zone::Known));
+        }
         let (clock, name) = (&mut self.clock, self.names.name(part.field));
         let chosen =
             |name: &str| Some(clock.chosen.iter().rfind(|(chosen, _)| chosen.eq_ignore_ascii_case(name))?.1);
@@ -143,8 +143,7 @@ impl RecordReader {
         let needs_unit = differs || span.is_some() || part.field.role == Some(Role::Duration);
         clock.converts |= self.is_learning && (needs_unit || clock.date.is_some());
         if !clock.converts && !needs_unit {
-            let time = date.map_or_else(|| self.times.read(&part.data, part.at), Ok)?;
-            return Ok(Tick { time, slack: 0 });
+            return date.map_or_else(|| self.times.read(&part.data, part.at), Ok);
         }
         let mistake = |problem: &str| {
             let example = shell_quoted(&format!(
@@ -157,20 +156,17 @@ impl RecordReader {
         if !clock.converts {
             return Err(mistake("differs from the unit of the first times"));
         }
-        if let Some(time) = date.or(span) {
-            let has_whole_seconds = date.is_some() && !part.data.word().contains(['.', ',']);
-            return Ok(Tick {
-                time,
-                slack: if has_whole_seconds { Unit::SECOND.nanoseconds - 1 } else { 0 },
-            });
+        if let Some(tick) = date.or(span) {
+            clock.converted_units.extend(date.map(|_| Unit::NANOSECOND.nanoseconds));
+            return Ok(tick);
         }
         let is_near =
             |unit: &Unit| clock.date.is_some_and(|date| date.abs_diff(number * unit.nanoseconds) < 30 * DAY);
         let unit = chosen(name).or(Unit::of_date(number).filter(is_near)).or(stated);
         let unit = unit.or((part.data == Data::Integer(0)).then_some(Unit::NANOSECOND));
-        let (unit, text) = (unit.ok_or_else(|| mistake("is not known"))?, part.data.word());
-        let time = unit.convert(&text).ok_or_else(|| mistake("makes this time too large"))?;
-        Ok(Tick { time, slack: if text.contains(['.', ',', 'e', 'E']) { 0 } else { unit.nanoseconds - 1 } })
+        let unit = unit.ok_or_else(|| mistake("is not known"))?;
+        clock.converted_units.insert(unit.nanoseconds);
+        unit.convert(&part.data.word()).ok_or_else(|| mistake("makes this time too large"))
     }
 
     /// The time of an event in billionths of a nanosecond, or of a number in the file if that states no unit.

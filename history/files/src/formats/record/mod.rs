@@ -15,6 +15,7 @@ use super::event::{
     Event, EventKind, Function, Places, Process, Visit, parse_position, unknown_function, unknown_kind,
 };
 use super::jepsen_signs::JepsenSigns;
+use super::last_line::LostOperation;
 use super::mistake::Mistake;
 use super::names::{Field, Names};
 use super::parsed_value::Data;
@@ -55,6 +56,9 @@ pub(super) struct RecordReader {
     /// Whether the reader is only learning the file's habits. If so, it skips mistakes, which a later record may
     /// resolve.
     pub(super) is_learning: bool,
+    /// Whether the next record is what remains of a line that is cut off. It then sets `lost`, and has no events.
+    pub(super) reads_remains: bool,
+    pub(super) lost: Option<LostOperation>,
     /// The open operation of each process, if [`Habits::has_nameless_ends`].
     open: BTreeMap<String, Function>,
     /// See [`ReadOptions::uses_times`].
@@ -109,6 +113,8 @@ impl RecordReader {
             written: WrittenTexts::default(),
             has_unset_times: false,
             is_learning: false,
+            reads_remains: false,
+            lost: None,
             open: BTreeMap::new(),
             uses_times: options.uses_times,
             has_failed_cas_compared: options.has_failed_cas_compared,
@@ -135,6 +141,10 @@ impl RecordReader {
             return Ok(());
         }
         let is_call = self.is_call(record);
+        if self.reads_remains {
+            self.lost = Some(self.lost_operation(record, is_call));
+            return Ok(());
+        }
         let event = Event { process, ..Event::blank() };
         let result = match *self.has_operations.get_or_insert(record.has(Role::Start) && !is_call) {
             true => self.operation(record, event, visit),
@@ -142,6 +152,15 @@ impl RecordReader {
         };
         record.note_uses(&mut self.names);
         if self.is_learning { Ok(()) } else { result }
+    }
+
+    fn lost_operation(&mut self, record: &Record<'_>, is_call: bool) -> LostOperation {
+        let is_end = self.has_operations == Some(false) && record.has(Role::Kind) && !is_call;
+        let start = self.time(record, record.either(Role::Start, Role::Time), false).ok().flatten();
+        LostOperation {
+            is_harmless: is_end || self.function(record) == Ok(Function::Read),
+            start: start.map(|start| start.time.saturating_sub(start.step / 2)),
+        }
     }
 
     /// Passes on a record that is the start or the end of an operation.
@@ -174,7 +193,7 @@ impl RecordReader {
             let own_time = if is_call { Role::Start } else { Role::End };
             let has_own_times = self.names.has_met(Role::Start) && self.names.has_met(Role::End);
             let time = if has_own_times { record.either(Role::Time, own_time) } else { Role::Time };
-            event.time = self.time_of_event(record, time, event.kind)?;
+            event.set_time(self.time_of_event(record, time, event.kind)?);
         }
         fill(&mut event, record, content, Role::Time)?;
         event.key = self.key(record);
@@ -199,7 +218,9 @@ impl RecordReader {
         let end_role = self.end_role();
         let end = match record.get(end_role) {
             Some(Data::Integer(i64::MAX)) => None,
-            Some(Data::Integer(0)) if Some(0) < start && end_role == Role::End => None,
+            Some(Data::Integer(0)) if start.is_some_and(|start| 0 < start.time) && end_role == Role::End => {
+                None
+            }
             Some(data) if data.is_unset_time() => None,
             _ => self.time(record, end_role, true)?,
         };
@@ -215,8 +236,10 @@ impl RecordReader {
             let help = "write `ok` with the time of the answer, `fail`, or `info` if the outcome is unknown";
             return Err(Mistake::new(record.at(Role::Kind), "the operation has no end", help));
         }
-        (call.key, call.time) = (self.key(record), start);
-        let mut last = Event { kind, time: end.or(start), ..call.clone() };
+        call.key = self.key(record);
+        let mut last = Event { kind, ..call.clone() };
+        call.set_time(start);
+        last.set_time(end.or(start));
         let argument = self.argument(record, call.function);
         fill(&mut call, record, argument, Role::Start)?;
         fill(&mut last, record, answer, end_role)?;

@@ -1,7 +1,7 @@
 //! One answer to a question that a file leaves open, as a change of the options and as the flag that makes it.
 
 use super::{Convention, FileOptions};
-use crate::formats::{EventKind, Role, Unit, ValueMeaning};
+use crate::formats::{EventKind, Role, Rounding, Unit, ValueMeaning};
 use seaworthy_history::Value;
 use seaworthy_history::safe_text::{Shell, shell_quoted};
 use std::fmt;
@@ -17,6 +17,7 @@ pub(super) enum Choice {
     IsNilUnknown(bool),
     IsFailedTimeoutUnknown(bool),
     UsesTimes(bool),
+    Rounding(Rounding),
     /// The opposite of a convention.
     Against(Convention),
     Confirm(Convention),
@@ -38,6 +39,7 @@ impl Choice {
             Self::IsNilUnknown(is) => reading.is_nil_unknown = Some(is),
             Self::IsFailedTimeoutUnknown(is) => reading.is_failed_timeout_unknown = Some(is),
             Self::UsesTimes(uses) => reading.uses_times = Some(uses),
+            Self::Rounding(rounding) => reading.rounding = Some(rounding),
             Self::Against(Convention::DigitsAreNumbers) => reading.are_digits_text = true,
             Self::Against(Convention::SpacesAreTrimmed) => reading.keeps_spaces = true,
             Self::Against(Convention::SameTimeIsConcurrent) => reading.orders_same_time = true,
@@ -78,6 +80,7 @@ impl fmt::Display for Choice {
                 write!(f, "--failed-timeout {}", if *is { "info" } else { "fail" })
             }
             Self::UsesTimes(uses) => write!(f, "--order {}", if *uses { "time" } else { "lines" }),
+            Self::Rounding(rounding) => write!(f, "--rounding {}", rounding.name()),
             Self::Against(convention) => write!(f, "{} {}", convention.flag()[0], convention.flag()[2]),
             Self::Confirm(convention) => write!(f, "{} {}", convention.flag()[0], convention.flag()[1]),
         }

@@ -6,7 +6,7 @@ use super::pass::Pass;
 use super::survey::is_blank;
 use super::{Convention, FileOptions};
 use crate::formats::{
-    ANY, Doubt, EventKind, Format, KnownField, Role, ValueMeaning, ValueUse, is_error_text,
+    ANY, Doubt, EventKind, Format, KnownField, Role, Rounding, ValueMeaning, ValueUse, is_error_text,
 };
 use crate::report::{StandardModel, Workload};
 use seaworthy_history::Value;
@@ -43,12 +43,12 @@ struct Guesses<'a> {
 
 /// The guesses that could have caused a verdict. `are_times_open` if the user has not said what orders the events.
 pub(super) fn guesses(pass: &Pass, options: &FileOptions, are_times_open: bool) -> Vec<Guess> {
-    let (Some(workload), Some(is_linearizable), 1..) =
-        (pass.workload, pass.is_linearizable(), pass.observed.answered)
-    else {
+    let (Some(is_linearizable), 1..) = (pass.is_linearizable(), pass.observed.answered) else {
         return Vec::new();
     };
     let mut guesses = Guesses { pass, options, is_linearizable, found: Vec::new() };
+    guesses.of_rounding();
+    let Some(workload) = pass.workload else { return guesses.found };
     // Jepsen's format fixes the role of each field, the outcomes and the order of the events.
     let is_layout_open = !pass.observed.is_of_jepsen;
     let are_times_open = are_times_open && is_layout_open;
@@ -332,6 +332,21 @@ impl<'a> Guesses<'a> {
         let nils = Vec::from_iter(nils.filter(|word| !errors.contains(word)).take(WORDS_MAX));
         errors.iter().for_each(|word| self.add_word(word, ValueMeaning::Text, ValueMeaning::Unknown));
         nils.iter().for_each(|word| self.add_word(word, ValueMeaning::Text, ValueMeaning::Nil));
+    }
+
+    fn of_rounding(&mut self) {
+        let Pass { observed, uses_times, intervals, .. } = self.pass;
+        if !uses_times || !observed.precisions.differ() || self.options.reading.rounding.is_some() {
+            return;
+        }
+        let is_evident = observed.has_several_units || observed.precisions.is_rounding_evident();
+        let other = match self.is_linearizable {
+            true if is_evident || intervals.is_none() => return,
+            true => Rounding::None,
+            false => Rounding::Nearest,
+        };
+        let convention = "the times differ in precision, and count as rounded down";
+        self.add(convention, Choice::Rounding(other), Choice::Rounding(Rounding::Down));
     }
 
     fn of_same_time(&mut self) {

@@ -13,7 +13,7 @@ pub(super) mod several_files;
 use super::by_rules::Findings;
 use super::{Detail, Report, ReportedVerdict, Rules, ShownOperation, StandardModel, Workload};
 use crate::formats::{
-    Doubt, Events, Format, Function, Observed, Origins, Place, Quotation, ReadError, ReadOptions, Role,
+    Doubt, Events, Format, Function, Observed, Origins, Place, Quotation, ReadError, ReadOptions, Role, Zone,
 };
 use choice::Choice;
 use dependence::{Dependence, Trials};
@@ -210,14 +210,18 @@ fn judge(
     let settled = Settled::new(open, can_be_opened_again, given, Detail::Counterexample)?;
     let (dependences, is_complete) =
         Trials::new(can_be_opened_again.then_some(&mut *open), &settled, given).run()?;
-    let Settled { mut pass, options, unmatched, .. } = settled;
+    let Settled { mut pass, options, unmatched, depends_on_last_line, .. } = settled;
     let findings = pass.findings.take();
     let untried = "too many guesses to try them in all combinations; name the fields that do not matter with --column \
                    ignored=NAME";
     let guesses = signs_of_misreading(&pass, &options)
         .filter(|_| dependences.is_empty())
         .or((!is_complete).then(|| untried.to_owned()));
-    let rests_on_guess = !dependences.is_empty() || guesses.is_some();
+    let cut_off = "the last line may be cut off, and its missing part could explain the violation; complete the line and \
+                   end it with a line break, or remove it";
+    let ambiguities = depends_on_last_line.then(|| cut_off.to_owned()).into_iter().chain(mixed_zones(&pass));
+    let guesses = Vec::from_iter(guesses.into_iter().chain(ambiguities));
+    let rests_on_guess = !dependences.is_empty() || !guesses.is_empty();
     // Rules have a reason of their own for each workload.
     let is_constraining = findings.is_some()
         || pass.observed.has_constraining_answers
@@ -333,6 +337,21 @@ fn signs_of_misreading(pass: &Pass, options: &FileOptions) -> Option<String> {
         )),
         _ => None,
     })
+}
+
+/// The warning that the dates cannot be compared.
+fn mixed_zones(pass: &Pass) -> Option<String> {
+    let describe = |zone: &Zone| match zone {
+        Zone::Known => "have a known time zone".to_owned(),
+        Zone::Named(name) if name.is_empty() => "have no time zone".to_owned(),
+        Zone::Named(name) => format!("only name their time zone as {name:?}"),
+    };
+    let mut zones = pass.observed.zones.iter().filter(|_| pass.uses_times).map(describe);
+    Some(format!(
+        "some times {}, and others {}, so they may be hours apart; write an offset such as Z or +01:00 after every date",
+        zones.next()?,
+        zones.next()?
+    ))
 }
 
 /// The warnings that a history has passed without answers that the model lacks.

@@ -2,13 +2,16 @@
 
 use super::survey::{Survey, Surveyed};
 use super::{FileError, FileOptions, KEPT_MAX, Open};
-use crate::formats::{Format, Function, Observed, Origins, ReadOptions, Role, ValueMeaning, means_no_value};
+use crate::formats::{
+    EventSource, Format, Function, Intervals, Observed, Origins, ReadError, ReadOptions, Role, Rounding,
+    ValueMeaning, means_no_value,
+};
 use crate::report::by_rules::{Findings, Judgement};
 use crate::report::long_history::Reading;
 use crate::report::recordings::{judge_events, model_of};
 use crate::report::standard_model::{check_workload, usual_initial};
 use crate::report::unknown_initial::check_with_unknown_initial;
-use crate::report::{CheckOptions, Detail, Report, ReportedVerdict, StandardModel, Workload};
+use crate::report::{CheckOptions, Counterexample, Detail, Report, ReportedVerdict, StandardModel, Workload};
 use seaworthy_history::workloads;
 use seaworthy_history::{CycleStep, Value};
 
@@ -24,6 +27,8 @@ pub(super) struct Settled {
     pub(super) unmatched: Vec<(Role, String)>,
     /// Whether the user has not said what orders the events.
     pub(super) are_times_open: bool,
+    /// Whether the violation may be due to a last line that is cut off.
+    pub(super) depends_on_last_line: bool,
 }
 
 impl Settled {
@@ -46,7 +51,16 @@ impl Settled {
         {
             options.reading.values.push((ValueMeaning::Text, String::from(&**initial)));
         }
-        let mut pass = Pass::over(open, &options, detail)?;
+        let mut pass = match Pass::over(open, &options, detail) {
+            // An end can seem to precede its own start if it is the coarser time.
+            Err(error @ (FileError::Read(ReadError::Format(_)) | FileError::InFile(..)))
+                if can_be_opened_again =>
+            {
+                options.reading.intervals = Some(Intervals { rounding: Rounding::Down, padded_step: None });
+                Pass::over(open, &options, detail).map_err(|_| error)?
+            }
+            pass => pass?,
+        };
         if options.is_initial_unknown && pass.workload != Some(Workload::Standard(StandardModel::Register)) {
             return Err(FileError::InitialMustBeKnown);
         }
@@ -76,6 +90,16 @@ impl Settled {
                 (pass, options) = (again, by_time);
             }
         }
+        if let Some(intervals) = pass.needed_intervals(&options) {
+            options.reading.intervals = Some(intervals);
+            // Intervals only allow more orders, so they cannot change a pass.
+            if can_be_opened_again
+                && pass.intervals != Some(intervals)
+                && pass.is_linearizable() != Some(true)
+            {
+                pass = Pass::over(open, &options, detail)?;
+            }
+        }
         if matches!(pass.report.verdict, ReportedVerdict::NeedsWholeHistory) {
             if KEPT_MAX < pass.report.operations {
                 return Err(FileError::TooLong(pass.report.operations));
@@ -85,8 +109,33 @@ impl Settled {
                 pass = Pass::over(open, &options, detail)?;
             }
         }
-        pass.observed.words.written = written_words;
-        Ok(Self { pass, options, unmatched, are_times_open })
+        let mut settled = Self { pass, options, unmatched, are_times_open, depends_on_last_line: false };
+        settled.doubt_last_line(can_be_opened_again.then_some(open), detail);
+        settled.pass.observed.words.written = written_words;
+        Ok(settled)
+    }
+
+    /// Finds out whether a violation remains if the end of the file is missing.
+    fn doubt_last_line(&mut self, open: Option<&mut Open<'_>>, detail: Detail) {
+        let Some(reason) = self.pass.counterexample().map(|found| found.reason.clone()) else { return };
+        self.depends_on_last_line = self.pass.may_lack_cause(&self.options);
+        if self.depends_on_last_line || !self.pass.observed.may_be_cut_off {
+            return;
+        }
+        let mut options = self.options.clone();
+        options.reading.distrusts_last_line = true;
+        let again = open.and_then(|open| Pass::over(open, &options, detail).ok());
+        let Some(again) =
+            again.filter(|again| again.counterexample().is_some() && !again.may_lack_cause(&options))
+        else {
+            self.depends_on_last_line = true;
+            return;
+        };
+        // The first counterexample may have rested on the last line.
+        if again.counterexample().is_some_and(|found| found.reason != reason) {
+            self.pass = again;
+            self.options = options;
+        }
     }
 }
 
@@ -111,6 +160,8 @@ pub(super) struct Pass {
     pub(super) survey: Survey,
     pub(super) initial: Value,
     pub(super) uses_times: bool,
+    /// `None` if the times were taken as they are written.
+    pub(super) intervals: Option<Intervals>,
     /// See [`Events::comparable_times`](crate::formats::Events::comparable_times).
     pub(super) times: Option<[u128; 2]>,
     /// `None` unless several files are joined, or the file is judged by rules.
@@ -186,6 +237,7 @@ impl Pass {
             survey,
             initial,
             uses_times,
+            intervals: events.conventions().intervals,
             times,
             origins,
             findings,
@@ -200,6 +252,34 @@ impl Pass {
             ReportedVerdict::NotLinearizable(_) => Some(false),
             ReportedVerdict::Undecided(_) | ReportedVerdict::NeedsWholeHistory => None,
         }
+    }
+
+    fn counterexample(&self) -> Option<&Counterexample> {
+        if let ReportedVerdict::NotLinearizable(found) = &self.report.verdict { Some(found) } else { None }
+    }
+
+    /// How the times must be read; `None` if they can be compared as they are written.
+    fn needed_intervals(&self, options: &FileOptions) -> Option<Intervals> {
+        let precisions = &self.observed.precisions;
+        let rounding = options.reading.rounding.unwrap_or(Rounding::Down);
+        (self.uses_times && precisions.differ() && rounding != Rounding::None)
+            .then(|| Intervals { rounding, padded_step: precisions.padded_step() })
+    }
+
+    /// Whether an operation that was left out with a last line could explain the violation.
+    fn may_lack_cause(&self, options: &FileOptions) -> bool {
+        let is_joined = self.origins.as_ref().is_some_and(|origins| origins.is_joined);
+        // If the lines are in the order of the events, the last one comes after all answers.
+        if !self.uses_times
+            || !(self.observed.has_whole_operations || self.observed.has_unsorted_times || is_joined)
+        {
+            return false;
+        }
+        let involved = self.counterexample().map(Counterexample::involved).unwrap_or_default();
+        let end = involved.iter().map(|operation| operation.end.unwrap_or(operation.start)).max();
+        // With this option, the times of a counterexample are only ranks.
+        let end = end.filter(|_| !options.reading.orders_same_time).unwrap_or(u64::MAX);
+        self.observed.lost.iter().any(|lost| lost.may_matter(end))
     }
 
     /// Whether a read of nil counts as one whose answer is not known.

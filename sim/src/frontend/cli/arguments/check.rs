@@ -5,7 +5,9 @@ use super::values::positive;
 use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{ArgGroup, Args, ValueEnum};
 use seaworthy_history::workloads::{self, Isolation, Rule};
-use seaworthy_history_files::formats::{Data, EventKind, Format, Function, Role, Unit, ValueMeaning};
+use seaworthy_history_files::formats::{
+    Data, EventKind, Format, Function, Role, Rounding, Unit, ValueMeaning,
+};
 use seaworthy_history_files::report::{Convention, FileOptions, Rules, StandardModel, Workload};
 use std::num::NonZeroU64;
 use std::path::PathBuf;
@@ -94,6 +96,9 @@ pub(crate) struct CheckArguments {
     /// Set the unit of the time field NAME to s, ms, us or ns. Use * as NAME to match every field without a unit
     #[arg(long, value_name = "NAME=UNIT", value_parser = unit, help_heading = READING)]
     unit: Vec<(String, Unit)>,
+    /// How the times were rounded, which matters if some have fewer digits than others [default: down]
+    #[arg(long, value_name = "HOW", help_heading = READING)]
+    rounding: Option<RoundingName>,
     /// How to order a client's operations when one ends at the same time as the next starts [default: concurrent]
     #[arg(long, value_name = "HOW", help_heading = READING)]
     same_time: Option<SameTime>,
@@ -155,6 +160,7 @@ choices! {
     /// The values of `--model`.
     ModelName: Register, Lock, Set, Hash, Queue, Transactions, Counter, ListAppend;
     Order: Time, Lines;
+    RoundingName: Down, Nearest, None;
     SameTime: Concurrent, Lines;
     NilRead: Absent, Unknown;
     Digits: Number, Text;
@@ -202,6 +208,11 @@ impl CheckArguments {
         options.reading.operations.clone_from(&self.operation);
         options.reading.values.clone_from(&self.value);
         options.reading.units.clone_from(&self.unit);
+        options.reading.rounding = self.rounding.map(|rounding| match rounding {
+            RoundingName::Down => Rounding::Down,
+            RoundingName::Nearest => Rounding::Nearest,
+            RoundingName::None => Rounding::None,
+        });
         options.reading.orders_same_time = self.same_time == Some(SameTime::Lines);
         let names_time = self.column.iter().any(|(role, _)| *role == Role::Time);
         options.reading.uses_times =

@@ -1,0 +1,114 @@
+//! The last line of a file whose recorder may have been killed.
+//!
+//! A line of a table or a log can look complete although its end is missing: `12` may be the start of `123`. And if a line
+//! is left out because it is plainly cut off, its operation may be the write that explains a read.
+
+use super::event::Visit;
+use super::notation::Stop;
+use super::role::Role;
+use super::{Conventions, Reader, Syntax};
+
+/// How many bytes of a line that is cut off are searched for its operation.
+const SEARCHED_MAX: usize = 4_096;
+
+/// What could be missing from a last line that has no line break.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Missing {
+    Nothing,
+    /// The last digits of the time at which the operation ended.
+    DigitsOfEnd,
+    /// The end of the last value.
+    EndOfValue,
+    /// Some of the columns that the header names.
+    Cells,
+}
+
+/// What the intact part of a line says about the operation that is left out with it.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) struct LostOperation {
+    /// Whether it is a read, or the line only ends an operation that the history already contains.
+    pub(super) is_harmless: bool,
+    /// The earliest time at which it can have started.
+    pub(super) start: Option<u64>,
+}
+
+impl LostOperation {
+    /// Whether it could have changed the answer of an operation that ended at this time.
+    pub(crate) fn may_matter(self, end: u64) -> bool {
+        !self.is_harmless && self.start.is_none_or(|start| start <= end)
+    }
+}
+
+impl Reader {
+    /// Reads a last line that has no line break. If the conventions distrust it, only what is certain gets through.
+    pub(super) fn read_last_line(
+        &mut self,
+        line: &str,
+        conventions: &mut Conventions,
+        visit: &mut Visit<'_>,
+    ) -> (usize, Stop) {
+        let missing = match &mut self.syntax {
+            Syntax::Table(table) => table.missing_from(line, &self.records),
+            Syntax::JepsenLog(_) => Missing::EndOfValue,
+            Syntax::Document(_) => Missing::Nothing,
+        };
+        let distrusts = conventions.distrusts_last_line;
+        let is_left_out = match missing {
+            Missing::Nothing | Missing::DigitsOfEnd => false,
+            Missing::EndOfValue => distrusts && self.has_event(line) == Some(true),
+            Missing::Cells => self.has_event(line).is_none_or(|has_event| distrusts && has_event),
+        };
+        if is_left_out {
+            return (0, Stop::Incomplete);
+        }
+        let mut has_event = false;
+        let result = self.read_chunk((line, true), conventions, &mut |event| {
+            has_event = true;
+            if distrusts && missing == Missing::DigitsOfEnd && event.kind.is_end() {
+                // The greatest time stands for an operation without an end.
+                event.time = event.time.map(|_| u64::MAX - 1);
+            }
+            visit(event)
+        });
+        conventions.observed.may_be_cut_off |= has_event && missing != Missing::Nothing;
+        result
+    }
+
+    /// `None` if the line cannot be read.
+    fn has_event(&self, line: &str) -> Option<bool> {
+        let mut has_event = false;
+        let result = self.clone().read_any(line, true, &mut |_| {
+            has_event = true;
+            Ok(())
+        });
+        result.ok().map(|_| has_event)
+    }
+
+    /// Reads as many whole fields of a line that is cut off as possible.
+    pub(super) fn lost_operation(&self, line: &str) -> LostOperation {
+        let (separators, closing) = match self.syntax {
+            Syntax::Document(_) => ([',', ' '], "}"),
+            _ => ([char::from(self.separator()); 2], "\n"),
+        };
+        let mut reader = self.clone();
+        reader.records.reads_remains = true;
+        let line = &line[..line.floor_char_boundary(SEARCHED_MAX)];
+        let found = line.rmatch_indices(separators).find_map(|(end, _)| {
+            _ = reader.read_any(&[&line[..end], closing].concat(), true, &mut |_| Ok(()));
+            reader.records.lost
+        });
+        found.unwrap_or_default()
+    }
+}
+
+impl Missing {
+    /// What could follow the text in the last column of a row.
+    pub(super) fn behind(role: Option<Role>, is_known_outcome: bool) -> Self {
+        match role {
+            None | Some(Role::Ignored) => Self::Nothing,
+            Some(Role::Kind | Role::Outcome) if is_known_outcome => Self::Nothing,
+            Some(Role::Time | Role::End | Role::Duration) => Self::DigitsOfEnd,
+            Some(_) => Self::EndOfValue,
+        }
+    }
+}
