@@ -131,7 +131,25 @@ impl Command {
     /// # Errors
     /// The first problem in the line, with a hint at the right form.
     pub fn parse(line: &str) -> Result<Self, ParseError> {
-        let mut words = quoted_words::split(line).map_err(ParseError::Quote)?.into_iter();
+        Self::of_words(quoted_words::split(line).map_err(ParseError::Quote)?)
+    }
+
+    /// Like [`parse`](Self::parse), for a line that a person typed. Quotes must enclose a whole word, or the field or
+    /// the value of a pair, because `parse` would read `{"a":1}` as `{a:1}`.
+    ///
+    /// # Errors
+    /// As for `parse`, or a quote is inside a value.
+    pub fn parse_typed(line: &str) -> Result<Self, ParseError> {
+        let words = quoted_words::split(line).map_err(ParseError::Quote)?;
+        let has_pairs = words.first().is_some_and(|name| name.bytes.eq_ignore_ascii_case(b"HSET"));
+        for (position, word) in words.iter().enumerate() {
+            word.check_quotes(has_pairs && 2 <= position).map_err(ParseError::Quote)?;
+        }
+        Self::of_words(words)
+    }
+
+    fn of_words(words: Vec<Word>) -> Result<Self, ParseError> {
+        let mut words = words.into_iter();
         let first = words.next().ok_or(ParseError::Empty)?;
         let synopsis = SYNOPSES
             .iter()
@@ -154,7 +172,7 @@ fn build(name: &str, words: Vec<Word>) -> Result<Option<Command>, ParseError> {
         "DEL" => exactly(words).map(|[key]| Command::Del { key: key.into() }),
         "CAS" => exactly(words).map(|[key, expected, new]| Command::Cas {
             key: key.into(),
-            expected: (expected.quoted || expected.bytes != NIL.as_bytes()).then(|| expected.into()),
+            expected: (expected.is_quoted() || expected.bytes != NIL.as_bytes()).then(|| expected.into()),
             new: new.into(),
         }),
         "APPEND" => {
@@ -209,7 +227,8 @@ fn all_bytes(words: Vec<Word>) -> Vec<Bytes> {
 fn keys(words: Vec<Word>) -> Option<Command> {
     let mut words = words.into_iter();
     let prefix = words.next().map(|mut word| {
-        word.bytes.pop_if(|last| *last == b'*' && !word.quoted);
+        let is_bare = !word.is_quoted();
+        word.bytes.pop_if(|last| *last == b'*' && is_bare);
         word.into()
     });
     let after = words.next().map(Bytes::from);

@@ -6,6 +6,7 @@
 use alloc::vec::Vec;
 use core::fmt::{self, Write as _};
 use core::iter::{Enumerate, Peekable};
+use core::ops::Range;
 use core::str::Chars;
 
 /// Why a line cannot be split into words.
@@ -23,6 +24,16 @@ pub enum QuoteError {
         /// The position of the backslash in characters, from 1.
         column: usize,
     },
+    /// Quotes enclose only a part of a value, so they were probably meant as characters of it.
+    InsideValue {
+        /// The opening quote's position in characters, from 1.
+        column: usize,
+    },
+    /// The quoted field of a pair contains a colon, which would end the field.
+    ColonInField {
+        /// The opening quote's position in characters, from 1.
+        column: usize,
+    },
 }
 
 impl fmt::Display for QuoteError {
@@ -35,6 +46,16 @@ impl fmt::Display for QuoteError {
                 let known = r#"\", \\, \n, \t or \xHH with two hexadecimal digits"#;
                 write!(f, "unknown escape at column {column}: write {known}")
             }
+            Self::InsideValue { column } => write!(
+                f,
+                r#"the quote at column {column} is inside a value: quote the whole value, as in '{{"a":1}}' or "it's""#
+            ),
+            Self::ColonInField { column } => {
+                write!(
+                    f,
+                    r#"the field at column {column} contains a colon: write it as \x3a, as in "a\x3ab":value"#
+                )
+            }
         }
     }
 }
@@ -46,14 +67,34 @@ impl core::error::Error for QuoteError {}
 pub(super) struct Word {
     /// The content, without quotes and escapes.
     pub(super) bytes: Vec<u8>,
-    /// Whether any part of it was quoted: `"nil"` is not the bare word `nil`.
-    pub(super) quoted: bool,
+    /// Each quoted part of `bytes`, with the column of its opening quote.
+    quotations: Vec<(Range<usize>, usize)>,
     /// The position in `bytes` of the first colon. A colon written as `\x3a` does not count, so that a field can
     /// contain one.
     pub(super) colon: Option<usize>,
 }
 
 impl Word {
+    /// Whether any part of it was quoted: `"nil"` is not the bare word `nil`.
+    pub(super) fn is_quoted(&self) -> bool {
+        !self.quotations.is_empty()
+    }
+
+    /// Checks that quotes enclose only the whole word or, if it `is_pair`, its field or its value.
+    pub(super) fn check_quotes(&self, is_pair: bool) -> Result<(), QuoteError> {
+        let (colon, end) = (self.colon.filter(|_| is_pair), self.bytes.len());
+        let is_whole = |part: &Range<usize>| {
+            *part == (0..end) || colon.is_some_and(|colon| *part == (0..colon) || *part == (colon + 1..end))
+        };
+        match self.quotations.iter().find(|(part, _)| !is_whole(part)) {
+            None => Ok(()),
+            Some((part, column)) if part.start == 0 && colon.is_some_and(|colon| part.contains(&colon)) => {
+                Err(QuoteError::ColonInField { column: *column })
+            }
+            Some((_, column)) => Err(QuoteError::InsideValue { column: *column }),
+        }
+    }
+
     fn push(&mut self, c: char) {
         if c == ':' {
             self.colon.get_or_insert(self.bytes.len());
@@ -69,7 +110,7 @@ type Cursor<'a> = Peekable<Enumerate<Chars<'a>>>;
 pub(super) fn split(line: &str) -> Result<Vec<Word>, QuoteError> {
     // Most lines have no quotes, and their words can be copied as a whole.
     if !line.contains('"') && !line.contains('\'') {
-        let bare = |word: &str| Word { bytes: word.into(), quoted: false, colon: word.find(':') };
+        let bare = |word: &str| Word { bytes: word.into(), quotations: Vec::new(), colon: word.find(':') };
         return Ok(line.split_ascii_whitespace().map(bare).collect());
     }
     let mut words = Vec::new();
@@ -88,8 +129,9 @@ fn next_word(cursor: &mut Cursor<'_>) -> Result<Word, QuoteError> {
     while let Some((position, c)) = cursor.next_if(|(_, c)| !c.is_ascii_whitespace()) {
         match c {
             '"' | '\'' => {
-                word.quoted = true;
+                let start = word.bytes.len();
                 quotation(cursor, position, c, &mut word)?;
+                word.quotations.push((start..word.bytes.len(), position + 1));
             }
             c => word.push(c),
         }

@@ -321,3 +321,23 @@ fn malformed_numbers_are_refused() {
         assert_eq!(Request::decode(bytes), None, "{claim}");
     }
 }
+
+#[test]
+fn a_typed_line_never_loses_quotes_that_are_part_of_a_value() {
+    for (line, problem) in [
+        (r#"SET j {"a":1}"#, "the quote at column 8 is inside a value"),
+        (r#"SET j "a":1"#, "the quote at column 7 is inside a value"),
+        ("SET name o'neil's", "the quote at column 11 is inside a value"),
+        (r#"SET user:"x" 1"#, "the quote at column 10 is inside a value"),
+        (r#"HSET h f:["a"]"#, "the quote at column 11 is inside a value"),
+        (r#"HSET h "user:1":ann"#, "the field at column 8 contains a colon"),
+    ] {
+        let error = Command::parse_typed(line).expect_err(line).to_string();
+        assert!(error.starts_with(problem), "{line}: {error}");
+    }
+    for line in [r#"SET j '{"a":1}'"#, r#"HSET h "a\x3ab":"c d" '':'' f:'x:y' "g:h i""#, "CAS a 'nil' ''"] {
+        let command = Command::parse(line).expect(line);
+        assert_eq!(Command::parse_typed(line).as_ref(), Ok(&command));
+        assert_eq!(Command::parse_typed(&command.to_string()), Ok(command));
+    }
+}
