@@ -7,14 +7,17 @@
 //!    has an empty roster, and takes the roster of the leader that sends it its first snapshot.
 //! 2. Two servers belong to the same cluster if their rosters have a directory in common. They then merge their rosters.
 //! 3. An entry is never changed or removed, so a node id belongs to one directory forever.
+//! 4. A copy of a cluster has the same directories, so the servers also compare and merge their [`Lineage`]s.
 //!
 //! A server whose data was written before rosters existed is *upgrading*. Until its roster lists every member, it also
 //! accepts unlisted servers that are upgrading or have no roster, which it can only recognize by the cluster's name.
 
+use crate::lineage::Lineage;
 use crate::randomness::random_u64;
 use seaworthy_core::types::NodeId;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
+use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 /// The id of each node's data directory.
 pub(crate) type Directories = BTreeMap<NodeId, u64>;
@@ -30,6 +33,11 @@ pub(crate) struct Roster {
     /// `Some` while the server is upgrading. It contains the ids that the other founders had when the cluster began, as far as this
     /// server knows them. A founder has forgotten its own, so these differ from the ids in `members`.
     pub(crate) upgrade: Option<Directories>,
+    /// `None` if the roster comes from version 0.2.0.
+    pub(crate) lineage: Option<Lineage>,
+    /// The name with which this directory was last given [a new identity](Self::renamed).
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) copy: Option<String>,
 }
 
 /// Why a server does not listen to a caller.
@@ -37,6 +45,10 @@ pub(crate) struct Roster {
 pub(crate) enum Rejection {
     #[error("this server belongs to another cluster with the same name")]
     OtherCluster,
+    #[error(
+        "this server's history has forked from the caller's: one of the two belongs to a copy of the cluster"
+    )]
+    Forked,
     #[error("the calling server belongs to another cluster, or runs an older version than this cluster")]
     NoRoster,
     #[error(
@@ -49,13 +61,14 @@ pub(crate) enum Rejection {
 impl Roster {
     /// For a server that waits to be added to a cluster.
     pub(crate) fn blank() -> Self {
-        Self { directory: random_u64(), members: Directories::new(), upgrade: None }
+        let lineage = Some(Lineage::default());
+        Self { directory: random_u64(), members: Directories::new(), upgrade: None, lineage, copy: None }
     }
 
     /// For a server that founds a cluster together with `others`.
     pub(crate) fn founding(node: NodeId, directory: u64, mut others: Directories) -> Self {
         others.insert(node, directory);
-        Self { directory, members: others, upgrade: None }
+        Self { directory, members: others, ..Self::blank() }
     }
 
     /// For the only server of a cluster that starts from a backup.
@@ -66,6 +79,23 @@ impl Roster {
     /// For a member whose data was written before rosters existed.
     pub(crate) fn upgrading(node: NodeId, founders: Directories) -> Self {
         Self { upgrade: Some(founders), ..Self::restored(node) }
+    }
+
+    /// For a copy of a cluster that is to become a cluster of its own. Each new id follows from the old one and `name`, so
+    /// the copy's servers agree on them without talking to each other. Repeating it changes nothing.
+    pub(crate) fn renamed(&self, name: &str) -> Self {
+        if self.copy.as_deref() == Some(name) {
+            return self.clone();
+        }
+        let new_id = |id: u64| xxh3_64_with_seed(name.as_bytes(), id);
+        let members = self.members.iter().map(|(node, id)| (*node, new_id(*id))).collect();
+        Self { directory: new_id(self.directory), members, copy: Some(name.to_owned()), ..self.clone() }
+    }
+
+    /// The roster after this server has learned about further terms.
+    pub(crate) fn with_lineage(&self, more: &Lineage) -> Self {
+        let lineage = self.lineage.as_ref().map_or_else(|| more.clone(), |own| own.merged(more));
+        Self { lineage: Some(lineage), ..self.clone() }
     }
 
     pub(crate) fn is_blank(&self) -> bool {
@@ -95,9 +125,13 @@ impl Roster {
         if self.is_blank() {
             return Ok(self.clone());
         }
+        let lineage = theirs.lineage.clone().unwrap_or_default();
+        if self.lineage.as_ref().is_some_and(|own| own.has_forked_from(&lineage)) {
+            return Err(Rejection::Forked);
+        }
         let mut members = theirs.members.clone();
         members.extend(&self.members);
-        Ok(Self { members, ..self.clone() })
+        Ok(Self { members, ..self.with_lineage(&lineage) })
     }
 
     /// Like [`admit`](Self::admit), for a leader that sends the server `own` its first snapshot.
@@ -110,7 +144,8 @@ impl Roster {
             Some(theirs) => (theirs.members.clone(), theirs.upgrade.clone()),
             None => (Directories::new(), Some(Directories::new())),
         };
-        Ok(Self { upgrade, ..Self::founding(own, self.directory, members) })
+        let members = Self::founding(own, self.directory, members).members;
+        Ok(Self { members, upgrade, ..self.with_lineage(&leader.lineage().cloned().unwrap_or_default()) })
     }
 
     /// Ends the upgrade if the roster lists all current `members`.
@@ -132,7 +167,8 @@ impl Roster {
         }
     }
 
-    fn entries(&self) -> impl Iterator<Item = (&NodeId, &u64)> {
+    /// The directories by which this cluster is recognized.
+    pub(crate) fn entries(&self) -> impl Iterator<Item = (&NodeId, &u64)> {
         self.members.iter().chain(self.upgrade.iter().flatten())
     }
 }
@@ -143,6 +179,13 @@ pub(crate) struct Peer {
     pub(crate) node: NodeId,
     /// `None` if it runs a version without rosters.
     pub(crate) roster: Option<Roster>,
+}
+
+impl Peer {
+    /// `None` if it runs a version without lineages.
+    pub(crate) fn lineage(&self) -> Option<&Lineage> {
+        self.roster.as_ref()?.lineage.as_ref()
+    }
 }
 
 #[cfg(test)]
@@ -195,6 +238,17 @@ mod tests {
         let one = one.admit(ONE, &caller(FOUR, &four))?;
         assert_eq!(two.admit(TWO, &caller(ONE, &one))?.members, four.members);
         Ok(())
+    }
+
+    #[test]
+    fn a_copy_with_a_new_name_is_a_cluster_of_its_own() {
+        let [one, two, _] = cluster(10);
+        let copy = one.renamed("staging");
+        assert_eq!(copy.renamed("staging"), copy);
+        assert_eq!(copy.admit(ONE, &caller(TWO, &two.renamed("staging"))), Ok(copy.clone()));
+        for stranger in [two.renamed("testing"), two] {
+            assert_eq!(copy.admit(ONE, &caller(TWO, &stranger)), Err(Rejection::OtherCluster));
+        }
     }
 
     #[test]

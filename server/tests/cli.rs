@@ -486,3 +486,41 @@ fn bench_reports_every_cluster_operation_and_number_of_clients() {
     // A busy machine may stall during one measurement, but not during all of them.
     assert!(figures.iter().any(|figure| is_positive(&figure["per_second"])), "{report}");
 }
+
+#[test]
+fn the_prompt_refuses_quotes_that_it_would_drop() {
+    let output = piped(&["start", "rpc", "1"], "SET j {\"a\":1}\nGET j\nSET j '{\"a\":1}'\nGET j\n");
+    let (refusal, rest) = stdout(&output).split_once('\n').expect("there are several answers");
+    assert!(refusal.starts_with("(error) the quote at column 8 is inside a value"), "{refusal}");
+    assert_eq!(rest, "(nil)\nOK\n\"{\\\"a\\\":1}\"\n");
+}
+
+#[test]
+#[cfg(feature = "simulator")]
+fn a_simulated_cluster_has_at_most_15_servers() {
+    assert_eq!(stdout(&piped(&["start", "memory", "15"], "SET a 1\n")), "OK\n");
+    let output = run(&["start", "memory", "16"]);
+    assert!(stderr(&output).contains("at most 15 servers"), "{output:?}");
+    assert_eq!(output.status.code(), Some(2));
+}
+
+#[test]
+fn the_prompt_keeps_its_cluster_when_the_founders_are_replaced_and_in_a_later_session() {
+    let root = tempfile::tempdir().expect("the directory can be created");
+    let data = root.path().to_str().expect("the path is UTF-8");
+    let first = piped(&["start", "rpc", "1", "--data", data], "SET a 1\nADD 2\nREMOVE 1\nGET a\n");
+    assert_eq!(stdout(&first), "OK\nOK\nOK\n\"1\"\n");
+    for servers in ["1", "5"] {
+        assert_eq!(stdout(&piped(&["start", "rpc", servers, "--data", data], "GET a\n")), "\"1\"\n");
+    }
+}
+
+#[test]
+fn a_client_keeps_its_cluster_after_it_has_removed_the_only_server_that_it_was_given() {
+    let root = tempfile::tempdir().expect("the directory can be created");
+    let first = found_and_restart_with_join(&root.path().join("one"));
+    let peers = format!("1={}", first.address);
+    let _second = ServerProcess::start(&root.path().join("two"), "2", &["--join", "--peers", &peers]);
+    let output = piped(&["client", "--endpoints", &first.address], "SET a 1\nADD 2\nREMOVE 1\nGET a\n");
+    assert_eq!(stdout(&output), "OK\nOK\nOK\n\"1\"\n");
+}

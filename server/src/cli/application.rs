@@ -4,7 +4,6 @@ use super::arguments::{ConnectionOptions, OperatorTask, Serve};
 use super::{Result, extended_help, parse, run_operator_task, serve, usage_error, with_runtime};
 use crate::application_name::ApplicationName;
 use crate::client::{Client, Settings};
-use crate::grpc::Endpoints;
 use clap::{CommandFactory, Parser};
 use seaworthy_core::Application;
 use serde::Serialize;
@@ -34,8 +33,8 @@ enum Task {
     Operator(OperatorTask),
 }
 
-/// The command line of a real cluster of the application `A`: `serve`, `send`, `status`, `member`, `transfer`, `snapshot`
-/// and `backup`.
+/// The command line of a real cluster of the application `A`: `serve`, `send`, `status`, `member`, `transfer`, `snapshot`,
+/// `new-identity` and `backup`.
 ///
 /// `name` is its [`ApplicationName`]. The first of the `arguments` is the name of the program, as the help shows it. The exit
 /// code is 1 after a failure, and 2 after wrong usage. An answer of the application is never a failure.
@@ -85,7 +84,7 @@ where
         Ok(commands) => commands,
         Err(error) => return Ok(usage_error(error)),
     };
-    let endpoints = Endpoints::new(connection.endpoints, connection.tls.read(&connection.cluster)?);
+    let endpoints = connection.connect(runtime)?;
     let mut client = Client::new(endpoints.for_application::<A>(name), Settings::default());
     for command in commands {
         let answer = runtime.block_on(client.execute(command))?;

@@ -87,6 +87,15 @@ pub(super) enum OperatorTask {
         #[arg(value_parser = node)]
         node: NodeId,
     },
+    /// Turn a copy of a stopped cluster into a cluster of its own. Run it on every server's directory before you start the copy
+    NewIdentity {
+        /// Name of the copy, such as staging. Use the same for all its servers, and a different one for each copy
+        #[arg(value_parser = cluster_name)]
+        name: String,
+        /// Data directory of the copy; can be repeated
+        #[arg(long, required = true, value_name = "DIR")]
+        data: Vec<PathBuf>,
+    },
     /// Save or check a backup, or start a new cluster from one
     #[command(after_help = extended_help::BACKUP)]
     Backup {
@@ -188,7 +197,7 @@ pub(super) struct Start {
     /// How the servers communicate and store their data
     #[arg(default_value = "memory", ignore_case = true)]
     pub(super) protocol: Protocol,
-    /// Number of servers, from 1 to 99
+    /// Number of servers, at most 15 with memory and 99 with rpc. A cluster that --data already contains keeps its servers
     #[arg(default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..=99), value_name = "N")]
     pub(super) servers: u64,
     /// Directory for all servers' data, with rpc [default: a temporary directory]

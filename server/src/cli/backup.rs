@@ -4,7 +4,6 @@ use super::Result;
 use super::arguments::{BackupTask, ConnectionOptions, StorageKind};
 use crate::application_name::ApplicationName;
 use crate::backup::{Backup, Survivor};
-use crate::grpc::Endpoints;
 use crate::roster::Roster;
 use crate::storage::{begin_restore, claim_directory, create_roster};
 use seaworthy_core::Application;
@@ -35,7 +34,7 @@ pub(super) fn backup<A: Application>(
 
 /// Saves a backup from the first server that can take one.
 fn save(runtime: &Runtime, connection: &ConnectionOptions, file: &Path) -> Result<Backup> {
-    let endpoints = Endpoints::new(connection.endpoints.clone(), connection.tls.read(&connection.cluster)?);
+    let endpoints = connection.connect(runtime)?;
     let mut failures = Vec::new();
     for server in &connection.endpoints {
         match runtime.block_on(endpoints.save_backup(server, file)) {

@@ -72,35 +72,7 @@ pub(super) fn table(statuses: &[ServerStatus]) -> String {
         }
         line.trim_end().to_owned()
     });
-    lines.chain(different_states(statuses)).collect::<Vec<_>>().join("\n")
-}
-
-/// A warning for each server that has found another state on others.
-fn different_states(statuses: &[ServerStatus]) -> impl Iterator<Item = String> {
-    let statuses = statuses.iter().filter_map(|(_, status)| status.as_ref().ok());
-    statuses.filter(|status| !status.differs_from.is_empty()).map(|status| {
-        let others: Vec<String> = status.differs_from.iter().map(NodeId::to_string).collect();
-        format!("ALARM: {} has other data than {} after the same log entry", status.id, others.join(", "))
-    })
-}
-
-/// An alarm for each server that lacks entries which it has acknowledged to the leader. Each status of `later` must be
-/// taken after all of `earlier`: otherwise the server may have received the entries in between.
-pub(super) fn lost_entries(earlier: &[ServerStatus], later: &[ServerStatus]) -> Vec<String> {
-    let Some(leader) = leader_status(earlier) else { return Vec::new() };
-    let statuses = later.iter().filter_map(|(_, status)| status.as_ref().ok());
-    // The leader of a later term may have shortened the log.
-    let alarms = statuses.filter(|status| status.term <= leader.term).filter_map(|status| {
-        let matched = leader.followers.iter().find(|follower| follower.node == status.id)?.matched;
-        (status.last.index < matched).then(|| {
-            format!(
-                "ALARM: {} has acknowledged entry {matched}, but its log ends at {}: remove it, and add it again with a new id \
-                 and an empty directory",
-                status.id, status.last.index
-            )
-        })
-    });
-    alarms.collect()
+    lines.collect::<Vec<_>>().join("\n")
 }
 
 fn role_name(status: &Status, statuses: &[ServerStatus]) -> &'static str {
@@ -116,13 +88,13 @@ fn role_name(status: &Status, statuses: &[ServerStatus]) -> &'static str {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use super::*;
     use seaworthy_core::membership::Membership;
     use seaworthy_core::types::{EntryId, LogIndex, Term};
 
     /// A follower whose log ends at `last`, with these members.
-    fn follower(id: u64, last: u64, voters: &[u64], learners: &[u64]) -> ServerStatus {
+    pub(in super::super) fn follower(id: u64, last: u64, voters: &[u64], learners: &[u64]) -> ServerStatus {
         let nodes = |ids: &[u64]| Vec::from_iter(ids.iter().copied().map(NodeId::new));
         let status = Status {
             id: NodeId::new(id),

@@ -4,9 +4,9 @@
 //!   reads the options for `serve` from a file.
 //! - `prompt` reads interactive commands, and `prompt_commands` parses the ones that control the cluster.
 //!   `prompt_backend` runs them on a `simulated_cluster`, an `in_process_cluster` of real servers, or a
-//!   `remote_cluster`, each of which reports a `cluster_status`.
-//! - `serve`, `backup`, `torture` and `bench` implement the commands with those names, with help from `storage_kind`
-//!   and `interrupt`.
+//!   `remote_cluster`, each of which reports a `cluster_status`, from which `cluster_health` follows.
+//! - `serve`, `backup`, `torture` and `bench` implement the commands with those names, with help from `storage_kind`,
+//!   `serve_roster` and `interrupt`.
 //! - `torture`, `torture_arguments` and `simulated_cluster` require the `simulator` feature.
 //! - `application` is the command line for applications other than the key-value store.
 
@@ -17,9 +17,11 @@ mod extended_help;
 mod config_file;
 mod prompt_commands;
 mod cluster_status;
+mod cluster_health;
 mod prompt_backend;
 mod prompt;
 mod storage_kind;
+mod serve_roster;
 mod serve;
 mod backup;
 mod interrupt;
@@ -31,6 +33,8 @@ mod application;
 pub use application::main;
 
 use crate::application_name::ApplicationName;
+use crate::grpc::Endpoints;
+use crate::storage::rename_cluster;
 use arguments::{Arguments, ConnectionOptions, OperatorTask, Protocol, Task};
 use clap::{CommandFactory, FromArgMatches};
 use prompt::{LineSource, Prompt};
@@ -118,13 +122,7 @@ fn start_logging(default: &str) -> Result<()> {
 
 fn run(task: Task, runtime: &Runtime) -> Result<ExitCode> {
     match task {
-        Task::Start(start) => {
-            let greeting = format!(
-                "Seaworthy {}: a cluster of {} {}.\nType HELP for a list of commands, EXIT to quit.",
-                env!("CARGO_PKG_VERSION"),
-                start.server_count_text(),
-                start.location_text(),
-            );
+        Task::Start(mut start) => {
             let backend = match start.protocol {
                 Protocol::Memory if start.data.is_some() || start.storage.is_some() => {
                     eprintln!(
@@ -135,13 +133,29 @@ fn run(task: Task, runtime: &Runtime) -> Result<ExitCode> {
                 #[cfg(not(feature = "simulator"))]
                 Protocol::Memory => return Ok(needs_simulator("`start memory`", "use `start rpc`, or ")),
                 #[cfg(feature = "simulator")]
+                Protocol::Memory if prompt_backend::simulated_cluster::SERVERS_MAX < start.servers => {
+                    return Ok(usage_error(format_args!(
+                        "`start memory` simulates at most {} servers: use `start rpc` for more",
+                        prompt_backend::simulated_cluster::SERVERS_MAX
+                    )));
+                }
+                #[cfg(feature = "simulator")]
                 Protocol::Memory => Backend::Simulated(
                     prompt_backend::simulated_cluster::SimulatedCluster::launch(start.servers)?,
                 ),
-                Protocol::Rpc => Backend::Local(
-                    runtime.block_on(prompt_backend::in_process_cluster::InProcessCluster::launch(&start))?,
-                ),
+                Protocol::Rpc => {
+                    let cluster = runtime
+                        .block_on(prompt_backend::in_process_cluster::InProcessCluster::launch(&start))?;
+                    start.servers = cluster.server_count();
+                    Backend::Local(cluster)
+                }
             };
+            let greeting = format!(
+                "Seaworthy {}: a cluster of {} {}.\nType HELP for a list of commands, EXIT to quit.",
+                env!("CARGO_PKG_VERSION"),
+                start.server_count_text(),
+                start.location_text(),
+            );
             let mut prompt = Prompt::new(runtime, backend);
             let code = prompt.run(LineSource::stdin(&greeting)?)?;
             runtime.block_on(prompt.into_backend().close());
@@ -160,7 +174,7 @@ fn run(task: Task, runtime: &Runtime) -> Result<ExitCode> {
                 env!("CARGO_PKG_VERSION"),
                 connection.endpoints.join(", "),
             );
-            let mut prompt = Prompt::new(runtime, remote(&connection)?);
+            let mut prompt = Prompt::new(runtime, remote(connection.connect(runtime)?));
             if command.is_empty() {
                 prompt.run(LineSource::stdin(&greeting)?)
             } else {
@@ -186,8 +200,14 @@ fn run_operator_task<A: Application>(
 ) -> Result<ExitCode> {
     match task {
         OperatorTask::Backup { task } => backup::backup::<A>(name, runtime, task),
+        OperatorTask::NewIdentity { name, data } => {
+            rename_cluster(&data, &name)?;
+            data.iter().for_each(|data| println!("{} now belongs to the copy {name}", data.display()));
+            Ok(ExitCode::SUCCESS)
+        }
         OperatorTask::Status { connection } => {
-            run_operator_command(runtime, &connection, &OperatorCommand::Status)
+            // It changes nothing, and its table is the way to find out which address belongs to another cluster.
+            Prompt::new(runtime, remote(connection.endpoints()?)).run_one(&OperatorCommand::Status)
         }
         OperatorTask::Member { connection, change } => {
             run_operator_command(runtime, &connection, &change.command())
@@ -201,11 +221,21 @@ fn run_operator_task<A: Application>(
     }
 }
 
-fn remote(connection: &ConnectionOptions) -> Result<Backend> {
-    Ok(Backend::Remote(prompt_backend::remote_cluster::RemoteCluster::new(
-        connection.endpoints.clone(),
-        connection.tls.read(&connection.cluster)?,
-    )))
+impl ConnectionOptions {
+    fn endpoints(&self) -> Result<Endpoints> {
+        Ok(Endpoints::new(self.endpoints.clone(), self.tls.read(&self.cluster)?))
+    }
+
+    /// The endpoints, if they all belong to one cluster.
+    fn connect(&self, runtime: &Runtime) -> Result<Endpoints> {
+        let endpoints = self.endpoints()?;
+        runtime.block_on(endpoints.check_one_cluster())?;
+        Ok(endpoints)
+    }
+}
+
+fn remote(endpoints: Endpoints) -> Backend {
+    Backend::Remote(prompt_backend::remote_cluster::RemoteCluster::new(endpoints))
 }
 
 /// Runs one operator command on a remote cluster.
@@ -214,5 +244,5 @@ fn run_operator_command(
     connection: &ConnectionOptions,
     command: &OperatorCommand,
 ) -> Result<ExitCode> {
-    Prompt::new(runtime, remote(connection)?).run_one(command)
+    Prompt::new(runtime, remote(connection.connect(runtime)?)).run_one(command)
 }

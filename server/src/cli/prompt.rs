@@ -115,7 +115,7 @@ impl<'a> Prompt<'a> {
     }
 
     fn execute(&mut self, line: &str) -> std::result::Result<String, String> {
-        let command = Command::parse(line).map_err(|error| match error {
+        let command = Command::parse_typed(line).map_err(|error| match error {
             // The error of the key-value store would list only its own commands.
             ParseError::UnknownCommand { word, nearest: None } => {
                 format!("unknown command {word}: HELP lists all commands")
@@ -129,6 +129,9 @@ impl<'a> Prompt<'a> {
     /// Prints an answer. Returns `false` if the reader of stdout has closed it.
     fn print(&mut self, answer: std::result::Result<String, String>) -> Result<bool> {
         self.succeeded &= answer.is_ok();
+        for address in self.backend.take_strangers() {
+            eprintln!("warning: {} belongs to another cluster, and was left alone", escaped(&address));
+        }
         let text = match answer {
             Ok(text) => escaped(&text),
             Err(reason) => format!("(error) {}", escaped(&reason)),

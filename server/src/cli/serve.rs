@@ -2,20 +2,18 @@
 
 use super::Result;
 use super::arguments::Serve;
+use super::serve_roster::{check_peers, open_roster};
 use crate::application_name::ApplicationName;
-use crate::backup::latest_membership;
 use crate::driver::{Server, ServerError};
 use crate::grpc::{self, Admission, Founder, Peers, Service, Tls};
 use crate::metrics;
 use crate::processes::wait_for_stdin_end;
 use crate::roster::Roster;
-use crate::storage::{
-    NewDirectory, RosterRecord, Storage, StorageError, claim_directory, create_roster, founders,
-};
+use crate::storage::{NewDirectory, Storage, StorageError, claim_directory, create_roster, founders};
 use seaworthy_core::Application;
 use seaworthy_core::config::Config;
 use seaworthy_core::durable_state::DurableState;
-use seaworthy_core::journal::{Identity, RecoveryError};
+use seaworthy_core::journal::RecoveryError;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::founding_disk;
 use seaworthy_core::state_machine::Limits;
@@ -39,12 +37,12 @@ type FoundingDisk = fn(Membership, Limits) -> DurableState;
 
 /// All that a server needs to start. Its type is the same for all applications, so that most of this file is compiled once.
 struct Resources {
+    serve: Arc<Serve>,
+    roster: Roster,
     config: Config,
     storage: Box<dyn Storage>,
     peers: Peers,
     founders: BTreeMap<NodeId, u64>,
-    /// Whether these options found a cluster in an empty directory without asking any other server.
-    founds_alone: bool,
     max_answer_bytes: Option<usize>,
     listener: TcpListener,
     metrics: Option<TcpListener>,
@@ -127,34 +125,6 @@ async fn create_data_directory(
     Ok(())
 }
 
-/// Reads the roster of the data directory, or creates one if an older version wrote the directory.
-fn open_roster(
-    serve: &Serve,
-    identity: Identity,
-    founders: &BTreeMap<NodeId, u64>,
-) -> std::result::Result<Arc<Admission>, StorageError> {
-    let record = RosterRecord::open(&serve.data)?;
-    let unreadable = match record.read(serve.id) {
-        Ok(Some(roster)) => return Ok(Admission::new(serve.id, roster, record)),
-        other => other.err(),
-    };
-    // This comes first, because it gives the better error if the whole directory belongs to another server.
-    let mut storage = serve.storage.open(&serve.data, identity)?;
-    let state = storage.recover()?;
-    unreadable.map_or(Ok(()), Err)?;
-    let roster = match latest_membership(&state) {
-        None => Roster::blank(),
-        Some(membership) => {
-            // Founders can disagree about a server whose directory was replaced while they waited. That server never started.
-            let mut founders = founders.clone();
-            founders.retain(|node, _| membership.voters.contains(*node));
-            Roster::upgrading(serve.id, founders)
-        }
-    };
-    record.write(&roster)?;
-    Ok(Admission::new(serve.id, roster, record))
-}
-
 /// Completes when the server is asked to stop.
 fn stop_request(until_stdin_ends: bool) -> Result<impl Future<Output = ()>> {
     let mut interrupted = signal(SignalKind::interrupt())?;
@@ -215,7 +185,6 @@ async fn open_resources(
     let mut stop_request = Box::pin(stop_request(serve.until_stdin_ends)?);
     let (founding_listener, listener) = duplicate(listener)?;
     let others = addresses.clone().into_iter().filter(|(node, _)| *node != serve.id).collect();
-    let founds_alone = !serve.join && addresses.keys().all(|node| *node == serve.id);
     let founder =
         Founder { application, identity, directory: 0, address: address.clone(), others, tls: tls.clone() };
     // Create the data directory last: after any error above the user can repeat the first start.
@@ -227,16 +196,18 @@ async fn open_resources(
         never = metrics::serve_while_founding(metrics.as_ref()) => match never {},
     }
     let founders = founders(&serve.data)?;
-    let admission = open_roster(serve, identity, &founders).map_err(explain_storage_error)?;
+    let (roster, record) = open_roster(serve, identity, &founders).map_err(explain_storage_error)?;
     let storage = serve.storage.open(&serve.data, identity).map_err(explain_storage_error)?;
+    let admission = Admission::new(serve.id, roster.clone(), record);
     let peers = Peers::with_admission(application, identity, address, addresses, tls, Some(admission));
     let max_answer_bytes = serve.max_answer_bytes.map(|bytes| bytes as usize);
     Ok(Some(Resources {
+        serve: Arc::clone(serve),
+        roster,
         config,
         storage,
         peers,
         founders,
-        founds_alone,
         max_answer_bytes,
         listener,
         metrics,
@@ -246,11 +217,12 @@ async fn open_resources(
 
 async fn run<A: Application>(resources: Resources) -> Result<ExitCode> {
     let Resources {
+        serve,
+        roster,
         config,
         storage,
         peers,
         founders,
-        founds_alone,
         max_answer_bytes,
         listener,
         metrics,
@@ -262,16 +234,11 @@ async fn run<A: Application>(resources: Resources) -> Result<ExitCode> {
             ServerError::Storage(error) => explain_storage_error(error),
             error => error.to_string(),
         })?;
-    if founds_alone
-        && let Ok(status) = server.handle().status().await
-        && let Some(other) = status.membership.nodes().find(|node| *node != id)
+    if let Ok(status) = server.handle().status().await
+        && let Err(error) = check_peers(&serve, &roster, &status.membership)
     {
         server.halt().await;
-        return Err(format!(
-            "{id} is in a cluster with {other}, but with these options it would found a second one if it lost its data: \
-             add --peers with the addresses of the other servers, or --join"
-        )
-        .into());
+        return Err(error.into());
     }
     println!("{id} listens on {}", listener.local_addr()?);
     if let Some(listener) = metrics {
@@ -280,7 +247,7 @@ async fn run<A: Application>(resources: Resources) -> Result<ExitCode> {
     }
     let service =
         Service::new(server.handle(), peers).with_founders(founders).with_max_answer_bytes(max_answer_bytes);
-    let service = if founds_alone { service.alone() } else { service };
+    let service = if serve.founds_alone() { service.alone() } else { service };
     let (stop, mut serving) = grpc::spawn(service, listener);
     tokio::select! {
         // Exit without a shutdown: the server must not send anything that its disk does not hold.

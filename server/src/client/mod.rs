@@ -72,6 +72,9 @@ pub enum Failure {
     /// Someone must change the configuration.
     #[error("{0}")]
     ProtocolMismatch(String),
+    /// The server belongs to another cluster than the one that the client reached first.
+    #[error("{0}")]
+    OtherCluster(String),
     /// The request is invalid or not allowed. Every server would refuse it.
     #[error("{0}")]
     Invalid(String),
@@ -298,9 +301,9 @@ impl<T: Transport<A>, A: Application> Client<T, A> {
             may_have_run |= !reads && matches!(failure, Failure::Unknown { .. });
             let hopeless = match failure {
                 Failure::Invalid(_) => true,
-                Failure::ProtocolMismatch(_) => {
+                Failure::ProtocolMismatch(_) | Failure::OtherCluster(_) => {
                     mismatched.insert(server.clone());
-                    // Another attempt is useless only if no server speaks the client's protocol.
+                    // Another attempt is useless only if no server fits the client.
                     self.transport.servers().iter().all(|server| mismatched.contains(server))
                 }
                 _ => false,
@@ -341,7 +344,7 @@ impl<T: Transport<A>, A: Application> Client<T, A> {
             Failure::NotLeader { leader } | Failure::Unknown { leader, .. } => leader.clone(),
             // The server is the leader, and will accept requests again.
             Failure::RetryLater(_) | Failure::Invalid(_) => Some(server.to_owned()),
-            Failure::Unreachable(_) | Failure::ProtocolMismatch(_) => None,
+            Failure::Unreachable(_) | Failure::ProtocolMismatch(_) | Failure::OtherCluster(_) => None,
         };
         // Ignore every other hint: two servers that each take the other one for the leader would redirect the client
         // forever.

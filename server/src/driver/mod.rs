@@ -13,6 +13,7 @@ mod handle;
 mod merge_messages;
 mod recover;
 
+pub use crate::lineage::Leadership;
 pub(crate) use handle::FrozenState;
 pub use handle::{FollowerStatus, RequestError, ServerHandle, Status};
 
@@ -41,6 +42,10 @@ use tokio::time;
 pub trait Network: Send + Sync + 'static {
     /// Sends a message, without blocking. The message may be lost, delayed, duplicated or reordered.
     fn send(&self, message: Message);
+
+    /// Called when the server becomes the leader, before it sends a message as such, and again at its first commit. It must
+    /// not block.
+    fn note_leadership(&self, _: Leadership) {}
 }
 
 /// The capacity of the queue of messages, and of that of calls. Also the most items of a queue that are handled before
@@ -129,6 +134,7 @@ impl<A: Application> Server<A> {
             next_token: Token(1),
             nodes_with_lost_state: BTreeSet::new(),
             role: Role::Follower,
+            leadership: Leadership::default(),
             counters: Arc::clone(&counters),
         };
         let task = tokio::spawn(driver.run(inbox, calls, stopped));
@@ -213,6 +219,8 @@ struct Driver<A: Application, N> {
     nodes_with_lost_state: BTreeSet<NodeId>,
     /// The role after the last step, to log changes.
     role: Role,
+    /// What the network was last told.
+    leadership: Leadership,
     counters: Arc<Counters>,
 }
 
@@ -322,6 +330,13 @@ impl<A: Application, N: Network> Driver<A, N> {
         if view.role != self.role {
             self.role = view.role;
             tracing::info!(node = %view.id, term = %view.term, role = ?view.role, "changed role");
+        }
+        if view.role == Role::Leader {
+            let has_committed = self.raft.node().log().term(view.commit) == Some(view.term);
+            let leadership = Leadership { term: view.term, has_committed };
+            if std::mem::replace(&mut self.leadership, leadership) != leadership {
+                self.network.note_leadership(leadership);
+            }
         }
     }
 

@@ -1,16 +1,23 @@
 //! Applies the rules of a [`Roster`] to the servers that call this one, and keeps the roster on disk.
 
 use super::{peer_codec, proto};
+use crate::lineage::{Leadership, Lineage};
+use crate::randomness::random_u64;
 use crate::roster::{Directories, Peer, Rejection, Roster};
 use crate::storage::RosterRecord;
 use crate::unpoisoned_lock::lock_unpoisoned;
 use seaworthy_core::journal::Identity;
 use seaworthy_core::message::{Body, Message};
-use seaworthy_core::types::NodeId;
+use seaworthy_core::types::{NodeId, Term};
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 use tokio::sync::watch;
 use tokio::task::spawn_blocking;
+use tokio::time;
 use tonic::Status;
+
+/// The pause before a leader tries again to store the id of its term.
+const RETRY_PAUSE: Duration = Duration::from_millis(100);
 
 /// The roster of a running server. Every change is durable before it takes effect.
 #[derive(Debug)]
@@ -50,6 +57,20 @@ impl Admission {
         let _ = self.change(move |roster| Ok(roster.finish_upgrade(&members))).await;
     }
 
+    /// Stores an id for each term that this server leads, until the sender is dropped.
+    pub(super) async fn record_terms(self: Arc<Self>, mut leadership: watch::Receiver<Leadership>) {
+        while leadership.changed().await.is_ok() {
+            let lineage = Lineage::of_leader(*leadership.borrow_and_update(), random_u64());
+            while self.extend_lineage(lineage.clone()).await.is_err() && leadership.has_changed().is_ok() {
+                time::sleep(RETRY_PAUSE).await;
+            }
+        }
+    }
+
+    async fn extend_lineage(self: &Arc<Self>, more: Lineage) -> Result<(), Status> {
+        self.change(move |roster| Ok(roster.with_lineage(&more))).await
+    }
+
     async fn change(
         self: &Arc<Self>,
         rule: impl Fn(&Roster) -> Result<Roster, Rejection> + Send + 'static,
@@ -85,6 +106,8 @@ impl Admission {
 /// An incoming stream whose sender was admitted.
 pub(super) struct AdmittedStream {
     sender: Peer,
+    /// The latest term in which the sender has led without passing on a lineage.
+    term_without_lineage: Term,
     /// `None` if this server has no roster.
     admission: Option<(Arc<Admission>, watch::Receiver<Roster>)>,
 }
@@ -95,7 +118,7 @@ impl AdmittedStream {
         if let Some((admission, _)) = &admission {
             admission.admit(&sender).await?;
         }
-        Ok(Self { sender, admission })
+        Ok(Self { sender, term_without_lineage: Term(0), admission })
     }
 
     /// Call it before a message is delivered. The sender may no longer be welcome, for example because this server has joined another
@@ -108,7 +131,33 @@ impl AdmittedStream {
             roster.mark_unchanged();
             admission.admit(&self.sender).await?;
         }
+        if self.sender.lineage().is_none()
+            && is_of_leader(message)
+            && self.term_without_lineage < message.term
+        {
+            admission.extend_lineage(Lineage::unknown_until(message.term)).await?;
+            self.term_without_lineage = message.term;
+        }
         Ok(())
+    }
+}
+
+/// Whether the message can change the receiver's log.
+pub(super) fn is_of_leader(message: &Message) -> bool {
+    matches!(message.body, Body::AppendEntries { .. } | Body::InstallSnapshot(_))
+}
+
+impl From<&Lineage> for proto::Lineage {
+    fn from(lineage: &Lineage) -> Self {
+        let terms = lineage.terms.iter().map(|(term, id)| proto::TermId { term: *term, id: *id }).collect();
+        Self { terms, committed: lineage.committed, incomplete_until: lineage.incomplete_until }
+    }
+}
+
+impl From<&proto::Lineage> for Lineage {
+    fn from(lineage: &proto::Lineage) -> Self {
+        let terms = lineage.terms.iter().map(|entry| (entry.term, entry.id)).collect();
+        Self { terms, committed: lineage.committed, incomplete_until: lineage.incomplete_until }
     }
 }
 
@@ -125,6 +174,7 @@ pub(super) fn with_roster(hello: proto::Hello, roster: &Roster) -> proto::Hello 
         directory: roster.directory,
         members: Some(encode(&roster.members)),
         upgrade: roster.upgrade.as_ref().map(encode),
+        lineage: roster.lineage.as_ref().map(Into::into),
     };
     let cluster = if roster.allows_older_version(NodeId::new(hello.to)) { hello.cluster } else { 0 };
     proto::Hello { cluster, roster: Some(encoded), ..hello }
@@ -149,6 +199,8 @@ pub(super) fn caller(node: NodeId, hello: &proto::Hello) -> Result<Peer, Status>
         directory: roster.directory,
         members: roster.members.as_ref().map(decode).transpose()?.unwrap_or_default(),
         upgrade: roster.upgrade.as_ref().map(decode).transpose()?,
+        lineage: roster.lineage.as_ref().map(Into::into),
+        copy: None,
     };
     Ok(Peer { node, roster: Some(roster) })
 }

@@ -37,7 +37,7 @@ impl Codec<Store> {
         encode_command: |command, request| request.command = Some(command.to_string()),
         decode_command: |request| {
             let line = request.command.as_ref().ok_or("the key-value store takes its commands as text")?;
-            Command::parse(line).map_err(|error| error.to_string())
+            Command::parse_typed(line).map_err(|error| error.to_string())
         },
         encode_answer: client_codec::encode_answer,
         decode_answer: client_codec::decode_answer,

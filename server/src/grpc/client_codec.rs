@@ -5,7 +5,7 @@ use super::proto::{self, execute_reply::Reply, refusal::Reason};
 use crate::client::{Failure, refusal_text};
 use crate::driver::{FollowerStatus, Status};
 use seaworthy_core::kv::{Answer, ELEMENT_SIZE, ValueType};
-use seaworthy_core::membership::Change;
+use seaworthy_core::membership::{Change, Membership};
 use seaworthy_core::raft::{ReadMode, Refusal};
 use seaworthy_core::role::Role;
 use seaworthy_core::state_machine::Outcome;
@@ -250,7 +250,11 @@ pub(super) fn decode_status(status: proto::StatusReply) -> Result<Status, Decode
         state_hash: status.state_hash,
         keys: status.keys,
         differs_from: status.differs_from.into_iter().map(peer_codec::node).collect::<Result<_, _>>()?,
-        membership: peer_codec::membership(status.membership)?,
+        membership: match status.snapshot {
+            // A blank server has no members yet.
+            None => Membership::default(),
+            Some(_) => peer_codec::membership(status.membership)?,
+        },
         followers: status.followers.into_iter().map(follower).collect::<Result<_, _>>()?,
     })
 }

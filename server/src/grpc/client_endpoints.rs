@@ -2,6 +2,7 @@
 
 use super::application_codec::Codec;
 use super::client_stream_pool::RequestStreams;
+use super::cluster_mark::{KnownCluster, MarkedChannel};
 use super::peer_connections::{describe, endpoint, tls_mismatch};
 use super::proto::{self, admin_client, store_client};
 use super::{OWN_STATUS, REPLY_MAX, Tls, client_codec};
@@ -16,25 +17,33 @@ use seaworthy_core::membership::Change;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::state_machine::{Operation, Outcome, Request};
 use seaworthy_core::types::{NodeId, SessionId};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error as _;
 use std::marker::PhantomData;
 use std::path::Path;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
+use tokio::task::JoinSet;
 use tokio::time;
 use tonic::Code;
-use tonic::transport::Channel;
+use tonic_health::pb::HealthCheckRequest;
+use tonic_health::pb::health_client::HealthClient;
+
+/// How long a server has to say which cluster it belongs to.
+const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The addresses of servers, and the open connections to them. Clones share the connections.
 ///
 /// It is the transport for clients of the key-value store. The calls of operators work with every application.
+///
+/// The first server that answers decides the cluster. From then on, the servers of other clusters refuse all calls.
 #[derive(Clone, Debug)]
 pub struct Endpoints {
-    servers: Arc<Vec<String>>,
+    servers: Arc<Mutex<Vec<String>>>,
     tls: Option<Tls>,
     channels: Arc<Mutex<BTreeMap<String, Arc<RequestStreams>>>>,
+    cluster: KnownCluster,
 }
 
 /// The transport for clients of any application, see [`Endpoints::for_application`].
@@ -50,7 +59,54 @@ type PendingReply<'a> = Pin<Box<dyn Future<Output = Result<proto::ExecuteReply, 
 impl Endpoints {
     /// The servers at these addresses, each a host and a port. Connections are opened when they are needed.
     pub fn new(servers: Vec<String>, tls: Option<Tls>) -> Self {
-        Self { servers: Arc::new(servers), tls, channels: Arc::default() }
+        Self {
+            servers: Arc::new(Mutex::new(servers)),
+            tls,
+            channels: Arc::default(),
+            cluster: KnownCluster::default(),
+        }
+    }
+
+    /// Asks all servers which cluster they belong to. Call it first, so that it is not left to chance which cluster a stale
+    /// address list leads to. Servers that cannot be reached are passed over.
+    ///
+    /// # Errors
+    /// The servers belong to several clusters.
+    pub async fn check_one_cluster(&self) -> Result<(), Failure> {
+        let mut calls = JoinSet::new();
+        let servers = Some(self.servers()).filter(|servers| 1 < servers.len());
+        for server in servers.into_iter().flatten() {
+            let endpoints = self.clone();
+            calls.spawn(time::timeout(IDENTIFY_TIMEOUT, async move {
+                // Every response has the mark of its cluster, and this call needs no permission.
+                let mut client = HealthClient::new(endpoints.channel(&server).await.ok()?.channel());
+                client.check(HealthCheckRequest::default()).await.ok().map(|_| server)
+            }));
+        }
+        let mut ours = Vec::from_iter(calls.join_all().await.into_iter().flatten().flatten());
+        let strangers = Vec::from_iter(self.take_strangers());
+        if strangers.is_empty() {
+            return Ok(());
+        }
+        ours.sort();
+        Err(Failure::OtherCluster(format!(
+            "the addresses belong to different clusters, so nothing was sent: one answers at {}, and another at {}",
+            ours.join(", "),
+            strangers.join(", ")
+        )))
+    }
+
+    /// Adds a member's address, so that clients still find the cluster after its first members are gone.
+    pub(crate) fn add_server(&self, address: &str) {
+        let mut servers = lock_unpoisoned(&self.servers);
+        if servers.iter().all(|known| known != address) {
+            servers.push(address.to_owned());
+        }
+    }
+
+    /// The addresses at which another cluster has answered since the last call.
+    pub fn take_strangers(&self) -> BTreeSet<String> {
+        self.cluster.take_strangers()
     }
 
     /// Uses these connections for clients of the named application.
@@ -175,7 +231,7 @@ impl Endpoints {
         reply.refusal.map_or(Ok(()), |refusal| Err(client_codec::decode_refusal(refusal)))
     }
 
-    async fn admin(&self, server: &str) -> Result<admin_client::AdminClient<Channel>, Failure> {
+    async fn admin(&self, server: &str) -> Result<admin_client::AdminClient<MarkedChannel>, Failure> {
         Ok(admin_client::AdminClient::new(self.channel(server).await?.channel())
             .max_decoding_message_size(REPLY_MAX))
     }
@@ -197,6 +253,7 @@ impl Endpoints {
         };
         let endpoint = endpoint(server, self.tls.as_ref(), None).map_err(|error| unreachable(&error))?;
         let channel = endpoint.connect().await.map_err(|error| unreachable(&error))?;
+        let channel = MarkedChannel { channel, address: server.into(), cluster: self.cluster.clone() };
         let mut channels = lock_unpoisoned(&self.channels);
         Ok(Arc::clone(
             channels.entry(server.to_owned()).or_insert_with(|| Arc::new(RequestStreams::new(channel))),
@@ -207,7 +264,7 @@ impl Endpoints {
     /// on before it answered.
     fn failure_of_change(&self, server: &str, status: &tonic::Status) -> Failure {
         match self.failure(server, status) {
-            Failure::RetryLater(reason) | Failure::Invalid(reason)
+            Failure::RetryLater(reason) | Failure::Invalid(reason) | Failure::OtherCluster(reason)
                 if !status.metadata().contains_key(OWN_STATUS) =>
             {
                 Failure::Unknown { reason, leader: None }
@@ -231,6 +288,7 @@ impl Endpoints {
         let received = status.source().is_none();
         match status.code() {
             Code::ResourceExhausted if received => Failure::RetryLater(text),
+            Code::FailedPrecondition if received => Failure::OtherCluster(text),
             Code::PermissionDenied | Code::InvalidArgument | Code::Unimplemented | Code::OutOfRange
                 if received =>
             {
@@ -273,7 +331,7 @@ impl Client<Endpoints> {
 
 impl Transport for Endpoints {
     fn servers(&self) -> Vec<String> {
-        self.servers.to_vec()
+        lock_unpoisoned(&self.servers).clone()
     }
 
     async fn execute(

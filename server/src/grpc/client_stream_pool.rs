@@ -1,6 +1,7 @@
 //! The client's side of `ExecuteStream`: sends each request over a stream that has no other one, and keeps the stream for
 //! the next request.
 
+use super::cluster_mark::MarkedChannel;
 use super::proto::execute_reply::Reply;
 use super::proto::store_client::StoreClient;
 use super::proto::{ExecuteReply, ExecuteRequest, ExecuteStreamReply};
@@ -15,7 +16,6 @@ use std::time::{Duration, Instant};
 use tokio::sync::{Semaphore, mpsc};
 use tokio_stream::wrappers::UnboundedReceiverStream;
 use tonic::metadata::MetadataValue;
-use tonic::transport::Channel;
 use tonic::{Code, Status, Streaming};
 
 /// An older stream is not used again. The server ends it much later, so that no request meets that end.
@@ -30,7 +30,7 @@ const REQUEST_BYTES_MAX: usize = 2 << 10;
 /// A connection to a server, with its streams.
 #[derive(Debug)]
 pub(super) struct RequestStreams {
-    channel: Channel,
+    channel: MarkedChannel,
     /// The streams whose requests were all answered. A stream whose caller stops waiting is dropped, so that no other
     /// caller gets its reply.
     idle: Mutex<VecDeque<RequestStream>>,
@@ -48,7 +48,7 @@ struct RequestStream {
 }
 
 impl RequestStreams {
-    pub(super) fn new(channel: Channel) -> Self {
+    pub(super) fn new(channel: MarkedChannel) -> Self {
         Self {
             channel,
             idle: Mutex::default(),
@@ -57,7 +57,7 @@ impl RequestStreams {
         }
     }
 
-    pub(super) fn channel(&self) -> Channel {
+    pub(super) fn channel(&self) -> MarkedChannel {
         self.channel.clone()
     }
 
@@ -117,7 +117,7 @@ impl RequestStreams {
         Ok(self.client().execute(request).await?.into_inner())
     }
 
-    fn client(&self) -> StoreClient<Channel> {
+    fn client(&self) -> StoreClient<MarkedChannel> {
         StoreClient::new(self.channel()).max_decoding_message_size(REPLY_MAX)
     }
 }

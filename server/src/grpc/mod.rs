@@ -8,6 +8,7 @@
 //! - `connections`, `request_limits` (an `http_middleware`) and `session_rate` stop one caller from starving the
 //!   others.
 //! - `founding` starts a new cluster, `admission` keeps the servers of other clusters out, and `take_backup` takes backups.
+//! - `cluster_mark` keeps a client from straying into another cluster.
 //! - `answer_pieces` splits large answers, and `whole_answer` reassembles them.
 //! - `client_stream_pool` and `reply_stream` are the two ends of a client's streams.
 //!
@@ -25,6 +26,7 @@ mod http_middleware;
 mod request_limits;
 mod access;
 mod admission;
+mod cluster_mark;
 mod reflection;
 mod founding;
 mod take_backup;

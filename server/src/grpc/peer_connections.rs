@@ -1,16 +1,16 @@
 //! Sends the messages of a server to the other servers, over streams that are kept open.
 
-use super::admission::{Admission, with_roster};
+use super::admission::{Admission, is_of_leader, with_roster};
 use super::proto::{self, item, peer_client};
 use super::{Tls, peer_codec};
 use crate::application_name::ApplicationName;
-use crate::driver::Network;
+use crate::driver::{Leadership, Network};
 use crate::roster::Roster;
 use crate::unpoisoned_lock::lock_unpoisoned;
 use seaworthy_core::journal::Identity;
 use seaworthy_core::membership::MAX_NODES;
 use seaworthy_core::message::{Body, Message};
-use seaworthy_core::types::NodeId;
+use seaworthy_core::types::{NodeId, Term};
 use std::collections::BTreeMap;
 use std::pin::Pin;
 use std::sync::{Arc, Mutex};
@@ -53,6 +53,7 @@ struct Inner {
     tls: Option<Tls>,
     /// `None` if only `identity` tells this cluster from others.
     admission: Option<Arc<Admission>>,
+    leadership: watch::Sender<Leadership>,
     /// The addresses in the configuration of this server.
     configured: BTreeMap<NodeId, String>,
     /// The addresses that other servers have announced when they connected.
@@ -106,7 +107,12 @@ impl Peers {
     ) -> Self {
         let others: Vec<NodeId> = configured.keys().copied().filter(|node| *node != identity.node).collect();
         let (announced, peers, channels) = Default::default();
+        let (leadership, terms) = watch::channel(Leadership::default());
+        if let Some(admission) = &admission {
+            tokio::spawn(Arc::clone(admission).record_terms(terms));
+        }
         let peers = Self(Arc::new(Inner {
+            leadership,
             application,
             identity,
             address,
@@ -218,6 +224,8 @@ impl Inner {
     }
 }
 
+type Wait = Pin<Box<dyn Future<Output = ()> + Send>>;
+
 /// What identifies both ends of a connection, and the cluster.
 struct Greeting {
     ends: proto::Hello,
@@ -236,6 +244,14 @@ impl Greeting {
     fn is_outdated(&self) -> bool {
         self.roster.as_ref().is_some_and(|roster| roster.has_changed().unwrap_or(false))
     }
+
+    /// What completes once this server has stored the id of a term that it leads; `None` if it already has.
+    fn wait_for_id(&self, term: Term) -> Option<Wait> {
+        let has_id = move |roster: &Roster| roster.lineage.as_ref().is_none_or(|it| term <= it.latest_term());
+        let mut roster = self.roster.as_ref().filter(|roster| !has_id(&roster.borrow()))?.clone();
+        // It fails only if the server has stopped, and then the stream ends too.
+        Some(Box::pin(async move { drop(roster.wait_for(has_id).await) }))
+    }
 }
 
 impl Network for Peers {
@@ -248,6 +264,10 @@ impl Network for Peers {
         };
         // The message is lost if the queue is full.
         let _ = queue.try_send(message);
+    }
+
+    fn note_leadership(&self, leadership: Leadership) {
+        self.0.leadership.send_replace(leadership);
     }
 }
 
@@ -338,7 +358,8 @@ async fn run_stream(
     if let Some(inner) = inner.upgrade() {
         lock_unpoisoned(&inner.channels).insert(node, channel.clone());
     }
-    let stream = OutgoingStream { greeting, has_begun: false, next: None, queue: Arc::clone(queue) };
+    let stream =
+        OutgoingStream { greeting, has_begun: false, next: None, wait: None, queue: Arc::clone(queue) };
     match peer_client::PeerClient::new(channel).exchange(stream).await {
         Ok(_) => "closed by this server".to_owned(),
         Err(status) => {
@@ -363,6 +384,8 @@ struct OutgoingStream {
     has_begun: bool,
     /// The message that waits for a repeated `Hello`.
     next: Option<Message>,
+    /// Holds `next` back, because no follower may get entries of a term without its id.
+    wait: Option<Wait>,
     queue: Queue,
 }
 
@@ -374,7 +397,12 @@ impl Stream for OutgoingStream {
             let Some(message) = ready!(lock_unpoisoned(&self.queue).poll_recv(context)) else {
                 return Poll::Ready(None);
             };
+            self.wait = is_of_leader(&message).then(|| self.greeting.wait_for_id(message.term)).flatten();
             self.next = Some(message);
+        }
+        if let Some(wait) = &mut self.wait {
+            ready!(wait.as_mut().poll(context));
+            self.wait = None;
         }
         self.has_begun = true;
         let is_outdated = self.greeting.is_outdated();

@@ -123,7 +123,7 @@ pub(super) fn limit_request(
 }
 
 /// Adds [`OWN_STATUS`] to headers or trailers that have a status.
-fn mark_status(headers: &mut http::HeaderMap) {
+pub(super) fn mark_status(headers: &mut http::HeaderMap) {
     if headers.contains_key(Status::GRPC_STATUS) {
         headers.insert(OWN_STATUS, http::HeaderValue::from_static("true"));
     }

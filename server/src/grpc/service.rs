@@ -3,6 +3,7 @@
 use super::access::Access;
 use super::admission::AdmittedStream;
 use super::application_service::{ApplicationService, TypedService, answer, stopped};
+use super::cluster_mark::check_mark;
 use super::founding::{HEALTH_NAMES, Introductions, Reply};
 use super::http_middleware::Filtered;
 use super::listen::{Caller, accept};
@@ -97,6 +98,7 @@ pub async fn serve(
     let peer = peer_server::PeerServer::new(service.clone()).max_decoding_message_size(PEER_MESSAGE_MAX);
     let store = store_server::StoreServer::new(service.clone()).max_decoding_message_size(REQUEST_MAX);
     let budget = Arc::clone(&service.in_progress);
+    let peers = service.peers.clone();
     let admin = admin_server::AdminServer::new(service).max_decoding_message_size(64 << 10);
     Server::builder()
         .max_concurrent_streams(1_024)
@@ -104,10 +106,12 @@ pub async fn serve(
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
         .http2_max_header_list_size(8 << 10)
         .layer(layer_fn(move |inner| {
-            let budget = Arc::clone(&budget);
+            let (budget, peers) = (Arc::clone(&budget), peers.clone());
             Filtered {
                 inner,
-                filter: move |service: &mut _, request| limit_request(service, request, &budget),
+                filter: move |service: &mut _, request| {
+                    check_mark(request, &peers, |request| limit_request(service, request, &budget))
+                },
             }
         }))
         .add_routes(reflection())

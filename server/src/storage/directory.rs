@@ -119,7 +119,10 @@ impl Directory {
 
     /// Like [`replace_file`](Self::replace_file), for a record in JSON.
     pub(super) fn write_json(&self, name: &str, record: &impl Serialize) -> Result<(), StorageError> {
-        self.replace_file(name, &serde_json::to_vec(record).expect("a record has only numbers"))
+        self.replace_file(
+            name,
+            &serde_json::to_vec(record).expect("the keys of a record are numbers or strings"),
+        )
     }
 
     /// The record in a file; `None` if there is no such file.

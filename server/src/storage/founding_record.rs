@@ -27,6 +27,9 @@ struct Record {
     directory: Option<u64>,
     /// The directories of the other founders, by node.
     founders: BTreeMap<u64, u64>,
+    /// Whether the directory has a roster. Versions up to 0.2.0 did not record this.
+    #[serde(default)]
+    has_roster: bool,
 }
 
 impl NewDirectory {
@@ -46,7 +49,7 @@ impl NewDirectory {
             }
             None => {
                 let id = random_u64();
-                directory.write_json(RECORD, &Record { directory: Some(id), founders: BTreeMap::new() })?;
+                directory.write_json(RECORD, &Record { directory: Some(id), ..Record::default() })?;
                 id
             }
         };
@@ -64,14 +67,32 @@ impl NewDirectory {
     /// The directory cannot be written to.
     pub fn confirm(self, founders: BTreeMap<NodeId, u64>) -> Result<(), StorageError> {
         let founders = founders.into_iter().map(|(node, id)| (node.get(), id)).collect();
-        self.directory.write_json(RECORD, &Record { directory: Some(self.id), founders })
+        self.directory.write_json(RECORD, &Record { directory: Some(self.id), founders, has_roster: false })
     }
 }
 
 /// Prepares a directory without state for a restored server. If the restore is interrupted, it can be repeated, but `serve` does not
 /// take the directory for a new one.
 pub(crate) fn begin_restore(path: &Path) -> Result<(), StorageError> {
-    super::create_empty(path)?.write_json(RECORD, &Record::default())
+    super::create_empty(path)?.write_json(RECORD, &Record { has_roster: true, ..Record::default() })
+}
+
+pub(super) fn has_had_roster(directory: &Directory) -> Result<bool, StorageError> {
+    Ok(directory.read_json::<Record>(RECORD)?.is_some_and(|record| record.has_roster))
+}
+
+pub(super) fn require_roster(directory: &Directory) -> Result<(), StorageError> {
+    let record: Record = directory.read_json(RECORD)?.unwrap_or_default();
+    if record.has_roster {
+        Ok(())
+    } else {
+        directory.write_json(RECORD, &Record { has_roster: true, ..record })
+    }
+}
+
+/// Keeps a copy of a cluster from welcoming a slow founder of the original.
+pub(super) fn forget_founders(directory: &Directory) -> Result<(), StorageError> {
+    directory.write_json(RECORD, &Record { has_roster: true, ..Record::default() })
 }
 
 /// The directories of the other founders; empty if this server did not found its cluster. Call it before each start of a

@@ -25,7 +25,7 @@ pub use founding_record::{NewDirectory, founders};
 pub use journal_file_io::SnapshotFiles;
 pub use json::JsonStorage;
 pub use memory::MemoryStorage;
-pub(crate) use roster_record::{RosterRecord, create_roster};
+pub(crate) use roster_record::{RosterRecord, create_roster, rename_cluster};
 pub(crate) use spare_files::SPARE_SUFFIX;
 
 use crate::application_name::OtherApplication;

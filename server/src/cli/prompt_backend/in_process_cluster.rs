@@ -4,7 +4,7 @@
 use super::super::Result;
 use super::super::arguments::{Start, StorageKind};
 use super::super::cluster_status::{ServerStatus, leader, no_server};
-use super::super::prompt_commands::{Fault, Target};
+use super::super::prompt_commands::{Fault, Target, node};
 use crate::client::{Client, Failure, Settings};
 use crate::driver::{RequestError, Server};
 use crate::faulty_network::{FaultyNetwork, NetworkFaults};
@@ -20,9 +20,9 @@ use seaworthy_core::membership::Membership;
 use seaworthy_core::raft::{Instruction, founding_disk};
 use seaworthy_core::types::NodeId;
 use std::collections::{BTreeMap, BTreeSet};
-use std::env;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
+use std::{env, fs};
 use tokio::net::TcpListener;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
@@ -73,25 +73,29 @@ impl InProcessCluster {
         let root = start.data.clone().or(temporary.as_ref().map(|root| root.path().to_owned()));
         let root = root.expect("the data is in the given directory or in a temporary one");
         let storage = start.storage.unwrap_or_default();
+        let nodes = nodes_to_start(start, &root, storage)?;
         let mut local_servers = BTreeMap::new();
-        for node in start.nodes() {
+        for &node in &nodes {
             local_servers.insert(node, create_local_server(&root, storage, node, founding.clone()).await?);
         }
-        let addresses = local_servers.values().map(|local_server| local_server.address.clone()).collect();
         let mut cluster = Self {
             network_id: random_u64(),
             root,
             storage,
-            client: Client::new(Endpoints::new(addresses, None), Settings::default()),
+            client: client_of(&local_servers),
             faults: NetworkFaults::new(),
             local_servers,
             retired: BTreeSet::new(),
             _temporary: temporary,
         };
-        for node in start.nodes() {
+        for node in nodes {
             cluster.start(node).await?;
         }
         Ok(cluster)
+    }
+
+    pub(in super::super) fn server_count(&self) -> u64 {
+        self.local_servers.len() as u64
     }
 
     pub(in super::super) fn client(&mut self) -> &mut Client<Endpoints> {
@@ -137,6 +141,7 @@ impl InProcessCluster {
         }
         let local_server = create_local_server(&self.root, self.storage, node, DurableState::default()).await;
         self.local_servers.insert(node, local_server.map_err(|error| error.to_string())?);
+        self.client = client_of(&self.local_servers);
         self.start(node).await.map_err(|error| error.to_string())
     }
 
@@ -144,6 +149,7 @@ impl InProcessCluster {
     pub(in super::super) async fn retire(&mut self, node: NodeId) {
         self.stop(node).await;
         self.local_servers.remove(&node);
+        self.client = client_of(&self.local_servers);
         self.retired.insert(node);
     }
 
@@ -225,6 +231,27 @@ impl InProcessCluster {
         local_server.running = Some(Running { server, stop, serving });
         Ok(())
     }
+}
+
+fn client_of(servers: &BTreeMap<NodeId, LocalServer>) -> Client<Endpoints> {
+    let addresses = servers.values().map(|server| server.address.clone()).collect();
+    Client::new(Endpoints::new(addresses, None), Settings::default())
+}
+
+/// The servers that an earlier session has left in `root`, or else the founders. Further founders beside stored servers
+/// would form a second cluster, and without the servers that were added there might be no majority.
+fn nodes_to_start(start: &Start, root: &Path, storage: StorageKind) -> Result<BTreeSet<NodeId>> {
+    let names = fs::read_dir(root).into_iter().flatten().flatten().map(|entry| entry.file_name());
+    let named = names.filter_map(|name| node(name.to_str()?).ok().filter(|node| *name == *node.to_string()));
+    let mut stored = BTreeSet::new();
+    for node in named {
+        match storage.open(&root.join(node.to_string()), Identity { cluster: CLUSTER, node }) {
+            Err(StorageError::Vacant(_)) => continue,
+            opened => drop(opened?),
+        }
+        stored.insert(node);
+    }
+    Ok(if stored.is_empty() { start.nodes().collect() } else { stored })
 }
 
 /// Chooses a port for a server, and creates its data directory below `root` unless it exists.

@@ -7,7 +7,8 @@ mod simulated_instructions;
 pub(super) mod in_process_cluster;
 pub(super) mod remote_cluster;
 
-use super::cluster_status::{ServerStatus, leader, leader_status, lost_entries, no_leader_failure, table};
+use super::cluster_health::{alarms, lost_entries, missing_leader};
+use super::cluster_status::{ServerStatus, leader, leader_status, no_leader_failure, table};
 use super::prompt_commands::{Fault, OperatorCommand, command_help, help};
 use in_process_cluster::InProcessCluster;
 use remote_cluster::RemoteCluster;
@@ -22,6 +23,7 @@ use crate::client::{Client, ClientError, Failure};
 use crate::driver::Status;
 use crate::grpc::Endpoints;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::time::{self, Instant};
 
@@ -113,6 +115,11 @@ impl Backend {
         }
     }
 
+    /// See [`Endpoints::take_strangers`].
+    pub(super) fn take_strangers(&self) -> BTreeSet<String> {
+        if let Self::Remote(remote) = self { remote.take_strangers() } else { BTreeSet::new() }
+    }
+
     /// Stops the servers that run in this process.
     pub(super) async fn close(self) {
         if let Self::Local(cluster) = self {
@@ -169,7 +176,11 @@ impl Backend {
             };
             match time::timeout_at(deadline, attempt).await {
                 Ok(Ok(())) => return Ok("OK".to_owned()),
-                Ok(Err(Failure::Invalid(reason) | Failure::ProtocolMismatch(reason))) => {
+                Ok(Err(
+                    Failure::Invalid(reason)
+                    | Failure::ProtocolMismatch(reason)
+                    | Failure::OtherCluster(reason),
+                )) => {
                     return Err(if may_have_run {
                         ClientError::Unknown { reason }.to_string()
                     } else {
@@ -201,7 +212,7 @@ impl Backend {
         }
     }
 
-    /// An error if no server can be reached, or if one has lost entries.
+    /// An error unless the cluster is healthy.
     async fn status_table(&self) -> Result<String, String> {
         let statuses = self.statuses().await;
         let table = table(&statuses);
@@ -209,11 +220,16 @@ impl Backend {
             return Err(format!("no server can be reached\n{table}"));
         }
         // The servers answer one after the other, so only a second look is certain.
-        let mut alarms = lost_entries(&statuses, &statuses);
-        if !alarms.is_empty() {
-            alarms = lost_entries(&statuses, &self.statuses().await);
+        let mut problems = lost_entries(&statuses, &statuses);
+        if !problems.is_empty() {
+            problems = lost_entries(&statuses, &self.statuses().await);
         }
-        if alarms.is_empty() { Ok(table) } else { Err(format!("{}\n{table}", alarms.join("\n"))) }
+        problems.extend(alarms(&statuses));
+        // A cluster in this process lacks a leader right after its start, and after the faults that its user injects.
+        if matches!(self, Self::Remote(_)) {
+            problems.extend(missing_leader(&statuses));
+        }
+        if problems.is_empty() { Ok(table) } else { Err(format!("{}\n{table}", problems.join("\n"))) }
     }
 
     async fn statuses(&self) -> Vec<ServerStatus> {

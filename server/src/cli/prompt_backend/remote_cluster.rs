@@ -1,11 +1,11 @@
 //! A cluster of server processes that were started elsewhere, reached over gRPC.
 
 use super::super::cluster_status::ServerStatus;
-use crate::client::{Client, Failure, Settings};
-use crate::grpc::{Endpoints, Tls};
+use crate::client::{Client, Failure, Settings, Transport};
+use crate::grpc::Endpoints;
 use seaworthy_core::raft::Instruction;
 use seaworthy_core::types::NodeId;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 use tokio::time;
 
@@ -15,15 +15,16 @@ const STATUS_TIMEOUT: Duration = Duration::from_secs(2);
 /// A remote cluster, of which at least one address is known.
 pub(in super::super) struct RemoteCluster {
     endpoints: Endpoints,
-    /// The addresses that the user gave.
-    known: Vec<String>,
     client: Client<Endpoints>,
 }
 
 impl RemoteCluster {
-    pub(in super::super) fn new(known: Vec<String>, tls: Option<Tls>) -> Self {
-        let endpoints = Endpoints::new(known.clone(), tls);
-        Self { client: Client::new(endpoints.clone(), Settings::default()), known, endpoints }
+    pub(in super::super) fn new(endpoints: Endpoints) -> Self {
+        Self { client: Client::new(endpoints.clone(), Settings::default()), endpoints }
+    }
+
+    pub(in super::super) fn take_strangers(&self) -> BTreeSet<String> {
+        self.endpoints.take_strangers()
     }
 
     pub(in super::super) fn client(&mut self) -> &mut Client<Endpoints> {
@@ -58,16 +59,25 @@ impl RemoteCluster {
     /// Asks each server for the addresses of the others, starting from the known ones. The keys are addresses; a member
     /// whose address no server knows has its node id as key.
     async fn discover(&self) -> BTreeMap<String, ServerStatus> {
-        let mut unvisited: BTreeSet<String> = self.known.iter().cloned().collect();
+        // The user's addresses come first and in their order, because the first answer decides the cluster.
+        let mut unvisited = VecDeque::from(self.endpoints.servers());
         let mut visited = BTreeMap::<String, ServerStatus>::new();
+        let mut wanted = BTreeSet::from_iter(unvisited.clone());
         let (mut members, mut located) = (BTreeSet::new(), BTreeSet::new());
-        while let Some(address) = unvisited.pop_first() {
+        while let Some(address) = unvisited.pop_front() {
+            if visited.contains_key(&address) {
+                continue;
+            }
             let status = match time::timeout(STATUS_TIMEOUT, self.endpoints.status(&address)).await {
                 Ok(Ok((status, addresses))) => {
+                    if status.membership.contains(status.id) {
+                        self.endpoints.add_server(&address);
+                    }
                     members.extend(status.membership.nodes());
                     located.extend(addresses.keys().copied().chain([status.id]));
-                    let new = addresses.into_values().filter(|address| !visited.contains_key(address));
-                    unvisited.extend(new.filter(|other| *other != address));
+                    let of_members = addresses.iter().filter(|(node, _)| status.membership.contains(**node));
+                    wanted.extend(of_members.map(|(_, address)| address.clone()));
+                    unvisited.extend(addresses.into_values());
                     Ok(status)
                 }
                 Ok(Err(failure)) => Err(failure),
@@ -75,6 +85,10 @@ impl RemoteCluster {
             };
             visited.insert(address.clone(), (address, status));
         }
+        // Servers remember the address of a former member, but another cluster is free to use it.
+        visited.retain(|address, (_, status)| {
+            wanted.contains(address) || !matches!(status, Err(Failure::OtherCluster(_)))
+        });
         for name in members.difference(&located).map(NodeId::to_string) {
             let unknown = Failure::Unreachable("unreachable: no server knows its address".to_owned());
             visited.insert(name.clone(), (name, Err(unknown)));

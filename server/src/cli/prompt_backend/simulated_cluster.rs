@@ -33,7 +33,7 @@ const CLIENT: u32 = 1;
 
 /// The most servers that a scenario file can have, see [`seaworthy_sim::scenario`]. Servers that are not members from
 /// the start are spares: `ADD` can add them.
-const SERVERS_MAX: u64 = 15;
+pub(in super::super) const SERVERS_MAX: u64 = 15;
 
 /// The duration of the scenario while the session runs: ten years.
 const UNLIMITED: Span = Span::seconds(10 * 365 * 86_400);
