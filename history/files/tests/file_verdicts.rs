@@ -373,3 +373,14 @@ fn a_file_without_processes_gets_sentences_without_them() {
     let verdict = verdict("op,value,start,end\nwrite,a,1,2\nwrite,b,3,4\nread,a,5,6\n", usize::MAX);
     assert!(verdict.contains(r#"read "a" is impossible"#) && !verdict.contains("process"), "{verdict}");
 }
+
+#[test]
+fn a_read_of_a_failed_write_is_shown_with_that_write() {
+    let file =
+        "op,value,start,end,outcome\nwrite,a,1,2,ok\nwrite,b,3,4,fail\nwrite,c,3,4,fail\nread,b,5,6,ok\n";
+    let mut events = Events::new(file.as_bytes(), None).unwrap();
+    let report = check_events(&mut events, StandardModel::Register, CheckOptions::default()).unwrap();
+    let ReportedVerdict::NotLinearizable(found) = report.verdict else { panic!("{report:?}") };
+    let involved = Vec::from_iter(found.involved().into_iter().map(|operation| operation.text));
+    assert_eq!(involved, [r#"write "b" (failed)"#, r#"read "b""#]);
+}

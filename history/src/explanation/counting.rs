@@ -126,11 +126,11 @@ impl Shortage {
         let mut reason = match self.enabling.last().map(|index| name(*index)) {
             None => sentence!("it conflicts with {}, and nothing between them makes it possible", blocking),
             Some(enabling) => sentence!(
-                "it needs an operation like {} for each of {} like {}, but at most \
-                 {} can occur between them",
+                "there are too few operations such as {} to separate it from those such as {}. That takes {}, and at \
+                 most {} can have happened in between",
                 enabling,
-                needed,
                 blocking,
+                needed,
                 available
             ),
         };

@@ -24,7 +24,9 @@ pub use timeline::timeline;
 
 use crate::formats::{FormatError, History};
 use seaworthy_history::safe_text::shortened;
-use seaworthy_history::{Budget, Explanation, InvalidHistory, Model, Operation, Outcome, Verdict, check};
+use seaworthy_history::{
+    Budget, Effect, Explanation, InvalidHistory, Model, Operation, Outcome, Verdict, check,
+};
 
 /// The result for one history. It does not depend on the model.
 #[derive(Clone, Debug)]
@@ -122,6 +124,31 @@ fn report_verdict<M: Model>(
     Report::new(history, verdict)
 }
 
+/// The latest operation that failed although only such an operation leads to the answer of `wrong`, like the write whose
+/// value a read returned.
+fn failed_source<M: Model>(
+    model: &M,
+    operations: &[Operation<M::Command, M::Answer>],
+    wrong: &Operation<M::Command, M::Answer>,
+) -> Option<usize> {
+    let (seen, initial) = (wrong.outcome.answer()?, model.initial());
+    let gives_answer = |state: &M::State| model.fits(seen, &model.step(state, &wrong.command).0);
+    let is_source = |operation: &Operation<M::Command, M::Answer>| {
+        let state = match model.effect(&operation.command, None) {
+            Effect::Write(state) | Effect::ConditionalWrite(state) | Effect::Replace(_, state) => Some(state),
+            _ => model.step(&initial, &operation.command).1,
+        };
+        state.is_some_and(|state| gives_answer(&state))
+    };
+    let is_candidate = |operation: &Operation<_, _>| {
+        operation.call <= wrong.end && model.key(&operation.command) == model.key(&wrong.command)
+    };
+    let sources = operations.iter().enumerate().filter(|(_, it)| is_candidate(it) && is_source(it));
+    let sources = Vec::from_iter(sources);
+    let have_all_failed = sources.iter().all(|(_, source)| source.outcome == Outcome::Failed);
+    sources.last().filter(|_| have_all_failed && !gives_answer(&initial)).map(|(index, _)| *index)
+}
+
 /// An operation in a sentence. A file need not name its processes.
 fn operation_name(text: &str, process: &str) -> String {
     let text = shortened(text, TEXT_MAX);
@@ -140,6 +167,7 @@ fn counterexample<M: Model>(
     let describe = |operation: &Operation<_, _>| {
         let text = model.describe(&operation.command, operation.outcome.answer());
         match operation.position.filter(|_| shows_revisions) {
+            _ if operation.outcome == Outcome::Failed => format!("{text} (failed)"),
             Some(position) => format!("{text} (revision {position})"),
             None => text,
         }
@@ -157,18 +185,19 @@ fn counterexample<M: Model>(
     });
     let last = &operations[explanation.last];
     let until = explanation.operations.iter().map(|index| operations[*index].call).fold(last.end, u64::max);
-    let is_context = |operation: &Operation<_, _>| {
+    let failed_source = failed_source(model, operations, last);
+    let is_context = |index: &usize| {
+        let operation = &operations[*index];
         operation.call <= until
-            && operation.outcome != Outcome::Failed
+            && (operation.outcome != Outcome::Failed || failed_source == Some(*index))
             && model.key(&operation.command) == model.key(&last.command)
     };
-    let mut context: Vec<usize> =
-        (0..operations.len()).filter(|index| is_context(&operations[*index])).collect();
+    let mut context: Vec<usize> = (0..operations.len()).filter(is_context).collect();
     context.sort_by_cached_key(|index| operations[*index].call);
     let first_recent = context.len().saturating_sub(SHOWN_MAX);
     let mut involved = explanation.operations.iter().peekable();
     let operations = context.iter().enumerate().filter_map(|(number, index)| {
-        let is_involved = involved.next_if_eq(&index).is_some();
+        let is_involved = involved.next_if_eq(&index).is_some() || failed_source == Some(*index);
         (is_involved || first_recent <= number).then(|| (*index, shown(&operations[*index], is_involved)))
     });
     let (indices, operations): (Vec<usize>, _) = operations.unzip();

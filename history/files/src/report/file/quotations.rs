@@ -35,8 +35,7 @@ fn indices(
     }
     for (index, operation) in history.operations.iter().enumerate() {
         let end = (operation.outcome != Outcome::Unknown).then_some(operation.end);
-        if operation.outcome != Outcome::Failed
-            && let Some(processes) = groups.get_mut(&(operation.call, end))
+        if let Some(processes) = groups.get_mut(&(operation.call, end))
             && let Some(group) = processes.get_mut(&*history.process_name(operation.process))
         {
             group.indices.push(index);
@@ -49,6 +48,10 @@ fn indices(
         groups.iter().find(|group| group.is_certain()).and_then(|group| group.indices.first()).map(key);
     let mut found = vec![None; shown.len()];
     for mut group in groups {
+        // A counterexample shows at most one failed operation.
+        if !group.is_certain() {
+            group.indices.retain(|index| history.operations[*index].outcome != Outcome::Failed);
+        }
         if !group.is_certain() {
             group.indices.retain(|index| Some(key(index)) == shown_key);
         }
