@@ -73,6 +73,6 @@ pageTest("the pages of a sweep, of its cause, and of the commands that it sugges
     shell(command);
     await openFile(page, "run.html");
     // A shrunk scenario expects its violation.
-    await assertCommandsRepeatTheRun(page, 1, command === shrink ? 0 : 1);
+    await assertCommandsRepeatTheRun(page, ...(command === shrink ? [1, 0] : [2, 1]));
   }
 });

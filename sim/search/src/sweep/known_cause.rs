@@ -54,7 +54,7 @@ pub struct KnownRun {
     pub seed: u64,
     /// The folder in which the run was saved, if it was.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) artifact: Option<PathBuf>,
+    pub artifact: Option<PathBuf>,
 }
 
 impl KnownCause {

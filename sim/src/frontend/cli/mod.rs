@@ -10,6 +10,7 @@ mod exit_code;
 mod arguments;
 mod jobs;
 mod output_file;
+mod description;
 mod formats;
 mod reporter;
 mod inputs;

@@ -114,7 +114,7 @@ fn a_workload_is_judged_by_its_rules_and_options() {
         "{text}"
     );
     assert!(text.contains("┤  line 3\n"), "{text}");
-    assert!(fs::read_to_string(folder.path().join("page.html")).unwrap().contains("VIOLATION log.lost: "));
+    assert!(fs::read_to_string(folder.path().join("page.html")).unwrap().contains(": log.lost after "));
     let report: Value = serde_json::from_slice(&check("--workload log --format json").stdout).unwrap();
     assert_eq!(report["workloads"][0], "log");
     assert_eq!(report["violation"]["rule"], "log.lost");

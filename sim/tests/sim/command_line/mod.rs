@@ -19,6 +19,7 @@ mod starters;
 mod compose;
 mod output_files;
 mod sweep_pages;
+mod same_verdict;
 mod campaigns;
 mod known_causes;
 mod failure_order;

@@ -4,7 +4,7 @@ use super::cycle::cycle;
 use super::line_kinds::Kind;
 use super::page_data::{Line, Operation, PageData, Source};
 use crate::base::shared_sort::SharedSort;
-use crate::engine::report::{Fingerprint, SCHEMA_VERSION, VERSION, Verdict};
+use crate::engine::report::{Conclusion, Fingerprint, SCHEMA_VERSION, VERSION, Verdict};
 use crate::output::artifact::HistoryKind;
 use seaworthy_history::CycleStep;
 use seaworthy_history::formats::{Place, Quotation};
@@ -14,11 +14,13 @@ use std::collections::BTreeMap;
 /// The time between two events on the page. Only the order of events is shown, since the unit of their times is not known.
 const EVENT: u64 = 1_000_000;
 
-/// A history that breaks a rule.
+/// A history that breaks a rule, at least as it was read.
 pub struct BrokenHistory<'a> {
     /// The name of its file.
     pub name: &'a str,
-    pub rule: &'a str,
+    pub conclusion: Conclusion,
+    /// The verdict as the terminal prints it, followed by its reasons on further lines.
+    pub headline: &'a str,
     pub counterexample: &'a Counterexample,
     /// The counterexample's cycle of transactions, or an empty list if it isn't a cycle.
     pub cycle: &'a [CycleStep],
@@ -39,7 +41,7 @@ impl BrokenHistory<'_> {
 
 impl PageData {
     pub(super) fn of_history(history: &BrokenHistory<'_>) -> Self {
-        let BrokenHistory { name, rule, counterexample, .. } = *history;
+        let BrokenHistory { name, conclusion, headline, counterexample, .. } = *history;
         let shown = &counterexample.operations;
         let events = events_in_order(shown);
         let end = events.len() as u64 * EVENT;
@@ -79,6 +81,8 @@ impl PageData {
         let position = |index| positions.get(&index).copied();
         let orders = counterexample.orders.iter().filter_map(|order| order.renamed(position));
         let involved_ends = operations.iter().filter(|operation| operation.is_involved);
+        let wrong = counterexample.wrong.and_then(position);
+        let end_of_wrong = wrong.and_then(|wrong| operations[wrong].end);
         Self {
             schema_version: SCHEMA_VERSION,
             version: VERSION,
@@ -89,11 +93,12 @@ impl PageData {
             seed: String::new(),
             fingerprint: Fingerprint(0),
             verdict: Verdict::Violation,
-            headline: format!("VIOLATION {rule}: {}", counterexample.reason),
+            conclusion,
+            headline: headline.to_owned(),
             end,
             nodes: 0,
             clients: processes.len() as u32,
-            focus: involved_ends.filter_map(|operation| operation.end).max(),
+            focus: end_of_wrong.or(involved_ends.filter_map(|operation| operation.end).max()),
             lines,
             bands: Vec::new(),
             logs: Vec::new(),
@@ -111,7 +116,7 @@ impl PageData {
             calls: Vec::new(),
             client_lines: Vec::new(),
             operations,
-            wrong: counterexample.wrong.and_then(position),
+            wrong,
             orders: orders.map(Into::into).collect(),
             cycle: cycle(history.cycle, &position),
             why: None,

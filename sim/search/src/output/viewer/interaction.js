@@ -122,6 +122,9 @@ function searchFor(text) {
   search.value = text;
   state.search = text.toLowerCase();
   refilter();
+  // The explanation has only a few of the lines.
+  const isElsewhere = state.why && state.shown.length === 0 && run.lines.some((_, line) => lineMatches(line));
+  if (isElsewhere && text !== "") switchView(false);
   list.scrollTop = 0;
   if (state.shown.includes(state.selected)) scrollToLine(state.selected);
   document.dispatchEvent(new Event("searchchange"));
@@ -263,8 +266,8 @@ function showRun(data, place = "") {
   byId("identity").textContent = `${identity}seaworthy ${run.version}`;
   const claim = run.claim === "" ? [] : ["The claim under test: ", element("q", "", ...prose(run.claim)), " "];
   byId("claim").replaceChildren(...claim, (run.remarks ?? []).join(" "));
-  byId("verdict").replaceChildren(...statement(run.headline.replace(/^ok (?=expected)/, "")));
-  byId("verdict").className = run.focus === null ? run.verdict : "violation";
+  byId("verdict").replaceChildren(...statement(run.headline));
+  byId("verdict").className = run.conclusion;
   byId("notes").replaceChildren(...paragraphs(run.why?.notes ?? []));
   byId("kinds").replaceChildren(...KINDS.map((kind, i) => chip(KIND_WORDS[i], state.kinds, KINDS, kind)));
   byId("lanes").replaceChildren(...model.lanes.map((lane) => chip(laneName(lane), state.lanes, model.lanes, lane)));

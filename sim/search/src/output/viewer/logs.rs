@@ -1,7 +1,7 @@
 //! The logs of the nodes over time, as changes that the page replays up to its cursor.
 
 use crate::base::sorted_map::SortedMap;
-use crate::engine::trace::{Detail, Recording, Write, WrittenLog};
+use crate::engine::trace::{Detail, Record, Recording, Write, WrittenLog};
 use seaworthy_core::types::{EntryId, NodeId};
 use serde::Serialize;
 
@@ -71,6 +71,17 @@ pub(super) fn progress(recording: &Recording) -> Vec<Progress> {
         let (node, commit, applied) = (view.node.get(), view.commit.0, view.applied.0);
         if latest.insert(node, (commit, applied)) != Some((commit, applied)) {
             changes.push(Progress { node, line: placed.lines_before.saturating_sub(1), commit, applied });
+        }
+    }
+    // A violation ends its step before the node's state is recorded, so only the trace says what that step applied.
+    let last_step = recording.trace.iter().rfind(|line| line.record.is_some()).map(|line| line.step);
+    for (line, traced) in recording.trace.iter().enumerate().filter(|(_, line)| Some(line.step) == last_step)
+    {
+        let Some(Record::Applied { node, id, .. }) = traced.record else { continue };
+        let (node, applied) = (node.get(), id.index.0);
+        let (commit, known) = latest.get(&node).copied().unwrap_or_default();
+        if known < applied {
+            changes.push(Progress { node, line, commit: commit.max(applied), applied });
         }
     }
     changes

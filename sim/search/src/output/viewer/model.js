@@ -52,8 +52,8 @@ const clientLane = (client) => run.nodes + client - 1;
 const isHistory = () => run.processes !== null;
 const clientName = (client) => (client === 0 ? "the operator" : laneName(clientLane(client)));
 const atLine = (index) => run.lines[index][AT];
-// A run ends at its failure, which need not have a line of its own.
-const failureAt = () => (isHistory() ? atLine(run.focus) : run.end);
+// Unless it is a wrong answer, the failure ends the run, and need not have a line of its own.
+const failureAt = () => (isHistory() || run.focus === model.wrong?.end ? atLine(run.focus) : run.end);
 
 function laneName(lane) {
   if (lane < run.nodes) return run.services?.[lane] ?? "n" + (lane + 1);
@@ -67,16 +67,16 @@ function element(tag, className, ...children) {
   return made;
 }
 
-// The parts of a sentence, in which what stands between backticks is set as code.
+// The parts of a claim, in which what stands between backticks is set as code.
 const prose = (text) =>
   text
     .split(/(?<=^|[ \n(])`([^`]+)`(?![\p{L}\p{N}])/u)
     .map((part, i) => (i % 2 === 0 ? part : element("code", "", part)));
 
-// A sentence, and the lines below it, such as a traceback.
+// A sentence, and the lines below it, such as a traceback. It may quote any value, so it keeps its backticks.
 function statement(text) {
   const [first, ...rest] = text.split("\n");
-  return rest.length === 0 ? prose(first) : [...prose(first + "\n"), element("samp", "", ...prose(rest.join("\n")))];
+  return rest.length === 0 ? [first] : [first + "\n", element("samp", "", rest.join("\n"))];
 }
 
 const paragraphs = (texts) => texts.map((text) => element("p", "", ...statement(text)));

@@ -87,7 +87,8 @@ function toFocus() {
   if (run.focus === null) return;
   if (state.why) {
     lookAtAll();
-    return select(run.is_of_server ? null : run.why.steps.at(-1).line);
+    const step = run.why.steps.find((step) => step.lines.includes(run.focus)) ?? run.why.steps.at(-1);
+    return select(run.is_of_server ? null : step.line);
   }
   const at = failureAt(),
     involved = run.operations.filter((operation) => operation.is_involved).slice(-2);

@@ -11,7 +11,7 @@ use crate::base::property::Property;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::base::workloads::{answer_words, command_words};
-use crate::engine::report::{Fingerprint, RunReport, SCHEMA_VERSION, VERSION, Verdict, headline};
+use crate::engine::report::{Conclusion, Fingerprint, RunReport, SCHEMA_VERSION, VERSION, Verdict, headline};
 use crate::engine::trace::arrows::{DrawnArrow, arrows};
 use crate::engine::trace::{HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
 use crate::output::artifact::{HistoryKind, HistoryRecord};
@@ -38,7 +38,10 @@ pub(super) struct PageData {
     /// As text, since a number in JavaScript cannot represent every seed.
     pub(super) seed: String,
     pub(super) fingerprint: Fingerprint,
+    /// How the run ended.
     pub(super) verdict: Verdict,
+    /// What the command concludes from that.
+    pub(super) conclusion: Conclusion,
     pub(super) headline: String,
     /// Time from which a long run is shown. Left out if all of it is.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -47,7 +50,7 @@ pub(super) struct PageData {
     pub(super) end: u64,
     pub(super) nodes: u64,
     pub(super) clients: u32,
-    /// The line of the violation or missed expectation; `None` if the run did not fail.
+    /// The line of the wrong answer, or else of the violation or missed expectation; `None` if the run did not fail.
     pub(super) focus: Option<usize>,
     pub(super) lines: Vec<Line>,
     pub(super) bands: Vec<Band>,
@@ -214,6 +217,10 @@ impl PageData {
         let involved = explanation.iter().flat_map(|explanation| &explanation.operations);
         let involved: Vec<usize> = involved.copied().filter_map(position).collect();
         involved.iter().for_each(|position| operations[*position].is_involved = true);
+        // A checker may only be sure of a wrong answer much later, when other operations have ended.
+        let wrong = involved.first().map(|position| &operations[*position]);
+        let wrong_answer =
+            wrong.filter(|wrong| wrong.outcome == Some(HistoryKind::Ok)).and_then(|wrong| wrong.end);
         let orders = report.evidence().orders.iter();
         let cycle = cycle(&report.evidence().cycle, &|number| position(OperationId(number as u64)));
         Self {
@@ -225,12 +232,13 @@ impl PageData {
             seed: report.seed.to_string(),
             fingerprint: Fingerprint(report.fingerprint),
             verdict: report.verdict,
+            conclusion: report.findings().conclusion(),
             headline: format!("{word} {rest}").trim_end().to_owned(),
             start: recording.omitted.until.map(|until| until.0),
             end: end.0,
             nodes: scenario.cluster.servers(),
             clients: operations.iter().map(|operation| operation.client).max().unwrap_or(0),
-            focus: focus.filter(|_| explanation.is_some()),
+            focus: wrong_answer.or(focus).filter(|_| explanation.is_some()),
             fault: fault_that_matters(recording, &lines),
             packets: whole_packets(recording),
             lines,

@@ -11,7 +11,7 @@ function showSequence() {
   // The diagram shows its rows whatever the search.
   if (isShown && enlarged === "" && state.search !== "") return searchFor("");
   if (!isShown || enlarged !== "") return;
-  state.shown = [...new Set(drawSequence(run, run.why, isSequenceWhole))].sort((a, b) => a - b);
+  state.shown = [...new Set(drawSequence(run, run.why, isSequenceWhole, state.selected))].sort((a, b) => a - b);
   markChosenRow();
 }
 
@@ -33,13 +33,13 @@ function enlarge(panel) {
   for (const id of PANELS) byId("show-" + id).setAttribute("aria-pressed", String(id === panel));
   byId("output").hidden = panel !== "output";
   showViewButtons();
-  if (panel === "output") drawOutput(run);
+  if (panel === "output") drawOutput(run, state.selected ?? run.focus);
   updateAddress();
 }
 
 // The diagram has only a few of the events, and the plots have none, so a search goes on to the timeline.
 function followSearch() {
-  if (enlarged === "output") drawOutput(run);
+  if (enlarged === "output") drawOutput(run, state.selected ?? run.focus);
   else if (state.search === "") showSequence();
   else {
     enlarge("");
@@ -61,6 +61,8 @@ const onRow = (handle) => (event) => {
 
 document.addEventListener("whychange", showSequence);
 document.addEventListener("cursorchange", () => {
+  // A link can select a row that the diagram has left out.
+  if (state.why && state.selected !== null && !state.shown.includes(state.selected)) showSequence();
   markChosenRow();
   document.querySelector(".hop.chosen")?.scrollIntoView({ block: "nearest" });
   updateAddress();

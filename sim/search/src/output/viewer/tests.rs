@@ -252,6 +252,7 @@ fn the_data_has_the_documented_fields() {
           ],
           "claim": "A </script><script>alert(1)</script> <!-- & friends is text.",
           "clients": 0,
+          "conclusion": "ok",
           "cuts": [
             {
               "from": 0,

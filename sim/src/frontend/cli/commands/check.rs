@@ -3,7 +3,8 @@
 use crate::base::short_text::printable;
 use crate::checking::linearizability::Store;
 use crate::frontend::cli::arguments::check::{CheckArguments, CheckFormat};
-use crate::frontend::cli::formats::check_output::{CheckedHistory, Tally};
+use crate::frontend::cli::description::CheckedHistory;
+use crate::frontend::cli::formats::check_output::Tally;
 use crate::frontend::cli::formats::{check_output, json_output};
 use crate::frontend::cli::inputs::input_files::{InputFile, find_histories};
 use crate::frontend::cli::inputs::store_commands::StoreCommands;
@@ -13,7 +14,6 @@ use crate::frontend::cli::terminal::output::{note, stderr_line};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::output::viewer;
 use crate::scenarios::Diagnostics;
-use seaworthy_history::workloads::Rule;
 use seaworthy_history_files::formats::{Events, ReadError};
 use seaworthy_history_files::report::{
     FileError, FileOptions, FileReport, NamedFile, ReportedVerdict, check_file, check_joined,
@@ -241,10 +241,12 @@ fn write_page(arguments: &CheckArguments, history: &CheckedHistory) -> Result<()
         stderr_line!("there is no violation to show: {} was not written", path.display());
         return Ok(());
     };
-    let FileReport { rule, cycle, quotations, .. } = &history.result;
+    let FileReport { cycle, quotations, .. } = &history.result;
+    let warnings = String::from_iter(history.warnings().iter().map(|text| format!("\nwarning: {text}")));
     let page = viewer::history_page(&viewer::BrokenHistory {
         name: &history.file,
-        rule: rule.map_or("linearizability", Rule::name),
+        conclusion: history.verdict().conclusion(),
+        headline: &format!("{}\n{}{warnings}", history.verdict_line(), counterexample.reason),
         counterexample,
         cycle,
         quotations,

@@ -62,13 +62,13 @@ impl<'a> RunPage<'a> {
         viewer::page(self.scenario, self.report, self.recording, Origin { commands, sweep })
     }
 
-    /// The seed also works for a reader who got the page without the saved failure. If the run has neither name, a link
-    /// carries its whole scenario.
+    /// The seed also works for a reader who got the page without the saved failure. If no argument selects the scenario, a
+    /// link carries all of it.
     fn targets(&self) -> Vec<String> {
         let RunReport { seed, fingerprint, .. } = *self.report;
         let by_seed = self.argument.map(|argument| format!("{} --seed {seed}", path_argument(argument)));
         let mut targets = Vec::from_iter(self.saved.map(path_argument).into_iter().chain(by_seed));
-        if targets.is_empty() {
+        if self.argument.is_none() {
             let scenario = self.scenario.to_short_json();
             let fingerprint = Some(Fingerprint(fingerprint));
             targets.push(shell_quoted(&Link { scenario, seed, fingerprint }.fragment()));

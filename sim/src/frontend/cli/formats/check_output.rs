@@ -1,15 +1,14 @@
 //! The output of `seaworthy check`: as text, and as JSON.
 
-use super::human_output::{counted, grouped};
-use crate::base::short_text::printable;
+use super::human_output::{coloured, counted, grouped};
 use crate::engine::report::{Conclusion, SCHEMA_VERSION};
+use crate::frontend::cli::description::{CheckedHistory, HistoryVerdict};
 use crate::frontend::cli::terminal::output::{BAD, FAINT, GOOD, Output, UNSURE, is_quiet};
 use crate::output::wrapping::wrapped;
-use seaworthy_history::safe_text::shell_quoted;
 use seaworthy_history::workloads::Rule;
 use seaworthy_history_files::formats::Place;
 use seaworthy_history_files::report::{
-    Counterexample, Dependence, FileReport, ReportedVerdict, ShownOperation, Workload, timeline,
+    Counterexample, FileReport, ReportedVerdict, ShownOperation, timeline,
 };
 use serde::Serialize;
 use serde_json::json;
@@ -25,101 +24,9 @@ const PLACE_WIDTH: usize = 20;
 /// The most operations of a timeline. Few violations need more: they count how often something happened.
 const ROWS_MAX: usize = 12;
 
-/// The most characters of the name of a field.
-const NAME_MAX: usize = 60;
-
-/// A history with its result.
-pub(crate) struct CheckedHistory {
-    pub(crate) file: String,
-    /// The names of the files, if several are joined.
-    pub(crate) parts: Vec<String>,
-    pub(crate) result: FileReport,
-}
-
-/// The verdict about a history, with its name in JSON.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub(crate) enum HistoryVerdict {
-    Ok,
-    Violation,
-    Undecided,
-    /// Any system would have passed.
-    Unchecked,
-}
-
-impl CheckedHistory {
-    pub(crate) fn verdict(&self) -> HistoryVerdict {
-        match self.result.report.verdict {
-            _ if self.result.answered == 0 => HistoryVerdict::Unchecked,
-            _ if self.result.rests_on_guess => HistoryVerdict::Undecided,
-            _ if self.result.why_unchecked.is_some() => HistoryVerdict::Unchecked,
-            ReportedVerdict::Linearizable => HistoryVerdict::Ok,
-            ReportedVerdict::NotLinearizable(_) => HistoryVerdict::Violation,
-            ReportedVerdict::Undecided(_) | ReportedVerdict::NeedsWholeHistory => HistoryVerdict::Undecided,
-        }
-    }
-
-    /// The operations that cannot be ordered, each with its place if that is known.
-    fn involved(&self, counterexample: &Counterexample) -> Vec<(ShownOperation, Option<&Place>)> {
-        let involved = counterexample.operations.iter().enumerate().filter(|(_, shown)| shown.is_involved);
-        involved.map(|(index, shown)| (shown.clone(), self.result.places.get(index))).collect()
-    }
-
-    fn model(&self) -> &'static str {
-        self.result
-            .workload
-            .map_or(if self.result.rules.is_some() { "workloads" } else { "store" }, Workload::name)
-    }
-
-    /// What the verdict's line says if the verdict rests on a guess.
-    fn guess(&self) -> &'static str {
-        match self.result.dependences.iter().any(|dependence| dependence.is_certain) {
-            true => "rests on a guess",
-            false => "may rest on a guess",
-        }
-    }
-
-    /// Which field has which role, and which are ignored; `None` for a format without fields.
-    fn fields(&self) -> Option<String> {
-        let FileReport { fields, ignored_fields, .. } = &self.result;
-        let name = |name: &String| shell_quoted(&printable(name, NAME_MAX));
-        let roles =
-            Vec::from_iter(fields.iter().map(|(role, field)| format!("{}={}", role.name(), name(field))));
-        let ignored = Vec::from_iter(ignored_fields.iter().map(name));
-        let ignored = if ignored.is_empty() { "nothing".to_owned() } else { ignored.join(" ") };
-        (!roles.is_empty()).then(|| format!("read as {}; ignored {ignored}", roles.join(" ")))
-    }
-
-    /// What was assumed about the file and may matter.
-    fn assumptions(&self) -> Vec<String> {
-        let extent = match self.verdict() {
-            HistoryVerdict::Undecided
-                if self.result.rules.is_none()
-                    && self.result.workload == Some(Workload::Counter)
-                    && matches!(self.result.report.verdict, ReportedVerdict::Undecided(_)) =>
-            {
-                Some(
-                    "only the bounds were checked, as Jepsen does: each read is between the least and the greatest possible sum",
-                )
-            }
-            _ => None,
-        };
-        let dependence = |dependence: &Dependence| match !dependence.confirmation.is_empty() {
-            true => format!("{dependence}, and `{}` confirms the guess", dependence.confirmation),
-            false => dependence.to_string(),
-        };
-        extent
-            .map(str::to_owned)
-            .into_iter()
-            .chain(self.result.dependences.iter().map(dependence))
-            .chain(self.result.warnings.iter().cloned())
-            .collect()
-    }
-}
-
 /// Prints the verdict of a history, how the file was read, and the conventions on which the verdict depends.
 pub(crate) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
-    verdict(output, history)?;
+    output.line(coloured(&history.verdict_line()))?;
     if !is_quiet() {
         if let Some(fields) = history.fields() {
             output.line(format_args!("  {FAINT}{fields}{FAINT:#}"))?;
@@ -128,86 +35,10 @@ pub(crate) fn human(output: &mut Output, history: &CheckedHistory) -> io::Result
             violation(output, history, counterexample)?;
         }
     }
-    warnings(output, history)?;
-    for assumption in history.assumptions() {
-        output.line(format_args!("{UNSURE}warning:{UNSURE:#} {}: {assumption}", history.file))?;
-    }
-    Ok(())
-}
-
-/// Prints the verdict in one line.
-fn verdict(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
-    let (file, report) = (&history.file, &history.result.report);
-    let rules = history.result.rules.as_ref().map(ToString::to_string);
-    let (model, harm) = match (rules.as_deref(), history.result.workload) {
-        (Some(rules), _) => (rules, history.result.rule.map_or("", Rule::name)),
-        (None, Some(Workload::ListAppend)) => {
-            ("list-append, judged as strictly serializable", "not strictly serializable")
-        }
-        _ => (history.model(), "not linearizable"),
-    };
-    let mut operations = counted(report.operations as u64, "operation");
-    if !history.parts.is_empty() {
-        operations += &format!(" in {}", counted(history.parts.len() as u64, "file"));
-    }
-    match &report.verdict {
-        _ if report.operations == 0 => {
-            output.line(format_args!("{UNSURE}UNCHECKED{UNSURE:#} {file}: no operations"))
-        }
-        _ if history.result.answered == 0 => output.line(format_args!(
-            "{UNSURE}UNCHECKED{UNSURE:#} {file}: {operations} without an answer, so nothing was checked"
-        )),
-        verdict if history.result.rests_on_guess => {
-            let result = if matches!(verdict, ReportedVerdict::Linearizable) { "pass" } else { "violation" };
-            output.line(format_args!(
-                "{UNSURE}UNDECIDED{UNSURE:#} {file}: {operations} {FAINT}({model}){FAINT:#}; its {result} {}",
-                history.guess()
-            ))
-        }
-        ReportedVerdict::Linearizable => match &history.result.why_unchecked {
-            Some(why) => output.line(format_args!(
-                "{UNSURE}UNCHECKED{UNSURE:#} {file}: {operations} {FAINT}({model}){FAINT:#}; {why}"
-            )),
-            None => output.line(format_args!("{GOOD}ok{GOOD:#} {file}: {operations} {FAINT}({model}){FAINT:#}")),
-        },
-        ReportedVerdict::Undecided(_) if rules.is_some() => output.line(format_args!(
-            "{UNSURE}UNDECIDED{UNSURE:#} {file}: {operations} {FAINT}({model}){FAINT:#}; it would need more --steps, or unique elements in each list"
-        )),
-        ReportedVerdict::Undecided(keys) => {
-            let keys = counted(*keys as u64, "key");
-            output.line(format_args!(
-                "{UNSURE}UNDECIDED{UNSURE:#} {file}: {operations} {FAINT}({model}){FAINT:#}; {keys} would need more --steps"
-            ))
-        }
-        ReportedVerdict::NeedsWholeHistory => output.line(format_args!(
-            "{UNSURE}UNDECIDED{UNSURE:#} {file}: {operations} {FAINT}({model}){FAINT:#}; it would need --in-memory"
-        )),
-        ReportedVerdict::NotLinearizable(counterexample) => {
-            output.line(format_args!(
-                "{BAD}VIOLATION{BAD:#} {file}: {harm} after {} of {operations} {FAINT}({}){FAINT:#}",
-                grouped(counterexample.started as u64),
-                rules.as_deref().unwrap_or(history.model())
-            ))
-        }
-    }
-}
-
-/// Prints what was left out of the history or assumed about it.
-fn warnings(output: &mut Output, history: &CheckedHistory) -> io::Result<()> {
-    let (file, report) = (&history.file, &history.result.report);
-    let of_parts = history.result.cut_offs.iter().map(|place| (&place.file, place.line));
-    for (file, line) in report.cut_off.iter().map(|cut_off| (file, cut_off.line)).chain(of_parts) {
-        output.line(format_args!(
-            "{UNSURE}warning:{UNSURE:#} {file}:{line}: the last event is cut off and was left out"
-        ))?;
-    }
-    if 0 < report.abandoned {
-        let operations = counted(report.abandoned as u64, "operation");
-        output.line(format_args!(
-            "{UNSURE}warning:{UNSURE:#} {file}: {operations} never completed, so the outcome counts as unknown"
-        ))?;
-    }
-    Ok(())
+    history
+        .warnings()
+        .iter()
+        .try_for_each(|text| output.line(format_args!("{UNSURE}warning:{UNSURE:#} {text}")))
 }
 
 /// Prints which operations cannot be ordered, and why.

@@ -1,8 +1,8 @@
 //! `--format github`: workflow commands, which GitHub Actions shows as annotations of files.
 
-use super::{human_output, suspects_output};
 use crate::base::short_text::printable_character;
 use crate::frontend::cli::Output;
+use crate::frontend::cli::description::Description;
 use crate::search::sweep::{Failure, Summary};
 use std::io;
 
@@ -15,18 +15,21 @@ pub(crate) fn error(output: &mut Output, file: Option<&str>, failure: &Failure) 
     output.flush()
 }
 
-/// Prints the known causes as warnings, the suspects as errors, and the verdict of the whole sweep.
+/// Prints the known causes as warnings, the suspects and hidden failures as errors, and the verdict of the whole sweep.
 pub(crate) fn verdict(output: &mut Output, summary: &Summary) -> io::Result<()> {
     for (id, cause) in &summary.known_causes {
         output.workflow_command(&format!("warning title=seaworthy::{}", data(&cause.text(id))))?;
     }
-    for text in suspects_output::texts(summary) {
-        output.workflow_command(&format!("error title=seaworthy suspect::{}", data(&text.whole())))?;
+    let Description { suspects, hidden_failures, verdict, .. } = Description::new(summary);
+    for (title, problems) in [("seaworthy suspect", suspects), ("seaworthy hidden failure", hidden_failures)]
+    {
+        for problem in problems {
+            output.workflow_command(&format!("error title={title}::{}", data(&problem.text())))?;
+        }
     }
-    let (_, word, rest) = human_output::verdict_of(summary);
     // Each failure already has its own error.
     let level = if summary.findings().reasons().is_empty() { "notice" } else { "error" };
-    output.workflow_command(&format!("{level} title=seaworthy::{}", data(&format!("{word}{rest}"))))
+    output.workflow_command(&format!("{level} title=seaworthy::{}", data(&verdict.to_string())))
 }
 
 /// Escapes the text of a command, which ends with the line.

@@ -295,7 +295,10 @@ pub(crate) fn shard(output: &mut Output, result: &ShardResult) -> io::Result<()>
 
 /// Prints the verdict about a recorded history.
 #[cfg(feature = "cli")]
-pub(crate) fn history(output: &mut Output, history: &super::check_output::CheckedHistory) -> io::Result<()> {
+pub(crate) fn history(
+    output: &mut Output,
+    history: &crate::frontend::cli::description::CheckedHistory,
+) -> io::Result<()> {
     output.json(&Line::History(&super::check_output::HistoryRecord::new(history)))
 }
 

@@ -5,10 +5,10 @@
 //! `suspects` has a test case for each suspect. The suites `not tested` and `not judged` have none, so they change no count: the first
 //! lists the gaps in its output, and the properties of the second count each excuse.
 
-use super::{human_output, suspects_output};
 use crate::base::serialized_name::serialized_name;
 use crate::engine::report::{Gap, NotJudged};
 use crate::frontend::cli::Output;
+use crate::frontend::cli::description::Description;
 use crate::search::sweep::{Failure, FailureCause, Lists, ScenarioFigures, Summary, UndecidedRun};
 use seaworthy_history::safe_text::with_escapes;
 use std::fmt::{self, Write};
@@ -40,6 +40,7 @@ struct Suite {
 
 /// Writes the document.
 pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
+    let description = Description::new(summary);
     let mut all = Suite::default();
     let mut suites = String::new();
     // Both lists are in the order of the scenarios.
@@ -49,16 +50,21 @@ pub(crate) fn write(output: &mut Output, summary: &Summary) -> io::Result<()> {
         let undecided = undecided.by_ref().take(usize::try_from(figures.tally.cutoffs).unwrap_or(usize::MAX));
         suites += &all.enclose(&figures.argument, of_scenario(figures, own, undecided));
     }
-    if summary.new_suspects().next().is_some() {
-        suites += &all.enclose("suspects", of_suspects(summary));
+    if !description.suspects.is_empty() {
+        suites += &all.enclose("suspects", of_suspects(&description));
     }
     if !summary.known_causes.is_empty() {
         suites += &all.enclose("known causes", of_known_causes(summary));
     }
-    let (_, word, rest) = human_output::verdict_of(summary);
     if summary.tally.runs < summary.planned || summary.interrupted {
         let mut missing = Suite::default();
-        missing.case("sweep", "runs not started", &Case::Skipped, "not_started", &format!("{word}{rest}"));
+        missing.case(
+            "sweep",
+            "runs not started",
+            &Case::Skipped,
+            "not_started",
+            &description.verdict.to_string(),
+        );
         suites += &all.enclose("sweep", missing);
     }
     if summary.hidden_failures().next().is_some() {
@@ -152,11 +158,12 @@ fn of_hidden_failures(summary: &Summary) -> Suite {
     suite
 }
 
-fn of_suspects(summary: &Summary) -> Suite {
+fn of_suspects(Description { summary, suspects, .. }: &Description<'_>) -> Suite {
     let mut suite = Suite::default();
     let case = if summary.fail_on_suspects { Case::Failure } else { Case::Error };
-    for text in suspects_output::texts(summary) {
-        suite.case("suspects", &text.suspect.id, &case, "suspect", &text.whole());
+    for suspect in suspects {
+        let id = suspect.id.as_ref().map_or("", |(_, id)| id);
+        suite.case("suspects", id, &case, "suspect", &suspect.text());
     }
     suite
 }
@@ -262,6 +269,7 @@ fn safe(xml: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::frontend::cli::formats::human_output;
     use crate::frontend::cli::terminal::output::tests::printed;
     use crate::scenarios::parse;
     use crate::search::sweep::{Batch, Outcome, Panic, Source};

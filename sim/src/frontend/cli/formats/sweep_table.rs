@@ -1,43 +1,28 @@
 //! The table of a sweep.
 
 use super::human_output::{grouped, short_duration, short_number};
+use crate::frontend::cli::description::{Figure, ScenarioTable};
 use crate::frontend::cli::terminal::output::is_raft;
-use crate::search::sweep::{Summary, Tally, injected_faults};
+use crate::search::sweep::{Summary, Tally};
 
 /// Names get so many columns even in a narrow terminal.
 const NAME_WIDTH_MIN: usize = 20;
 
-/// A heading, and the cell below it.
-type Column = (&'static str, fn(&Tally) -> String);
-
-const COLUMNS: [Column; 8] = [
-    ("runs", |tally| grouped(tally.runs)),
-    ("failed", |tally| grouped(tally.failed())),
-    ("known", |tally| grouped(tally.known())),
-    ("undecided", |tally| grouped(tally.cutoffs)),
-    ("steps", |tally| short_number(tally.steps)),
-    ("time", |tally| short_duration(tally.virtual_time)),
-    ("elections", |tally| short_number(tally.elections)),
-    ("faults", |tally| short_number(injected_faults(&tally.faults))),
-];
-
-/// The columns `known` and `undecided` are only there if there are such runs, and `elections` only for a Raft. A name that does not fit
-/// gets a line of its own.
+/// A name that does not fit gets a line of its own.
 pub(crate) fn table(summary: &Summary) -> String {
-    let is_shown = |(heading, _): &Column| match *heading {
-        "undecided" => 0 < summary.tally.cutoffs,
-        "known" => 0 < summary.tally.known(),
-        "elections" => is_raft(),
-        _ => true,
+    let (table, rows) = (ScenarioTable::new(summary, is_raft()), rows(summary));
+    let text = |figure| match figure {
+        Figure::Runs(count) => grouped(count),
+        Figure::Amount(count) => short_number(count),
+        Figure::Time(time) => short_duration(time),
     };
-    let rows = rows(summary);
-    let mut figures = vec![String::new(); 1 + rows.len()];
-    for (heading, cell) in COLUMNS.into_iter().filter(is_shown) {
-        let cells =
-            Vec::from_iter([heading.to_owned()].into_iter().chain(rows.iter().map(|(_, tally)| cell(tally))));
-        let width = cells.iter().map(String::len).max().unwrap_or(0);
-        figures.iter_mut().zip(cells).for_each(|(line, cell)| line.push_str(&format!(" {cell:>width$}")));
-    }
+    let mut cells = vec![Vec::from_iter(table.headings().map(str::to_owned))];
+    cells.extend(rows.iter().map(|(_, tally)| table.row(tally).map(text).collect()));
+    let width = |column: usize| cells.iter().map(|row| row[column].len()).max().unwrap_or(0);
+    let widths = Vec::from_iter((0..cells[0].len()).map(width));
+    let aligned =
+        |row: &Vec<String>| row.iter().zip(&widths).map(|(cell, width)| format!(" {cell:>width$}")).collect();
+    let figures: Vec<String> = cells.iter().map(aligned).collect();
     // Terminals of containers and serial lines report 0 columns, which counts as no size.
     let columns =
         terminal_size::terminal_size_of(std::io::stdout()).map_or(80, |(width, _)| usize::from(width.0));

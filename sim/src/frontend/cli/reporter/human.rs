@@ -4,13 +4,14 @@ use super::{Reporter, SingleRun, TracePrinter};
 use crate::base::short_text::printable;
 use crate::engine::report::RunReport;
 use crate::frontend::cli::Output;
+use crate::frontend::cli::description::Description;
 use crate::frontend::cli::formats::failure::{advise, print_explanation};
 use crate::frontend::cli::formats::human_output::{LINE_MAX, counted};
 use crate::frontend::cli::formats::{
     cpu_time_output, excused_ends_output, human_output, marks_output, not_tested_output, suspects_output,
     sweep_table, test_commands_output,
 };
-use crate::frontend::cli::terminal::output::{BAD, UNSURE, is_quiet};
+use crate::frontend::cli::terminal::output::{BAD, FAINT, UNSURE, is_quiet};
 use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
 use std::io;
 
@@ -98,6 +99,7 @@ impl Reporter for Human {
 
     /// Prints the table, the warnings, what was not tested, the verdict and the suspects.
     fn sweep(&self, output: &mut Output, summary: &Summary) -> io::Result<()> {
+        let description = &Description::new(summary);
         if !is_quiet() {
             output.line(sweep_table::table(summary))?;
             output.line("")?;
@@ -108,29 +110,26 @@ impl Reporter for Human {
         test_commands_output::print(output, &summary.reached, "")?;
         excused_ends_output::print(output, &summary.reached, "", None)?;
         not_tested_output::print_sweep(output, summary)?;
-        let mut remarks = human_output::undecided(summary).concat();
+        let mut remarks = human_output::undecided(description).concat();
         remarks.extend(summary.early_stop().map(|text| format!("{UNSURE}{text}{UNSURE:#}")));
-        remarks.extend(human_output::known_causes(summary).concat());
-        remarks.extend(suspects_output::known(summary));
+        remarks.extend(human_output::known_causes(description).concat());
+        remarks.extend(human_output::known_suspects(description));
         remarks.iter().try_for_each(|line| output.line(line))?;
-        hidden_failures(output, summary)?;
-        let [speed, verdict] = human_output::sweep_verdict(summary);
+        hidden_failures(output, description)?;
         if !is_quiet() {
             cpu_time_output::print(output, &summary.cpu_seconds)?;
-            output.line(speed)?;
+            output.line(format_args!("{FAINT}simulated {}{FAINT:#}", human_output::speed(summary)))?;
         }
-        output.line(verdict)?;
-        suspects_output::print_sweep(output, summary)
+        output.line(human_output::coloured(&description.verdict))?;
+        suspects_output::print_sweep(output, description)
     }
 }
 
-fn hidden_failures(output: &mut Output, summary: &Summary) -> io::Result<()> {
-    for (cause, hidden) in summary.hidden_failures() {
+fn hidden_failures(output: &mut Output, description: &Description<'_>) -> io::Result<()> {
+    for hidden in &description.hidden_failures {
         let headline = printable(hidden.headline.lines().next().unwrap_or_default(), LINE_MAX);
-        let runs = counted(hidden.runs, "run");
-        output.line(format_args!("{BAD}after a false assertion{BAD:#}, in {runs}: {headline}"))?;
-        output.line(format_args!("  Run:     {}", hidden.command))?;
-        output.line(format_args!("  Cause:   {cause}"))?;
+        output.line(format_args!("{BAD}{}{BAD:#}, {}: {headline}", hidden.word, hidden.frequency))?;
+        hidden.labelled_lines().try_for_each(|line| output.line(format_args!("  {line}")))?;
     }
     Ok(())
 }

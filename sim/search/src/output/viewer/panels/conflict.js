@@ -13,6 +13,7 @@ function conflictOf(run) {
     const { client, from, until, line, end } = operation,
       lines = end === null ? [line] : [line, end],
       sources = lines.flatMap((line) => run.sources?.[line] ?? []);
+    const process = clientName(client) === "" ? "" : `process ${clientName(client)}: `;
     // One record may have both events.
     const quoted = new Set(sources.map(({ place, text }) => `${place}: ${text}`));
     return {
@@ -21,7 +22,7 @@ function conflictOf(run) {
       times: sources.flatMap(({ time }) => time ?? []).join(" to "),
       node: null,
       is_fact: position === run.wrong,
-      text: `process ${clientName(client)}: ${operationText(operation)}`,
+      text: process + operationText(operation),
       message: quoted.size === 0 ? null : [...quoted].join("\n"),
       line,
       lines,

@@ -25,11 +25,12 @@ function outputByNode({ lines, client_lines }) {
 }
 
 /**
- * Shows the lines that match the search.
+ * Shows the lines that match the search, each column scrolled to the moment of a line.
  * @param {import("./shared").Run} run
+ * @param {number | null} cursor Without one, the columns show their ends.
  */
 // eslint-disable-next-line no-unused-vars -- the page has all its scripts in one scope
-function drawOutput(run) {
+function drawOutput(run, cursor) {
   const row = (/** @type {number} */ line) => {
     const [at, , , kind, text] = run.lines[line],
       made = element("p", "of-" + kind, element("time", "", seconds(at)), element("span", "", text));
@@ -40,15 +41,22 @@ function drawOutput(run) {
     .sort(([one], [other]) => one - other)
     .map(([node, all]) => {
       const lines = all.filter(lineMatches),
-        shown = lines.slice(-OUTPUT_LINES_MAX),
-        count = `${shown.length < lines.length ? "the last " : ""}${shown.length} of ${all.length} lines`;
+        reached = lines.findLastIndex((line) => line <= (cursor ?? Infinity)),
+        first = Math.max(0, Math.min(reached - OUTPUT_LINES_MAX / 2, lines.length - OUTPUT_LINES_MAX)),
+        shown = lines.slice(first, first + OUTPUT_LINES_MAX),
+        count = `${shown.length} of ${all.length} lines`;
       const name = run.services ? `${run.services[node - 1]} ` : `n${node} `;
-      const column = element("div", "", element("h2", "", name, element("small", "", count)), ...shown.map(row));
+      const rows = shown.map(row),
+        column = element("div", "", element("h2", "", name, element("small", "", count)), ...rows);
+      rows[reached - first]?.classList.add("reached");
       column.tabIndex = 0;
       return column;
     });
   byId("output").replaceChildren(...columns);
-  for (const column of columns) column.scrollTop = column.scrollHeight;
+  for (const column of columns) {
+    const top = column.querySelector(".reached")?.getBoundingClientRect().top ?? -Infinity;
+    column.scrollTop = Math.max(0, top - column.getBoundingClientRect().top - column.clientHeight / 2);
+  }
 }
 
 /**

@@ -1,7 +1,7 @@
 // The sequence diagram of a server's failure. Time runs down, one row per event, because the events are microseconds
 // or seconds apart. It is made of elements, so that its texts wrap and can be copied.
 
-/* global byId, element, isNodeLane, lengthText, paragraphs, prose, seconds, sequenceRows, statement */
+/* global byId, element, isNodeLane, lengthText, paragraphs, seconds, sequenceRows, statement */
 /** @typedef {import("./shared").Row} SequenceRow */
 /** @typedef {import("./shared").Span} Span */
 
@@ -18,20 +18,22 @@ const SPAN_WORDS = { unsynced: "not synced", down: "down", paused: "paused", cut
  * @param {import("./shared").Run} run
  * @param {import("./shared").Why} why
  * @param {boolean} isWhole
+ * @param {number | null} selected The line whose row is never left out.
  */
 // eslint-disable-next-line no-unused-vars -- the page has all its scripts in one scope
-function drawSequence(run, why, isWhole) {
+function drawSequence(run, why, isWhole, selected) {
   const { rows, spans } = sequenceRows(run, why),
     diagram = byId("diagram"),
     ends = run.lines.filter(([, , , kind]) => kind === "end").map(([, , , , text]) => text);
   byId("lead").replaceChildren(...statement(why.lead.join(" ")));
   byId("circumstances").replaceChildren(...paragraphs(why.notes));
-  byId("ends").replaceChildren(...ends.map((text) => element("li", "", ...prose(text))));
+  byId("ends").replaceChildren(...ends.map((text) => element("li", "", text)));
   const drawn = fillDiagram(rows, spans, run.services);
   let excess = diagram.scrollHeight - diagram.clientHeight;
   const kept = new Set(rows);
   for (const row of rows.filter((row) => row.rank < Infinity).sort((a, b) => a.rank - b.rank)) {
     if (excess <= 0) break;
+    if (row.line === selected) continue;
     excess -= drawn[rows.indexOf(row)].offsetHeight;
     kept.delete(row);
   }

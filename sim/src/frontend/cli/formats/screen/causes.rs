@@ -2,13 +2,13 @@
 
 use super::Screen;
 use super::room::{Room, paragraph, rows_of_all};
-use crate::base::property::Property;
+use crate::base::program::program;
 use crate::base::short_text::printable;
-use crate::frontend::cli::formats::human_output::{cause_lines, counted};
-use crate::frontend::cli::formats::suspects_output;
-use crate::frontend::cli::terminal::output::{BAD, FAINT, UNSURE, is_quiet};
+use crate::frontend::cli::description::{Description, Problem};
+use crate::frontend::cli::formats::human_output::{cause_lines, counted, style_of};
+use crate::frontend::cli::terminal::output::{BAD, FAINT, is_quiet};
 use crate::output::explanation::{Brief, ShownStep};
-use crate::search::sweep::{CauseGroup, FailureCause, Summary, SuspectText};
+use crate::search::sweep::{CauseGroup, Summary};
 
 /// Further causes are only counted.
 const CAUSES_MAX: usize = 10;
@@ -44,30 +44,19 @@ pub(super) struct Cause {
     is_saved: bool,
 }
 
-pub(super) fn has_failures(summary: &Summary) -> bool {
-    !summary.failures.is_empty() || summary.hidden_failures().next().is_some()
-}
-
 /// The failures, or else the suspects.
-pub(super) fn all(screen: &Screen<'_>) -> Vec<Cause> {
+pub(super) fn all(screen: &Screen<'_>, description: &Description<'_>) -> Vec<Cause> {
     let summary = screen.summary;
-    if !has_failures(summary) {
-        return suspects_output::texts(summary).map(|text| Cause::of_suspect(&text, summary)).collect();
+    if !description.has_failures() {
+        let suspects = description.suspects.iter().zip(summary.new_suspects());
+        return suspects
+            .map(|(problem, suspect)| Cause::of_suspect(problem, summary.brief_of(suspect)))
+            .collect();
     }
     let failures = screen.causes.iter().enumerate();
     let failures =
         failures.map(|(position, group)| Cause::of_failure(group, screen.briefs.get(position), summary));
-    let hidden = summary.hidden_failures().map(|(id, hidden)| Cause {
-        headline: headline(
-            &format!("{BAD}after a false assertion{BAD:#}, in {}:", counted(hidden.runs, "run")),
-            &hidden.headline,
-        ),
-        run: None,
-        brief: None,
-        ids: vec![format!("Cause:   {id}")],
-        command: Some(format!("Run:     {}", hidden.command)),
-        is_saved: false,
-    });
+    let hidden = description.hidden_failures.iter().map(|it| Cause::new(it, &format!(", {}:", it.frequency)));
     failures.chain(hidden).collect()
 }
 
@@ -87,49 +76,41 @@ pub(super) fn lines(causes: &[Cause], room: &mut Room) -> Vec<String> {
 }
 
 impl Cause {
+    /// `after_word` stands between the problem's word and its headline.
+    fn new(problem: &Problem, after_word: &str) -> Self {
+        let style = style_of(problem.tone);
+        let labelled = |(label, text): &(&str, String)| format!("{label:8} {text}");
+        Self {
+            headline: headline(&format!("{style}{}{style:#}{after_word}", problem.word), &problem.headline),
+            run: None,
+            brief: None,
+            ids: problem.id.iter().map(labelled).collect(),
+            command: problem.commands.first().map(labelled),
+            is_saved: problem.is_saved,
+        }
+    }
+
     fn of_failure(group: &CauseGroup, brief: Option<&Brief>, summary: &Summary) -> Self {
         let failure = &summary.failures[group.failures[0]];
-        let (word, text) = match &failure.cause {
-            FailureCause::Violation(found) if found.property == Property::SUSPECT => {
-                ("SUSPECT", found.text())
-            }
-            FailureCause::Violation(found) => ("VIOLATION", found.to_string()),
-            FailureCause::Expectation(missed) => ("EXPECTATION", format!("missed: {}", missed.text)),
-            FailureCause::NotDeterministic(text) => ("NOT DETERMINISTIC:", text.clone()),
-            FailureCause::Panic { text, .. } => ("PANIC", format!("in the simulator or the core: {text}")),
-        };
         let others = match group.failures.len() {
             1 => String::new(),
             runs => format!(" · same cause in {}", counted(runs as u64, "run")),
         };
-        let label =
-            if matches!(failure.cause, FailureCause::NotDeterministic(_)) { "Repeat:" } else { "Replay:" };
         Self {
-            headline: headline(&format!("{BAD}{word}{BAD:#}"), &text),
             run: Some(format!("seed {} · scenario {}{others}", failure.seed, failure.scenario)),
             brief: brief.cloned(),
             ids: cause_lines(group),
-            command: Some(format!("{label:8} {}", failure.replay_command())),
-            is_saved: failure.artifact.is_some(),
+            ..Self::new(&Problem::of_cause(group, summary, program()), "")
         }
     }
 
-    fn of_suspect(text: &SuspectText<'_>, summary: &Summary) -> Self {
-        let command = text.commands().into_iter().next();
-        let mut brief = summary.brief_of(text.suspect).cloned();
+    fn of_suspect(problem: &Problem, brief: Option<&Brief>) -> Self {
+        let mut brief = brief.cloned();
         // The run goes on after a suspect, so its last steps say nothing about it.
         brief.iter_mut().for_each(|brief| brief.steps.retain(|(_, step)| step.is_fact));
-        Self {
-            headline: headline(&format!("{UNSURE}SUSPECT{UNSURE:#}"), &text.suspect.headline),
-            run: Some(format!(
-                "{} · probably a bug; if it is harmless, list its id in --known",
-                text.frequency()
-            )),
-            brief,
-            ids: vec![format!("Suspect: {}", text.suspect.id)],
-            command: command.map(|(label, command)| format!("{label:8} {command}")),
-            is_saved: text.suspect.artifact.is_some(),
-        }
+        let run =
+            format!("{} · probably a bug; if it is harmless, list its id in --known", problem.frequency);
+        Self { run: Some(run), brief, ..Self::new(problem, "") }
     }
 
     /// The rows of the empty line, the headline, the id and the command.

@@ -11,11 +11,12 @@ mod remarks;
 #[cfg(test)]
 mod tests;
 
-use super::human_output::{counted, fault_name, short_duration, verdict_line};
+use super::human_output::{coloured, counted, fault_name, short_duration};
 use crate::base::fault::FAULT_KINDS;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::first_items;
 use crate::engine::report::Conclusion;
+use crate::frontend::cli::description::Description;
 use crate::frontend::cli::terminal::output::{Output, is_quiet, note, rows_on_stderr};
 use crate::output::explanation::Brief;
 use crate::search::sweep::{CauseGroup, CountedAs, Lists, Summary, injected_faults};
@@ -67,16 +68,17 @@ impl Screen<'_> {
         let summary = self.summary;
         let size = if summary.findings().conclusion() == Conclusion::Ok { PASSED } else { NOT_PASSED };
         let mut room = size.room(rows_on_stderr);
-        let verdict = room.force(vec![verdict_line(summary)]);
-        let causes = causes::all(self);
+        let description = &Description::new(summary);
+        let verdict = room.force(vec![coloured(&description.verdict)]);
+        let causes = causes::all(self, description);
         if let Some(first) = causes.first() {
             let remarks =
-                room.part(REMARKS_ABOVE_CAUSE, first.least_rows(), |room| remarks::lines(summary, room));
+                room.part(REMARKS_ABOVE_CAUSE, first.least_rows(), |room| remarks::lines(description, room));
             return [verdict, remarks, causes::lines(&causes, &mut room)].concat();
         }
         let has_gaps = !self.has_noted_gaps && !summary.not_tested(Lists::Short).is_empty();
         let tried = room.part(TRIED_ROWS, usize::from(has_gaps), |room| tried(summary, room));
-        let remarks = room.part(usize::MAX, usize::from(has_gaps), |room| remarks::lines(summary, room));
+        let remarks = room.part(usize::MAX, usize::from(has_gaps), |room| remarks::lines(description, room));
         let gaps = if has_gaps { gaps::of_sweep(summary, &mut room) } else { Vec::new() };
         [tried, remarks, gaps, verdict].concat()
     }

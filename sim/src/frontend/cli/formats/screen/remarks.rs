@@ -1,18 +1,17 @@
 //! What a sweep has found besides its causes: undecided runs, known causes, and the suspects of a sweep that has failed.
 
-use super::causes::has_failures;
 use super::room::{Room, rows_of_all};
-use crate::frontend::cli::formats::{human_output, suspects_output};
+use crate::frontend::cli::description::Description;
+use crate::frontend::cli::formats::human_output;
 use crate::frontend::cli::terminal::output::{FAINT, UNSURE};
-use crate::search::sweep::Summary;
 
 /// If not all remarks fit, so many are shown, with as many of their details as fit.
 const REMARKS_MAX: usize = 4;
 
 const LINE_ROWS_MAX: usize = 4;
 
-pub(super) fn lines(summary: &Summary, room: &mut Room) -> Vec<String> {
-    let remarks = all(summary);
+pub(super) fn lines(description: &Description<'_>, room: &mut Room) -> Vec<String> {
+    let remarks = all(description);
     let whole = remarks.concat();
     if rows_of_all(&whole) <= room.rows() {
         return room.force(whole);
@@ -26,20 +25,21 @@ pub(super) fn lines(summary: &Summary, room: &mut Room) -> Vec<String> {
 }
 
 /// Each remark is a line, followed by its details. The most important comes first.
-fn all(summary: &Summary) -> Vec<Vec<String>> {
-    let mut remarks =
-        Vec::from_iter(summary.early_stop().map(|text| vec![format!("{UNSURE}{text}{UNSURE:#}")]));
-    remarks.extend(human_output::undecided(summary));
-    for text in suspects_output::texts(summary).filter(|_| has_failures(summary)) {
-        let headline = format!("{UNSURE}suspect, {}:{UNSURE:#} {}", text.frequency(), text.suspect.headline);
-        let command = text.commands().into_iter().take(1).map(|(_, command)| format!("  {command}"));
+fn all(description: &Description<'_>) -> Vec<Vec<String>> {
+    let mut remarks = Vec::from_iter(
+        description.summary.early_stop().map(|text| vec![format!("{UNSURE}{text}{UNSURE:#}")]),
+    );
+    remarks.extend(human_output::undecided(description));
+    for suspect in description.suspects.iter().filter(|_| description.has_failures()) {
+        let headline = format!("{UNSURE}suspect, {}:{UNSURE:#} {}", suspect.frequency, suspect.headline);
+        let command = suspect.commands.iter().take(1).map(|(_, command)| format!("  {command}"));
         remarks.push([headline].into_iter().chain(command).collect());
     }
     // The longest have a warning about their id, and the shortest did not appear.
-    let mut known = human_output::known_causes(summary);
+    let mut known = human_output::known_causes(description);
     known.sort_by_key(|lines| std::cmp::Reverse(lines.len().min(3)));
     remarks.extend(known);
-    remarks.extend(suspects_output::known(summary).map(|line| vec![line]));
+    remarks.extend(human_output::known_suspects(description).map(|line| vec![line]));
     remarks
 }
 

@@ -1,18 +1,21 @@
 //! The causes of the failures, each with its runs, its commands and a link to its page.
 
 use super::SweepPage;
-use super::markup::{LINE_MAX, NAME_MAX, Prose, REPORT_MAX, Text, command, first_within, left_out};
-use crate::base::safe_text::path_argument;
+use super::markup::{
+    LINE_MAX, NAME_MAX, Prose, REPORT_MAX, Text, command, first_within, labelled, left_out, list_within,
+};
 use crate::base::short_text::grouped;
+use crate::frontend::cli::description::{Problem, command_by_seed};
 use crate::frontend::cli::formats::human_output::counted;
-use crate::output::artifact::commands_for;
-use crate::search::sweep::{Failure, FailureCause};
+use crate::search::sweep::Failure;
 use std::ffi::OsStr;
 
 /// The most causes that are shown, and that get a page.
 pub(crate) const CAUSES_MAX: usize = 200;
 const IDS_MAX: usize = 20;
 const BYTES_MAX: usize = 2_500_000;
+/// The part of that for the lists of runs.
+const RUNS_BYTES_MAX: usize = 500_000;
 
 /// The link to the page of a cause.
 pub(crate) struct Link {
@@ -57,20 +60,19 @@ pub(super) fn section(page: &SweepPage<'_>, links: &[Link], numbers: Option<&[u6
 pub(super) fn report(page: &SweepPage<'_>, position: usize, sweep: &str) -> String {
     let failure = &page.summary.failures[page.causes[position].failures[0]];
     let steps =
-        page.summary.explanation_of(failure).map(|text| format!("<pre>{}</pre>\n", Prose(text, usize::MAX)));
+        page.summary.explanation_of(failure).map(|text| format!("<pre>{}</pre>\n", Text(text, usize::MAX)));
     let why = match failure.fingerprint {
         Some(_) => {
             "The run was not repeated here, so this page has no timeline. Use the View command to create one."
         }
         None => "The run has no reproducible verdict, so this page has no timeline.",
     };
+    let [headline, commands] = headline_and_commands(page, position, usize::MAX);
     format!(
-        "<p><a href=\"{sweep}\">Back to the sweep</a></p>\n<h1>{}</h1>\n<p class=\"violation\">{}</p>\n<p>{}</p>\n{}{}<p class=\"faint\">{why}</p>\n",
+        "<p><a href=\"{sweep}\">Back to the sweep</a></p>\n<h1>{}</h1>\n{headline}\n<p>{}</p>\n{}{commands}<p class=\"faint\">{why}</p>\n",
         title(page, position),
-        Prose(&failure.headline(), usize::MAX),
         run_name(failure),
         steps.unwrap_or_default(),
-        commands(page.program, failure),
     )
 }
 
@@ -103,7 +105,7 @@ fn article(page: &SweepPage<'_>, position: usize, link: Option<&Link>, numbers: 
     let report = summary.explanation_of(smallest).map_or_else(String::new, |text| {
         format!(
             "<details><summary>The steps that led to it</summary><pre>{}</pre></details>\n",
-            Prose(text, REPORT_MAX)
+            Text(text, REPORT_MAX)
         )
     });
     let ids = String::from_iter(
@@ -115,17 +117,17 @@ fn article(page: &SweepPage<'_>, position: usize, link: Option<&Link>, numbers: 
     let relation = page.causes[position].relation();
     let relation = relation
         .map_or_else(String::new, |text| format!("<dt>Related</dt><dd>{}</dd>\n", Prose(&text, LINE_MAX)));
+    let [headline, commands] = headline_and_commands(page, position, REPORT_MAX);
     format!(
-        "<article id=\"cause-{}\"><h3><span>{}</span>{link}</h3>\n<p class=\"violation\">{}</p>\n{report}<dl>\n{ids}{relation}\
-         <dt>Shortest run</dt><dd>{}{steps}{}</dd>\n\
-         <dt>First run</dt><dd class=\"first\">{}{place}<pre>{}</pre></dd>\n</dl></article>\n",
+        "<article id=\"cause-{}\"><h3><span>{}</span>{link}</h3>\n{headline}\n{report}<dl>\n{ids}{relation}\
+         <dt>Shortest run</dt><dd>{}{steps}{commands}</dd>\n\
+         <dt>First run</dt><dd class=\"first\">{}{place}<pre>{}</pre></dd>\n</dl>{}</article>\n",
         position + 1,
         title(page, position),
-        Prose(&smallest.headline(), REPORT_MAX),
         run_name(smallest),
-        commands(page.program, smallest),
         run_name(first),
         command(&command_by_seed(page.program, first)),
+        all_runs(page, failures),
     )
 }
 
@@ -133,33 +135,25 @@ fn run_name(failure: &Failure) -> String {
     format!("{} seed {}", Text(&failure.argument, NAME_MAX), failure.seed)
 }
 
-fn seed_target(failure: &Failure) -> String {
-    format!("{} --seed {}", path_argument(&failure.argument), failure.seed)
+/// The headline as the terminal prints it, cut after `most` characters, and the commands.
+fn headline_and_commands(page: &SweepPage<'_>, position: usize, most: usize) -> [String; 2] {
+    let Problem { word, headline, commands, .. } =
+        Problem::of_cause(&page.causes[position], page.summary, page.program);
+    [format!("<p class=\"violation\">{word} {}</p>", Text(&headline, most)), labelled(&commands, None)]
 }
 
-/// The command that repeats a run without its saved folder, if that is possible.
-fn command_by_seed(program: &str, failure: &Failure) -> String {
-    match failure.cause {
-        FailureCause::NotDeterministic(_) => {
-            format!("{program} run {} --verify-determinism", seed_target(failure))
-        }
-        _ if let Some(folder) = failure.artifact.as_ref().filter(|_| failure.is_of_standard_input()) => {
-            format!("{program} replay {}", path_argument(folder))
-        }
-        _ => format!("{program} replay {}", seed_target(failure)),
+/// The command for each run of a cause, as far as its share of the page goes.
+fn all_runs(page: &SweepPage<'_>, failures: &[usize]) -> String {
+    if failures.len() < 2 {
+        return String::new();
     }
-}
-
-fn commands(program: &str, failure: &Failure) -> String {
-    let target = failure.artifact.as_ref().map_or_else(|| seed_target(failure), path_argument);
-    let commands = match failure.cause {
-        FailureCause::Violation(_) | FailureCause::Expectation(_) => {
-            commands_for(program, &target, true, failure.evidence())
-        }
-        FailureCause::NotDeterministic(_) | FailureCause::Panic { .. } => {
-            vec![("Replay:", command_by_seed(program, failure))]
-        }
+    let item = |failure: &usize| {
+        format!("<li>{}</li>\n", command(&command_by_seed(page.program, &page.summary.failures[*failure])))
     };
-    let line = |(label, text): &(&str, String)| format!("<dt>{label}</dt><dd>{}</dd>\n", command(text));
-    format!("<dl class=\"commands\">{}</dl>", String::from_iter(commands.iter().map(line)))
+    let bytes = RUNS_BYTES_MAX / page.causes.len().min(CAUSES_MAX);
+    let runs = list_within(bytes, "<ol class=\"runs\">", failures.iter().map(item), "</ol>");
+    format!(
+        "<details><summary>All {}, the shortest first</summary>{runs}</details>",
+        counted(failures.len() as u64, "run")
+    )
 }

@@ -1,58 +1,14 @@
-//! The sections that list what a sweep has tried and reached: undecided runs, known causes, programs, faults and marks.
+//! The sections that list what a sweep has tried and reached: programs, faults and marks.
 
 use super::SweepPage;
-use super::markup::{LINE_MAX, NAME_MAX, Prose, Text, command, counts, list_within};
-use crate::base::safe_text::path_argument;
+use super::markup::{LINE_MAX, NAME_MAX, Text, counts, list_within};
 use crate::base::short_text::grouped;
-use crate::frontend::cli::formats::human_output::counted;
 use crate::scenarios::UsedImage;
-use crate::search::sweep::{CountedAs, KnownCause, Summary, TestedFile, UndecidedRun, fault_name_for};
+use crate::search::sweep::{CountedAs, Summary, TestedFile, fault_name_for};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Of each list.
 const BYTES_MAX: usize = 120_000;
-
-pub(super) fn undecided(page: &SweepPage<'_>) -> String {
-    let summary = page.summary;
-    let item = |run: &UndecidedRun| {
-        let replay = format!("{} replay {} --seed {}", page.program, path_argument(&run.argument), run.seed);
-        format!("<li>{}<pre>{}</pre></li>\n", Prose(run.reason(), LINE_MAX), command(&replay))
-    };
-    let detail = summary
-        .reached
-        .cutoff_detail
-        .iter()
-        .map(|text| format!(" In one of them, {}.", Prose(text, LINE_MAX)));
-    let start = format!(
-        "<section id=\"undecided\"><h2>Undecided runs</h2>\n<p>{} reached a limit.{} The first ones:</p><ul>",
-        counted(summary.tally.cutoffs, "run"),
-        String::from_iter(detail),
-    );
-    list_within(BYTES_MAX, &start, summary.undecided.iter().map(item), "</ul></section>")
-}
-
-pub(super) fn known_causes(page: &SweepPage<'_>) -> String {
-    let row = |(id, cause): (&String, &KnownCause)| {
-        let runs = cause.absence(id).map_or_else(|| grouped(cause.runs), str::to_owned);
-        let forms = cause.lines_of_forms(id);
-        let forms =
-            String::from_iter(forms.iter().map(|line| format!("<small>{}</small>", Prose(line, LINE_MAX))));
-        let replay = cause.shortest.as_ref().map(|run| {
-            command(&format!("{} replay {} --seed {}", page.program, path_argument(&run.argument), run.seed))
-        });
-        format!(
-            "<tr><th><span class=\"id\">{}</span><small>{}</small></th><td class=\"number\">{runs}</td>\
-             <td>{}<small>{}</small>{forms}</td></tr>\n",
-            Text(id, NAME_MAX),
-            Text(&Vec::from_iter(cause.places.iter().cloned()).join(", "), NAME_MAX),
-            Prose(&cause.reason, LINE_MAX),
-            replay.unwrap_or_default(),
-        )
-    };
-    let start = "<section id=\"known\"><h2>Known causes</h2>\n\
-                 <table><thead><tr><th>Id</th><th class=\"number\">Runs</th><th>Reason and shortest run</th></tr></thead><tbody>";
-    list_within(BYTES_MAX, start, page.summary.known_causes.iter().map(row), "</tbody></table></section>")
-}
 
 pub(super) fn programs(page: &SweepPage<'_>) -> String {
     let Some(checks) = &page.summary.checks else { return String::new() };

@@ -1,6 +1,7 @@
 //! The frame of a page, the escaping of texts, and lists of a limited size.
 
 use crate::base::short_text::{grouped, printable_character};
+use crate::frontend::cli::description::Tone;
 use std::fmt::{self, Write};
 
 /// The most characters of a name, and those of a line.
@@ -33,7 +34,8 @@ impl fmt::Display for Text<'_> {
     }
 }
 
-/// Like [`Text`], for sentences: what they quote between backticks is set as code. It must not be used in an attribute.
+/// Like [`Text`], for our own sentences: what they quote between backticks is set as code. It must not be used in an
+/// attribute, nor for a text that may contain a user's value, which would lose its backticks.
 pub(super) struct Prose<'a>(pub(super) &'a str, pub(super) usize);
 
 impl fmt::Display for Prose<'_> {
@@ -57,6 +59,22 @@ impl fmt::Display for Prose<'_> {
 /// A shell command, which one click selects. It is never shortened, because it would no longer work.
 pub(super) fn command(text: &str) -> String {
     format!("<code class=\"command\">{}</code>", Text(text, usize::MAX))
+}
+
+/// Commands and ids, each after its label.
+pub(super) fn labelled(commands: &[(&str, String)], id: Option<&(&str, String)>) -> String {
+    let commands = commands.iter().map(|(label, text)| (label, command(text)));
+    let id = id.map(|(label, id)| (label, format!("<span class=\"id\">{}</span>", Text(id, NAME_MAX))));
+    let rows = commands.chain(id).map(|(label, value)| format!("<dt>{label}</dt><dd>{value}</dd>\n"));
+    format!("<dl class=\"commands\">{}</dl>", String::from_iter(rows))
+}
+
+pub(super) fn class_of(tone: Tone) -> &'static str {
+    match tone {
+        Tone::Good => "good",
+        Tone::Unsure => "unsure",
+        Tone::Bad => "bad",
+    }
 }
 
 pub(super) fn number_heading(text: &str) -> String {

@@ -5,6 +5,7 @@
 
 mod markup;
 mod causes;
+mod problems;
 mod caveats;
 mod plot;
 mod application;
@@ -20,11 +21,11 @@ mod features;
 mod tests;
 
 use super::cpu_time_output;
-use super::human_output::{counted, grouped, rate, short_duration, short_number, verdict_of};
-use crate::frontend::cli::terminal::output::{BAD, GOOD};
+use super::human_output::{counted, short_duration, speed};
+use crate::frontend::cli::description::{Description, VerdictLine};
 use crate::search::sweep::{CauseGroup, Summary};
 pub(crate) use causes::{CAUSES_MAX, Link, address_of_cause};
-use markup::{LINE_MAX, NAME_MAX, Prose, Text, document};
+use markup::{LINE_MAX, NAME_MAX, Prose, Text, class_of, document};
 
 /// A sweep, with what its summary does not know.
 pub(crate) struct SweepPage<'a> {
@@ -42,18 +43,19 @@ pub(crate) struct SweepPage<'a> {
 impl SweepPage<'_> {
     /// The page. `links` lead to the pages of the first causes.
     pub(crate) fn text(&self, links: &[Link]) -> String {
+        let description = &Description::with_program(self.summary, self.program);
         let numbers = self.numbers_of_failures();
         let (causes, shown) = causes::section(self, links, numbers.as_deref());
         let sections = [
-            self.header(),
+            self.header(description),
             self.lacks(),
             causes,
-            caveats::hidden_failures(self),
-            caveats::suspects(self),
+            problems::hidden_failures(description),
+            problems::suspects(description),
             caveats::not_tested(self),
-            lists::known_causes(self),
+            problems::known_causes(description),
             numbers.map_or_else(String::new, |numbers| plot::section(self, &numbers, shown)),
-            lists::undecided(self),
+            problems::undecided(description),
             application::test_commands(self),
             checks::section(self, shown),
             features::log_lines(self),
@@ -68,8 +70,10 @@ impl SweepPage<'_> {
             lists::marks(self.summary),
             self.cost(),
         ];
-        let (_, word, _) = verdict_of(self.summary);
-        document(&format!("{word}, {}", Text(self.system, NAME_MAX)), &sections.concat())
+        document(
+            &format!("{}, {}", description.verdict.word, Text(self.system, NAME_MAX)),
+            &sections.concat(),
+        )
     }
 
     /// The page of the cause at this position, for a run that has no timeline. It links to the address `sweep`.
@@ -88,14 +92,10 @@ impl SweepPage<'_> {
         self.summary.checks.as_ref().is_none_or(|checks| checks.is_raft)
     }
 
-    fn header(&self) -> String {
+    fn header(&self, description: &Description<'_>) -> String {
         let Self { summary, causes, .. } = self;
-        let (style, word, rest) = verdict_of(summary);
-        let class = match style {
-            GOOD => "good",
-            BAD => "bad",
-            _ => "unsure",
-        };
+        let VerdictLine { tone, word, rest } = &description.verdict;
+        let class = class_of(*tone);
         let causes = if causes.is_empty() {
             String::new()
         } else {
@@ -111,14 +111,13 @@ impl SweepPage<'_> {
             (0, Some(_)) => String::new(),
             (answers, _) => format!(" and {}", counted(answers, "answer")),
         };
-        let doubt = summary.reached.suspects.doubt().filter(|_| summary.tally.failed() == 0);
-        let reasons = doubt.map(|doubt| doubt.to_string()).into_iter().chain(summary.early_stop());
+        let reasons = description.doubt.iter().map(ToString::to_string).chain(summary.early_stop());
         let reasons = String::from_iter(reasons.map(|text| format!("<p>{}</p>\n", Prose(&text, LINE_MAX))));
         format!(
             "<header><h1>Sweep of {}</h1>\n<p id=\"verdict\"><b class=\"{class}\">{word}</b>{}{causes}</p>\n{reasons}\
              <p class=\"faint\">{}{answers} in {} of virtual time · fingerprint {} · seaworthy {}</p></header>\n",
             Text(self.system, LINE_MAX),
-            Prose(&rest, LINE_MAX),
+            Text(rest, LINE_MAX),
             counted(summary.tally.steps, "step"),
             short_duration(summary.tally.virtual_time),
             summary.fingerprint,
@@ -128,16 +127,12 @@ impl SweepPage<'_> {
 
     /// The only section that depends on the machine.
     fn cost(&self) -> String {
-        let Summary { speed, cpu_seconds, tally, .. } = self.summary;
-        let cpu_time = cpu_time_output::rows(cpu_seconds).into_iter().map(|(title, parts)| {
+        let cpu_time = cpu_time_output::rows(&self.summary.cpu_seconds).into_iter().map(|(title, parts)| {
             format!("<p>{} {}</p>\n", title.trim_start(), Prose(&parts.join(" "), LINE_MAX))
         });
         format!(
-            "<section id=\"cost\"><h2>Cost</h2>\n<p>Simulated {} in {:.1}s: {} times real time, {} steps/s</p>\n{}</section>\n",
-            short_duration(tally.virtual_time),
-            speed.wall_seconds,
-            rate(speed.virtual_per_wall, grouped),
-            rate(speed.steps_per_second, short_number),
+            "<section id=\"cost\"><h2>Cost</h2>\n<p>Simulated {}</p>\n{}</section>\n",
+            speed(self.summary),
             String::from_iter(cpu_time),
         )
     }

@@ -1,0 +1,65 @@
+//! What a result says, worked out once. The terminal, the pages, JUnit and GitHub's annotations only lay it out.
+
+mod wording;
+mod verdict;
+mod problem;
+mod scenario_table;
+#[cfg(feature = "cli")]
+mod history;
+
+#[cfg(feature = "cli")]
+pub(crate) use history::{CheckedHistory, HistoryVerdict};
+pub(crate) use problem::{Problem, command_by_seed};
+pub(crate) use scenario_table::{Figure, ScenarioTable};
+pub(crate) use verdict::{Tone, VerdictLine};
+pub(crate) use wording::{LINE_MAX, counted};
+
+use crate::base::program::program;
+use crate::engine::report::Gap;
+use crate::search::sweep::Summary;
+
+/// The result of `sweep` or `merge`, or of all runs of `run`.
+pub(crate) struct Description<'a> {
+    /// For the figures that only one format shows.
+    pub(crate) summary: &'a Summary,
+    pub(crate) verdict: VerdictLine,
+    /// Why the suspects leave the result undecided; `None` if there are none, or a run has failed anyway.
+    pub(crate) doubt: Option<Gap>,
+    /// The failures that runs only reach after a false assertion.
+    pub(crate) hidden_failures: Vec<Problem>,
+    /// The most likely bug first.
+    pub(crate) suspects: Vec<Problem>,
+    pub(crate) known_suspects: Vec<Problem>,
+    /// The first runs that exceeded a limit.
+    pub(crate) undecided: Vec<Problem>,
+    pub(crate) known_causes: Vec<Problem>,
+}
+
+impl<'a> Description<'a> {
+    pub(crate) fn new(summary: &'a Summary) -> Self {
+        Self::with_program(summary, program())
+    }
+
+    /// All commands begin with `program`.
+    pub(crate) fn with_program(summary: &'a Summary, program: &str) -> Self {
+        let of_suspect = |suspect| Problem::of_suspect(suspect, summary, program);
+        let known_suspects = summary.suspects().iter();
+        let known_causes = summary.known_causes.iter();
+        Self {
+            summary,
+            verdict: VerdictLine::of_sweep(summary),
+            doubt: summary.reached.suspects.doubt().filter(|_| summary.tally.failed() == 0),
+            hidden_failures: summary.hidden_failures().map(|(id, it)| Problem::of_hidden(id, it)).collect(),
+            suspects: summary.new_suspects().map(of_suspect).collect(),
+            known_suspects: known_suspects
+                .filter_map(|it| Problem::of_known_suspect(it, summary, program))
+                .collect(),
+            undecided: summary.undecided.iter().map(|run| Problem::of_undecided(run, program)).collect(),
+            known_causes: known_causes.map(|(id, cause)| Problem::of_known(id, cause, program)).collect(),
+        }
+    }
+
+    pub(crate) fn has_failures(&self) -> bool {
+        !self.summary.failures.is_empty() || !self.hidden_failures.is_empty()
+    }
+}

@@ -1,0 +1,96 @@
+//! The line with the verdict.
+
+use super::wording::{LINE_MAX, counted};
+use crate::base::short_text::{grouped, printable};
+use crate::engine::report::{Conclusion, RunReport, headline};
+use crate::search::sweep::Summary;
+use std::fmt;
+
+/// What kind of news a text is. Each format has a colour for it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Tone {
+    Good,
+    Unsure,
+    Bad,
+}
+
+pub(crate) struct VerdictLine {
+    pub(crate) tone: Tone,
+    /// What scripts look for, such as `ok` or `3 FAILED`.
+    pub(crate) word: String,
+    /// It follows the word without a space.
+    pub(crate) rest: String,
+}
+
+impl fmt::Display for VerdictLine {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}{}", self.word, self.rest)
+    }
+}
+
+impl VerdictLine {
+    pub(super) fn new(conclusion: Conclusion, word: &str, rest: String) -> Self {
+        let tone = match conclusion {
+            Conclusion::Ok => Tone::Good,
+            Conclusion::Unchecked | Conclusion::Undecided => Tone::Unsure,
+            Conclusion::Failed => Tone::Bad,
+        };
+        Self { tone, word: word.to_owned(), rest }
+    }
+
+    pub(crate) fn of_run(report: &RunReport) -> Self {
+        let (word, rest) = headline(report);
+        Self::new(report.findings().conclusion(), word, format!(" {rest}").trim_end().to_owned())
+    }
+
+    pub(crate) fn of_sweep(summary: &Summary) -> Self {
+        let tally = &summary.tally;
+        let findings = summary.findings();
+        let conclusion = findings.conclusion();
+        let with_count = |count: u64| format!("{} {}", grouped(count), conclusion.word());
+        let (tone, word) = match conclusion {
+            Conclusion::Failed if 0 < tally.failed() => (Tone::Bad, with_count(tally.failed())),
+            Conclusion::Failed => (Tone::Bad, conclusion.word().to_owned()),
+            Conclusion::Undecided if 0 < tally.cutoffs => (Tone::Unsure, with_count(tally.cutoffs)),
+            _ if summary.interrupted => (Tone::Unsure, "INTERRUPTED".to_owned()),
+            Conclusion::Undecided => (Tone::Unsure, conclusion.word().to_owned()),
+            Conclusion::Unchecked => {
+                let rest = format!(": {}, but {}", counted(tally.runs, "run"), findings.unexercised[0]);
+                return Self::new(conclusion, conclusion.word(), rest);
+            }
+            Conclusion::Ok if 0 < tally.known() => (Tone::Unsure, "no new failure".to_owned()),
+            Conclusion::Ok => (Tone::Good, conclusion.word().to_owned()),
+        };
+        let ok = if word == "ok" { String::new() } else { format!(", {} ok", grouped(tally.ok)) };
+        let known =
+            if tally.known() == 0 { String::new() } else { format!(", {} known", grouped(tally.known())) };
+        let missing = match summary.planned.saturating_sub(tally.runs) {
+            0 => String::new(),
+            missing => {
+                let why = match summary.interrupted {
+                    true if word == "INTERRUPTED" => "",
+                    true => "interrupted, ",
+                    false => "stopped, ",
+                };
+                format!("; {why}{} not started", counted(missing, "run"))
+            }
+        };
+        let share = summary.shard.map_or_else(String::new, |shard| format!("; shard {shard}"));
+        let suspects = match summary.new_suspects().count() {
+            0 => String::new(),
+            count => format!("; {}", counted(count as u64, "suspect")),
+        };
+        let hidden = match summary.hidden_failures().next() {
+            Some(_) if tally.failed() == 0 => "; a known cause hides a new one",
+            _ => "",
+        };
+        let runs = counted(tally.runs, "run");
+        let distinct = grouped(summary.distinct_fingerprints as u64);
+        let earlier = String::from_iter(summary.earlier_versions().into_iter().map(|(version, runs)| {
+            format!("; {} by Seaworthy {}", counted(runs, "run"), printable(version, LINE_MAX))
+        }));
+        let rest =
+            format!(": {runs}{ok}{known}, {distinct} distinct{hidden}{suspects}{share}{earlier}{missing}");
+        Self { tone, word, rest }
+    }
+}
