@@ -10,7 +10,7 @@
 use super::date::Zone;
 use super::event::{Event, EventKind, Function, Process, Visit};
 use super::jepsen_signs::JepsenSigns;
-use super::last_line::LostOperation;
+use super::missing_end::LostOperation;
 use super::mistake::Mistake;
 use super::model_mistakes::no_flag;
 use super::names::Names;

@@ -4,7 +4,7 @@
 //! a bar. A compare-and-set has two values: `1 2`. A list or a map needs no quotes, even if it has commas.
 
 use super::event::{EventKind, Function, Visit};
-use super::last_line::Missing;
+use super::missing_end::Missing;
 use super::mistake::Mistake;
 use super::names::{Field, Names};
 use super::notation::{Notation, Stop};

@@ -3,41 +3,14 @@
 //! A line of a table or a log can look complete although its end is missing: `12` may be the start of `123`. And if a line
 //! is left out because it is plainly cut off, its operation may be the write that explains a read.
 
+use super::conventions::Conventions;
 use super::event::Visit;
+use super::missing_end::{LostOperation, Missing};
 use super::notation::Stop;
-use super::role::Role;
-use super::{Conventions, Reader, Syntax};
+use super::reader::{Reader, Syntax};
 
 /// How many bytes of a line that is cut off are searched for its operation.
 const SEARCHED_MAX: usize = 4_096;
-
-/// What could be missing from a last line that has no line break.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Missing {
-    Nothing,
-    /// The last digits of the time at which the operation ended.
-    DigitsOfEnd,
-    /// The end of the last value.
-    EndOfValue,
-    /// Some of the columns that the header names.
-    Cells,
-}
-
-/// What the intact part of a line says about the operation that is left out with it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct LostOperation {
-    /// Whether it is a read, or the line only ends an operation that the history already contains.
-    pub(super) is_harmless: bool,
-    /// The earliest time at which it can have started.
-    pub(super) start: Option<u64>,
-}
-
-impl LostOperation {
-    /// Whether it could have changed the answer of an operation that ended at this time.
-    pub(crate) fn may_matter(self, end: u64) -> bool {
-        !self.is_harmless && self.start.is_none_or(|start| start <= end)
-    }
-}
 
 impl Reader {
     /// Reads a last line that has no line break. If the conventions distrust it, only what is certain gets through.
@@ -98,17 +71,5 @@ impl Reader {
             reader.records.lost
         });
         found.unwrap_or_default()
-    }
-}
-
-impl Missing {
-    /// What could follow the text in the last column of a row.
-    pub(super) fn behind(role: Option<Role>, is_known_outcome: bool) -> Self {
-        match role {
-            None | Some(Role::Ignored) => Self::Nothing,
-            Some(Role::Kind | Role::Outcome) if is_known_outcome => Self::Nothing,
-            Some(Role::Time | Role::End | Role::Duration) => Self::DigitsOfEnd,
-            Some(_) => Self::EndOfValue,
-        }
     }
 }

@@ -15,7 +15,7 @@ use super::event::{
     Event, EventKind, Function, Places, Process, Visit, parse_position, unknown_function, unknown_kind,
 };
 use super::jepsen_signs::JepsenSigns;
-use super::last_line::LostOperation;
+use super::missing_end::LostOperation;
 use super::mistake::Mistake;
 use super::names::{Field, Names};
 use super::parsed_value::Data;

@@ -31,6 +31,24 @@ pub(super) struct Settled {
     pub(super) depends_on_last_line: bool,
 }
 
+/// The options of the user, and what follows from them before the file is read.
+fn for_first_reading(options: &FileOptions) -> FileOptions {
+    let mut options = options.clone();
+    options.reading.guesses_nil = true;
+    if let Some(rules) = &options.rules {
+        options.reading.is_for_rules = true;
+        // A receive, a confirm or a renewal continues the operation of its client that came before it.
+        let has_sessions = |workload: &workloads::Workload| workload.row().has_sessions;
+        options.reading.orders_same_time |= rules.workloads.iter().any(has_sessions);
+    }
+    if let Some(Value::Text(initial)) = &options.initial
+        && means_no_value(initial)
+    {
+        options.reading.values.push((ValueMeaning::Text, String::from(&**initial)));
+    }
+    options
+}
+
 impl Settled {
     pub(super) fn new(
         open: &mut Open<'_>,
@@ -38,19 +56,7 @@ impl Settled {
         options: &FileOptions,
         detail: Detail,
     ) -> Result<Self, FileError> {
-        let mut options = options.clone();
-        options.reading.guesses_nil = true;
-        if let Some(rules) = &options.rules {
-            options.reading.is_for_rules = true;
-            // A receive, a confirm or a renewal continues the operation of its client that came before it.
-            let has_sessions = |workload: &workloads::Workload| workload.row().has_sessions;
-            options.reading.orders_same_time |= rules.workloads.iter().any(has_sessions);
-        }
-        if let Some(Value::Text(initial)) = &options.initial
-            && means_no_value(initial)
-        {
-            options.reading.values.push((ValueMeaning::Text, String::from(&**initial)));
-        }
+        let mut options = for_first_reading(options);
         let mut pass = match Pass::over(open, &options, detail) {
             // An end can seem to precede its own start if it is the coarser time.
             Err(error @ (FileError::Read(ReadError::Format(_)) | FileError::InFile(..)))

@@ -52,9 +52,7 @@ impl PageData {
         let mut positions = BTreeMap::new();
         for (number, (_, is_end, index)) in events.iter().enumerate() {
             let (at, line, operation) = (number as u64 * EVENT, lines.len(), &shown[*index]);
-            let word = if *is_end { "ends:  " } else { "starts:" };
-            let text = format!("{} {word} {}", operation.process, operation.text);
-            lines.push(Line(at, number as u64, None, Kind::Client, text));
+            lines.push(Line(at, number as u64, None, Kind::Client, event_text(operation, *is_end)));
             if *is_end {
                 let ended: &mut Operation = &mut operations[positions[index]];
                 (ended.until, ended.end, ended.outcome) = (at, Some(line), Some(HistoryKind::Ok));
@@ -80,9 +78,7 @@ impl PageData {
         }
         let position = |index| positions.get(&index).copied();
         let orders = counterexample.orders.iter().filter_map(|order| order.renamed(position));
-        let involved_ends = operations.iter().filter(|operation| operation.is_involved);
         let wrong = counterexample.wrong.and_then(position);
-        let end_of_wrong = wrong.and_then(|wrong| operations[wrong].end);
         Self {
             schema_version: SCHEMA_VERSION,
             version: VERSION,
@@ -98,7 +94,7 @@ impl PageData {
             end,
             nodes: 0,
             clients: processes.len() as u32,
-            focus: end_of_wrong.or(involved_ends.filter_map(|operation| operation.end).max()),
+            focus: line_of_failure(&operations, wrong),
             lines,
             bands: Vec::new(),
             logs: Vec::new(),
@@ -124,6 +120,17 @@ impl PageData {
             sources: events.iter().map(|(_, is_end, index)| history.source(*index, *is_end)).collect(),
         }
     }
+}
+
+fn event_text(operation: &ShownOperation, is_end: bool) -> String {
+    let word = if is_end { "ends:  " } else { "starts:" };
+    format!("{} {word} {}", operation.process, operation.text)
+}
+
+/// The end of the wrong operation, or else the last end of one that is involved.
+fn line_of_failure(operations: &[Operation], wrong: Option<usize>) -> Option<usize> {
+    let involved = operations.iter().filter(|operation| operation.is_involved);
+    wrong.and_then(|wrong| operations[wrong].end).or(involved.filter_map(|operation| operation.end).max())
 }
 
 /// For each event: its time, whether it is an end, and the index of its operation.

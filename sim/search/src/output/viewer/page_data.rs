@@ -197,9 +197,6 @@ impl PageData {
         builder.end_with(report);
         let (word, rest) = headline(report);
         let failed = matches!(report.verdict, Verdict::Violation | Verdict::Expectation);
-        let last_step = report.violation.as_ref().map_or(u64::MAX, |found| found.step);
-        let is_event = |line: &TraceLine| !matches!(line.event(), Some(TraceEvent::End(_)));
-        let focus = recording.trace.iter().rposition(|line| line.step <= last_step && is_event(line));
         let services = &recording.services;
         for (shown, line) in builder.lines.iter_mut().zip(&recording.trace).filter(|_| !services.is_empty()) {
             shown.4 = line_with_names(line, &line.text, services);
@@ -217,10 +214,7 @@ impl PageData {
         let involved = explanation.iter().flat_map(|explanation| &explanation.operations);
         let involved: Vec<usize> = involved.copied().filter_map(position).collect();
         involved.iter().for_each(|position| operations[*position].is_involved = true);
-        // A checker may only be sure of a wrong answer much later, when other operations have ended.
         let wrong = involved.first().map(|position| &operations[*position]);
-        let wrong_answer =
-            wrong.filter(|wrong| wrong.outcome == Some(HistoryKind::Ok)).and_then(|wrong| wrong.end);
         let orders = report.evidence().orders.iter();
         let cycle = cycle(&report.evidence().cycle, &|number| position(OperationId(number as u64)));
         Self {
@@ -238,7 +232,7 @@ impl PageData {
             end: end.0,
             nodes: scenario.cluster.servers(),
             clients: operations.iter().map(|operation| operation.client).max().unwrap_or(0),
-            focus: wrong_answer.or(focus).filter(|_| explanation.is_some()),
+            focus: line_of_failure(report, recording, wrong).filter(|_| explanation.is_some()),
             fault: fault_that_matters(recording, &lines),
             packets: whole_packets(recording),
             lines,
@@ -267,6 +261,15 @@ impl PageData {
             sources: Vec::new(),
         }
     }
+}
+
+/// The line with the wrong answer, or else the last event of the step that failed. A checker may only be sure of a
+/// wrong answer much later, when other operations have ended.
+fn line_of_failure(report: &RunReport, recording: &Recording, wrong: Option<&Operation>) -> Option<usize> {
+    let answer = wrong.filter(|wrong| wrong.outcome == Some(HistoryKind::Ok)).and_then(|wrong| wrong.end);
+    let last_step = report.violation.as_ref().map_or(u64::MAX, |found| found.step);
+    let is_event = |line: &TraceLine| !matches!(line.event(), Some(TraceEvent::End(_)));
+    answer.or_else(|| recording.trace.iter().rposition(|line| line.step <= last_step && is_event(line)))
 }
 
 /// The last interruption of an exchange, or else the beginning of the last fault of a host or a link.

@@ -148,7 +148,7 @@ fn the_page_of_a_million_runs_with_many_failures_stays_under_5_mb() {
 
     let page = page_of(&summary);
     assert!(page.len() < 5_000_000, "{} bytes", page.len());
-    assert_eq!(page.matches("The page has no room for").count(), 7);
+    assert_eq!(page.matches("The page has no room for").count(), 8);
     assert!(page.contains("1,001 causes") && page.contains("<span class=\"count\">50,000 runs</span>"));
     assert!(page.contains("The last new cause appeared in run 1,000,000 of 1,000,000"));
 }
