@@ -263,7 +263,7 @@ mod tests {
         for text in ["0.5ns", "1.0000000001s", "0.3333333333ms"] {
             assert!(text.parse::<Span>().unwrap_err().contains("too much precision"), "{text}");
         }
-        for text in ["1.5", "1.s", "1.5 days"] {
+        for text in ["1.5", "1.s", "1.5 laps"] {
             assert!(text.parse::<Span>().unwrap_err().contains("a number and a unit"), "{text}");
         }
     }

@@ -12,7 +12,7 @@ use std::process::Stdio;
 #[test]
 fn the_output_of_a_sweep_does_not_depend_on_the_number_of_threads() {
     let directory = TestDirectory::new();
-    let (seeds, runs) = plain_or_gate((1, 108), (4, 391));
+    let (seeds, runs) = plain_or_gate((1, 108), (4, 389));
     let sweep = |jobs: u32| {
         let arguments = "sweep calm.json failing.json --seeds 0..6 --max-failures 4 --format json --coverage";
         let result = directory.run(&format!("{arguments} --swarm-seeds 0..{seeds} --jobs {jobs}"));

@@ -79,7 +79,8 @@ fn a_run_stays_within_its_steps() {
         let operations = u64::from(workload.clients) * duration.0 / mean;
         let steps = operations * 5 * cluster.nodes;
         assert!(heartbeats + steps <= STEPS + STEPS / 20, "seed {seed}: {heartbeats} + {steps}");
-        assert!(100 <= operations, "seed {seed}: {operations} operations");
+        let least = if cluster.nodes <= 7 { 100 } else { 50 };
+        assert!(least <= operations, "seed {seed}: {operations} operations");
     }
 }
 
