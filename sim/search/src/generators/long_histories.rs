@@ -4,7 +4,6 @@
 //! Such a history shows a resource that leaks a little each time, a counter that wraps around, and a backoff that is never reset.
 //! Most of these are cleared by a restart or a new leader, so a history with many different faults would hide them.
 
-use super::aftermaths::{lose_leader_for_long, serve_until_noticed};
 use super::language::draw::Draw;
 use super::language::draw::Odds::{AllButOneIn, Never, OneIn};
 use super::language::episodes::Episode;
@@ -12,6 +11,7 @@ use super::language::moves::Act;
 use super::language::schedule::Impairment;
 use super::language::script::{LATENCY, ROUNDS, Script};
 use super::language::settings::Setting::*;
+use super::long_endings::{lose_leader_for_long, serve_until_noticed};
 use crate::base::capabilities::Feature;
 use crate::base::shared_sort::tree_of;
 use crate::base::time::Span;

@@ -15,6 +15,7 @@ mod short_lived_leaders;
 mod reconfigurations;
 mod aftermaths;
 mod long_histories;
+mod long_endings;
 mod recoveries;
 mod backlogs;
 mod storms;

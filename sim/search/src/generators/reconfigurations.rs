@@ -74,6 +74,11 @@ pub(super) fn write(script: &mut Script<'_>) {
             script.schedule.wait(done)
         }
     }
+    disturb_after_changes(script);
+}
+
+/// Elections, restarts and pauses, while the nodes may still disagree on the configuration.
+fn disturb_after_changes(script: &mut Script<'_>) {
     if script.varies(3) {
         script.campaign_alone();
     }
