@@ -11,7 +11,7 @@ use std::fs;
 
 const SWEEP: &str = "sweep scenario.json --seeds 1 --jobs 1 --fail-on-suspects";
 
-/// The releases that have a `failures.tar.gz`.
+/// The releases that have a `failures.tar.gz`, oldest first.
 const WITH_ARCHIVES: [&str; 2] = [NINTH, TENTH];
 
 /// The ids that these releases printed for each failure.
@@ -99,7 +99,11 @@ fn a_shard_keeps_its_causes_and_suspects_and_matches_each_released_id() {
 
 fn assert_shards_keep_their_causes(release: &str) {
     let directory = TestDirectory::of_archive(release, "failures");
-    let ids = ids_by_failure(&names_in(&releases()));
+    // A later release may make its ids from evidence that this one didn't record.
+    let later = Vec::from_iter(WITH_ARCHIVES.into_iter().skip_while(|name| *name != release).skip(1));
+    let mut so_far = names_in(&releases());
+    so_far.retain(|name| !later.contains(&name.as_str()));
+    let ids = ids_by_failure(&so_far);
     for failure in ids_by_failure(&[release.into()]).keys().step_by(plain_or_gate(3, 1)) {
         let merge = format!("merge {failure}/shard.json --fail-on-suspects");
         let merged = json(&directory.run(&format!("{merge} --format json")).expect(1, "").stdout);

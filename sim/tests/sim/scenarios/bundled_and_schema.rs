@@ -7,6 +7,7 @@ use crate::generated_files::assert_current;
 use seaworthy_sim::internal::built_in::{load, parse};
 use seaworthy_sim::internal::scenarios::{bundled, index, schema, template};
 use seaworthy_sim::scenario::SystemDescription;
+use serde_json::Value;
 use std::fs;
 use std::path::{Path, PathBuf};
 
@@ -30,8 +31,19 @@ fn each_bundled_scenario_says_for_which_systems_it_holds() {
 
 #[test]
 fn no_keyword_of_the_schema_is_null() {
-    let is_wrong = |line: &&str| line.contains("\": null") && !line.contains("\"default\"");
-    assert_eq!(schema().lines().find(is_wrong), None);
+    fn check(key: &str, value: &Value) {
+        match value {
+            // A default is data, which may be null or contain nulls.
+            _ if key == "default" => {}
+            Value::Null => panic!("{key} is null"),
+            Value::Object(fields) => fields.iter().for_each(|(key, value)| check(key, value)),
+            Value::Array(items) => {
+                items.iter().filter(|item| !item.is_null()).for_each(|item| check(key, item))
+            }
+            _ => {}
+        }
+    }
+    check("the schema", &serde_json::from_str(&schema()).unwrap());
 }
 
 #[test]

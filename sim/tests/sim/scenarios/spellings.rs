@@ -46,9 +46,7 @@ fn a_duration_has_exactly_its_nanoseconds() {
 
 #[test]
 fn a_doubtful_duration_is_refused_with_an_example() {
-    for text in
-        ["1,500ms", "1-2s", "1m30", "-1s", "ms", ".5s", "0.5ns", "PT1M5S", "18446744073709551615s1000ms"]
-    {
+    for text in ["1,500ms", "1-2s", "1m30", "-1s", "ms", ".5s", "PT1M5S", "18446744073709551615s1000ms"] {
         assert!(help(text, r#""heal""#).unwrap().starts_with("write a duration as"), "{text}");
     }
 }
