@@ -1,6 +1,5 @@
 //! The random choices of a generator.
 
-use super::extremes::Extremes;
 use crate::base::randomness::{Randomness, Stream};
 use crate::base::time::Span;
 use crate::scenarios::scalar::Ppm;
@@ -28,6 +27,12 @@ pub struct Draw {
     turn: Option<(u64, u64)>,
     /// `None` if the scenario keeps to its generator's usual bounds.
     pub(super) extremes: Option<Box<Extremes>>,
+}
+
+/// The choices of [extremes](super::extremes). They have their own random numbers, so they don't affect a run that has none.
+pub(super) struct Extremes {
+    pub(super) draw: Draw,
+    pub(super) may_stretch: bool,
 }
 
 impl Draw {

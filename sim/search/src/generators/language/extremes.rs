@@ -4,7 +4,7 @@
 //! would then stay invisible, however long the sweep runs. A generator therefore passes each count and each length through
 //! [`Draw::stretched`], which makes one of them about ten times as large in a few runs.
 
-use super::draw::Draw;
+use super::draw::{Draw, Extremes};
 
 /// One in so many runs may stretch a count.
 const RUNS: u64 = 32;
@@ -17,12 +17,6 @@ const FACTORS: [u64; 2] = [5, 12];
 
 /// Separates these random numbers from those of the moves and of the variations.
 const STREAM: u64 = 1 << 61;
-
-/// The choices of extremes. They have their own random numbers, so they don't affect a run that has none.
-pub(super) struct Extremes {
-    draw: Draw,
-    may_stretch: bool,
-}
 
 impl Draw {
     /// Allows extremes in the scenario of `seed`.
