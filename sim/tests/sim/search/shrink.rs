@@ -47,7 +47,7 @@ fn a_shrunk_scenario_is_small_and_fails_at_every_seed() {
     let bounds = [
         ("votes_twice", 10, 4),
         ("no_up_to_date_check", 0, 5),
-        ("truncates_always", 0, 10),
+        ("truncates_always", 9, 10),
         ("commit_regresses", 0, 10),
         ("follower_reads_locally", 1, 10),
         // If the snapshot interval did not shrink, the failure would take two hundred operations.
