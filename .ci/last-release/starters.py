@@ -21,8 +21,7 @@ PROPERTIES = {"linearizable": "facts_agree", "convergent": "no_lost_updates", "s
 
 def failures(checkout: Path, kind: str, program: Path) -> Iterator[str]:
     if kind == "program":
-        # In later releases, the starter is in programs/linux.
-        yield from run(checkout / "linux/starter", kind, "register", program)
+        yield from run(checkout / "programs/linux/starter", kind, "register", program)
         return
     released = checkout / "sdk" / kind
     for starter, violated in PROPERTIES.items():
