@@ -188,8 +188,8 @@ pub mod scenario {
         pub use crate::scenarios::model::{
             Action, Clock, Cluster, CommandName, CpuOfNode, Cpus, CrashPoint, Disk, Disks, Distribution,
             ExchangeFault, Expectation, Fault, FaultPointRule, FileFault, HoldsFor, InitialDisk, Link,
-            Liveness, Nemesis, Network, NodeSituation, Operations, Predicate, ReadModeName, Rule, Scenario,
-            Setup, SharedStart, StartFault, TimelineEvent, Verdict, Wait, Workload,
+            Liveness, Messages, Nemesis, Network, NodeSituation, Operations, Predicate, ReadModeName, Rule,
+            Scenario, Setup, SharedStart, StartFault, TimelineEvent, Verdict, Wait, Workload,
         };
         pub use seaworthy_terms::CodePlace;
     }

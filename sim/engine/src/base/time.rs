@@ -21,6 +21,9 @@ impl Time {
     /// The start of a run.
     pub const ZERO: Self = Self(0);
 
+    /// Later than any event.
+    pub(crate) const NEVER: Self = Self(u64::MAX);
+
     /// The length of time from the start of the run to this point.
     pub const fn since_start(self) -> Span {
         Span(self.0)

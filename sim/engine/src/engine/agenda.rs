@@ -1,7 +1,7 @@
 //! The future of a run: the world's own events, and those of its kind of nodes, in one order.
 
 use super::event::Event;
-use super::event_queue::Queue;
+use super::event_queue::{Key, Queue};
 use crate::base::time::Time;
 use crate::interface::replica::Replica;
 
@@ -46,6 +46,18 @@ impl<R: Replica, E> Agenda<R, E> {
     #[inline(always)]
     pub fn pending(&self) -> usize {
         self.0.len()
+    }
+
+    pub(crate) fn in_order_of_scheduling(&self) -> impl Iterator<Item = (Key, &Due<R, E>)> {
+        self.0.keys().into_iter().map(|key| (key, self.get(key)))
+    }
+
+    pub(crate) fn get(&self, key: Key) -> &Due<R, E> {
+        self.0.get(key)
+    }
+
+    pub(crate) fn remove(&mut self, key: Key) -> Due<R, E> {
+        self.0.remove(key)
     }
 
     /// All events, in no particular order.

@@ -1,5 +1,6 @@
 //! The queue of future events, ordered by time and then by the order of scheduling.
 
+use crate::base::shared_sort::SharedSort;
 use crate::base::time::Time;
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -27,7 +28,7 @@ pub struct Queue<E> {
 /// after all others of the same time; the number in order of scheduling; the slot, which never decides the order
 /// because that number is unique.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-struct Key(u128);
+pub struct Key(u128);
 
 impl Key {
     fn new(at: Time, last: u64, number: u64, slot: u32) -> Self {
@@ -37,6 +38,10 @@ impl Key {
     #[inline]
     fn at(self) -> Time {
         Time((self.0 >> 64) as u64)
+    }
+
+    fn number(self) -> u64 {
+        (self.0 as u64 & !LAST) >> SLOT_BITS
     }
 
     fn slot(self) -> u32 {
@@ -80,9 +85,31 @@ impl<E> Queue<E> {
             self.soon.reverse();
         }
         let key = self.soon.pop()?;
+        Some((key.at(), self.empty_slot(key)))
+    }
+
+    /// Removes any future event. This looks at all of them.
+    pub(crate) fn remove(&mut self, key: Key) -> E {
+        self.soon.retain(|other| *other != key);
+        self.later.retain(|other| other.0 != key);
+        self.empty_slot(key)
+    }
+
+    #[inline(always)]
+    fn empty_slot(&mut self, key: Key) -> E {
         self.free.push(key.slot());
-        let event = self.slots[key.slot() as usize].take().expect("every key names a full slot");
-        Some((key.at(), event))
+        self.slots[key.slot() as usize].take().expect("every key names a full slot")
+    }
+
+    pub(crate) fn get(&self, key: Key) -> &E {
+        self.slots[key.slot() as usize].as_ref().expect("every key names a full slot")
+    }
+
+    /// The keys of the future events, in the order in which they were scheduled.
+    pub(crate) fn keys(&self) -> Vec<Key> {
+        let mut keys = Vec::from_iter(self.soon.iter().copied().chain(self.later.iter().map(|key| key.0)));
+        keys.sort_shared_by_key(|key| key.number());
+        keys
     }
 
     /// The time of the next event; `None` if there is none.
@@ -172,6 +199,19 @@ mod tests {
                 prop_assert_eq!(queue.len(), model.len());
             }
         }
+    }
+
+    #[test]
+    fn any_event_can_be_removed_and_the_others_keep_their_order() {
+        let mut queue = Queue::default();
+        for number in 0..100 {
+            queue.schedule(Time(100 - number), number);
+        }
+        for (number, key) in (0..).zip(queue.keys()).filter(|(number, _)| number % 3 == 0) {
+            assert_eq!(queue.remove(key), number);
+        }
+        let rest = Vec::from_iter(std::iter::from_fn(|| Some(queue.pop()?.1)));
+        assert_eq!(rest, Vec::from_iter((0..100).rev().filter(|number| number % 3 != 0)));
     }
 
     #[test]

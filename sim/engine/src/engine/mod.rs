@@ -18,6 +18,7 @@ pub mod trace;
 pub mod report;
 pub mod breakpoint;
 pub mod call_watcher;
+pub mod driver;
 pub mod erased;
 mod expected_violation;
 pub mod run;

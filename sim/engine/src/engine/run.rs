@@ -120,7 +120,11 @@ pub fn run_world<R: Replica>(
 ) -> (RunReport, Recording) {
     run_to_verdict(scenario, random, settings, &mut |scenario, random, settings| {
         let blueprint = settings.blueprint(replica_type, context, specification, scenario, random);
-        World::from_blueprint(blueprint).observed(settings).run()
+        let world = World::from_blueprint(blueprint).observed(settings);
+        match settings.driver {
+            Some(driver) => world.run_driven(driver),
+            None => world.run(),
+        }
     })
 }
 

@@ -134,9 +134,18 @@ fn action_needs(system: &Declaration, action: &Action) -> Option<Need> {
     let facts = action.facts();
     let missing_fault =
         facts.kind.into_iter().chain(facts.needed_fault).find_map(|kind| fault_needs(system, kind));
-    missing_fault.or_else(|| {
-        let unmet = facts.requirement.filter(|requirement| !(requirement.is_met)(system))?;
-        Some(Need::Other(unmet.what.into()))
+    let unmet = facts.requirement.filter(|requirement| !(requirement.is_met)(system));
+    missing_fault
+        .or_else(|| Some(Need::Other(unmet?.what.into())))
+        .or_else(|| kind_needs(system, action.messages()?.kind?))
+}
+
+fn kind_needs(system: &Declaration, kind: MessageKind) -> Option<Need> {
+    let is_known = matches!(kind, MessageKind::Other(_)) || system.capabilities.shows_raft_state();
+    (!is_known).then(|| {
+        Need::Other(format!(
+            "Raft's message {kind}; for one of its own messages, write {{ \"other\": \"{kind}\" }}"
+        ))
     })
 }
 
@@ -151,11 +160,8 @@ fn nemesis_needs(system: &Declaration, fault: Fault) -> Option<Need> {
 }
 
 fn rule_needs(system: &Declaration, rule: &Rule) -> Option<Need> {
-    let raft_kind = rule.kind.filter(|kind| !matches!(kind, MessageKind::Other(_)));
-    if let Some(kind) = raft_kind.filter(|_| !system.capabilities.shows_raft_state()) {
-        return Some(Need::Other(format!(
-            "Raft's message {kind}; for one of its own messages, write {{ \"other\": \"{kind}\" }}"
-        )));
+    if let Some(need) = rule.kind.and_then(|kind| kind_needs(system, kind)) {
+        return Some(need);
     }
     let holds_links = matches!(rule, Rule { kind: None, term: None, with_entries: None, nth: None, .. });
     fault_needs(system, FaultKind::Rule).or_else(|| match rule.verdict {

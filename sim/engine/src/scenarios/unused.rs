@@ -1,6 +1,7 @@
 //! The parts of a scenario that had no effect in a run.
 
 use super::message_wording::{alternatives, instead_of};
+use super::model::Action;
 use crate::base::node_role::NodeRoles;
 use crate::interface::replica::{MessageKind, MessageName};
 use serde::{Deserialize, Deserializer, Serialize};
@@ -51,6 +52,10 @@ pub enum UnusedPart {
     AddsDeadNode(usize),
     /// An action that prepared a fault, whose moment never came.
     NeverDue(usize),
+    /// A partition with a group that earlier cuts still divide.
+    DividedGroup(usize),
+    /// An action for a kind of message that no node has sent.
+    UnknownKind(usize),
     /// An expectation about something that the system has not shown, with what would show it.
     NotShown(usize, #[serde(deserialize_with = "leaked_text")] StaticText),
     /// A field of the workload that only the key-value store reads.
@@ -81,6 +86,14 @@ impl Unused {
             return instead_of(name.as_str(), "sent", &sent);
         }
         format!("write {}, as the trace does", alternatives(wrappers))
+    }
+
+    /// The same for the kind that an action selects, which must be one of the system's own.
+    pub fn instead_of_kind_in(&self, action: &Action) -> String {
+        match action.messages().and_then(|messages| messages.kind) {
+            Some(MessageKind::Other(name)) => self.instead_of_kind(name),
+            _ => unreachable!("only such a kind can be unknown"),
+        }
     }
 
     /// The part that also holds for a run which has ended early.

@@ -1,8 +1,9 @@
 //! Stamps an output with its own checksum, so that a later command can tell that Seaworthy wrote it and that nobody has edited it.
 
+use super::whole::{numbered, replace};
 use std::fs::File;
 use std::io::{self, ErrorKind, Read};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use xxhash_rust::xxh3::xxh3_64;
 
 /// The key that holds the stamp of a scenario. It is not a comment, because other tools must be able to read the file as JSON.
@@ -35,6 +36,14 @@ impl OutputKind {
             file => file?.take(BYTES_MAX).read_to_end(&mut content)?,
         };
         Ok(content.is_empty() || self.is_intact(content))
+    }
+
+    /// Saves `text` at `path`, or under a numbered name if the user has edited the file there. Returns the path that it has used.
+    pub fn save(self, path: &Path, text: &str) -> io::Result<PathBuf> {
+        let is_free = |path: &PathBuf| !path.exists() || self.may_replace(path).unwrap_or(false);
+        let path = numbered(path).find(is_free).expect("the names do not end");
+        replace(&path, self.stamped(text).as_bytes())?;
+        Ok(path)
     }
 
     fn is_intact(self, mut content: Vec<u8>) -> bool {

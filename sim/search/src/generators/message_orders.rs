@@ -200,7 +200,12 @@ impl Script<'_> {
         };
         let from = self.draw.one_in(2).then(|| self.any_node());
         let nth = Some(self.draw.between(1, 6));
-        self.schedule.add_rule(Rule { from, kind: Some(kind), nth, ..rule_for_all(end, verdict) });
+        self.schedule.add_rule(Rule {
+            from: from.map(Target::Node),
+            kind: Some(kind),
+            nth,
+            ..rule_for_all(end, verdict)
+        });
     }
 
     /// Any time of the run, or one shortly after another move.

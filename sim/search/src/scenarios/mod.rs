@@ -37,7 +37,7 @@ pub use system_description::UsedImage;
 pub use template::template;
 pub use template::template_for;
 pub use template::{name_for, schema_for};
-pub use validation::{MAX_CLIENT, MAX_NODES};
+pub use validation::{MAX_CLIENT, MAX_NODES, MAX_TIMELINE_EVENTS};
 
 /// Reads a scenario for the built-in system, for which the bundled ones are written.
 #[inline]

@@ -6,6 +6,7 @@
 use crate::base::time::Span;
 use crate::scenarios::model::{Distribution, Network, Rule, Scenario, Verdict};
 use crate::scenarios::scalar::Ppm;
+use crate::scenarios::scalar::Target;
 
 /// The constant duration `wanted`. If that would be slower than `before`, it is the median of `before`, rounded down to one digit.
 pub(super) fn constant_at_most(wanted: Span, before: &Distribution) -> Span {
@@ -58,8 +59,10 @@ fn harms_more_messages(new: &[Rule], old: &[Rule]) -> bool {
     let is_lasting_harm = |(_, rule): &(usize, &Rule)| rule.nth.is_none() && !delivers(rule);
     new.iter().enumerate().filter(is_lasting_harm).any(|(position, rule)| {
         let exceptions = |earlier: &[Rule]| {
-            let meet =
-                |one: Option<u64>, other: Option<u64>| one.zip(other).is_none_or(|(one, other)| one == other);
+            let meet = |one: Option<Target>, other: Option<Target>| match (one, other) {
+                (Some(Target::Node(one)), Some(Target::Node(other))) => one == other,
+                _ => true,
+            };
             earlier
                 .iter()
                 .filter(delivers)

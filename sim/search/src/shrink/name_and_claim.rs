@@ -70,6 +70,8 @@ pub(super) fn regression_name(scenario: &Scenario, property: Property) -> String
                 | Action::Resume(_)
                 | Action::Heal {}
                 | Action::Unclog {}
+                | Action::Release(_)
+                | Action::ReleaseSyncs(_)
         )
     });
     let of_rules = scenario.rules.iter().filter_map(|rule| {

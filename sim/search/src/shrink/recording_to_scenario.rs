@@ -51,7 +51,12 @@ pub(super) fn healing(recording: &Recording) -> Vec<TimelineEvent> {
     let Some(at) = healed.map(|line| line.at - Time::ZERO) else { return Vec::new() };
     let begun = recording.applied.iter().filter_map(|applied| applied.action.facts().begins);
     let undone = begun
-        .filter(|it| matches!(it, Lasting::Paused(_) | Lasting::FullDisk(_)))
+        .filter(|it| {
+            matches!(
+                it,
+                Lasting::Paused(_) | Lasting::FullDisk(_) | Lasting::HeldMessages | Lasting::HeldSyncs(_)
+            )
+        })
         .filter_map(Lasting::repair);
     let mut actions: Vec<Action> = Vec::new();
     for action in undone.chain([Action::Heal {}, Action::Unclog {}, Action::Restart(vec![Target::All])]) {
@@ -253,6 +258,8 @@ pub(super) fn sent_messages(recording: &Recording) -> Vec<SentMessage> {
                     original.verdict = Some(Verdict::Duplicate(arrival - at));
                 }
             }
+            // The action that has dropped it stays on the timeline.
+            Some(Record::Lost { cause: LossCause::Dropped, .. }) => {}
             Some(Record::Lost { message, cause }) => {
                 if let Some(arrived) = in_flight.iter().position(|way| *way == (at, message)) {
                     in_flight.swap_remove(arrived);
@@ -300,8 +307,8 @@ pub(super) fn message_rules(recording: &Recording, usual: Span) -> Vec<Rule> {
 
 fn rule_for(message: &MessageFacts, nth: u64, verdict: Verdict) -> Rule {
     Rule {
-        from: Some(message.from.get()),
-        to: Some(message.to.get()),
+        from: Some(message.from.into()),
+        to: Some(message.to.into()),
         kind: Some(message.kind),
         term: None,
         with_entries: None,

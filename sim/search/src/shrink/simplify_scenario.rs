@@ -353,9 +353,9 @@ pub fn without_node(scenario: &Scenario, gone: u64) -> Option<Scenario> {
 }
 
 fn moved_rule(rule: &Rule, moved: &dyn Fn(u64) -> Option<u64>) -> Option<Rule> {
-    let end = |node: Option<u64>| match node {
-        None => Some(None),
-        Some(node) => moved(node).map(Some),
+    let end = |target: Option<Target>| match target {
+        Some(Target::Node(node)) => moved(node).map(|node| Some(Target::Node(node))),
+        other => Some(other),
     };
     Some(Rule { from: end(rule.from)?, to: end(rule.to)?, ..rule.clone() })
 }

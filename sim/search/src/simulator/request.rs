@@ -2,6 +2,7 @@
 
 use crate::base::randomness::Randomness;
 use crate::engine::call_watcher::CallWatcher;
+use crate::engine::driver::Driver;
 use crate::engine::trace::RecordingLimit;
 use crate::engine::world::{Options, ProcessUse, Settings};
 use crate::scenarios::Scenario;
@@ -18,6 +19,7 @@ pub struct RunRequest<'a> {
     pub limit: Option<RecordingLimit>,
     pub keeps_records: bool,
     pub watcher: Option<&'a dyn CallWatcher>,
+    pub driver: Option<&'a dyn Driver>,
     pub adjust: fn(&mut Settings<'_>),
 }
 
@@ -35,6 +37,7 @@ impl<'a> RunRequest<'a> {
             limit: None,
             keeps_records: false,
             watcher: None,
+            driver: None,
             adjust: |_| {},
         }
     }
@@ -97,10 +100,10 @@ impl<'a> RunRequest<'a> {
 
     /// Adds what this request observes to the simulator's own settings.
     pub(super) fn settings(&self, own: Settings<'a>) -> Settings<'a> {
-        let Self { process_use, limit, keeps_records, watcher, adjust, .. } = *self;
+        let Self { process_use, limit, keeps_records, watcher, driver, adjust, .. } = *self;
         let limit =
             limit.map(|limit| if own.declaration.server.is_some() { limit.enlarged() } else { limit });
-        let mut settings = Settings { process_use, limit, keeps_records, watcher, ..own };
+        let mut settings = Settings { process_use, limit, keeps_records, watcher, driver, ..own };
         adjust(&mut settings);
         settings
     }

@@ -83,6 +83,13 @@ impl Handwritten {
             UnusedPart::Rule(position) if self.names_unknown_message(position, unused) => {
                 format!("rules[{position}] never matched a message")
             }
+            UnusedPart::UnknownKind(position) => {
+                let action = &self.scenario.timeline[position].action;
+                let what = format!("no node sent a message for `{}`", action.text()?);
+                return Some(
+                    self.gap(&what, &format!("Check its kind: {}", unused.instead_of_kind_in(action))),
+                );
+            }
             UnusedPart::FaultPoint(position) => format!("fault_points[{position}] never fired"),
             UnusedPart::NotShown(position, _) => format!("expect[{position}] checks nothing"),
             _ => return None,

@@ -6,4 +6,5 @@ mod mistakes;
 mod spellings;
 mod random_files;
 mod waits;
+mod message_order;
 mod built_in_rust;

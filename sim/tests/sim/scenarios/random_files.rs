@@ -279,8 +279,8 @@ impl Draw {
     fn rule(&mut self, nodes: u64) -> Rule {
         let after = self.span();
         Rule {
-            from: self.maybe(|_| 1),
-            to: self.maybe(|draw| 2 + draw.below(nodes - 1)),
+            from: self.maybe(|_| Target::Node(1)),
+            to: self.maybe(|draw| Target::Node(2 + draw.below(nodes - 1))),
             kind: self.maybe(|draw| draw.pick(&["AppendEntries"])),
             term: self.maybe(|draw| 1 + draw.below(u64::MAX - 1)),
             with_entries: self.maybe(Self::flip),

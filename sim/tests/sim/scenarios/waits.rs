@@ -4,7 +4,7 @@ use crate::test_directory::{TestDirectory, json};
 use std::fs;
 
 /// Writes `x.json`. All actions are due at the given milliseconds.
-fn with_timeline(actions: &[(u64, &str)], fields: &str) -> TestDirectory {
+pub(super) fn with_timeline(actions: &[(u64, &str)], fields: &str) -> TestDirectory {
     let events =
         Vec::from_iter(actions.iter().map(|(at, action)| format!(r#"{{"at": "{at}ms", "do": {action}}}"#)));
     let text = format!(
@@ -16,8 +16,9 @@ fn with_timeline(actions: &[(u64, &str)], fields: &str) -> TestDirectory {
     directory
 }
 
-const OLD_LEADER: &str = r#"{"wait_until": {"situation": "leader", "name": "$old", "within": "5s"}}"#;
-const NEW_LEADER: &str =
+pub(super) const OLD_LEADER: &str =
+    r#"{"wait_until": {"situation": "leader", "name": "$old", "within": "5s"}}"#;
+pub(super) const NEW_LEADER: &str =
     r#"{"wait_until": {"situation": "leader", "except": ["$old"], "name": "$new", "within": "5s"}}"#;
 
 fn node_that_becomes<'a>(trace: &'a str, name: &str) -> &'a str {

@@ -48,6 +48,8 @@ pub struct Host<R: Replica> {
     pub(crate) implies_snapshot: bool,
     /// When the current or the latest sync ends.
     pub(crate) sync_due: Time,
+    /// Whether its syncs end only when the timeline says so.
+    pub(crate) holds_syncs: bool,
     pub(crate) cpu: Cpu,
     /// The node works on its latest step until then. What arrives meanwhile waits in `backlog`, and the effects of the
     /// step follow at its end.
@@ -175,6 +177,7 @@ impl<R: Replica> Host<R> {
         self.busy_until = Time::ZERO;
         self.paused = false;
         self.crash_mid_step = false;
+        self.holds_syncs = false;
         self.disk.disarm();
         self.timer.disarm();
         self.held.clear();

@@ -71,7 +71,8 @@ impl<R: Replica> Judge<R> {
                 (host.replica.is_none() && !host.awaits_others).then_some(ActiveFault::Down(id)),
                 host.paused.then_some(ActiveFault::Paused(id)),
                 (!run.is_fast(host, &self.grading.thresholds)).then_some(ActiveFault::SlowHost(id)),
-                (usual_sync.min(limit) < host.disk.sync.longest()).then_some(ActiveFault::SlowDisk(id)),
+                (host.holds_syncs || usual_sync.min(limit) < host.disk.sync.longest())
+                    .then_some(ActiveFault::SlowDisk(id)),
                 host.disk.faults.is_full.then_some(ActiveFault::FullDisk(id)),
                 drifts.then_some(ActiveFault::ClockDrift(id)),
             ];

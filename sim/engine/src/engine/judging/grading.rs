@@ -46,8 +46,6 @@ struct Interference {
     drops: bool,
 }
 
-const NEVER: Time = Time(u64::MAX);
-
 impl Grading {
     pub(super) fn new(scenario: &Scenario) -> Self {
         let cluster = &scenario.cluster;
@@ -55,7 +53,7 @@ impl Grading {
             thresholds: Thresholds::new(cluster.election_timeout_min, cluster.heartbeat_interval),
             grades: Grades::default(),
             interferences: Vec::new(),
-            due_at: NEVER,
+            due_at: Time::NEVER,
             links_due_at: Time::ZERO,
             are_links_calm: false,
             touched_at: Time::ZERO,
@@ -82,7 +80,7 @@ impl Grading {
         for host in run.hosts {
             let grade = run.grade_of(host, &self.thresholds);
             self.grades.hosts.push((grade, host.disk.sync.usual_longest()));
-            if grade == HostGrade::Stopped || !run.is_fast(host, &self.thresholds) {
+            if grade == HostGrade::Stopped || host.holds_syncs || !run.is_fast(host, &self.thresholds) {
                 unrest = grade.excuse();
             } else if host.is_unusable() {
                 unrest = Some(Excuse::LostDisk);
@@ -96,7 +94,7 @@ impl Grading {
         let (limits, count) = (self.thresholds, run.hosts.len());
         let rule_changes = run.scenario.rules.iter().flat_map(|rule| [rule.after, rule.before]).flatten();
         let later_changes = rule_changes.map(|span| Time::ZERO + span).filter(|change| at < *change);
-        (self.links_due_at, self.are_links_calm) = (later_changes.min().unwrap_or(NEVER), true);
+        (self.links_due_at, self.are_links_calm) = (later_changes.min().unwrap_or(Time::NEVER), true);
         self.grades.links.resize(count * count, (LinkGrade::Reliable, Span::ZERO));
         for host in run.hosts {
             let is_held_up = run.is_held_up_by_disk(host, &limits);
@@ -105,7 +103,9 @@ impl Grading {
                 let (grade, latency) = self.grade_link(run, at, (from, host.id), place);
                 self.grades.links[place] =
                     (if is_held_up { grade.min(LinkGrade::Slow) } else { grade }, latency);
-                self.are_links_calm &= grade != LinkGrade::Blocked && latency <= limits.heartbeat_delay;
+                self.are_links_calm &= grade != LinkGrade::Blocked
+                    && latency <= limits.heartbeat_delay
+                    && !run.network.holds.may_apply_to(from, host.id);
             }
         }
     }
@@ -136,7 +136,7 @@ impl Grading {
         }
         let grade = match () {
             () if is_blocked => LinkGrade::Blocked,
-            () if drops => LinkGrade::Leaky,
+            () if drops || run.network.holds.may_apply_to(from, to) => LinkGrade::Leaky,
             () if is_behind || limit < latency => LinkGrade::Slow,
             () if link.loss == Ppm::ZERO => LinkGrade::Reliable,
             () => LinkGrade::Lossy,
@@ -281,7 +281,9 @@ impl<R: Replica> Situation<'_, R> {
     fn grade_of(&self, host: &Host<R>, limits: &Thresholds) -> HostGrade {
         if host.replica.is_none() || host.paused {
             HostGrade::Stopped
-        } else if limits.usual_sync < host.disk.sync.usual_longest() || self.is_held_up_by_disk(host, limits)
+        } else if host.holds_syncs
+            || limits.usual_sync < host.disk.sync.usual_longest()
+            || self.is_held_up_by_disk(host, limits)
         {
             HostGrade::SlowDisk
         } else if !self.is_fast(host, limits) {
@@ -306,6 +308,7 @@ impl<R: Replica> Situation<'_, R> {
         }
         let syncs = 4 + u64::from(self.scenario.workload.as_ref().map_or(0, |workload| workload.clients));
         let sync = &host.disk.sync;
-        limits.usual_sync.0 < sync.longest().0.max(sync.usual_longest().0.saturating_mul(syncs))
+        host.holds_syncs
+            || limits.usual_sync.0 < sync.longest().0.max(sync.usual_longest().0.saturating_mul(syncs))
     }
 }

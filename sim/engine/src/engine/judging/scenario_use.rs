@@ -39,7 +39,8 @@ impl ScenarioUse {
     pub(super) fn new(scenario: &Scenario, has_store_commands: bool) -> Self {
         let expects =
             |wanted: fn(&Predicate) -> bool| scenario.expect.iter().any(|expected| wanted(&expected.that));
-        let named = named_kinds(scenario).map(|(kind, _)| kind);
+        let of_actions = kinds_of_actions(scenario).map(|(_, kind)| kind);
+        let named = named_kinds(scenario).map(|(kind, _)| kind).chain(of_actions);
         let own_kinds = Vec::from_iter(named.filter(|kind| matches!(kind, MessageKind::Other(_))));
         let names_own_kind = !own_kinds.is_empty();
         let ignored = scenario.workload.iter().filter(|_| !has_store_commands).flat_map(|workload| {
@@ -163,6 +164,12 @@ impl ScenarioUse {
                 unused.parts.push(part);
             }
         }
+        for (position, kind) in kinds_of_actions(run.scenario) {
+            if matches!(kind, MessageKind::Other(_)) && !unused.was_sent(kind) {
+                unused.parts.retain(|part| *part != UnusedPart::NoChange(position));
+                unused.parts.push(UnusedPart::UnknownKind(position));
+            }
+        }
         let triggers = run.effects.fault_points.triggers.iter().enumerate();
         for (position, trigger) in triggers.clone() {
             let parts = [
@@ -257,6 +264,12 @@ fn named_kinds(scenario: &Scenario) -> impl Iterator<Item = (MessageKind, Unused
             _ => None,
         },
     ))
+}
+
+/// The kinds of messages that actions select, each after the position of its action.
+fn kinds_of_actions(scenario: &Scenario) -> impl Iterator<Item = (usize, MessageKind)> {
+    let events = scenario.timeline.iter().enumerate();
+    events.filter_map(|(position, event)| Some((position, event.action.messages()?.kind?)))
 }
 
 fn add_once<T: PartialEq>(all: &mut Vec<T>, one: T) {

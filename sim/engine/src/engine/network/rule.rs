@@ -2,7 +2,8 @@
 
 use crate::base::time::{Span, Time};
 use crate::interface::replica::MessageFacts;
-use crate::scenarios::model::{Rule, Verdict};
+use crate::scenarios::model::{NodeNames, Rule, Verdict};
+use crate::scenarios::scalar::Target;
 use seaworthy_core::types::NodeId;
 use std::collections::VecDeque;
 
@@ -12,6 +13,29 @@ pub struct Rules {
     rules: Vec<(Rule, u64)>,
     /// What became of the messages that each rule has delayed.
     delays: Vec<DelayedMessages>,
+    /// `None` unless a rule selects nodes by role or name.
+    pub(crate) roles: Option<Roles>,
+}
+
+/// What the roles, names and times in rules stand for at the moment.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Roles {
+    pub(crate) leader: Option<NodeId>,
+    pub(crate) names: NodeNames,
+    /// How long the timeline has waited so far.
+    pub(crate) waited: Span,
+}
+
+impl Roles {
+    fn includes(&self, target: Target, node: NodeId) -> bool {
+        match self.names.resolve(target) {
+            Some(Target::Node(number)) => number == node.get(),
+            Some(Target::Leader) => self.leader == Some(node),
+            Some(Target::Followers) => self.leader != Some(node),
+            Some(Target::All) => true,
+            _ => false,
+        }
+    }
 }
 
 /// Tells whether a rule has delayed only messages that were then lost.
@@ -43,7 +67,8 @@ impl Rules {
     /// Rules that have matched no message yet.
     pub fn new(rules: &[Rule]) -> Self {
         let delays = vec![DelayedMessages::default(); rules.len()];
-        Self { rules: rules.iter().map(|rule| (rule.clone(), 0)).collect(), delays }
+        let roles = rules.iter().any(Rule::has_role).then(Roles::default);
+        Self { rules: rules.iter().map(|rule| (rule.clone(), 0)).collect(), delays, roles }
     }
 
     /// The verdict of the first rule that matches a message sent now; `None` if none does.
@@ -53,7 +78,7 @@ impl Rules {
     pub fn decide(&mut self, now: Time, message: &MessageFacts) -> Option<Verdict> {
         let mut verdict = None;
         for ((rule, seen), delays) in self.rules.iter_mut().zip(&mut self.delays) {
-            if !matches(rule, now, message) {
+            if !matches_with_roles(rule, self.roles.as_ref(), now, message) {
                 continue;
             }
             *seen += 1;
@@ -90,7 +115,7 @@ impl Rules {
         from: NodeId,
         to: NodeId,
     ) -> impl Iterator<Item = &Verdict> {
-        let applies = move |rule: &&Rule| rule.nth.is_none() && applies_to_link(rule, now, from, to);
+        let applies = move |rule: &&Rule| rule.nth.is_none() && self.applies_to_link(rule, now, from, to);
         self.unspent().filter(applies).map(|rule| &rule.verdict)
     }
 
@@ -101,13 +126,14 @@ impl Rules {
         from: NodeId,
         to: NodeId,
     ) -> impl Iterator<Item = &Verdict> {
-        self.unspent().filter(move |rule| applies_to_link(rule, now, from, to)).map(|rule| &rule.verdict)
+        self.unspent().filter(move |rule| self.applies_to_link(rule, now, from, to)).map(|rule| &rule.verdict)
     }
 
     /// Whether a rule for this link and time has a delay as its verdict, even a spent one.
     pub(super) fn has_delay(&self, now: Time, from: NodeId, to: NodeId) -> bool {
-        let delays =
-            |rule: &Rule| matches!(rule.verdict, Verdict::Delay(_)) && applies_to_link(rule, now, from, to);
+        let delays = |rule: &Rule| {
+            matches!(rule.verdict, Verdict::Delay(_)) && self.applies_to_link(rule, now, from, to)
+        };
         self.rules.iter().any(|(rule, _)| delays(rule))
     }
 
@@ -117,7 +143,7 @@ impl Rules {
 
     /// Whether the first rule for this link and time drops every message.
     pub fn drop_all(&self, now: Time, from: NodeId, to: NodeId) -> bool {
-        let first = self.rules.iter().find(|(rule, _)| applies_to_link(rule, now, from, to));
+        let first = self.rules.iter().find(|(rule, _)| self.applies_to_link(rule, now, from, to));
         matches!(
             first,
             Some((
@@ -137,21 +163,37 @@ impl Rules {
     pub fn clear(&mut self) {
         self.rules.clear();
         self.delays.clear();
+        self.roles = None;
+    }
+
+    fn applies_to_link(&self, rule: &Rule, now: Time, from: NodeId, to: NodeId) -> bool {
+        applies_to_link(rule, self.roles.as_ref(), now, from, to)
     }
 }
 
-/// Whether a message that is sent now counts for the `nth` of a rule.
+/// Whether a message that is sent now counts for the `nth` of a rule. A role or a name matches no node.
 pub fn matches(rule: &Rule, now: Time, message: &MessageFacts) -> bool {
-    applies_to_link(rule, now, message.from, message.to)
+    matches_with_roles(rule, None, now, message)
+}
+
+fn matches_with_roles(rule: &Rule, roles: Option<&Roles>, now: Time, message: &MessageFacts) -> bool {
+    applies_to_link(rule, roles, now, message.from, message.to)
         && rule.kind.is_none_or(|kind| kind.covers(message.kind))
         && rule.term.is_none_or(|term| term == message.term.0)
         && rule.with_entries.is_none_or(|with| with == (message.entries > 0))
 }
 
-fn applies_to_link(rule: &Rule, now: Time, from: NodeId, to: NodeId) -> bool {
-    let since_start = Span(now.0);
-    rule.from.is_none_or(|node| node == from.get())
-        && rule.to.is_none_or(|node| node == to.get())
+#[inline]
+fn applies_to_link(rule: &Rule, roles: Option<&Roles>, now: Time, from: NodeId, to: NodeId) -> bool {
+    let includes = |target: Option<Target>, node: NodeId| match target {
+        None => true,
+        Some(Target::Node(number)) => number == node.get(),
+        Some(role) => roles.is_some_and(|roles| roles.includes(role, node)),
+    };
+    let waited = roles.filter(|_| rule.has_role()).map_or(Span::ZERO, |roles| roles.waited);
+    let since_start = Span(now.0.saturating_sub(waited.0));
+    includes(rule.from, from)
+        && includes(rule.to, to)
         && rule.after.is_none_or(|after| after <= since_start)
         && rule.before.is_none_or(|before| since_start < before)
 }

@@ -75,6 +75,8 @@ pub fn arrows(trace: &[TraceLine]) -> Vec<Arrow> {
             Some(Record::Sent { message, arrival } | Record::Duplicated { message, arrival }) => {
                 all.sent(line, *at, message, arrival)
             }
+            Some(Record::Selected { message, sent }) => all.selected(message, sent),
+            Some(Record::Copied { message, sent }) => all.copied(message, sent),
             Some(Record::Delivered { message }) => all.delivered(line, *at, message),
             Some(Record::Lost { message, cause }) => all.lost(line, *at, message, cause),
             _ => {}
@@ -116,6 +118,25 @@ impl Arrows {
         });
     }
 
+    /// Makes the message that was `sent` at this time the next of its equals to end.
+    fn selected(&mut self, message: MessageFacts, sent: Time) {
+        if let Some(order @ (_, position)) = self.find(&message, sent) {
+            self.in_transit.remove(&message, order);
+            self.in_transit.insert(&message, (0, position));
+        }
+    }
+
+    /// Adds a second arrow for the message that was `sent` at this time, which is the next of its equals to end.
+    fn copied(&mut self, message: MessageFacts, sent: Time) {
+        if let Some((_, position)) = self.find(&message, sent) {
+            self.sent(self.arrows[position].line, sent, message, Time::ZERO);
+        }
+    }
+
+    fn find(&self, message: &MessageFacts, sent: Time) -> Option<(u64, usize)> {
+        self.in_transit.equal_to(message).find(|(_, position)| self.arrows[*position].sent == sent)
+    }
+
     /// Notes that a message arrived.
     fn delivered(&mut self, line: usize, at: Time, message: MessageFacts) {
         self.end(line, at, message, MessageOutcome::Arrived);
@@ -126,7 +147,9 @@ impl Arrows {
         let was_in_transit = match cause {
             // The message may have waited for a paused node that then crashed, or the link may have been cut while the
             // message was in transit.
-            LossCause::Down | LossCause::Cut => self.end(line, at, message, MessageOutcome::LostAtEnd),
+            LossCause::Down | LossCause::Cut | LossCause::Dropped => {
+                self.end(line, at, message, MessageOutcome::LostAtEnd)
+            }
             LossCause::Random | LossCause::Rule | LossCause::Full => false,
         };
         if !was_in_transit {

@@ -83,6 +83,14 @@ pub enum Record {
     Clogged { node: NodeId },
     /// Messages are no longer held back.
     Unclogged,
+    /// The timeline holds some messages from now on. The line says which.
+    Hold,
+    /// The timeline no longer holds some messages.
+    Release,
+    /// The timeline has taken a message from its link, to deliver or drop it.
+    Selected { message: MessageFacts, sent: Time },
+    /// The timeline has copied a message that is still on its link, to deliver the copy.
+    Copied { message: MessageFacts, sent: Time },
     /// The probability of message loss changed, in parts per million.
     LossChanged { ppm: u32 },
     /// The probability of duplicated messages changed, in parts per million.
@@ -127,6 +135,7 @@ impl Record {
             Self::Sent { message, .. } | Self::Duplicated { message, .. } => Some(message.from),
             Self::Lost { message, cause: LossCause::Down } | Self::Delivered { message } => Some(message.to),
             Self::Lost { message, .. } => Some(message.from),
+            Self::Selected { message, .. } | Self::Copied { message, .. } => Some(message.to),
             Self::Timeout { node }
             | Self::Campaign { node }
             | Self::Became { node, .. }
@@ -157,6 +166,8 @@ impl Record {
             | Self::CallLost { node, .. } => Some(node),
             Self::Cut { from, .. } => Some(from),
             Self::Unclogged
+            | Self::Hold
+            | Self::Release
             | Self::LinksHealed { .. }
             | Self::LossChanged { .. }
             | Self::DuplicateChanged { .. }
@@ -241,6 +252,10 @@ impl Record {
             Self::BackupRestored { node } => put(40, node, &[]),
             Self::KillPointSet { node, point } => put(41, node, &[point as u64]),
             Self::Fault { node, kind, .. } => put(42, node, &[kind as u64]),
+            Self::Hold => put(43, no_node, &[]),
+            Self::Release => put(44, no_node, &[]),
+            Self::Selected { message, sent } => put(45, message.from, &message_words(&message, sent.0)),
+            Self::Copied { message, sent } => put(46, message.from, &message_words(&message, sent.0)),
         }
     }
 }
@@ -335,6 +350,10 @@ impl fmt::Display for Record {
             Self::ShutDown { node } => write!(f, "{node} shut down permanently"),
             Self::Clogged { node } => write!(f, "{node} messages held back"),
             Self::Unclogged => f.write_str("held messages released"),
+            Self::Hold => f.write_str("hold"),
+            Self::Release => f.write_str("release"),
+            Self::Selected { message, sent } => write_selection(f, "selected", &message, sent),
+            Self::Copied { message, sent } => write_selection(f, "copied", &message, sent),
             Self::Cut { from, to, .. } => write!(f, "link {from} → {to} cut"),
             Self::LinksHealed { links, .. } => write!(f, "{links} links restored"),
             Self::LossChanged { ppm } => write!(f, "message loss {ppm} ppm"),
@@ -351,6 +370,16 @@ impl fmt::Display for Record {
 fn write_message(f: &mut fmt::Formatter<'_>, message: &MessageFacts, arrow: char) -> fmt::Result {
     write!(f, "{}", route(message, arrow, f.alternate()))?;
     write_content(f, message)
+}
+
+fn write_selection(
+    f: &mut fmt::Formatter<'_>,
+    verb: &str,
+    message: &MessageFacts,
+    sent: Time,
+) -> fmt::Result {
+    let MessageFacts { from, to, kind, .. } = message;
+    write!(f, "{verb} the {kind} that {from} sent to {to} at {}", sent.since_start())
 }
 
 /// What the line of a message has before its content: `n1@3 → n2 `.

@@ -21,6 +21,15 @@ impl WaitingMessages {
         self.messages.insert((key(message), order));
     }
 
+    pub(super) fn remove(&mut self, message: &MessageFacts, order: Order) {
+        self.messages.remove(&(key(message), order));
+    }
+
+    pub(super) fn equal_to(&self, message: &MessageFacts) -> impl Iterator<Item = Order> {
+        let key = key(message);
+        self.messages.range((key, (0, 0))..=(key, (u64::MAX, usize::MAX))).map(|(_, order)| *order)
+    }
+
     /// Removes the first of the equal messages, unless its first number is above `limit`.
     pub fn take_first(&mut self, message: &MessageFacts, limit: u64) -> Option<Order> {
         let key = key(message);

@@ -310,6 +310,11 @@ impl<A: Application> Clients<A> {
         self.clients.values().map(Client::open).sum()
     }
 
+    /// Whether a client has such an operation.
+    pub(crate) fn is_busy(&self, client: ClientId) -> bool {
+        self.clients.get(&client).is_some_and(|client| 0 < client.open())
+    }
+
     /// Whether the last operation of `client` was refused as too large.
     pub fn was_too_large(&self, client: ClientId) -> bool {
         self.clients.get(&client).is_some_and(|client| client.was_too_large)

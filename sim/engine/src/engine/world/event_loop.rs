@@ -52,6 +52,11 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         catch_panic(|| work(self)).unwrap_or_else(|panic| self.observers.judge.on_panic(&panic))
     }
 
+    /// Like [`Self::until_panic`], for work after which the run may go on.
+    pub(super) fn catching_panic(&mut self, work: &mut dyn FnMut(&mut Self) -> Step) -> Step {
+        catch_panic(|| work(self)).unwrap_or_else(|panic| Err(self.observers.judge.on_panic(&panic)))
+    }
+
     /// Handles the next event.
     ///
     /// # Errors

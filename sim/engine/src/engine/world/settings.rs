@@ -6,6 +6,7 @@ use crate::base::declaration::Declaration;
 use crate::base::randomness::Randomness;
 use crate::checking::Visibility;
 use crate::engine::call_watcher::CallWatcher;
+use crate::engine::driver::Driver;
 use crate::engine::specification::Specification;
 use crate::engine::trace::RecordingLimit;
 use crate::interface::replica::{Replica, ReplicaType};
@@ -26,6 +27,8 @@ pub struct Settings<'a> {
     /// Whether a server's run notes the first appearance of each log pattern and code block.
     pub collects_features: bool,
     pub watcher: Option<&'a dyn CallWatcher>,
+    /// Only state machines can have one.
+    pub driver: Option<&'a dyn Driver>,
     pub limit: Option<RecordingLimit>,
     pub process_use: ProcessUse,
     /// Whether the refusals of datagrams travel as usual, but no program hears of them. Each takes random numbers of the network, so
@@ -58,6 +61,7 @@ impl<'a> Settings<'a> {
             keeps_records: false,
             collects_features: false,
             watcher: None,
+            driver: None,
             limit: None,
             process_use: ProcessUse::NewToRecord,
             hides_refusals: false,

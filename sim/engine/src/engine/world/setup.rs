@@ -69,6 +69,7 @@ pub(super) fn host<R: Replica>(
         backlog: VecDeque::new(),
         implies_snapshot: false,
         sync_due: Time::ZERO,
+        holds_syncs: false,
         cpu: Cpu::of(&scenario.cpu, id),
         busy_until: Time::ZERO,
         disk: Disk::new(

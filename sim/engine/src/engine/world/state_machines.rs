@@ -89,7 +89,7 @@ impl<R: Replica> Nodes for StateMachines<R> {
         world.set_deadline_of_recovery(Span::ZERO);
         let (judge, run) = world.judge();
         judge.watch_progress(&run);
-        Ok(())
+        world.deliver_released()
     }
 
     #[inline]

@@ -6,6 +6,7 @@ use crate::base::time::{Span, Time};
 use crate::engine::event::Event;
 use crate::engine::host::{Standing, position};
 use crate::engine::network::Owner;
+use crate::engine::network::rule::Roles;
 use crate::engine::node_situations::{NodeSituations, NodeState};
 use crate::engine::report::WaitCounts;
 use crate::engine::trace::TraceEvent;
@@ -80,6 +81,19 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             let longest = Span(self.scenario.waits().map(|wait| wait.within.0).sum());
             Rc::make_mut(&mut self.scenario).to_mut().duration += longest;
         }
+    }
+
+    /// Tells the rules who leads, which nodes have names, and how far the timeline's clock is behind.
+    #[cold]
+    pub(super) fn resolve_roles_of_rules(&mut self) {
+        let mut roles = Roles { leader: self.status().leader(), ..Roles::default() };
+        if let Some(waits) = &self.waits {
+            roles.names.clone_from(&waits.names);
+            roles.waited =
+                waits.delay + waits.current.as_ref().map_or(Span::ZERO, |wait| self.now - wait.began);
+        }
+        self.network.rules.roles = Some(roles);
+        self.observers.judge.note_change_of_links();
     }
 
     /// Whether a wait keeps this from happening now. If so, it comes due again later.

@@ -1,5 +1,6 @@
 //! The kinds of fields that actions have. The kind decides how a field is validated, retargeted and scaled.
 
+use super::messages::Messages;
 use super::waits::Wait;
 use crate::base::time::Span;
 use crate::scenarios::distribution::Distribution;
@@ -38,6 +39,7 @@ pub enum Field<'a> {
     OperatorCommand(&'a str),
     TestCommand(&'a str),
     Wait(&'a mut Wait),
+    Messages(&'a mut Messages),
 }
 
 /// A problem that validation reports at a field of an action.

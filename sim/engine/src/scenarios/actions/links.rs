@@ -1,11 +1,13 @@
 //! Faults that cut links or hold their messages back, and their repairs.
 
+use super::Action;
 use super::description::{Description, describe};
 use super::facts::{ActionFacts as Facts, Lasting};
 use super::fields::{Field, Mistake};
 use super::notation::{name, names};
 use crate::base::fault::FaultKind;
 use crate::scenarios::scalar::Target;
+use seaworthy_core::types::NodeId;
 
 pub(super) const PARTITION: Description = describe! {
     Partition { groups },
@@ -51,7 +53,7 @@ pub(super) const HEAL: Description = describe! {
     Heal {},
     facts: Facts::repair(Lasting::Cut)
         .counted_as(FaultKind::Heal)
-        .unless("no link was cut; `restart`, `resume` and `unclog` end other faults"),
+        .unless("no link was cut; `restart`, `resume`, `unclog` and `release` end other faults"),
     fields: [],
 };
 
@@ -68,6 +70,16 @@ pub(super) const UNCLOG: Description = describe! {
     facts: Facts::repair(Lasting::Clogged).unless("no node was clogged"),
     fields: [],
 };
+
+#[doc(hidden)]
+impl Action {
+    /// Whether this is a partition that puts both nodes in one group. Its targets must be numbers.
+    pub fn groups_together(&self, one: NodeId, other: NodeId) -> bool {
+        let Self::Partition { groups } = self else { return false };
+        let group_of = |node: NodeId| groups.iter().position(|group| group.contains(&node.into()));
+        group_of(one) == group_of(other)
+    }
+}
 
 const fn cut(kind: FaultKind) -> Facts<'static> {
     Facts::fault(kind).lasting(Lasting::Cut).unless("these links were already cut")

@@ -8,6 +8,7 @@
 mod description;
 mod facts;
 mod fields;
+mod messages;
 mod notation;
 mod retargeting;
 mod waits;
@@ -26,6 +27,7 @@ mod interrupted_exchanges;
 mod operator;
 mod upgrades;
 mod load;
+mod ordering;
 
 pub use crash_points::{CRASH_POINTS, CrashPoint};
 pub use facts::{Lasting, Purpose};
@@ -34,6 +36,7 @@ pub use file_faults::FileFault;
 pub use interrupted_exchanges::ExchangeFault;
 pub use interrupted_starts::StartFault;
 pub use load::ReadModeName;
+pub use messages::Messages;
 pub use waits::{NodeSituation, Wait};
 
 use super::distribution::Distribution;
@@ -48,7 +51,8 @@ use serde::{Deserialize, Serialize};
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, rename_all = "snake_case")]
 pub enum Action {
-    /// Splits the nodes into groups that cannot reach each other. Any nodes that you leave out form one more group.
+    /// Splits the nodes into groups that cannot reach each other. Any nodes that you leave out form one more group. Links that are
+    /// already cut stay cut, so to replace an earlier partition, `heal` first.
     Partition {
         /// The nodes in each group.
         groups: Vec<Vec<Target>>,
@@ -360,9 +364,45 @@ pub enum Action {
     /// later actions can target it. Later events, expectations and the end of `duration` are all postponed by the length of the
     /// wait.
     WaitUntil(Box<Wait>),
+    /// Holds the selected messages, including any in flight, until `release`, `deliver` or the end of the faults. On an ordered
+    /// link, later messages wait behind them. A held message survives a later cut of its link. Not for servers.
+    Hold(Box<Messages>),
+    /// Stops holding the selected messages, and delivers those that were held. `{}` ends all holds. Not for servers.
+    Release(Box<Messages>),
+    /// Delivers the selected messages now, oldest first, whether they are held or in flight. Any hold stays in force. On an ordered
+    /// link, the messages ahead of them arrive first. Not for servers.
+    Deliver(Box<Messages>),
+    /// Like `deliver`, but delivers copies, so the messages can arrive again later. Not for servers.
+    DeliverCopy(Box<Messages>),
+    /// Loses the selected messages that are held or in flight now. To lose messages that are sent later, use `rules`. Not for
+    /// servers.
+    Drop(Box<Messages>),
+    /// Keeps a node's syncs from finishing, including one in progress, until `release_syncs` or until the node goes down. If it
+    /// crashes, it loses all the writes that were waiting. Not for servers.
+    HoldSyncs(Target),
+    /// Stops holding a node's syncs, and finishes the one that was waiting. Not for servers.
+    ReleaseSyncs(Target),
+    /// Finishes a node's current sync now. If its syncs are held, the next one waits again. Not for servers.
+    FinishSync(Target),
+    /// Moves a node's clock forward until its timer makes it send or write something, but by at most one election timeout. For a
+    /// follower that is an election, and for a leader a heartbeat. Not for servers.
+    FireTimer(Target),
 }
 
 impl Action {
+    /// The messages that the action selects, if any.
+    #[doc(hidden)]
+    pub fn messages(&self) -> Option<&Messages> {
+        match self {
+            Self::Hold(messages)
+            | Self::Release(messages)
+            | Self::Deliver(messages)
+            | Self::DeliverCopy(messages)
+            | Self::Drop(messages) => Some(messages),
+            _ => None,
+        }
+    }
+
     fn description(&self) -> &'static Description {
         match self {
             Self::Partition { .. } => &links::PARTITION,
@@ -416,6 +456,15 @@ impl Action {
             Self::InterruptStart { .. } => &interrupted_starts::INTERRUPT_START,
             Self::InterruptExchange { .. } => &interrupted_exchanges::INTERRUPT_EXCHANGE,
             Self::WaitUntil(_) => &load::WAIT_UNTIL,
+            Self::Hold(_) => &ordering::HOLD,
+            Self::Release(_) => &ordering::RELEASE,
+            Self::Deliver(_) => &ordering::DELIVER,
+            Self::DeliverCopy(_) => &ordering::DELIVER_COPY,
+            Self::Drop(_) => &ordering::DROP,
+            Self::HoldSyncs(_) => &ordering::HOLD_SYNCS,
+            Self::ReleaseSyncs(_) => &ordering::RELEASE_SYNCS,
+            Self::FinishSync(_) => &ordering::FINISH_SYNC,
+            Self::FireTimer(_) => &ordering::FIRE_TIMER,
         }
     }
 }

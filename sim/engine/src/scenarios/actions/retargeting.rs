@@ -56,13 +56,20 @@ fn aim_lists(field: Field<'_>, aim: &mut dyn FnMut(Target) -> Vec<Target>) -> bo
             lists.iter().any(|(_, list)| !list.is_empty())
         }
         Field::Wait(wait) => {
-            let watches_all = wait.among.is_empty();
-            wait.among = distinct(&wait.among, aim);
+            let has_candidates = aim_filter(&mut wait.among, aim);
             wait.except = distinct(&wait.except, aim);
-            watches_all || !wait.among.is_empty()
+            has_candidates
         }
+        Field::Messages(messages) => aim_filter(&mut messages.from, aim) && aim_filter(&mut messages.to, aim),
         _ => true,
     }
+}
+
+/// Replaces the targets in a list that stands for all nodes if it is empty. Returns false if it has lost all its targets.
+fn aim_filter(nodes: &mut Vec<Target>, aim: &mut dyn FnMut(Target) -> Vec<Target>) -> bool {
+    let is_for_all = nodes.is_empty();
+    *nodes = distinct(nodes, aim);
+    is_for_all || !nodes.is_empty()
 }
 
 /// The new targets for `targets`, each once.

@@ -61,7 +61,7 @@ impl Scenario {
 }
 
 /// The node that each name stands for.
-#[derive(Default)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct NodeNames(Vec<(Target, NodeId)>);
 
 impl NodeNames {

@@ -33,6 +33,7 @@ impl Lasting<'_> {
             }
             (Self::Paused(node), Lasting::Paused(other))
             | (Self::FullDisk(node), Lasting::FullDisk(other))
+            | (Self::HeldSyncs(node), Lasting::HeldSyncs(other))
             | (Self::SlowDisk(node), Lasting::SlowDisk(other)) => meet(&node, &other),
             _ => self == ended,
         }

@@ -40,7 +40,7 @@ impl Scenario {
     }
 
     /// How long it usually takes at most to deliver a message, handle it and sync its writes, once the faults have ended.
-    pub(crate) fn slowest_hop(&self) -> Span {
+    pub fn slowest_hop(&self) -> Span {
         let latency = self.latencies().map(Distribution::usual_maximum).max().unwrap_or_default();
         let sync = self.syncs().map(Distribution::usual_maximum).max().unwrap_or_default();
         let slowdown = self.cpu.nodes.iter().map(|cpu| cpu.slowdown).fold(self.cpu.slowdown, u32::max);

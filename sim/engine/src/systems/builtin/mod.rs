@@ -48,7 +48,8 @@ fn run_with_or_without_bugs<A: TestedApplication>(
     random: &mut Randomness,
     settings: Settings<'_>,
 ) -> (RunReport, Recording) {
-    if scenario.injected.is_empty() {
+    // A test by hand inspects its nodes, so their type must not depend on the bugs.
+    if scenario.injected.is_empty() && settings.driver.is_none() {
         run_world(ReplicaType::<RaftReplica<A>>::OWN, &(), specification, scenario, random, settings)
     } else {
         run_world(

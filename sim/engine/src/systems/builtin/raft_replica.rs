@@ -28,6 +28,7 @@ use seaworthy_core::raft::{self, Raft, founding_disk};
 use seaworthy_core::snapshot::{EncodedState, Snapshot, StatePart};
 use seaworthy_core::types::{EntryId, Instant, LogIndex, NodeId, WriteSeq};
 use std::fmt;
+use std::ops::Deref;
 use std::sync::Arc;
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -67,6 +68,15 @@ impl FromInjected for NoBugs {
 impl FromInjected for InjectedBugs {
     fn from_injected(injected: InjectedBugs) -> Self {
         injected
+    }
+}
+
+/// Lets a test by hand inspect the node.
+impl<A: Application, F: Bugs> Deref for RaftReplica<A, F> {
+    type Target = Raft<A, WithMarks<F>>;
+
+    fn deref(&self) -> &Self::Target {
+        &self.raft
     }
 }
 

@@ -123,6 +123,7 @@ impl<'a> Script<'a> {
             }
             let after = Span(start.0 + number * SLICE.0);
             let (before, delay) = (Span(after.0 + SLICE.0).min(end), Span(arrival.0 - after.0));
+            let [from, to] = [from, to].map(|node| node.map(Target::Node));
             let rule = |verdict| Rule { from, to, kind, after: Some(after), ..rule_for_all(before, verdict) };
             if late.are_copies {
                 // A message that a cut has dropped must not arrive on time.

@@ -6,7 +6,7 @@ use super::script::{FIRST_LEADER, Script};
 use crate::base::capabilities::Feature;
 use crate::base::fault::FaultKind;
 use crate::scenarios::model::{Action, Rule, Verdict};
-use crate::scenarios::scalar::Target;
+use crate::scenarios::scalar::{Target, targets};
 use crate::scenarios::{MAX_NODES, Scenario};
 
 impl Script<'_> {
@@ -52,18 +52,18 @@ impl Script<'_> {
 /// Adds learners behind the other members, and gives the spares higher numbers. Returns the learners.
 fn insert_learners(scenario: &mut Scenario, count: u64) -> Vec<u64> {
     let members = scenario.cluster.nodes;
-    let renumber = |node: u64| if members < node { node + count } else { node };
-    let mut retarget = |target| match target {
-        Target::Node(node) => vec![Target::Node(renumber(node))],
-        role => vec![role],
+    let renumber = |target| match target {
+        Target::Node(node) if members < node => Target::Node(node + count),
+        other => other,
     };
     for event in &mut scenario.timeline {
-        if let Some(action) = event.action.map_targets(&mut retarget).pop() {
+        if let Some(action) = event.action.map_targets(&mut |target| vec![renumber(target)]).pop() {
             event.action = action;
         }
     }
     for rule in &mut scenario.rules {
-        (rule.from, rule.to) = (rule.from.map(renumber), rule.to.map(renumber));
+        rule.from = rule.from.map(renumber);
+        rule.to = rule.to.map(renumber);
     }
     let learners = Vec::from_iter(members + 1..=members + count);
     scenario.cluster.nodes += count;
@@ -72,6 +72,8 @@ fn insert_learners(scenario: &mut Scenario, count: u64) -> Vec<u64> {
 }
 
 fn share_rules(scenario: &mut Scenario, leader: u64, learners: &[u64]) {
+    let leader = Target::Node(leader);
+    let learners = targets(learners);
     let is_shared = |rule: &Rule| [rule.from, rule.to].contains(&Some(leader));
     if !scenario.rules.iter().any(is_shared) {
         return;

@@ -121,7 +121,7 @@ impl Script<'_> {
     /// Each message that a node, or any node, has sent so far arrives a second time, after `delay`.
     pub(crate) fn repeat_earlier_messages(&mut self, from: Option<u64>, delay: u64) {
         let mut rule = rule_for_all(self.schedule.now, Verdict::Duplicate(Span::millis(delay)));
-        rule.from = from;
+        rule.from = from.map(Target::Node);
         self.schedule.add_rule(rule);
     }
 

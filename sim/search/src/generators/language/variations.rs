@@ -133,7 +133,7 @@ impl Script<'_> {
         if !arrivals.is_empty() {
             let (sender, at) = self.draw.any_of(&arrivals);
             self.schedule.now = Span(at.0.saturating_sub(self.draw.below(8) * LATENCY.0));
-            self.schedule.act(Action::Crash(vec![Target::Node(sender)]));
+            self.schedule.act(Action::Crash(vec![sender]));
         }
     }
 

@@ -83,6 +83,6 @@ impl Draw {
             0 => (Some(self.between(1, 40)), Verdict::Delay(late)),
             _ => (None, Verdict::Duplicate(late)),
         };
-        Rule { from, kind: Some(kind), nth, ..rule_for_all(duration, verdict) }
+        Rule { from: from.map(Target::Node), kind: Some(kind), nth, ..rule_for_all(duration, verdict) }
     }
 }

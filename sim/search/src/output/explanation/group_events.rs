@@ -158,6 +158,10 @@ impl<'a> Grouping<'a> {
             // The text of their action says more.
             Record::Cut { .. }
             | Record::Fault { .. }
+            | Record::Hold
+            | Record::Release
+            | Record::Selected { .. }
+            | Record::Copied { .. }
             | Record::CrashPointSet { .. }
             | Record::KillPointSet { .. }
             | Record::LossChanged { .. }

@@ -7,6 +7,7 @@ use super::summary::{LATE, clock, rounded};
 use crate::base::observation::{RequestKind, View};
 use crate::base::short_text::ordinal;
 use crate::base::sorted_map::SortedSet;
+use crate::base::time::Time;
 use crate::checking::{MembershipText, list_nodes};
 use crate::engine::trace::bracketed_text::{fields, request_text};
 use crate::engine::trace::brief_message::brief_message;
@@ -14,6 +15,8 @@ use crate::engine::trace::shortened::{Width, shortened};
 use crate::engine::trace::system_text::VALUE_WIDTH;
 use crate::engine::trace::{MessageLabel, Record, Write, entries_text, write_content};
 use crate::interface::replica::{MessageFacts, MessageKind};
+use crate::output::cut_links::CutPeriod;
+use crate::scenarios::model::Action;
 use seaworthy_core::raft::ReadMode;
 use seaworthy_core::types::{EntryId, NodeId, SessionId, Term};
 use std::{fmt, mem};
@@ -127,8 +130,21 @@ fn input(selection: &Selection, position: usize, is_quoted: bool) -> String {
         }
         Input::Sync => format!("{node} sync"),
         Input::Local if step.text.is_empty() => format!("{node} background work done"),
-        Input::Action(action) => action.text().unwrap_or_default(),
+        Input::Action(action) => action_text(action, step.at, &selection.run.cuts),
         _ => step.text.to_owned(),
+    }
+}
+
+/// A partition adds to the cuts that are in force, so its groups may not be the real ones.
+fn action_text(action: &Action, at: Time, cuts: &[CutPeriod]) -> String {
+    let text = action.text().unwrap_or_default();
+    let is_inside_group =
+        |(from, to): &(u64, u64)| action.groups_together(NodeId::new(*from), NodeId::new(*to));
+    match cuts.iter().find(|period| (period.from..period.until).contains(&at.0)) {
+        Some(period) if period.links.iter().any(is_inside_group) => {
+            format!("{text} (with other cuts: {})", period.text)
+        }
+        _ => text,
     }
 }
 

@@ -352,6 +352,8 @@ impl PageDataBuilder {
             Record::Sent { .. }
             | Record::Duplicated { .. }
             | Record::Delivered { .. }
+            | Record::Selected { .. }
+            | Record::Copied { .. }
             | Record::Lost { .. } => Kind::Message,
             Record::Timeout { .. } | Record::Campaign { .. } => Kind::Timer,
             Record::Became { node, term, role } => {
@@ -363,7 +365,11 @@ impl PageDataBuilder {
             Record::RequestDelivered { client, node } => self.call(client.0, node, "request"),
             Record::ReplyDelivered { client, node } => self.call(client.0, node, "reply"),
             Record::CallLost { client, node } => self.call(client.0, node, "lost"),
-            Record::Booted { .. } | Record::Resumed { .. } | Record::LinksHealed { .. } | Record::Healed => {
+            Record::Booted { .. }
+            | Record::Resumed { .. }
+            | Record::LinksHealed { .. }
+            | Record::Release
+            | Record::Healed => {
                 self.repair(at, record);
                 Kind::Repair
             }

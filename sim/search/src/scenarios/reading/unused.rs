@@ -93,6 +93,17 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
         UnusedPart::NeverDue(position) => {
             action(position, "the node never reached a matching step or disk operation after that")
         }
+        UnusedPart::DividedGroup(position) => Problem {
+            message: "earlier cuts still divide a group of this partition".into(),
+            ..action(
+                position,
+                "a partition only adds cuts; to replace the earlier ones, put a `heal` before it",
+            )
+        },
+        UnusedPart::UnknownKind(position) => Problem {
+            message: "no node sent a message of the kind that this action selects".into(),
+            ..action(position, &unused.instead_of_kind_in(&scenario.timeline[position].action))
+        },
         UnusedPart::NotShown(position, help) => Problem {
             code: "W0004",
             message: "the system does not expose the state that this expectation checks".into(),

@@ -5,7 +5,7 @@ use crate::base::fault::FaultProperties;
 use crate::base::time::Span;
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::message_wording::{count, quoted, shown};
-use crate::scenarios::model::{Action, Fault, Field, Nemesis};
+use crate::scenarios::model::{Action, Fault, Field, Messages, Nemesis};
 use crate::scenarios::scalar::Target;
 use seaworthy_terms::{TestKind, template_of};
 
@@ -58,6 +58,21 @@ impl Validator<'_> {
             Field::OperatorCommand(command) => self.operator_command(path, command),
             Field::TestCommand(command) => self.test_command(path, command),
             Field::Wait(wait) => self.wait(path, wait),
+            Field::Messages(messages) => self.messages(path, messages),
+        }
+    }
+
+    fn messages(&mut self, path: &Path<'_>, messages: &Messages) {
+        for (key, nodes) in [("from", &messages.from), ("to", &messages.to)] {
+            if !nodes.is_empty() {
+                self.targets(&path.key(key), nodes);
+            }
+        }
+        if let ([from], [to]) = (&messages.from[..], &messages.to[..]) {
+            self.distinct_ends(path, *from, *to);
+        }
+        if let Some(nth) = messages.nth {
+            self.range(&path.key("nth"), nth.into(), 1, u32::MAX.into());
         }
     }
 

@@ -4,6 +4,7 @@ use super::{MAX_RULES, Validator};
 use crate::interface::replica::MessageKind;
 use crate::scenarios::diagnostic::json_path::Path;
 use crate::scenarios::model::{Link, Rule};
+use crate::scenarios::scalar::Target;
 use std::collections::BTreeSet;
 
 /// The lowest and highest drift of a clock, in parts per million.
@@ -119,17 +120,39 @@ impl Validator<'_> {
         }
     }
 
+    /// A rule looks at each message anew, so it has no use for a random choice of nodes.
+    fn end_of_rule(&mut self, path: &Path<'_>, target: Target) {
+        if !target.is_always(target) {
+            let message = format!("a rule cannot select {}, which is a random choice", target.in_message());
+            let help = "use a node number, \"leader\", \"followers\" or a name from `wait_until`";
+            return self.report("E0215", path, message, help);
+        }
+        self.target(path, target);
+        let is_given = |name: &String| self.scenario.waits().any(|wait| wait.name.as_ref() == Some(name));
+        if let Some(name) = target.name().filter(|name| !is_given(name)) {
+            let help = format!("add a `wait_until` with `\"name\": \"{name}\"`");
+            self.report("E0201", path, format!("no node is called {name}"), help);
+        }
+    }
+
+    /// Refuses a selection of messages from one node to itself.
+    pub(super) fn distinct_ends(&mut self, path: &Path<'_>, from: Target, to: Target) {
+        if from == to && (from.is_fixed() || from == Target::Leader) {
+            let message = format!("{} sends no messages to itself", from.in_message());
+            self.report("E0215", &path.key("to"), message, "leave out `from` or `to` to match any node");
+        }
+    }
+
     fn rule(&mut self, path: &Path<'_>, rule: &Rule) {
         use crate::scenarios::model::Verdict;
         let Rule { from, to, kind, term, with_entries, nth, after, before, verdict } = rule;
         for (name, node) in [("from", from), ("to", to)] {
             if let Some(node) = node {
-                self.node(&path.key(name), *node);
+                self.end_of_rule(&path.key(name), *node);
             }
         }
-        if let (Some(from), true) = (from, from == to) {
-            let message = format!("node {from} sends no messages to itself");
-            self.report("E0215", &path.key("to"), message, "leave out `from` or `to` to match any node");
+        if let (Some(from), Some(to)) = (from, to) {
+            self.distinct_ends(path, *from, *to);
         }
         if *term == Some(0) {
             let message = "no message has term 0, which is before the first election";

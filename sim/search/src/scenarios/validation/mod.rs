@@ -37,7 +37,7 @@ const MAX_CLAIM: usize = 2_000;
 const MAX_RULES: usize = 1_000;
 
 /// The most events of the timeline, and the most expectations.
-pub(crate) const MAX_TIMELINE_EVENTS: usize = 10_000;
+pub const MAX_TIMELINE_EVENTS: usize = 10_000;
 
 /// The most nemeses: each has a stream of randomness of its own.
 const MAX_NEMESES: usize = 48;

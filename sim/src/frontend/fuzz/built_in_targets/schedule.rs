@@ -323,8 +323,8 @@ impl MessageFault {
         // A node does not send messages to itself.
         let to = (from + 1 + u64::from(self.to) % nodes.max(2).saturating_sub(1)) % nodes;
         Some(Rule {
-            from: Some(from + 1),
-            to: Some(to + 1),
+            from: Some(Target::Node(from + 1)),
+            to: Some(Target::Node(to + 1)),
             kind: Some(one_of(self.kind, KINDS)),
             term: None,
             with_entries: None,

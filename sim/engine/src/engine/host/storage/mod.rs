@@ -206,6 +206,11 @@ impl<R: Replica> Disk<R> {
         0 < self.syncing
     }
 
+    /// Treats the current sync as if it had not begun. Only a crash may follow.
+    pub(crate) fn abandon_sync(&mut self) {
+        self.syncing = 0;
+    }
+
     /// Ends the current sync. Returns how many of the pending writes it made durable.
     ///
     /// # Errors

@@ -1,14 +1,14 @@
-//! Tells a node to campaign. If it ignores that input, its clock jumps forward until its timer has expired.
+//! Tells a node to campaign, or makes its timer fire early by moving its clock forward. A node that ignores `campaign` gets the latter.
 
 use super::{Nodes, Stop, World};
 use crate::base::fault::FaultKind;
 use crate::base::time::Span;
-use crate::engine::host::Host;
+use crate::engine::host::{Host, position};
 use crate::engine::trace::Record;
 use crate::interface::custom_property::ActiveFault;
 use crate::interface::replica::{Input, Replica};
 use seaworthy_core::role::Role;
-use seaworthy_core::types::{Instant, Term, WriteSeq};
+use seaworthy_core::types::{Instant, NodeId, Term, WriteSeq};
 
 /// The most timeouts that one campaign causes, however short the ticks of a node are.
 const MAX_TIMEOUTS: usize = 1000;
@@ -48,9 +48,8 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     fn expire_timer(&mut self, node: usize) -> Result<bool, Stop> {
         let cluster = &self.scenario.cluster;
         let (shortest, longest) = (cluster.election_timeout_min.0, cluster.election_timeout_max.0);
-        // An early timeout without a jump is no way out: a node may rely on it to know that a lease has ended.
-        let may_jump = self.declaration.supports(FaultKind::ClockJump) && cluster.lease_drift.is_none();
-        let Some(first) = self.activity(node).filter(|_| may_jump) else { return Ok(false) };
+        // An early timeout without a jump is no way out, because a node may read the end of a lease from that too.
+        let Some(first) = self.activity(node).filter(|_| self.may_jump_clocks()) else { return Ok(false) };
         let mut wait = self.time_until(node, first.deadline);
         if self.hosts[node].view.role == Role::Leader
             || first.deadline == Instant::NEVER
@@ -73,15 +72,59 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         Ok(true)
     }
 
+    /// Moves the node's clock from deadline to deadline until the node sends or writes something.
+    pub(super) fn fire_timer(&mut self, id: NodeId) -> Result<(), Stop> {
+        let node = position(id);
+        let Some(first) = self.activity(node).filter(|_| self.can_fire_timer(node)) else { return Ok(()) };
+        self.counts.fault_at(&[id], FaultKind::ClockJump);
+        self.observers.touch(id);
+        let mut left = self.scenario.cluster.election_timeout_max.0;
+        let mut deadline = first.deadline;
+        for _ in 0..MAX_TIMEOUTS {
+            let wait = self.time_until(node, deadline);
+            self.show_passing_state()?;
+            if left < wait {
+                self.jump_clock(node, Span(left));
+                self.arm_timer(node);
+                break;
+            }
+            left -= wait;
+            self.time_out_after(node, Span(wait))?;
+            let is_quiet = |now: &Activity| (now.election, now.messages) == (first.election, first.messages);
+            match self.activity(node).filter(is_quiet) {
+                Some(now) if self.can_fire_timer(node) => deadline = now.deadline,
+                _ => break,
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether a node has a timer, and could handle it at once.
+    pub(crate) fn can_fire_timer(&self, node: usize) -> bool {
+        let host = &self.hosts[node];
+        host.replica.as_ref().is_some_and(|replica| replica.deadline() != Instant::NEVER)
+            && !host.queues_events(self.now)
+            && !self.waits_for_disk(node)
+    }
+
+    /// Whether a clock may jump without breaking what the system assumes. A node may rely on its clock to know that a lease has ended.
+    pub(crate) fn may_jump_clocks(&self) -> bool {
+        self.declaration.supports(FaultKind::ClockJump) && self.scenario.cluster.lease_drift.is_none()
+    }
+
     fn time_out_after(&mut self, node: usize, jump: Span) -> Result<(), Stop> {
+        self.jump_clock(node, jump);
+        self.note(Record::Timeout { node: self.hosts[node].id });
+        self.step_node(node, Input::Timeout)
+    }
+
+    fn jump_clock(&mut self, node: usize, by: Span) {
         let id = self.hosts[node].id;
-        if Span::ZERO < jump {
-            self.hosts[node].clock.jump(jump);
-            self.note(Record::ClockJumped { node: id, by: jump });
+        if Span::ZERO < by {
+            self.hosts[node].clock.jump(by);
+            self.note(Record::ClockJumped { node: id, by });
             self.observers.note_fault(ActiveFault::ClockJump(id));
         }
-        self.note(Record::Timeout { node: id });
-        self.step_node(node, Input::Timeout)
     }
 
     /// The nanoseconds until the node's clock reads `deadline`.

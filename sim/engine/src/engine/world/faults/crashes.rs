@@ -34,11 +34,15 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if self.hosts[node].can_crash() { self.crash(node) } else { Ok(()) }
     }
 
-    /// Which of the disk's unsynced writes survive is random.
+    /// Which of the disk's unsynced writes survive is random, unless its syncs are held: then none do.
     pub(crate) fn cut_power_of_disk(&mut self, node: usize) -> Result<(), Stop> {
         let stream = Stream::Disk(self.hosts[node].id);
-        for _ in 0..self.hosts[node].disk.draw_surviving_writes(self.random, stream) {
-            self.persist_next(node)?;
+        if self.hosts[node].holds_syncs {
+            self.hosts[node].disk.abandon_sync();
+        } else {
+            for _ in 0..self.hosts[node].disk.draw_surviving_writes(self.random, stream) {
+                self.persist_next(node)?;
+            }
         }
         let losses = self.hosts[node].disk.crash(self.random, stream);
         self.hosts[node].has_power = false;

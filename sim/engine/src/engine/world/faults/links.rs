@@ -102,6 +102,16 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         self.count_fault_at_if(&taken, FaultKind::Partition, is_new);
     }
 
+    /// Whether `action` is a partition, and the timeline has cut a link inside one of its groups before.
+    pub(super) fn leaves_group_divided(&self, action: &Action) -> bool {
+        let nodes = || self.hosts.iter().map(|host| host.id);
+        let is_divided = |from: NodeId, to: NodeId| {
+            action.groups_together(from, to) && self.network.has_cut(Owner::Timeline, from, to)
+        };
+        matches!(action, Action::Partition { .. })
+            && nodes().any(|from| nodes().any(|to| is_divided(from, to)))
+    }
+
     /// Cuts all links from some nodes to others. Returns whether `owner` had not cut one of them yet.
     fn cut(
         &mut self,

@@ -3,6 +3,9 @@
 
 mod schedule;
 mod links;
+mod held_messages;
+mod held_syncs;
+mod ordering;
 mod crashes;
 mod disks;
 mod campaign;
@@ -10,6 +13,7 @@ mod upgrades;
 mod exempt_nodes;
 mod repair;
 
+pub(super) use held_messages::Envelope;
 pub(super) use schedule::Faults;
 
 use super::waits::{self, Scheduled};
@@ -92,7 +96,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             Action::Heal {} | Action::Clog(_) => before.0 != faults(self),
             _ => before != (faults(self), traces(self)),
         };
-        if dead_nodes_left_out < self.operators.dead_nodes_left_out {
+        if aimed.iter().any(|action| self.leaves_group_divided(action)) {
+            self.observers.judge.scenario_use.note_unused(UnusedPart::DividedGroup(position));
+        } else if dead_nodes_left_out < self.operators.dead_nodes_left_out {
             self.observers.judge.scenario_use.note_unused(UnusedPart::AddsDeadNode(position));
         } else if !has_changed {
             let part = match (has_target, aimed.is_empty()) {
@@ -258,7 +264,10 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             | Action::Isolate(_)
             | Action::Clog(_)
             | Action::Unclog {}
-            | Action::Heal {} => self.apply_link_action(owner, action),
+            | Action::Heal {} => {
+                self.apply_link_action(owner, action);
+                self.deliver_released()?;
+            }
             Action::PauseFor { .. } => unreachable!("it was split into a pause and its end"),
             Action::WaitUntil(_) => unreachable!("only the timeline waits, and it does so without aiming"),
             Action::Loss(_) | Action::Duplicate(_) | Action::Latency(_) => self.change_network(action),
@@ -269,9 +278,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             Action::Upgrade(_) | Action::Downgrade(_) => {
                 self.change_version(owner, action, |_, _, _| Ok(false))?
             }
-            _ => {
-                panic!("this kind of node has no effect for {action:?}, so validation should have refused it")
-            }
+            _ => self.apply_ordering_action(action)?,
         }
         Ok(())
     }

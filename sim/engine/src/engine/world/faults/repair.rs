@@ -28,6 +28,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     pub fn repair_host(&mut self, node: usize) -> bool {
         let host = &mut self.hosts[node];
         host.crash_mid_step = false;
+        host.holds_syncs = false;
         host.disk.disarm();
         let sync = base_sync(&self.scenario, host.id);
         self.change_disk_latency(node, sync);

@@ -1,5 +1,6 @@
 //! Decides when faults may happen, and remembers those that end by themselves.
 
+use super::held_messages::HeldMessages;
 use super::{Nodes, World};
 use crate::base::declaration::Declaration;
 use crate::base::fault::FaultKind;
@@ -20,8 +21,9 @@ pub struct Faults<R: Replica> {
     pub own_random: Option<Randomness>,
     /// The node and the number of each pause that ends by itself. Their events have the positions that follow those of the timeline.
     pub(super) ending_pauses: Vec<(NodeId, u32)>,
-    /// Messages that are held back, in the order of their arrival.
+    /// The messages of clogged nodes, in the order of their arrival.
     pub(crate) clogged: Vec<Event<R>>,
+    pub(super) held: HeldMessages<R>,
 }
 
 impl<R: Replica> Faults<R> {
@@ -32,6 +34,7 @@ impl<R: Replica> Faults<R> {
             own_random: None,
             ending_pauses: Vec::new(),
             clogged: Vec::new(),
+            held: HeldMessages::new(),
         }
     }
 
@@ -69,7 +72,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     }
 
     /// Whether an action of the timeline comes too early.
-    pub(super) fn leaves_out(&self, action: &Action) -> bool {
+    pub(crate) fn leaves_out(&self, action: &Action) -> bool {
         // After its time, a shared start must not depend on the operations of one run either.
         self.is_shared_start_due()
             || self.holds_faults_back()

@@ -11,7 +11,7 @@ use seaworthy_core::role::Role;
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Whether a node takes no input, because it has writes that are not durable.
     #[inline]
-    pub(super) fn waits_for_disk(&self, node: usize) -> bool {
+    pub(crate) fn waits_for_disk(&self, node: usize) -> bool {
         self.declaration.design.blocking_sync && 0 < self.hosts[node].disk.pending_len()
     }
 

@@ -166,6 +166,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         if self.observers.judge.scenario_use.watches_kinds {
             self.observers.judge.scenario_use.note_sent(facts.kind);
         }
+        if self.network.rules.roles.is_some() {
+            self.resolve_roles_of_rules();
+        }
         let route = self.network.route(now, facts, self.random);
         if !self.observers.judge.ignores(now, &route) {
             let (judge, run) = self.judge();
@@ -177,7 +180,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         match route.arrival {
             Err(LossCause::Random) => self.counts.fault(FaultKind::Drop),
             Err(LossCause::Full) => self.counts.fault(FaultKind::Overflow),
-            Err(LossCause::Cut | LossCause::Rule | LossCause::Down) | Ok(_) => {}
+            Err(LossCause::Cut | LossCause::Rule | LossCause::Down | LossCause::Dropped) | Ok(_) => {}
         }
         Ok(route)
     }

@@ -10,6 +10,7 @@ mod syncs;
 mod blocking_sync;
 mod background_work;
 
+use super::faults::Envelope;
 use super::{Nodes, Stop, World};
 use crate::base::observation::RequestKind;
 use crate::base::time::Time;
@@ -30,7 +31,7 @@ use seaworthy_core::state_machine::{Operation, Request};
 use seaworthy_core::types::{Instant, NodeId};
 
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
-    /// A message reaches the end of its link, which may have been clogged or cut since it was sent.
+    /// A message reaches the end of its link, which may have been clogged, held or cut since it was sent.
     #[inline(always)]
     pub(super) fn deliver(
         &mut self,
@@ -41,6 +42,10 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     ) -> Result<(), Stop> {
         if self.network.is_clogged(from, to) {
             self.faults.clogged.push(Event::Deliver { from, to, message, sent });
+            return Ok(());
+        }
+        if !self.network.holds.is_empty() && self.must_hold(from, to, &message) {
+            self.keep_held(Envelope { from, to, message, sent });
             return Ok(());
         }
         self.network.arrived(from, to);

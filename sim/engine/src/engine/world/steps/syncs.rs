@@ -2,6 +2,7 @@
 
 use super::{Nodes, Stop, World};
 use crate::base::randomness::Stream;
+use crate::base::time::Time;
 use crate::checking::{Observation, STORM_PERIOD};
 use crate::engine::duration_sampler::Sampler;
 use crate::engine::event::Event;
@@ -12,14 +13,18 @@ use crate::interface::replica::{Input, Replica, WriteFacts};
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     pub(super) fn begin_sync(&mut self, node: usize) -> Result<(), Stop> {
         let host = &mut self.hosts[node];
-        if host.disk.begin_sync() {
-            let takes = host.disk.sync.draw(self.random, Stream::Disk(host.id));
-            host.sync_due = self.now.max(host.busy_until) + takes;
-            let event = Event::Synced { node: host.id, incarnation: host.incarnation };
-            self.queue.schedule(host.sync_due, event);
-            self.observers.judge.on_sync(host, takes)?;
+        if !host.disk.begin_sync() {
+            return Ok(());
         }
-        Ok(())
+        if host.holds_syncs {
+            host.sync_due = Time::NEVER;
+            return Ok(());
+        }
+        let takes = host.disk.sync.draw(self.random, Stream::Disk(host.id));
+        host.sync_due = self.now.max(host.busy_until) + takes;
+        let event = Event::Synced { node: host.id, incarnation: host.incarnation };
+        self.queue.schedule(host.sync_due, event);
+        self.observers.judge.on_sync(host, takes)
     }
 
     /// Changes how long the syncs of a node take. A sync in progress does not take longer than the next one may.
@@ -27,7 +32,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         let host = &mut self.hosts[node];
         host.disk.sync = sync;
         let latest = self.now + sync.longest();
-        if host.disk.is_syncing() && latest < host.sync_due {
+        if host.disk.is_syncing() && !host.holds_syncs && latest < host.sync_due {
             host.sync_due = latest;
             let event = Event::Synced { node: host.id, incarnation: host.incarnation };
             self.queue.schedule(latest, event);

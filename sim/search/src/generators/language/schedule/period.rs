@@ -36,8 +36,8 @@ impl Period {
         };
         let Messages { from, to, kind, .. } = messages;
         Some(Rule {
-            from,
-            to,
+            from: from.map(Target::Node),
+            to: to.map(Target::Node),
             kind,
             after: Some(self.start),
             ..rule_for_all(messages.sent_before(self.start, end), verdict)
