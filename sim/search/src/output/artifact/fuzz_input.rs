@@ -1,5 +1,5 @@
-//! An input of the fuzz target `message_orders`: the JSON of a scenario, compressed with Zstandard so that it fits into
-//! libFuzzer's default of 4,096 bytes. The first of its `seeds` is that of the run. A plain scenario file is an input, too.
+//! An input of the fuzz target `message_orders`: the JSON of a scenario, compressed with Zstandard to keep a corpus
+//! small. The first of its `seeds` is that of the run. A plain scenario file is an input, too.
 
 use super::platform;
 use crate::scenarios::{Diagnostics, Scenario, SystemDescription};
@@ -16,6 +16,9 @@ pub struct FuzzInput {
 }
 
 impl FuzzInput {
+    /// The fuzzer's default for `-max_len`. With libFuzzer's own, it would leave out the scenarios with the longest timelines.
+    pub const DEFAULT_BYTES_MAX: usize = 1 << 18;
+
     /// The size limit of an input, which is that of a scenario file.
     pub const BYTES_MAX: u64 = 4 << 20;
 
@@ -50,17 +53,19 @@ mod tests {
         FuzzInput::decode("input", bytes, &SystemDescription::default()).map_err(|error| error.to_string())
     }
 
-    /// The few scenarios with extreme counts may be longer. The fuzzer runs those if `-max_len` allows it.
     #[test]
-    fn random_scenarios_are_read_back_and_nearly_all_fit_into_the_default_length() {
-        let mut too_long = Vec::new();
+    fn random_scenarios_are_read_back_and_fit_into_the_default_length() {
         for (scenario, seed) in Mix::random(&SystemDescription::default()).into_scenarios(0..2) {
             let mut input = FuzzInput { scenario, seed: u64::MAX - seed };
             let bytes = input.encode();
-            too_long.extend((4_096 < bytes.len()).then(|| input.scenario.name.clone()));
+            assert!(
+                bytes.len() <= FuzzInput::DEFAULT_BYTES_MAX / 4,
+                "{} has {} bytes",
+                input.scenario.name,
+                bytes.len()
+            );
             assert_eq!(decode(&bytes), Ok(input));
         }
-        assert!(too_long.len() <= 4, "of 200 scenarios: {too_long:?}");
     }
 
     #[test]

@@ -1,10 +1,12 @@
 //! The flags of libFuzzer whose defaults do not suit a simulation.
 
+use crate::output::artifact::FuzzInput;
 use std::ffi::OsString;
 
 /// A run passes thousands of branches. If their counts were coverage too, every third run would be a new one. Weighing the rare
 /// ones takes much time, and the search does not use libFuzzer's choice of inputs.
-const FLAGS: [(&str, &str); 2] = [("-use_counters=", "0"), ("-entropic=", "0")];
+const FLAGS: [(&str, usize); 3] =
+    [("-use_counters=", 0), ("-entropic=", 0), ("-max_len=", FuzzInput::DEFAULT_BYTES_MAX)];
 
 /// Replaces the process by one with those of the flags that the user has not set: libFuzzer reads them from its arguments only.
 pub fn restart_with_flags() {
@@ -35,9 +37,9 @@ mod tests {
 
     #[test]
     fn a_flag_of_the_user_stays_and_one_restart_is_enough() {
-        let arguments = ["-entropic=1", "corpus"].map(OsString::from);
+        let arguments = ["-entropic=1", "-max_len=99", "corpus"].map(OsString::from);
         assert_eq!(missing_flags(&arguments), ["-use_counters=0"]);
         let restarted = Vec::from_iter(missing_flags(&[]).into_iter().map(OsString::from));
-        assert_eq!((restarted.len(), missing_flags(&restarted).len()), (2, 0));
+        assert_eq!((restarted.len(), missing_flags(&restarted).len()), (3, 0));
     }
 }
