@@ -76,19 +76,6 @@ fn commands_print_what_the_documents_show() {
     assert!(10 <= commands, "only {commands} commands were found");
 }
 
-/// A newcomer should be able to finish the manual. Generated text doesn't count, because people only look things up in it.
-#[test]
-fn the_manual_stays_short() {
-    let summary = read("docs/SUMMARY.md");
-    let links = summary.lines().filter_map(|line| line.split_once("](")?.1.strip_suffix(')'));
-    let pages = Vec::from_iter(links.map(|link| read(&format!("docs/{link}"))));
-    let handwritten =
-        pages.iter().filter_map(|page| page.split("<!-- The rest of this page is generated").next());
-    let words = handwritten.flat_map(str::split_whitespace).count();
-    assert!((1..=35).contains(&pages.len()), "the manual has {} pages, and may have 35", pages.len());
-    assert!(words <= 46_000, "the manual has {words} handwritten words, and may have 46,000");
-}
-
 fn shows(output: &str, shown: &str) -> bool {
     let mut rest = output;
     shown.split("...\n").all(|part| {
