@@ -4,6 +4,7 @@ pub mod run;
 pub mod system;
 pub mod cargo_test;
 mod counted_failure;
+mod seed_text;
 pub(crate) mod fuzz;
 #[cfg(feature = "system-cli")]
 pub(crate) mod cli;
