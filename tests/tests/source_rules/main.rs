@@ -126,6 +126,8 @@ fn core_history_and_simulator_use_no_outside_randomness() {
         "core/src/node/injected_bugs/replication.rs: as_ptr() as usize",
         // Keeps the panic of a run for the thread on which the run happened.
         "sim/engine/src/base/catch_panic.rs: thread_local!",
+        // Only adds lines to the trace. A test shows that the fingerprint stays the same.
+        "sim/engine/src/base/library_lines.rs: thread_local!",
         // Let the runs of a thread share a process. A test shows that no result depends on it.
         "sim/engine/src/base/interleaving.rs: thread_local!",
         "programs/process/src/batch.rs: thread_local!",

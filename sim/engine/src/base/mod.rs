@@ -14,6 +14,7 @@ pub mod attachment;
 pub mod internal_error;
 pub mod interleaving;
 pub mod interruption;
+pub mod library_lines;
 pub mod program;
 pub mod work_counter;
 pub mod fault;

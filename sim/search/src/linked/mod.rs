@@ -1,6 +1,7 @@
 //! Hides the types of a system that is written in Rust, so that the rest of the search is compiled only once.
 
 mod builtin;
+mod library_logs;
 
 use crate::base::catch_panic::catch_panic;
 use crate::base::declaration::Declaration;
@@ -18,6 +19,7 @@ use crate::scenarios::{CommandText, Scenario, SystemDescription};
 use crate::simulator::Simulator;
 use crate::subject::Subject;
 use crate::sweep::spawn_for_runs;
+use library_logs::{OnThread, Run, run_with_logs};
 use seaworthy_core::kv::Store;
 use seaworthy_engine::systems::replicas::Replicas;
 use std::any::type_name;
@@ -91,8 +93,14 @@ pub fn simulator<S: Simulated>(
     specification: Specification<S::Application>,
 ) -> Simulator {
     let simulator = Simulator::new(description, move |scenario, random, settings| {
-        let mut run = || S::run_scenario(&specification, scenario, random, settings);
-        if S::Replica::NEEDS_NEW_THREAD { on_new_thread(&mut run) } else { run() }
+        let run: Run<'_> = &|random, settings| S::run_scenario(&specification, scenario, random, settings);
+        let on_thread: OnThread = if S::Replica::NEEDS_NEW_THREAD { on_new_thread } else { |run| run() };
+        // A server has its own log.
+        if settings.collects_logs && settings.declaration.server.is_none() {
+            run_with_logs(run, on_thread, random, settings)
+        } else {
+            on_thread(&mut || run(random, settings))
+        }
     });
     if simulator.system().declaration.server.is_none() { simulator.with_survey() } else { simulator }
 }

@@ -17,6 +17,7 @@ pub struct RunRequest<'a> {
     pub process_use: ProcessUse,
     pub limit: Option<RecordingLimit>,
     pub keeps_records: bool,
+    pub collects_logs: bool,
     pub watcher: Option<&'a dyn CallWatcher>,
     pub adjust: fn(&mut Settings<'_>),
 }
@@ -34,6 +35,7 @@ impl<'a> RunRequest<'a> {
             process_use: ProcessUse::NewToRecord,
             limit: None,
             keeps_records: false,
+            collects_logs: false,
             watcher: None,
             adjust: |_| {},
         }
@@ -64,15 +66,20 @@ impl<'a> RunRequest<'a> {
         Self { options: Options { record: true, ..self.options }, ..self }
     }
 
-    /// Records the run, but keeps only the end of a long one.
+    /// Records the run for a reader, with the lines that its libraries log. Keeps only the end of a long one.
     pub fn recorded_within(self, limit: RecordingLimit) -> Self {
-        Self { limit: Some(limit), ..self.recorded() }
+        Self { limit: Some(limit), collects_logs: true, ..self.recorded() }
+    }
+
+    /// Leaves the lines of `log` and `tracing` out of the recording.
+    pub(crate) fn without_logs(self) -> Self {
+        Self { collects_logs: false, ..self }
     }
 
     /// Records the run for a search, which needs all of it if possible. A system in another process uses one that has already
     /// started, which is faster.
     pub fn recorded_in_any_process(self) -> Self {
-        self.recorded_within(RecordingLimit::END_ONLY.enlarged()).using(ProcessUse::Any)
+        self.recorded_within(RecordingLimit::END_ONLY.enlarged()).without_logs().using(ProcessUse::Any)
     }
 
     pub(crate) fn using(self, process_use: ProcessUse) -> Self {
@@ -97,10 +104,10 @@ impl<'a> RunRequest<'a> {
 
     /// Adds what this request observes to the simulator's own settings.
     pub(super) fn settings(&self, own: Settings<'a>) -> Settings<'a> {
-        let Self { process_use, limit, keeps_records, watcher, adjust, .. } = *self;
+        let Self { process_use, limit, keeps_records, collects_logs, watcher, adjust, .. } = *self;
         let limit =
             limit.map(|limit| if own.declaration.server.is_some() { limit.enlarged() } else { limit });
-        let mut settings = Settings { process_use, limit, keeps_records, watcher, ..own };
+        let mut settings = Settings { process_use, limit, keeps_records, collects_logs, watcher, ..own };
         adjust(&mut settings);
         settings
     }

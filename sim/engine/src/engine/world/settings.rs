@@ -25,6 +25,8 @@ pub struct Settings<'a> {
     pub keeps_records: bool,
     /// Whether a server's run notes the first appearance of each log pattern and code block.
     pub collects_features: bool,
+    /// Whether the trace of a state machine in this process includes what it logs through `log` and `tracing`.
+    pub collects_logs: bool,
     pub watcher: Option<&'a dyn CallWatcher>,
     pub limit: Option<RecordingLimit>,
     pub process_use: ProcessUse,
@@ -57,6 +59,7 @@ impl<'a> Settings<'a> {
             declaration,
             keeps_records: false,
             collects_features: false,
+            collects_logs: false,
             watcher: None,
             limit: None,
             process_use: ProcessUse::NewToRecord,

@@ -102,6 +102,7 @@ impl<R: Replica> Nodes for StateMachines<R> {
     }
 
     fn finish(world: &mut World<'_, Self>, stop: Stop) -> (RunReport, Recording) {
+        world.trace_lines_before_panic();
         let mut stop = world.final_stop(stop, |_| Ok(()));
         if let Stop::Violation(violation) = &mut stop {
             let evidence = &mut violation.evidence;

@@ -4,6 +4,7 @@ use super::Replica;
 use super::fault_points::{FaultPoints, Firing};
 use super::marks::Marks;
 use crate::base::attachment::Attachment;
+use crate::base::library_lines;
 use crate::base::observation::View;
 use crate::base::property::Violation;
 use seaworthy_core::Application;
@@ -114,7 +115,25 @@ impl<R: Replica> Effects<R> {
     /// recorded.
     pub fn log_with(&mut self, line: impl FnOnce() -> String) {
         if self.is_recorded {
-            self.logged.push(line());
+            let line = line();
+            // What a library has logged so far comes first.
+            library_lines::move_to(&mut self.logged);
+            self.logged.push(line);
+        }
+    }
+
+    /// Adds what libraries log from now on to the notes of this step.
+    #[inline(always)]
+    pub(crate) fn begin_library_lines(&self) {
+        if self.is_recorded {
+            library_lines::begin_step();
+        }
+    }
+
+    #[inline(always)]
+    pub(crate) fn end_library_lines(&mut self) {
+        if self.is_recorded {
+            library_lines::end_step(&mut self.logged);
         }
     }
 

@@ -244,7 +244,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             self.replica_type.before_step(self.observers.steps, host.id, replica, &input);
         }
         self.watcher.inspect(|watcher| watcher.before_call());
+        self.effects.begin_library_lines();
         step(replica, host.clock.read(self.now), input, &mut self.effects);
+        self.effects.end_library_lines();
         self.watcher.inspect(|watcher| watcher.after_call(self.now, host.id));
         if let Some(received) = received {
             self.work(node, received);

@@ -9,7 +9,7 @@ use crate::interface::replica::{Replica, WriteFacts};
 use seaworthy_core::raft::AppliedEntry;
 use seaworthy_core::role::Role;
 use seaworthy_core::state_machine::Outcome;
-use seaworthy_core::types::{Instant, LogIndex};
+use seaworthy_core::types::{Instant, LogIndex, NodeId};
 
 impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
     /// Reports the effects of a step, the states that the node has shown between them, and its state after them.
@@ -36,10 +36,21 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     #[cold]
     pub fn observe_diagnostics(&mut self, node: usize) -> Result<(), Stop> {
-        for line in self.effects.logged.drain(..) {
-            self.observers.trace.note_logged(self.now, self.observers.steps, self.hosts[node].id, &line);
-        }
+        self.trace_logged_lines(self.hosts[node].id);
         self.effects.violation.take().map_or(Ok(()), |violation| self.observers.judge.on_violation(violation))
+    }
+
+    /// A step that panics is never observed, but what it has logged until then may explain the panic.
+    #[cold]
+    pub(crate) fn trace_lines_before_panic(&mut self) {
+        self.effects.end_library_lines();
+        self.trace_logged_lines(self.effects.fault_points.node);
+    }
+
+    fn trace_logged_lines(&mut self, node: NodeId) {
+        for line in self.effects.logged.drain(..) {
+            self.observers.trace.note_logged(self.now, self.observers.steps, node, &line);
+        }
     }
 
     /// Reports a range of the writes, one of the applied entries, and one of the replies.

@@ -148,7 +148,9 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
             self.replica_type.before_step(self.observers.steps, id, durable, &boot);
         }
         self.watcher.inspect(|watcher| watcher.before_call());
+        self.effects.begin_library_lines();
         let replica = R::boot(&boot, local, durable, &mut self.effects);
+        self.effects.end_library_lines();
         self.watcher.inspect(|watcher| watcher.after_call(self.now, id));
         replica
     }
