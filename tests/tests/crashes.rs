@@ -129,7 +129,10 @@ fn a_test_names_the_run_that_crashed() {
         return;
     }
     let folder = folder();
-    let (_, text) = shell(&folder, r#""$0" test overflow.json 2>&1"#);
+    // On two threads, either seed may be the first to crash.
+    let (_, text) = shell(&folder, r#"env SEAWORTHY_JOBS=2 "$0" test overflow.json 2>&1"#);
+    assert!([7, 8].iter().any(|seed| text.contains(&format!("overflow seed {seed}: CRASH"))), "{text}");
+    let (_, text) = shell(&folder, r#"env SEAWORTHY_JOBS=1 "$0" test overflow.json 2>&1"#);
     assert!(
         text.contains("overflow seed 7: CRASH") && text.ends_with("SEAWORTHY_SEED=7 cargo test\n"),
         "{text}"

@@ -13,6 +13,7 @@ mod proptest_and_insta;
 mod marks_and_fault_points;
 mod convergent_counter;
 mod roles_and_requests;
+mod sweeps;
 mod campaign;
 mod command_line;
 mod own_words;

@@ -1,6 +1,7 @@
 //! What is done with a run that fails, on the command line and in a test: it is repeated with recording, saved and
 //! explained, and the commands to examine it are listed.
 
+use super::repetition::{difference_of_traces, explain_difference, is_linked_state_machine};
 use super::{
     Failure, Outcome, Panic, Source, catch_panic, changed_files_text, compare_with_controls, difference,
     replay_command, verify_command,
@@ -12,7 +13,7 @@ use crate::engine::trace::{Recording, RecordingLimit};
 use crate::engine::world::ProcessUse;
 use crate::generators::has_fault_in_first_start;
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
-use crate::output::artifact::{ArtifactError, compare_traces, is_repetition, next_commands, write_or_renew};
+use crate::output::artifact::{ArtifactError, is_repetition, next_commands, write_or_renew};
 use crate::output::explanation::{Brief, Explanation, explanation_text};
 use crate::scenarios::journal;
 use crate::simulator::{RunRequest, Simulator};
@@ -275,6 +276,9 @@ impl<'a> ExaminedRun<'a> {
     }
 }
 
+const DOES_NOT_REPLAY: &str =
+    "This failure does not replay, so it cannot be shrunk or explained until the runs are the same.";
+
 const SHARED_STATE: &str =
     "All runs share state that cannot be reset, such as each `static` and the seeds of hashbrown and ahash.";
 
@@ -321,31 +325,33 @@ fn not_deterministic(
 fn differences(simulator: &Simulator, source: &Source, first: &RunReport, second: &RunReport) -> Vec<String> {
     let seed = first.seed;
     let mut lines = Vec::new();
+    let failed = [first, second].into_iter().find(|report| report.fails());
+    let failure = failed.map(headline).map(|(word, rest)| format!("{word} {rest}"));
+    let scenario = source.scenario(seed);
+    let panicked = |panic| format!("a recorded run panicked: {panic}");
+    if is_linked_state_machine(simulator) {
+        lines.extend(failure.map(|failure| format!("{failure}\n{DOES_NOT_REPLAY}")));
+        let explained = catch_panic(|| explain_difference(simulator, &scenario, seed));
+        lines.extend(explained.unwrap_or_else(|panic| vec![panicked(panic)]));
+        return lines;
+    }
     if shares_state(simulator) {
-        let failed = [first, second].into_iter().find(|report| report.fails());
-        lines.extend(failed.map(headline).map(|(word, rest)| format!("{word} {rest}")));
+        lines.extend(failure);
         lines.push(SHARED_STATE.to_owned());
     }
     lines.extend(simulator.determinism_check().and_then(|check| check.disturbance()).map(str::to_owned));
-    let scenario = source.scenario(seed);
     let compare = || {
         let [one, other] = [(); 2].map(|()| {
             simulator.execute(RunRequest::new(&scenario, seed).recorded_within(RecordingLimit::END_ONLY)).1
         });
-        match compare_traces(&one.trace, &other.trace) {
-            _ if one.omitted.until.or(other.omitted.until).is_some() => {
-                "the run is too long to compare its traces: give it a shorter duration".into()
-            }
-            Some(difference) => difference.to_string(),
-            None => {
-                "the traces of two recorded runs are identical: the difference is not in the trace".into()
-            }
-        }
+        difference_of_traces(&one, &other)
     };
     let changed = simulator.system().blame_files();
     let change = (!changed.is_empty()).then(|| format!("{} between the runs", changed_files_text(&changed)));
-    lines.push(change.or_else(|| simulator.first_difference(&scenario, seed)).unwrap_or_else(|| {
-        catch_panic(compare).unwrap_or_else(|panic| format!("a recorded run panicked: {panic}"))
-    }));
+    lines.push(
+        change
+            .or_else(|| simulator.first_difference(&scenario, seed))
+            .unwrap_or_else(|| catch_panic(compare).unwrap_or_else(panicked)),
+    );
     lines
 }

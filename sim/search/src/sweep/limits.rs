@@ -3,7 +3,7 @@
 //! Runs end in any order, and are counted in the order of their numbers. Only the limit of failures leaves out runs that have a
 //! verdict: those after the last counted failure, because which of them have ended depends on the threads.
 
-use super::parallel::run_parallel_while;
+use super::parallel::{Threads, run_parallel_while};
 use std::collections::BTreeSet;
 use std::num::{NonZeroU64, NonZeroUsize};
 use std::ops::ControlFlow;
@@ -21,6 +21,8 @@ pub struct Limits<'a> {
     pub end_started_runs: &'a dyn Fn(),
     /// For so long, only one thread makes runs.
     pub one_job_for: Duration,
+    /// How many threads may begin a run at the moment. It changes if other sweeps in the process need cores too.
+    pub free_cores: &'a (dyn Fn() -> NonZeroUsize + Sync),
 }
 
 /// The runs of a sweep.
@@ -46,7 +48,7 @@ impl Limits<'_> {
         jobs: NonZeroUsize,
         count: &mut dyn FnMut(R::Run) -> ControlFlow<()>,
     ) {
-        let Self { failures, is_time_up, interrupt, end_started_runs, one_job_for } = *self;
+        let Self { failures, is_time_up, interrupt, end_started_runs, one_job_for, free_cores } = *self;
         let first = Mutex::new(FirstFailures { limit: failures.get(), ..FirstFailures::default() });
         let may_start = |number| {
             !interrupt.load(Ordering::Relaxed)
@@ -66,7 +68,8 @@ impl Limits<'_> {
             Some(run)
         };
         let mut failed = 0;
-        run_parallel_while(total, (jobs, one_job_for), &may_start, &work, &mut |_, run| {
+        let threads = Threads { jobs, delay: one_job_for, free_cores };
+        run_parallel_while(total, threads, &may_start, &work, &mut |_, run| {
             let Some(run) = run else { return ControlFlow::Continue(()) };
             failed += u64::from(R::has_failed(&run));
             // Counting a failure repeats its run, and the later runs would take cores from that.
@@ -183,6 +186,7 @@ mod tests {
             interrupt: &NEVER,
             end_started_runs: &|| {},
             one_job_for: Duration::ZERO,
+            free_cores: &|| NonZeroUsize::MAX,
         }
     }
 
@@ -229,6 +233,22 @@ mod tests {
         let mut threads = threads.into_inner().unwrap();
         threads.dedup();
         assert_eq!((swept.started, threads.len()), (41, 1));
+    }
+
+    #[test]
+    fn a_further_thread_makes_runs_only_once_a_core_is_free() {
+        let (threads, is_free) = (Mutex::new(Vec::new()), AtomicBool::new(false));
+        let free_cores = &|| NonZeroUsize::MIN.saturating_add(is_free.load(Ordering::SeqCst).into());
+        let swept = sweep(&Limits { free_cores, ..limits(1) }, 3, |number, is_shown| {
+            threads.lock().unwrap().push(std::thread::current().id());
+            is_free.fetch_or(number == 40, Ordering::SeqCst);
+            wait_until(|| number != 40 || is_shown(41));
+            Some(false)
+        });
+        let threads = threads.into_inner().unwrap();
+        assert!(threads[..=40].iter().all(|thread| *thread == threads[0]));
+        assert!(threads[41..].iter().all(|thread| [threads[0], threads[41]].contains(thread)));
+        assert_eq!(swept.counted, Vec::from_iter(0..100));
     }
 
     #[test]

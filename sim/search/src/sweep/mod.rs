@@ -14,6 +14,8 @@ mod scenario_folder;
 mod scenario_names;
 pub mod skipped_scenarios;
 mod source_lookup;
+mod repetition;
+mod spot_checks;
 mod failing_run;
 mod controls;
 mod one_version;
@@ -79,6 +81,7 @@ pub use parallel::run_parallel_ordered;
 pub(crate) use parallel::{spawn_for_runs, spawn_job};
 pub use plan::{Plan, PlannedBatch};
 pub use planned_runs::PlannedRuns;
+pub use repetition::is_linked_state_machine;
 pub use run_difference::difference;
 pub use scenario_names::built_in_names;
 pub use scenario_source::SWARM;
@@ -88,6 +91,7 @@ pub use shard_result::ShardResult;
 pub use source_lookup::bundled_sources;
 pub use source_lookup::{SourceError, bundled_name, find_sources, refuse_topic, skipped_paths};
 use speed::Speed;
+pub use spot_checks::SpotChecks;
 pub use start_check::{difference_after_start, has_left_shared_start};
 pub use stored_summary::StoredSummary;
 pub use summary::{ScenarioFigures, Summary, Tally, UndecidedRun};
@@ -180,21 +184,17 @@ pub fn sweep(
         let (batch, seed) = locate(batches, index);
         (batch, seed, run_seed(&batches[batch].source, seed, options.second_run, runner))
     };
-    sweep_by(&run, runs(batches), options, consume);
-}
-
-fn sweep_by(
-    run: &(dyn Fn(u64) -> (usize, u64, Outcome) + Sync),
-    runs: u64,
-    options: Options<'_>,
-    consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
-) {
-    run_parallel_ordered(runs, options.jobs, options.interrupt, run, &mut |_, (batch, seed, outcome)| {
+    run_parallel_ordered(runs(batches), options.jobs, options.interrupt, &run, &mut |_,
+                                                                                     (
+        batch,
+        seed,
+        outcome,
+    )| {
         consume(batch, seed, outcome)
     });
 }
 
-/// The runs of some batches, numbered so that the batches take turns.
+/// The runs of some batches, numbered so that the batches take turns. Each has then had its share whenever a sweep ends.
 pub struct RunsInTurns<'a> {
     batches: &'a [Batch],
     turns: FiniteTurns,
@@ -204,20 +204,6 @@ impl<'a> RunsInTurns<'a> {
     pub fn new(batches: &'a [Batch]) -> Self {
         let lengths = Vec::from_iter(batches.iter().map(|batch| batch.seeds.len()));
         Self { batches, turns: Turns::of(batches.iter().map(|batch| &batch.source)).within(&lengths) }
-    }
-
-    /// As [`sweep`], but the batches take turns, so that each has had its share whenever the sweep ends.
-    pub fn sweep(
-        &self,
-        options: Options<'_>,
-        runner: Runner<'_>,
-        consume: &mut dyn FnMut(usize, u64, Outcome) -> ControlFlow<()>,
-    ) {
-        let run = |index| {
-            let (batch, seed) = self.locate(index);
-            (batch, seed, run_seed(&self.batches[batch].source, seed, options.second_run, runner))
-        };
-        sweep_by(&run, runs(self.batches), options, consume);
     }
 
     /// The position of the batch and the seed of run number `index`.

@@ -21,6 +21,9 @@ const INTERLEAVED_AHEAD_MIN: u64 = 16;
 const COLLECTING_TIME: Duration = Duration::from_millis(16);
 const COLLECTS_AFTER: u64 = 256;
 
+/// A thread without a core asks again after this time.
+const WAIT_FOR_CORE: Duration = Duration::from_millis(20);
+
 /// Calls `work` with every number below `total`, on `jobs` threads. Calls `consume` with each number and its result, in
 /// ascending order from 0 and on the calling thread, until it returns `Break`. Once `interrupt` is true, no further
 /// work is started; the work that has started is finished and consumed.
@@ -34,44 +37,41 @@ pub fn run_parallel_ordered<T: Send>(
     work: &(dyn Fn(u64) -> T + Sync),
     consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>,
 ) {
-    run_parallel_while(total, (jobs, Duration::ZERO), &|_| !interrupt.load(Ordering::Relaxed), work, consume);
+    let threads = Threads { jobs, delay: Duration::ZERO, free_cores: &|| jobs };
+    run_parallel_while(total, threads, &|_| !interrupt.load(Ordering::Relaxed), work, consume);
 }
 
-/// Like [`run_parallel_ordered`], but stops when `may_start` refuses a number. Every thread except the first starts
-/// after `delay`.
+/// How many threads work, and when. The first one always does.
+#[derive(Clone, Copy)]
+pub(super) struct Threads<'a> {
+    pub(super) jobs: NonZeroUsize,
+    /// For so long, the first thread works alone.
+    pub(super) delay: Duration,
+    /// How many of the threads may begin new work at the moment.
+    pub(super) free_cores: &'a (dyn Fn() -> NonZeroUsize + Sync),
+}
+
+/// Like [`run_parallel_ordered`], but stops when `may_start` refuses a number.
 pub(super) fn run_parallel_while<T: Send>(
     total: u64,
-    (jobs, delay): (NonZeroUsize, Duration),
+    threads: Threads<'_>,
     may_start: &(dyn Fn(u64) -> bool + Sync),
     work: &(dyn Fn(u64) -> T + Sync),
     consume: &mut dyn FnMut(u64, T) -> ControlFlow<()>,
 ) {
     let queue = Queue::new(total);
-    let pause = COLLECTING_TIME / u32::try_from(jobs.get()).unwrap_or(u32::MAX);
-    let jobs = u64::try_from(jobs.get()).unwrap_or(u64::MAX).min(total);
+    let pause = COLLECTING_TIME / u32::try_from(threads.jobs.get()).unwrap_or(u32::MAX);
     // The channel only wakes the consumer, so that it is not compiled again for each type of result.
     let (results, (sender, receiver)) = (Mutex::new(SortedMap::new()), mpsc::channel());
+    let task = |index| {
+        let result = work(index);
+        results.lock().expect(NEVER_POISONED).insert(index, result);
+    };
+    let workers = Workers { queue: &queue, threads, may_start, task: &task };
     std::thread::scope(|scope| {
         // Also after a panic of the consumer, so that the threads end.
         let _closing = CloseOnDrop(&queue);
-        for job in 0..jobs {
-            let sender = sender.clone();
-            let (queue, results) = (&queue, &results);
-            let has_started = spawn_job(scope, job, move || {
-                // A thread ends only if no number is left for the others either.
-                let _closing = CloseOnDrop(queue);
-                queue.wait_while_open(if job == 0 { Duration::ZERO } else { delay });
-                run_tasks(&|need| queue.take(need, may_start), &|index| {
-                    let result = work(index);
-                    results.lock().expect(NEVER_POISONED).insert(index, result);
-                    sender.send(()).expect("the receiver lasts as long as the threads");
-                });
-            });
-            if !has_started {
-                break;
-            }
-        }
-        drop(sender);
+        workers.start(scope, 0, sender);
         in_order(&receiver, pause, &mut |index| {
             let result = results.lock().expect(NEVER_POISONED).remove(&index)?;
             let flow = consume(index, result);
@@ -79,6 +79,47 @@ pub(super) fn run_parallel_while<T: Send>(
             Some(flow)
         });
     });
+}
+
+/// What the threads that do the work share.
+struct Workers<'a> {
+    queue: &'a Queue,
+    threads: Threads<'a>,
+    may_start: &'a (dyn Fn(u64) -> bool + Sync),
+    task: &'a (dyn Fn(u64) + Sync),
+}
+
+impl Workers<'_> {
+    /// Starts the thread `job`. That starts the next one once it has a core, so that few threads exist only to wait.
+    fn start<'scope>(&'scope self, scope: &'scope Scope<'scope, '_>, job: u64, ended: mpsc::Sender<()>) {
+        let Self { queue, threads, may_start, task } = *self;
+        if queue.total.min(threads.jobs.get() as u64) <= job {
+            return;
+        }
+        spawn_job(scope, job, move || {
+            // A thread ends only if no number is left for the others either.
+            let _closing = CloseOnDrop(queue);
+            queue.wait_while_open(if job == 1 { threads.delay } else { Duration::ZERO });
+            if !self.gets_core(job, Need::Idle) {
+                return;
+            }
+            self.start(scope, job + 1, ended.clone());
+            run_tasks(&|need| self.gets_core(job, need).then(|| queue.take(need, may_start))?, &|index| {
+                task(index);
+                ended.send(()).expect("the receiver lasts as long as the threads");
+            });
+        });
+    }
+
+    /// Whether the thread `job` may begin new work. An idle thread waits for that, unless the queue is closed meanwhile.
+    fn gets_core(&self, job: u64, need: Need) -> bool {
+        while (self.threads.free_cores)().get() as u64 <= job {
+            if need == Need::Additional || !self.queue.wait_while_open(WAIT_FOR_CORE) {
+                return false;
+            }
+        }
+        true
+    }
 }
 
 /// Starts a thread with the usual stack of a main thread, so that a run overflows it only if its replay does.
@@ -169,9 +210,12 @@ impl Queue {
         Some(index)
     }
 
-    fn wait_while_open(&self, limit: Duration) {
+    /// Returns whether the queue is still open.
+    fn wait_while_open(&self, limit: Duration) -> bool {
         let state = self.state.lock().expect(NEVER_POISONED);
-        drop(self.moved.wait_timeout_while(state, limit, |state| !state.closed).expect(NEVER_POISONED));
+        let (state, _) =
+            self.moved.wait_timeout_while(state, limit, |state| !state.closed).expect(NEVER_POISONED);
+        !state.closed
     }
 
     fn consumed(&self, count: u64) {

@@ -123,6 +123,12 @@ impl Seeds {
         Self { listed: seeds.iter().copied().filter(is_new).collect(), ..self }
     }
 
+    /// Continues the range up to the last seed there is. The listed seeds still come first.
+    #[must_use]
+    pub fn without_end(self) -> Self {
+        Self { count: (u64::MAX - self.first) / self.step, ..self }
+    }
+
     /// Keeps the first `count` seeds.
     pub(super) fn truncated(mut self, count: u64) -> Self {
         self.listed.truncate(usize::try_from(count).unwrap_or(usize::MAX));

@@ -1,84 +1,33 @@
-//! Runs the seeds of a test until its result is known.
+//! Turns the runs of a test into its result and its message.
 
-use super::crash_notice::CrashNotice;
 use super::demanded_marks::DemandedMarks;
 use super::failure_message::failure_message;
 use super::repeated_assertion::Assertion;
+use super::test_runs::{Effort, Repeats, TestRuns};
 use crate::base::missing_checks::MissingChecks;
 use crate::base::program::{program, test_name};
 use crate::base::property::Property;
 use crate::base::safe_text::safe_text;
 use crate::engine::report::{Conclusion, Findings, FoundViolation, RunReport, Verdict};
 use crate::output::artifact::out_of_environment;
-use crate::scenarios::Scenario;
-use crate::search::sweep::{
-    Batch, Failure, KnownFile, Options, Outcome, RunsInTurns, Source, Summary, SuspectSources, SuspectText,
-    runs,
-};
+use crate::search::sweep::{Batch, Failure, KnownFile, Outcome, Summary, SuspectSources, SuspectText};
 use crate::simulator::Simulator;
 use std::collections::BTreeSet;
 use std::io::{self, Write};
-use std::num::NonZeroUsize;
-use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::Mutex;
-use std::sync::atomic::{AtomicBool, Ordering};
-
-/// The first run whose report is `wanted` or that has none, with its source and seed. `count` gets each report
-/// up to that one, after the position of its batch. It is an error if the first runs are all undecided for one cause.
-fn first_run<'a>(
-    simulator: &Simulator,
-    batches: &'a [Batch],
-    wanted: impl Fn(&RunReport) -> bool + Sync,
-    mut count: impl FnMut(usize, &RunReport),
-) -> Result<Option<(&'a Source, u64, Outcome)>, String> {
-    if runs(batches) == 0 {
-        return Err("no seed to run: the range is empty".to_owned());
-    }
-    let interrupt = AtomicBool::new(false);
-    // The tests of a crate already run in parallel.
-    let options = Options { jobs: NonZeroUsize::MIN, second_run: None, interrupt: &interrupt };
-    let (mut first, mut undecided) = (None, Summary::of(batches));
-    let mut are_all_undecided = true;
-    let notice = CrashNotice::new();
-    let run = |scenario: &Scenario, seed| {
-        notice.set(&scenario.name, seed);
-        let report = simulator.run(scenario, seed);
-        // A later run could end the process before this one is reported.
-        interrupt.fetch_or(wanted(&report), Ordering::Relaxed);
-        report
-    };
-    RunsInTurns::new(batches).sweep(options, &run, &mut |batch, seed, outcome| {
-        if let Outcome::Finished(report) = &outcome {
-            count(batch, report);
-            if !wanted(report) {
-                are_all_undecided &= report.verdict == Verdict::Cutoff;
-                if are_all_undecided {
-                    undecided.count_run(batch, (batches[batch].source.argument(), seed), &outcome);
-                }
-                let stops = are_all_undecided && undecided.stop_if_undecided();
-                return if stops { ControlFlow::Break(()) } else { ControlFlow::Continue(()) };
-            }
-        }
-        first = Some((&batches[batch].source, seed, outcome));
-        ControlFlow::Break(())
-    });
-    match undecided.early_stop().zip(undecided.undecided.first()) {
-        Some((text, run)) => {
-            Err(format!("{text}\n{} seed {}: UNDECIDED {}", run.argument, run.seed, run.reason()))
-        }
-        None => Ok(first),
-    }
-}
 
 pub(super) fn find_violation(
     simulator: &Simulator,
     batches: &[Batch],
+    effort: Effort,
     property: Property,
 ) -> Result<FoundViolation, String> {
     let mut other = String::new();
     let violates = |report: &RunReport| report.violated() == Some(property);
-    let first = first_run(simulator, batches, violates, |_, report| {
+    // The violation may be that runs differ, so a repetition must not take its place.
+    let effort = Effort { repeats: Repeats::None, ..effort };
+    let first = TestRuns { simulator, batches, effort, ends_test: &violates }.make(&mut |_, report| {
         if let Some(found) = report.violation.clone() {
             other = format!("; seed {} violates {found}", report.seed);
         }
@@ -102,21 +51,25 @@ pub(super) struct Demands {
 pub(super) fn check(
     simulator: &Simulator,
     batches: &[Batch],
+    effort: Effort,
     demands: &Demands,
     known: &KnownFile,
     out: &Path,
 ) -> Result<(), String> {
+    let mut assertion = Assertion::begin(batches);
+    let effort = assertion.limit(effort);
     let mut summary = Summary::of_system(simulator.system(), batches, known);
     let fails = |report: &RunReport| report.verdict != Verdict::Ok && !known.covers(report);
     let mut suspects = SuspectSources::default();
-    let first = first_run(simulator, batches, fails, |position, report| {
-        let source = &batches[position].source;
-        suspects.note(source, report);
-        match known.covers(report) {
-            true => summary.count_known_run(position, source, report),
-            false => summary.count_report(position, source.argument(), report),
-        }
-    })?;
+    let first =
+        TestRuns { simulator, batches, effort, ends_test: &fails }.make(&mut |position, report| {
+            let source = &batches[position].source;
+            suspects.note(source, report);
+            match known.covers(report) {
+                true => summary.count_known_run(position, source, report),
+                false => summary.count_report(position, source.argument(), report),
+            }
+        })?;
     summary.fail_on_suspects = demands.no_suspects;
     summary.mark_known_suspects();
     let findings = summary.findings();
@@ -127,13 +80,12 @@ pub(super) fn check(
     }
     let failure = first.as_ref().and_then(|(source, seed, outcome)| Failure::of_run(source, *seed, outcome));
     known.warnings(failure.as_slice()).iter().for_each(|text| print_once(format!("warning: {test}{text}")));
-    let mut assertion = Assertion::begin(batches);
     if first.is_none() {
         let system = simulator.system();
         MissingChecks::note(system.name(), &system.declaration.missing_checks())
             .into_iter()
             .for_each(print_once);
-        let gaps = summary.reached.gaps(runs(batches));
+        let gaps = summary.reached.gaps(summary.tally.runs);
         for gap in gaps.iter().filter(|gap| !findings.reasons().contains(gap)) {
             print_once(format!("warning: {test}{gap}"));
         }

@@ -29,7 +29,7 @@ pub(super) fn failure_message(
     announce: &mut dyn FnMut(&str),
 ) -> String {
     let notice = CrashNotice::new();
-    notice.set(source.name(), seed);
+    let _named = notice.begin(source.name(), seed);
     if let Some(failure) = Failure::of(source.name(), source.argument(), seed, &outcome) {
         announce(&failure.notice());
     }

@@ -5,6 +5,7 @@
 //! the one before, and the last one is that of the smallest input.
 
 use super::failure_message::{absolute_folder, cause_line, command_line};
+use super::test_runs::{Effort, Repeats};
 use crate::base::program::test_name;
 use crate::base::safe_text::path_argument;
 use crate::engine::report::{headline, run_identity};
@@ -41,6 +42,16 @@ impl Assertion {
         });
         let earlier = LAST.take().filter(|last| is_generated && (&last.test, last.place) == (&test, place));
         earlier.unwrap_or(Self { test, place, has_run: false, has_failed: false, short_failure: None })
+    }
+
+    /// Leaves out what takes too long to do for each of hundreds of inputs.
+    pub(super) fn limit(&self, effort: Effort) -> Effort {
+        Effort {
+            raised_time: effort.raised_time.filter(|_| !self.has_run),
+            repeats: if self.has_failed { Repeats::None } else { effort.repeats },
+            is_thorough: effort.is_thorough && !self.has_run,
+            ..effort
+        }
     }
 
     /// Keeps it for its next execution.

@@ -3,7 +3,8 @@
 use super::assertions::print_now;
 use crate::scenarios::Scenario;
 use crate::search::sweep::{
-    Batch, Mix, Seeds, Source, bundled_name, bundled_sources, find_sources, refuse_topic, skipped_paths,
+    Batch, Mix, Origin, Seeds, Source, bundled_name, bundled_sources, find_sources, refuse_topic,
+    skipped_paths,
 };
 use crate::simulator::Simulator;
 use std::ops::Range;
@@ -23,21 +24,37 @@ pub(super) enum Scenarios {
     Corpus(std::path::PathBuf),
 }
 
+/// The runs that a test must make.
+pub(super) struct Selection {
+    pub(super) seeds: Range<u64>,
+    /// A seed that replaces all others, including those that scenarios list.
+    pub(super) only_seed: Option<u64>,
+    /// Whether the mix has a batch for mutants. It has none of `seeds`, so only a time or `only_seed` gives it runs.
+    pub(super) has_mutants: bool,
+}
+
 pub(super) fn batches(
     simulator: &Simulator,
     scenarios: Scenarios,
-    seeds: &Range<u64>,
+    &Selection { ref seeds, only_seed, has_mutants }: &Selection,
 ) -> Result<Vec<Batch>, String> {
     let system = simulator.system();
-    let batch = |(source, seeds): (Source, Range<u64>)| match seed_of_environment() {
+    let batch = |(source, seeds): (Source, Range<u64>)| match only_seed {
         Some(seed) => Batch { source, seeds: Seeds::only(seed) },
         None => Batch::new(source, &seeds, None),
     };
     let sources = match scenarios {
-        Scenarios::Mix => return Ok(Mix::random(system).into_parts(seeds.clone()).map(batch).collect()),
+        Scenarios::Mix => {
+            let mix = if has_mutants { Mix::with_mutants(system) } else { Mix::random(system) };
+            let required = |(source, seeds): (Source, Range<u64>)| match source.origin() {
+                Origin::Mutant => (source, seeds.start..seeds.start),
+                Origin::Fresh | Origin::Guided => (source, seeds),
+            };
+            return Ok(mix.into_parts(seeds.clone()).map(required).map(batch).collect());
+        }
         Scenarios::Corpus(path) => {
             let mut batches = crate::frontend::fuzz::fuzz_target::corpus::batches(&path, system)?;
-            batches.retain(|batch| seed_of_environment().is_none_or(|seed| batch.seeds.at(0) == seed));
+            batches.retain(|batch| only_seed.is_none_or(|seed| batch.seeds.at(0) == seed));
             return Ok(batches);
         }
         Scenarios::Generator(name) => Ok(vec![Source::find_generator(&name, system)?]),
@@ -64,17 +81,6 @@ pub(super) fn batches(
         .into_iter()
         .map(|source| batch((source, seeds.clone())))
         .collect())
-}
-
-/// The variable `SEAWORTHY_SEED` makes a `Sweep` in `cargo test` run only this seed.
-pub(super) fn seed_of_environment() -> Option<u64> {
-    let text = std::env::var("SEAWORTHY_SEED").ok()?;
-    let seed = text.parse();
-    Some(
-        seed.unwrap_or_else(|_| {
-            panic!("SEAWORTHY_SEED must be a number, as in SEAWORTHY_SEED=7, not {text:?}")
-        }),
-    )
 }
 
 /// Injects the named bugs into every batch.

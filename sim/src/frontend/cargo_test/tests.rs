@@ -12,7 +12,18 @@ use seaworthy_engine::testing::{line, sample};
 use std::fs;
 
 fn check(simulator: &Simulator, batches: &[Batch], out: &Path) -> Result<(), String> {
-    assertions::check(simulator, batches, &Demands::default(), &Default::default(), out)
+    let effort = Effort {
+        time: None,
+        raised_time: None,
+        jobs: cores::Jobs::Own(NonZeroUsize::MIN),
+        repeats: Repeats::Few,
+        is_thorough: false,
+    };
+    assertions::check(simulator, batches, effort, &Demands::default(), &Default::default(), out)
+}
+
+fn only(seeds: Range<u64>) -> scenarios::Selection {
+    scenarios::Selection { seeds, only_seed: None, has_mutants: false }
 }
 
 fn scenario() -> Scenario {
@@ -150,7 +161,7 @@ fn a_panic_before_the_run_is_reported_with_its_seed() {
 
 #[test]
 fn a_random_sweep_runs_the_mix() {
-    let batches = batches(&stub(Verdict::Ok), Scenarios::Mix, &(1..3)).unwrap();
+    let batches = batches(&stub(Verdict::Ok), Scenarios::Mix, &only(1..3)).unwrap();
     let parts = batches.iter().map(|batch| (batch.source.argument(), batch.seeds.at(0), batch.seeds.len()));
     assert_eq!(
         Vec::from_iter(parts),
@@ -172,8 +183,25 @@ fn a_random_sweep_runs_the_mix() {
 }
 
 #[test]
+fn a_sweep_for_a_time_runs_mutants_and_their_seed_selects_them_again() {
+    let simulator = Simulator::new(Default::default(), |scenario, _, _| {
+        let verdict = if scenario.name.starts_with("mutant") { Verdict::Violation } else { Verdict::Ok };
+        (sample(5, verdict), Recording::default())
+    });
+    let finds_mutant = |sweep: Sweep<crate::prelude::Raft>, environment: Environment| {
+        let (batches, effort) = sweep.runs.plan(&simulator, &environment).unwrap();
+        find_violation(&simulator, &batches, effort, Property::ElectionSafety).is_ok()
+    };
+    let hour = Duration::from_secs(3600);
+    assert!(!finds_mutant(Sweep::random().seeds(0..1), Environment::default()));
+    assert!(finds_mutant(Sweep::random().for_time(hour), Environment::default()));
+    assert!(finds_mutant(Sweep::random(), Environment { time: Some(hour), ..Environment::default() }));
+    assert!(finds_mutant(Sweep::random(), Environment { seed: Some(77), ..Environment::default() }));
+}
+
+#[test]
 fn each_generator_is_selected_by_its_name() {
-    let select = |name: &str| batches(&stub(Verdict::Ok), Scenarios::Generator(name.into()), &(0..9));
+    let select = |name: &str| batches(&stub(Verdict::Ok), Scenarios::Generator(name.into()), &only(0..9));
     for generator in GENERATORS.iter().filter(|generator| generator.is_for_protocols()) {
         let [batch] = &select(generator.name).unwrap()[..] else { panic!("{} is one batch", generator.name) };
         assert_eq!(

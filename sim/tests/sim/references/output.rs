@@ -5,7 +5,7 @@ use super::definitions::{Section, section, tables, variables};
 use crate::generated_files::assert_section_current;
 
 const VARIABLES: [&str; 7] = [
-    "sim/src/frontend/cargo_test/scenarios.rs",
+    "sim/src/frontend/cargo_test/environment.rs",
     "sim/src/frontend/fuzz/fuzz_target/environment.rs",
     "sim/search/src/output/artifact/mod.rs",
     "programs/systems/src/process/system_file/mod.rs",

@@ -3,6 +3,7 @@
 use crate::base::interruption::end_started_runs;
 use crate::base::time::Span;
 use crate::frontend::cli::terminal::output::{UNSURE, stderr_line};
+use crate::search::sweep::is_linked_state_machine;
 use crate::simulator::Simulator;
 use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::thread;
@@ -14,8 +15,7 @@ const OVERTIME: Duration = Duration::from_secs(3);
 /// Ends the runs that are still in progress well after `limit`, unless the result is dropped before. For a server or a system in
 /// another process, even an ordinary run may take longer, so the sweep waits for it.
 pub(super) fn watch(simulator: &Simulator, limit: Option<Span>) -> Option<Sender<()>> {
-    let declaration = &simulator.system().declaration;
-    let limit = limit.filter(|_| declaration.is_linked && declaration.server.is_none())?;
+    let limit = limit.filter(|_| is_linked_state_machine(simulator))?;
     let (guard, dropped) = mpsc::channel();
     let wait = move || {
         if dropped.recv_timeout(OVERTIME + limit.into()) == Err(RecvTimeoutError::Timeout) {

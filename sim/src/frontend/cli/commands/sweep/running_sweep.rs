@@ -24,7 +24,7 @@ use crate::search::sweep::{
 };
 use crate::simulator::{RunRequest, Simulator};
 use std::io;
-use std::num::NonZeroU64;
+use std::num::{NonZeroU64, NonZeroUsize};
 use std::ops::ControlFlow;
 use std::sync::{Mutex, MutexGuard, OnceLock};
 use std::time::{Duration, Instant};
@@ -119,6 +119,7 @@ impl<'a> RunningSweep<'a> {
             interrupt: interrupt::watch_and_end_long_runs(),
             end_started_runs: &end_started_runs,
             one_job_for: further.delay,
+            free_cores: &|| NonZeroUsize::MAX,
         };
         let stored = |counted: &CountedRuns<'a>| counted.to_stored(started.elapsed());
         let mut written = Ok(());
