@@ -17,10 +17,10 @@ use std::sync::{Condvar, Mutex, OnceLock};
 use std::thread::Scope;
 
 /// The repetitions may take one step for so many steps of the sweep.
-const STEPS_PER_REPEATED_STEP: u64 = 32;
+const STEPS_PER_REPEATED_STEP: u64 = 20;
 
 /// A small sweep may repeat so many steps anyway, which takes a fraction of a second. Half of them can be in runs that pause.
-const STEPS_MIN: u64 = 50_000;
+const STEPS_MIN: u64 = 10_000;
 
 /// Each run that pauses needs a thread.
 const PAUSED_RUNS_MAX: u64 = 16;
@@ -225,12 +225,12 @@ mod tests {
 
     #[test]
     fn the_first_run_with_a_fault_or_a_mark_is_repeated_within_a_small_budget() {
-        let seeds = repeated_seeds(320, STEPS_MIN, |report| match report.seed {
-            301 | 302 => drop(report.faults.insert("a rare fault", 1)),
-            317 => drop(report.reached.marks.insert("a rare mark".to_owned(), 1)),
+        let seeds = repeated_seeds(200, STEPS_MIN, |report| match report.seed {
+            181 | 182 => drop(report.faults.insert("a rare fault", 1)),
+            197 => drop(report.reached.marks.insert("a rare mark".to_owned(), 1)),
             _ => {}
         });
-        assert_eq!(seeds, [0, 301, 317, 12, 25, 38, 51, 64, 77, 90]);
+        assert_eq!(seeds, [0, 181, 197, 12, 25, 38, 51, 64, 77, 90]);
     }
 
     #[test]
