@@ -26,6 +26,8 @@ pub struct Settings<'a> {
     pub keeps_records: bool,
     /// Whether a server's run notes the first appearance of each log pattern and code block.
     pub collects_features: bool,
+    /// Whether the trace of a state machine in this process includes what it logs through `log` and `tracing`.
+    pub collects_logs: bool,
     pub watcher: Option<&'a dyn CallWatcher>,
     /// Only state machines can have one.
     pub driver: Option<&'a dyn Driver>,
@@ -60,6 +62,7 @@ impl<'a> Settings<'a> {
             declaration,
             keeps_records: false,
             collects_features: false,
+            collects_logs: false,
             watcher: None,
             driver: None,
             limit: None,
