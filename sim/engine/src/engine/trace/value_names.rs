@@ -109,11 +109,32 @@ pub(super) fn wrapped_kind(kind: &str, message: &str) -> Option<String> {
     })
 }
 
-/// The number by which a message of a Raft says which reads it confirms.
+/// The number by which a message of a Raft says which reads it confirms. `None` if several fields could be that number, because
+/// a wrong round would mislead more than none.
 pub(super) fn round(message: &str) -> Option<u64> {
-    let mut fields = message.split([',', '{']).filter_map(|item| field(item.trim_start()));
-    let (_, value) = fields.find(|(name, _)| ROUND_FIELDS.contains(name))?;
-    let value = value.rsplit('(').next()?;
+    let outline = Outline::of(message);
+    let mut rounds = Vec::new();
+    let mut layers = vec![outline.whole()];
+    // The fields of entries and of other contents are the user's data, so only wrappers and envelopes are opened.
+    while let Some(layer) = layers.pop() {
+        let Some(group) = layer.first_group() else { continue };
+        let items = group.inside.items();
+        let is_wrapper = group.open == '(' && items.len() == 1;
+        for item in items {
+            match field(item.text) {
+                Some((name, value)) if ROUND_FIELDS.contains(&name) => rounds.extend(number_in(value)),
+                Some(_) if is_body(item.text) => layers.push(item),
+                None if is_wrapper => layers.push(item),
+                _ => {}
+            }
+        }
+    }
+    rounds.first().copied().filter(|first| rounds.iter().all(|other| other == first))
+}
+
+/// The 7 in `7` or in `Some(Round(7))`.
+fn number_in(value: &str) -> Option<u64> {
+    let value = value.trim_start_matches(|c: char| c.is_alphabetic() || c == '(');
     value[..value.find(|c: char| !c.is_ascii_digit()).unwrap_or(value.len())].parse().ok()
 }
 
@@ -140,5 +161,27 @@ mod tests {
         let messages =
             ["Reply { round: Round(7), ok: true }", r#"{"to":2,"seq":12}"#, "A { context: [1, 2] }"];
         assert_eq!(messages.map(round), [Some(7), Some(12), None]);
+    }
+
+    #[test]
+    fn only_a_field_of_the_message_itself_is_its_round() {
+        for (message, expected) in [
+            ("Append { entries: [Command { seq: 99 }], read_round: 17 }", Some(17)),
+            ("Append { entries: [Command { seq: 99 }] }", None),
+            ("Append { entry: Some(Command { term: 1, seq: 99 }), round: 17 }", Some(17)),
+            ("Append { data: \"a, seq: 99\", round: 17 }", Some(17)),
+            ("Append { payload: [Command { seq: 99 }] }", None),
+            ("Append(Term(1), Command { seq: 99 })", None),
+            (
+                "Raft(Message { from: 1, body: Append { prev: Id { seq: 99 }, round: Some(Round(17)) } })",
+                Some(17),
+            ),
+            ("Message { seq: 99, body: Append { round: 17 } }", None),
+            (r#"{"to":2,"body":{"entries":[{"seq":99}],"seq":17}}"#, Some(17)),
+            ("Append[term=1, entries=[Entry[seq=99]], seq=17]", Some(17)),
+            ("Append { round: 17, entries: [Command { seq: 99, data: ", Some(17)),
+        ] {
+            assert_eq!(round(message), expected, "{message}");
+        }
     }
 }
