@@ -95,14 +95,51 @@ fn a_hint_prefers_the_fields_of_the_place_of_the_mistake() {
         assert!(help.starts_with(beginning), "{lines}: {help}");
         assert_eq!(help.contains("belongs"), beginning.contains("belongs"), "{lines}: {help}");
     }
-    assert!(help(r#""cluster": { "clients": 2 }"#).starts_with("the fields here are "));
+    assert!(help(r#""cluster": { "clients": 2 }"#).starts_with("the nearest names are "));
     assert_eq!(help(r#""nodes": 5"#), "`nodes` belongs in `cluster`");
+}
+
+#[test]
+fn an_unknown_key_is_recognized_by_what_it_holds() {
+    for (lines, meant) in [
+        (r#""steps": [{ "at": "1s", "do": { "crash": 1 } }]"#, "timeline"),
+        (r#""events": [{ "time": "1s", "action": "crash", "node": 1 }]"#, "timeline"),
+        (r#""script": [{ "crash": 1 }, "heal"]"#, "timeline"),
+        (r#""plan": [{ "at": "1s", "step": { "isolate": "leader" } }]"#, "timeline"),
+        (r#""assertions": [{ "at": "1s", "that": { "leads": 1 } }]"#, "expect"),
+        (r#""filters": [{ "from": 1, "verdict": "drop" }]"#, "rules"),
+        (r#""config": { "nodes": 5, "pre_vote": false }"#, "cluster"),
+    ] {
+        assert!(help(lines).starts_with(&format!("did you mean `{meant}`?")), "{lines}: {}", help(lines));
+    }
+    for lines in [r#""steps": []"#, r#""steps": [{ "colour": "red" }]"#, r#""steps": 3"#] {
+        assert!(help(lines).starts_with("the nearest names are "), "{lines}: {}", help(lines));
+    }
+}
+
+#[test]
+fn an_unknown_action_gets_the_nearest_names_and_the_place_where_it_fits() {
+    let action = |action: &str| help(&format!(r#""timeline": [{{ "at": "1s", "do": {action} }}]"#));
+    for (text, beginning) in [
+        (r#"{ "delay": "1s" }"#, "`delay` belongs in `rules[].verdict`; the nearest names are "),
+        (r#"{ "delay_messages": 1 }"#, "`delay` belongs in `rules[].verdict`; "),
+        (
+            r#"{ "block": { "from": 1, "kind": "AppendEntries" } }"#,
+            "its fields resemble an entry of `rules`; ",
+        ),
+        (r#"{ "crashing_node": 1 }"#, "did you mean `crash`?"),
+        (r#"{ "isolation": 1 }"#, "did you mean `isolate`?"),
+        (r#"{ "explode": 1 }"#, "the nearest names are "),
+    ] {
+        let help = action(text);
+        assert!(help.starts_with(beginning) && help.matches(", ").count() < 3, "{text}: {help}");
+    }
 }
 
 #[test]
 fn a_misplaced_field_within_others_is_tried_in_each_section_only_once() {
     let nested = format!("{}1{}", r#""nodes": [{ "#.repeat(30) + r#""a": "#, "}]".repeat(30));
-    assert!(help(&nested).starts_with("the fields here are "));
+    assert!(help(&nested).starts_with("the nearest names are "));
 }
 
 #[test]

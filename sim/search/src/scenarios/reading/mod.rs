@@ -9,6 +9,7 @@ mod normalize;
 mod node_roles;
 mod cluster_size;
 mod hints;
+mod resemblance;
 mod structure;
 mod repair;
 pub(super) mod schema;

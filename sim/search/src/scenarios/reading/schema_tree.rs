@@ -107,6 +107,21 @@ impl SchemaNode {
         here.into_iter().chain(below).collect()
     }
 
+    /// The places, at `path` or below, where `name` is one of the choices: `rules[].verdict`.
+    pub(super) fn choices_with(&self, name: &str, path: &str) -> Vec<String> {
+        match &self.kind {
+            Kind::Object(fields) => fields
+                .iter()
+                .flat_map(|field| field.form.choices_with(name, &format!("{path}.{}", field.name)))
+                .collect(),
+            Kind::List(item) => item.choices_with(name, &format!("{path}[]")),
+            Kind::Choice(variants) if variants.iter().any(|variant| variant.name == name) => {
+                vec![path.trim_start_matches('.').to_owned()]
+            }
+            _ => Vec::new(),
+        }
+    }
+
     /// The shortest allowed value, as JSON.
     pub(super) fn example(&self) -> String {
         match &self.kind {

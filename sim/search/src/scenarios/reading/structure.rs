@@ -2,6 +2,7 @@
 
 use super::hints::{action_for, fields_for, range_in, target_for};
 use super::normalize::normalize;
+use super::resemblance::{choice_elsewhere, field_for, list_for, nearest_of_many};
 use super::schema_tree::{self, Field, Kind, SchemaNode, Variant};
 use crate::base::nearest_name::{nearest, nearest_of};
 use crate::base::time::Span;
@@ -150,7 +151,15 @@ impl Checker<'_> {
         };
         let name = property.name.as_str();
         match variants.iter().find(|variant| variant.name == name) {
-            None => return self.unknown_variant(name, key(property), form, variants, path),
+            None => {
+                return self.unknown_variant(
+                    (name, Some(&property.value)),
+                    key(property),
+                    form,
+                    variants,
+                    path,
+                );
+            }
             // A text in the place of a distribution is short for `constant`.
             Some(_)
                 if form.schema_name == "Distribution"
@@ -201,7 +210,7 @@ impl Checker<'_> {
         path: &Path<'_>,
     ) {
         match variants.iter().find(|variant| variant.name == name) {
-            None => self.unknown_variant(name, span, form, variants, path),
+            None => self.unknown_variant((name, None), span, form, variants, path),
             Some(Variant { content: None, .. }) => {}
             Some(variant) => {
                 let message = format!("{} needs a value", quoted(name));
@@ -212,7 +221,7 @@ impl Checker<'_> {
 
     fn unknown_variant(
         &mut self,
-        name: &str,
+        (name, content): (&str, Option<&Value<'_>>),
         span: Range<usize>,
         form: &SchemaNode,
         variants: &[Variant],
@@ -235,13 +244,7 @@ impl Checker<'_> {
                 format!("{}; for a Raft message, use {of_raft}", own_kind())
             }
             (None, Some(variant)) => format!("it is a field: for example, `{}`", variant.example()),
-            (None, None) => {
-                let sections = schema_tree::scenario().sections_with(name, "");
-                followed_by(
-                    format!("{} is {}", form.noun, alternatives(names())),
-                    belongs_in(name, &sections),
-                )
-            }
+            (None, None) => help_without_a_variant(name, content, form, &Vec::from_iter(names()), path),
         };
         self.report("E0106", path, span, format!("{} is not {}", quoted(name), form.noun), help);
     }
@@ -357,11 +360,11 @@ fn meant_field<'f>(
 ) -> Option<(&'f Field, String)> {
     let name = property.name.as_str();
     let named = |name: &str| free.iter().copied().find(|field| field.name == name);
+    let described = |field: &'f Field| {
+        (field, format!("did you mean {}? {}", quoted(&field.name), sentence(&field.description)))
+    };
     if let Some(field) = fields_for(name).iter().find_map(|name| named(name)) {
-        return Some((
-            field,
-            format!("did you mean {}? {}", quoted(&field.name), sentence(&field.description)),
-        ));
+        return Some(described(field));
     }
     if name == "seed" && path.to_string().is_empty() {
         let help =
@@ -376,20 +379,42 @@ fn meant_field<'f>(
     let holder = free.iter().find(|field| match &field.form.kind {
         Kind::Choice(variants) => variants.iter().any(|variant| variant.name == name),
         _ => false,
-    })?;
-    Some((holder, format!("move it into `{0}`: `\"{0}\": {{ \"{name}\": ... }}`", holder.name)))
+    });
+    if let Some(holder) = holder {
+        return Some((holder, format!("move it into `{0}`: `\"{0}\": {{ \"{name}\": ... }}`", holder.name)));
+    }
+    field_for(&property.value, free).filter(|_| right_section(property, path).is_none()).map(described)
+}
+
+/// Says where the unknown variant would be right, if anywhere, and then lists the `names` of this place.
+fn help_without_a_variant(
+    name: &str,
+    content: Option<&Value<'_>>,
+    form: &SchemaNode,
+    names: &[&str],
+    path: &Path<'_>,
+) -> String {
+    let elsewhere = choice_elsewhere(name, names)
+        .or_else(|| belongs_in(name, &schema_tree::scenario().sections_with(name, "")))
+        .or_else(|| list_for(content?, &path.to_string()));
+    let here = nearest_of_many(name, names)
+        .unwrap_or_else(|| format!("{} is {}", form.noun, alternatives(names.iter().copied())));
+    elsewhere.map_or_else(|| here.clone(), |elsewhere| format!("{elsewhere}; {here}"))
 }
 
 /// Lists the fields of this place, and then names any section that would take the unknown one.
 fn help_without_a_field(property: &ObjectProp<'_>, fields: &[Field], path: &Path<'_>) -> String {
-    let all = alternatives(fields.iter().map(|field| field.name.as_str()));
+    let names = Vec::from_iter(fields.iter().map(|field| field.name.as_str()));
+    let here = nearest_of_many(property.name.as_str(), &names).unwrap_or_else(|| {
+        format!("the fields here are {}", alternatives(names.iter().copied()).replace(" or ", " and "))
+    });
     match right_section(property, path) {
         // At the top level, only the section around the field is missing.
         Some(section) if path.to_string().is_empty() => section,
         section if fields.is_empty() => {
             followed_by("this object takes no fields: write `{}`".into(), section)
         }
-        section => followed_by(format!("the fields here are {}", all.replace(" or ", " and ")), section),
+        section => followed_by(here, section),
     }
 }
 
