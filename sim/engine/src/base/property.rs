@@ -11,7 +11,7 @@ mod evidence;
 mod violation;
 pub mod broken_rules;
 
-pub use evidence::{DiskFault, Evidence, FormerFailure, LastingError, Repeats};
+pub use evidence::{DiskFault, Evidence, FormerFailure, LastingError, Repeats, UnconfirmedRead};
 pub use rule::PropertyRule;
 pub use subjects::About;
 pub use subjects::{Quoted, Sentence, Subject, Subjects};

@@ -47,7 +47,10 @@ impl Failure {
         if let Some(rule) = evidence.rule.filter(|rule| rule.property == Property::SUSPECT) {
             return Some(suspect_id(rule, evidence));
         }
-        Some(id_of(self.subject()?, evidence, evidence.has_exact_id.0))
+        let (name, mut parts) = parts_up_to_0_2_0(self.subject()?, evidence, evidence.has_exact_id.0);
+        let read = evidence.unconfirmed_read.as_ref();
+        parts.push(("unconfirmed_read", read.map(|read| serialized_name(read).to_string())));
+        Some(hashed(name, parts))
     }
 
     /// The other spellings that cover this failure in a file of known causes, because earlier releases printed them. The newest
@@ -55,8 +58,12 @@ impl Failure {
     pub(crate) fn older_ids(&self) -> Vec<String> {
         let evidence = self.evidence();
         let Some(subject) = self.subject() else { return Vec::new() };
-        let in_0_1_7 = id_of(subject, evidence, false);
-        let mut ids = vec![format!("{EXACT}{in_0_1_7}"), in_0_1_7];
+        let [in_0_2_0, in_0_1_7] = [evidence.has_exact_id.0, false].map(|is_exact| {
+            let (name, parts) = parts_up_to_0_2_0(subject, evidence, is_exact);
+            hashed(name, parts)
+        });
+        let mut ids = Vec::from_iter((in_0_2_0 != in_0_1_7).then_some(in_0_2_0));
+        ids.extend([format!("{EXACT}{in_0_1_7}"), in_0_1_7]);
         let (subject, evidence) = match &evidence.former.0 {
             Some(former) => (Subject::Violation(former.property), &former.evidence),
             None => (subject, evidence),
@@ -69,7 +76,7 @@ impl Failure {
         ids
     }
 
-    /// Whether the failure's id says only which rule was broken, and perhaps after which disk fault.
+    /// Whether the failure's id says only which rule was broken, and perhaps after which disk fault or which replies.
     pub(super) fn has_id_of_rule_alone(&self) -> bool {
         let evidence = self.evidence();
         matches!(self.subject(), Some(Subject::Violation(property)) if property != Property::NoPanic)
@@ -87,12 +94,12 @@ impl Failure {
     }
 }
 
-fn id_of(subject: Subject, evidence: &Evidence, is_exact: bool) -> String {
+fn parts_up_to_0_2_0(subject: Subject, evidence: &Evidence, is_exact: bool) -> (&'static str, Parts) {
     let (name, mut parts) = parts_of_id(subject, evidence);
     let no_error = (is_exact && !evidence.recovers_late).then(String::new);
     parts.push(("lasting_errors", evidence.lasting_cause().or(no_error)));
     parts.push(("recovers_late", evidence.recovers_late.then(String::new)));
-    hashed(name, parts)
+    (name, parts)
 }
 
 /// Everything but the lasting errors, which 0.1.6 did not know.

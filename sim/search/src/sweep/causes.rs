@@ -33,12 +33,16 @@ pub struct CauseGroup {
     functions: Vec<String>,
     /// The broken rule, or `None`.
     pub rule: Option<&'static str>,
-    /// For some wrong answers, the most severe disk fault that preceded them, such as `after a failed sync`.
+    /// For some wrong answers, what preceded them, such as `after a failed sync` or `after too few replies`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) after: Option<String>,
     /// The lasting errors that are part of the id, in one line.
     #[serde(skip_serializing_if = "Option::is_none")]
     lasting_error: Option<String>,
+    /// What the runs are known to have in common, as in "same rule in 9 runs". Different bugs can break one rule or miss one
+    /// expectation, so this is `cause` only if the evidence points to a place or a message.
+    #[serde(skip)]
+    pub shared: &'static str,
     /// The violated property, or `None`.
     property: Option<Property>,
     /// The file and line of a panic, or `None`.
@@ -117,6 +121,15 @@ impl Failure {
         };
         let lasting = evidence.lasting_cause().unwrap_or_default();
         format!("{name}\n{}\n{:?}\n{lasting}", evidence.functions().join("\n"), evidence.circumstances())
+    }
+
+    fn shared_with_its_group(&self) -> &'static str {
+        match &self.cause {
+            FailureCause::Violation(_) if self.has_id_of_rule_alone() => "rule",
+            FailureCause::Expectation(_) => "expectation",
+            FailureCause::NotDeterministic(_) => "symptom",
+            FailureCause::Violation(_) | FailureCause::Panic { .. } => "cause",
+        }
     }
 
     fn cause_name(&self) -> String {
@@ -207,6 +220,7 @@ impl Summary {
                     }
                     _ => smallest.cause_name(),
                 },
+                shared: smallest.shared_with_its_group(),
                 property,
                 place,
                 detail,

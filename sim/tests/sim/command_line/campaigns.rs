@@ -236,7 +236,7 @@ fn a_cause_is_announced_and_explained_once_by_its_smallest_run() {
     assert_eq!(cause["failures"].as_array().unwrap().len(), failures.len());
 
     let replay = format!("Replay:  seaworthy replay {}\n", smallest["artifact"].as_str().unwrap());
-    let count = format!("Same cause in {} runs (vote_once.granted)", failures.len());
+    let count = format!("Same rule in {} runs (vote_once.granted)", failures.len());
     let result = directory.run(&format!("{sweep} --all-rows")).expect(1, &replay).expect(1, &count);
     assert_eq!([&result.stdout, &result.stderr].map(|text| text.matches("VIOLATION").count()), [1, 0]);
     assert_eq!(result.stderr.matches(" fails: vote_once.granted\n").count(), 1, "{}", result.stderr);

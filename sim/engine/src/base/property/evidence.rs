@@ -94,6 +94,10 @@ pub struct Evidence {
     /// `failed_sync`, `failed_read`, `full_disk` or `power_loss`. It only tells failures apart, and need not be their cause.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub disk_fault: Option<DiskFault>,
+    /// For a read that no quorum confirmed: `too_few_replies` if the node had not even heard from a quorum since the read began, and
+    /// `old_replies` if it had, but only in messages that were sent too early to confirm the read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unconfirmed_read: Option<UnconfirmedRead>,
     /// The key of two facts that disagree, with `#` for every number, quoted word and single letter: `the leader of term #`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub kind_of_fact: Option<String>,
@@ -187,6 +191,14 @@ pub enum DiskFault {
     PowerLoss,
 }
 
+/// What a node relied on when it answered a read that no quorum had confirmed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum UnconfirmedRead {
+    TooFewReplies,
+    OldReplies,
+}
+
 impl Evidence {
     /// The evidence of a failure that has none.
     pub const NONE: &Self = &Self {
@@ -216,6 +228,7 @@ impl Evidence {
         never_written: false,
         recovers_late: false,
         disk_fault: None,
+        unconfirmed_read: None,
         kind_of_fact: None,
         depends_on_logs: false,
         lasting_errors: Uncompared(Vec::new()),
@@ -266,7 +279,11 @@ impl Evidence {
         let value = self.never_written.then_some("with a value that was never written");
         let late = self.recovers_late.then_some("until a late recovery");
         let disk_fault = self.disk_fault.map(DiskFault::words);
-        let words = Vec::from_iter([value, disk_fault, late].into_iter().flatten());
+        let read = self.unconfirmed_read.map(|read| match read {
+            UnconfirmedRead::TooFewReplies => "after too few replies",
+            UnconfirmedRead::OldReplies => "after replies to earlier messages",
+        });
+        let words = Vec::from_iter([value, read, disk_fault, late].into_iter().flatten());
         (!words.is_empty()).then(|| words.join(", "))
     }
 }

@@ -83,6 +83,14 @@ impl Heard {
         answers
     }
 
+    /// The nodes from which a message has reached `node` since a moment, however early it was sent, and `node` itself. A third node
+    /// may have received it and passed the news on.
+    #[cold]
+    pub(crate) fn senders_since(&self, node: NodeId, since: Moment) -> NodeSet {
+        let latest = latest_moments(self.hops_since(since), node);
+        (0..).zip(latest).map(|(other, sent)| NodeSet::from(sent != Moment::START) << other).sum()
+    }
+
     /// Says why the `silent` nodes are not among the [`answers`](Self::answers) to `node`, beginning with the node that came
     /// closest. `event` names the news, as in `the read began`.
     #[cold]

@@ -13,7 +13,7 @@
 use crate::base::history::ClientId;
 use crate::base::node_sets::{NodeSet, only, position};
 use crate::base::observation::{RequestKind, View};
-use crate::base::property::{About, Property, Violation, rule};
+use crate::base::property::{About, Property, UnconfirmedRead, Violation, rule};
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::{Span, Time};
 use crate::checking::ClientRequest;
@@ -209,7 +209,20 @@ impl ConfirmedReads {
             "{me} answered a read, but the nodes that had confirmed it ({confirmers}) are not a quorum of {voters}: {reasons}{advice}"
         );
         let detail = detail.about(&[&me, &reasons, &confirmers, &voters]);
-        Err(as_stale_read(rule::READ_IS_CONFIRMED.violation(view.node, detail), attempt))
+        let mut violation = rule::READ_IS_CONFIRMED.violation(view.node, detail);
+        violation.evidence.unconfirmed_read = Some(mistake_in(observed, view, attempt.start.news.since));
+        Err(as_stale_read(violation, attempt))
+    }
+}
+
+/// Tells a node that doesn't wait for a quorum from one that waits, but counts the wrong replies. These are different bugs.
+#[cold]
+fn mistake_in(observed: &ObservedCluster, view: &View, began: Moment) -> UnconfirmedRead {
+    let senders = observed.heard.senders_since(view.node, began);
+    if observed.rules_out_newer_leader(view.node, &view.membership, senders, began.at) {
+        UnconfirmedRead::OldReplies
+    } else {
+        UnconfirmedRead::TooFewReplies
     }
 }
 

@@ -3,6 +3,7 @@
 use super::membership::{joint, voters};
 use super::scripted_cluster::ScriptedCluster;
 use crate::base::observation::Promise;
+use crate::base::property::UnconfirmedRead;
 use crate::base::time::Span;
 use crate::checking::Leases;
 use seaworthy_core::raft::ReadMode;
@@ -51,6 +52,22 @@ fn the_report_says_how_much_too_early_a_reply_was_sent() {
         "its latest news from n3 was sent before n3 could know that the read began, \
          and its latest news from n2 was sent 2ms before the read began",
     );
+}
+
+#[test]
+fn the_evidence_tells_whether_a_node_waited_for_enough_replies() {
+    let evidence = |senders: &[u64]| {
+        let mut cluster = cluster(5);
+        let replies = Vec::from_iter(senders.iter().map(|sender| cluster.post(*sender, 1, Promise::Nothing)));
+        cluster.wait(1);
+        cluster.begin_read(1, 1);
+        replies.into_iter().for_each(|reply| cluster.deliver(reply));
+        cluster.answer_read(1, 1);
+        cluster.found().expect("no reply confirms the read").evidence.unconfirmed_read
+    };
+    assert_eq!(evidence(&[]), Some(UnconfirmedRead::TooFewReplies));
+    assert_eq!(evidence(&[2, 2]), Some(UnconfirmedRead::TooFewReplies));
+    assert_eq!(evidence(&[2, 3]), Some(UnconfirmedRead::OldReplies));
 }
 
 #[test]

@@ -140,7 +140,8 @@ fn other_runs(output: &mut Output, cause: &CauseGroup, summary: &Summary) -> io:
     let others = &cause.failures[1..];
     if !others.is_empty() {
         let (runs, name) = (counted(cause.failures.len() as u64, "run"), printable(&cause.title(), LINE_MAX));
-        output.line(format_args!("{BAD}Same cause in {runs}{BAD:#} ({name}). Besides the one above:"))?;
+        let shared = cause.shared;
+        output.line(format_args!("{BAD}Same {shared} in {runs}{BAD:#} ({name}). Besides the one above:"))?;
     }
     for failure in others.iter().take(OTHERS_MAX).map(|position| &summary.failures[*position]) {
         let steps = summary

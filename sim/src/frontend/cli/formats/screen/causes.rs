@@ -94,7 +94,7 @@ impl Cause {
         let failure = &summary.failures[group.failures[0]];
         let others = match group.failures.len() {
             1 => String::new(),
-            runs => format!(" · same cause in {}", counted(runs as u64, "run")),
+            runs => format!(" · same {} in {}", group.shared, counted(runs as u64, "run")),
         };
         Self {
             run: Some(format!("seed {} · scenario {}{others}", failure.seed, failure.scenario)),
