@@ -295,7 +295,7 @@ rules! {
     SNAPSHOTS_ARE_EQUAL = SnapshotMatchesLog, "snapshot_matches_log.equal",
         "All snapshots that end at the same index are byte-for-byte identical.", or(OTHER_STATES);
     SNAPSHOT_IS_INTACT = SnapshotMatchesLog, "snapshot_matches_log.intact",
-        "A process stores a snapshot exactly as it received it.", essential();
+        "A node stores and restores a snapshot exactly as it received it.", essential();
     SNAPSHOT_STATE = SnapshotMatchesLog, "snapshot_matches_log.state",
         "Restoring a snapshot produces the same state as applying its entries.";
     LEASE_BARS_ELECTION = LeaseExclusivity, "lease_exclusivity.election",

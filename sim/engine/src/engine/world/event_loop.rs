@@ -49,7 +49,11 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Calls `work`. If the system panics, that ends the run as a violation.
     pub fn until_panic(&mut self, work: impl FnOnce(&mut Self) -> Stop) -> Stop {
-        catch_panic(|| work(self)).unwrap_or_else(|panic| self.observers.judge.on_panic(&panic))
+        catch_panic(|| work(self)).unwrap_or_else(|panic| {
+            // A step can't go on properly after it has broken an essential rule, so its panic is only a consequence.
+            let cause = self.effects.violation.take_if(|it| it.rule.is_some_and(|rule| rule.is_essential));
+            cause.map_or_else(|| self.observers.judge.on_panic(&panic), Stop::from)
+        })
     }
 
     /// Handles the next event.

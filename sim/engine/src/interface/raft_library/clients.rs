@@ -44,8 +44,9 @@ pub(super) struct StandIn<'a> {
 }
 
 impl Clients {
-    pub(super) fn new(boot: &Boot<'_>, design: Design, disk: &Disk) -> Self {
-        let mut service = KvService::start(boot, disk.snapshot()).finding_writes_by_data();
+    /// The store is empty until the node restores its snapshot.
+    pub(super) fn new(boot: &Boot<'_>, design: Design) -> Self {
+        let mut service = KvService::start(boot, None).finding_writes_by_data();
         let design = DeclaredDesign::from(design);
         if design.answers_every_request && !design.no_early_reads {
             service = service.passing_all_reads();

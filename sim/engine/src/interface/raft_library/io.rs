@@ -186,9 +186,11 @@ impl<L: RaftLibrary> Io<'_, L> {
         }
     }
 
-    /// Replaces the store with a snapshot from another node. This writes nothing.
+    /// Replaces the store with a snapshot from another node. This writes nothing. If its bytes are damaged, the run fails.
     pub fn restore(&mut self, snapshot: &Snapshot) {
-        self.surroundings.clients.service.restore(snapshot);
+        if let Err(violation) = self.surroundings.clients.service.restore_if_intact(snapshot) {
+            self.effects.violation.get_or_insert(violation);
+        }
     }
 
     /// Answers a read as soon as `index` is applied. If it is the library's job to wait for that, pass
@@ -297,7 +299,7 @@ impl Surroundings {
         };
     }
 
-    fn snapshot(&self) -> &Snapshot {
+    pub(super) fn snapshot(&self) -> &Snapshot {
         self.written.disk.snapshot().expect("a running node has a snapshot")
     }
 

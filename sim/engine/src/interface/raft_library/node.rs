@@ -49,14 +49,16 @@ impl<L: RaftLibrary> Replica for RaftNode<L> {
             ticks: (0 < L::TICKS_PER_HEARTBEAT).then(|| Ticks::new(boot.config, L::TICKS_PER_HEARTBEAT, now)),
             due_ticks: 0,
             randomness: boot.config.seed,
-            clients: Clients::new(boot, L::design(), &written.disk),
+            clients: Clients::new(boot, L::design()),
             written,
             // The library didn't ask for this write, and a restart would repeat it, so the library need not wait for it.
             durable: founders,
             leader: None,
             wants_snapshot: false,
         };
+        let snapshot = surroundings.snapshot().clone();
         let mut io = Io { surroundings: &mut surroundings, effects };
+        io.restore(&snapshot);
         let mut library = L::start(boot, &mut io);
         // The library may have applied its log again.
         io.compact_if_due(&mut library);

@@ -3,6 +3,7 @@
 
 use super::Boot;
 use super::disk_content::{Entry, Snapshot};
+use crate::base::property::{About, Violation, rule};
 use crate::base::sorted_map::SortedMap;
 use seaworthy_core::config::Config as Settings;
 use seaworthy_core::kv::state_machine::{Operation, Outcome, Request, StateMachine};
@@ -75,24 +76,31 @@ struct Read {
 
 impl KvService {
     /// Creates the service from a snapshot, or with an empty state if there is none.
+    ///
+    /// # Panics
+    /// Like [`restore`](Self::restore).
+    #[track_caller]
     pub fn new(settings: &Settings, snapshot: Option<&Snapshot>) -> Self {
-        let machine = snapshot.map_or_else(StateMachine::default, |snapshot| decode(&snapshot.data));
-        let applied = snapshot.map_or(LogIndex::ZERO, |snapshot| snapshot.last.index);
         let (writers, unconfirmed, ready) = (SortedMap::new(), SortedMap::new(), SortedMap::new());
-        Self {
+        let mut service = Self {
             settings: settings.clone(),
-            machine,
-            applied,
+            machine: StateMachine::default(),
+            applied: LogIndex::ZERO,
             writers,
             late_writers: None,
             unconfirmed,
             ready,
             reads: 0,
             passed_reads: PassedReads::EarlyToo,
+        };
+        if let Some(snapshot) = snapshot {
+            service.restore(snapshot);
         }
+        service
     }
 
     /// Like [`KvService::new`], but also follows the system's [design](crate::base::design::Design).
+    #[track_caller]
     pub fn start(boot: &Boot<'_>, snapshot: Option<&Snapshot>) -> Self {
         let mut service = Self::new(boot.config, snapshot);
         service.late_writers = boot.design.late_proposals.then(Vec::new);
@@ -144,9 +152,28 @@ impl KvService {
     }
 
     /// Replaces the state with the contents of a snapshot.
+    ///
+    /// # Panics
+    /// Panics at the line of your call if the snapshot's bytes are damaged, so that they no longer encode a store.
+    #[track_caller]
     pub fn restore(&mut self, snapshot: &Snapshot) {
-        self.machine = decode(&snapshot.data);
+        if let Err(violation) = self.restore_if_intact(snapshot) {
+            panic!("{}", violation.detail);
+        }
+    }
+
+    /// All nodes of a run use one format, so bytes that it can't decode were damaged by the system.
+    pub(crate) fn restore_if_intact(&mut self, snapshot: &Snapshot) -> Result<(), Violation> {
+        self.machine = StateMachine::decode(&snapshot.data).map_err(|_| {
+            let (node, last) = (self.settings.id, snapshot.last);
+            let size = snapshot.data.len();
+            let detail = format!(
+                "{node} restored a snapshot whose bytes no node took: it ends at {last}, and the store cannot read its {size}-byte data"
+            );
+            rule::SNAPSHOT_IS_INTACT.violation(node, detail.about(&[&node, &last]))
+        })?;
         self.applied = snapshot.last.index;
+        Ok(())
     }
 
     /// Applies the next entry. The sessions of the state machine ensure that a request runs once, even if the log
@@ -328,13 +355,10 @@ impl KvService {
     }
 }
 
-fn decode(data: &[u8]) -> StateMachine {
-    StateMachine::decode(data).expect("all nodes of a run use the same format")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::catch_panic::catch_panic;
     use seaworthy_core::types::SessionId;
 
     /// A library that has committed nothing, and only notes the contexts of its reads.
@@ -387,6 +411,20 @@ mod tests {
         assert_eq!(refusals(holding_back()), [Some(Refusal::Busy), not_leader]);
         assert_eq!(refusals(holding_back().passing_early_reads()), [None, not_leader]);
         assert_eq!(refusals(service().passing_all_reads()), [None, None]);
+    }
+
+    #[test]
+    fn a_damaged_snapshot_is_blamed_on_the_line_that_restores_it() {
+        let snapshot = Snapshot {
+            last: EntryId::new(1, 4),
+            membership: Default::default(),
+            data: Bytes::new(&[255; 3]),
+        };
+        let settings = Settings::new(NodeId::new(2), 0);
+        let line = line!() + 1;
+        let panic = catch_panic(|| KvService::new(&settings, Some(&snapshot))).unwrap_err();
+        assert!(panic.message.starts_with("n2 restored a snapshot whose bytes no node took"), "{panic}");
+        assert!(panic.location.contains(&format!(".rs:{line}:")), "{panic}");
     }
 
     #[test]
