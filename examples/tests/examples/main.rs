@@ -9,6 +9,7 @@ mod leaders_of_terms;
 mod raft_starter;
 mod full_raft;
 mod raft_library;
+mod library_designs;
 mod proptest_and_insta;
 mod marks_and_fault_points;
 mod convergent_counter;

@@ -182,6 +182,10 @@ impl ProcessReplica {
         effects: &mut Effects<Self>,
     ) -> Result<Write, Violation> {
         let (first, end) = (self.stored_snapshot().last.index.next(), self.node.disk.last().index.next());
+        // A truncation behind the end of the log removes nothing.
+        if entries.is_empty() {
+            index = index.min(end);
+        }
         if !(first..=end).contains(&index) {
             let detail = format!(
                 "{} appended at index {index}, but after its earlier records only the indices {first} to {end} are possible",

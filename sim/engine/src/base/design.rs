@@ -27,7 +27,9 @@ use std::time::Duration;
 /// | topic | the checkers accept that a node |
 /// |---|---|
 /// | votes | stores its term and its vote in two writes, if the term comes first. The disk may keep the previous term's vote until the node votes again. |
-/// | received snapshots | loads a snapshot on arrival, once it is durable, or later, even if its log already contains the snapshot's entries. Until then it may keep applying older entries, and its commit index need not advance to the snapshot. |
+/// | received snapshots | loads a snapshot on arrival, once it is durable, or later, even if its log already contains the snapshot's entries. Until then it may keep applying older entries and reporting its old log, and its commit index need not advance to the snapshot. |
+/// | truncation | truncates its log behind its end, which removes nothing |
+/// | a sole voter | leads as soon as it has written its vote, if it sends and commits nothing until that vote is durable |
 /// | its own snapshots | takes a snapshot one entry late, waits until the previous one is durable, or trims its log in a second write |
 /// | restarts | loads its snapshot some time after it starts, or continues from a state machine on its disk |
 /// | leaders | names any node as the likely leader until it knows the leader of its term |

@@ -44,7 +44,8 @@ pub struct LogFacts {
 impl LogFacts {
     /// The first index that a write of these entries replaces.
     pub(crate) fn first_index(&self) -> LogIndex {
-        self.entries.first().map_or(self.base.index.next(), |entry| entry.id.index)
+        // A truncation may name the highest index to keep everything.
+        self.entries.first().map_or(LogIndex(self.base.index.0.saturating_add(1)), |entry| entry.id.index)
     }
 
     /// Adds an entry. `content` is anything that distinguishes it from other entries, such as its bytes or its

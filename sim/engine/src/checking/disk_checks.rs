@@ -30,6 +30,9 @@ impl Checkers {
         }
         let booted = self.observed.boot(node, &BootState { hard_state, snapshot, log, base });
         booted.map_err(|gap| crash_consistency::gap(node, gap))?;
+        for term in self.observed.undo_provisional_elections(node) {
+            self.log_matching.forget_lost_entries(term, &self.observed.node(node).disk_log);
+        }
         if initial {
             self.observed.record_initial_terms(log);
             return self.log_matching.on_initial(&self.observed, node);

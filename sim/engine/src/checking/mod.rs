@@ -278,6 +278,7 @@ impl Checkers {
                 Ok(())
             }
             Observation::HardStateWritten { node, hard_state } => {
+                self.observed.write_hard_state(node, hard_state);
                 self.crash_consistency.on_hard_state_written(&self.observed, node, hard_state);
                 Ok(())
             }

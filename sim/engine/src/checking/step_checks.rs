@@ -48,6 +48,8 @@ impl Checkers {
             heard.before_step(&self.observed, view.node, at);
         }
         self.observed.begin_step(view);
+        let written = self.observed.node(view.node).with_written_log(view);
+        let view = written.as_ref().unwrap_or(view);
         let observed = &self.observed;
         let node = observed.node(view.node);
         assert!(node.up, "{} took a step while it was down", view.node);
@@ -79,6 +81,7 @@ impl Checkers {
         }
         if view.commit > observed.committed_log.end() {
             let term = observed.leading_term(view).expect("only a leader commits new entries");
+            self.if_checked(leader_quorum::on_commit(observed, view, term))?;
             self.if_checked(commit_justified::on_commit(observed, view, term))?;
             self.if_disks_are_visible(commit_justified::check_quorum(observed, view, term))?;
             self.if_checked(leader_completeness::on_commit(observed, view, term))?;

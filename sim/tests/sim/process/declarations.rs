@@ -37,8 +37,13 @@ fn a_vote_may_be_left_out_of_all_outputs_but_not_of_some() {
 #[test]
 fn a_run_goes_on_after_an_append_that_the_disk_cannot_hold_if_that_rule_is_off() {
     let Some(seaworthy) = Seaworthy::with_python() else { return };
-    let system =
-        broken("event['type'] == 'start' and output['writes'].append(dict(type='append', index=99))");
+    let appending = |entries: &str| {
+        let record = format!("dict(type='append', index=99, entries=[{entries}])");
+        broken(&format!("event['type'] == 'start' and output['writes'].append({record})"))
+    };
+    // Without entries, it is a truncation that removes nothing.
+    seaworthy.expect(&appending(""), "run calm.json --seed 0", 0, &[]);
+    let system = appending("dict(term=0, data='')");
     seaworthy.expect(&system, "run calm.json --seed 0", 1, &["[order.log_written]"]);
     seaworthy.expect(&system, "run calm.json --seed 0 --without order.log_written", 0, &[]);
 }

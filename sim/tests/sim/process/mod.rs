@@ -296,7 +296,11 @@ fn a_wrong_output_is_a_violation_that_names_the_mistake() {
             "hexadecimal",
         ),
         (r#""writes":[{"type":"append","index":0}]"#, "order", "appended at index 0"),
-        (r#""writes":[{"type":"append","index":2}]"#, "order", "appended at index 2"),
+        (
+            r#""writes":[{"type":"append","index":2,"entries":[{"term":0,"data":""}]}]"#,
+            "order",
+            "appended at index 2",
+        ),
         (
             r#""writes":[{"type":"snapshot","index":1,"term":1,"data":"00"}]"#,
             "snapshot_matches_log",

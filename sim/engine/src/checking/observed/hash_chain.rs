@@ -48,28 +48,36 @@ pub(crate) struct HashChain {
     links: PerIndex<Link>,
 }
 
-/// Entries that do not continue the log that they were appended to.
+/// Entries that do not continue the log that they were appended to, or a truncation that reaches into its snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Gap {
     /// The entry before the first of the log.
     pub(crate) base: EntryId,
     /// The last entry of the log.
     pub(crate) after: EntryId,
-    /// The entry that does not continue it.
+    /// The entry that does not continue it. For a truncation, only the index is set, to the first one that it removes.
     pub(crate) next: EntryId,
+    pub(crate) is_truncation: bool,
 }
 
 impl Subject for Gap {
     fn add_to(&self, subjects: &mut Subjects) {
-        let Self { base, after, next } = self;
-        subjects.add(&[next, if base.index < next.index { after } else { base }]);
+        let Self { base, after, next, is_truncation } = self;
+        if *is_truncation {
+            subjects.add(&[base]);
+        } else {
+            subjects.add(&[next, if base.index < next.index { after } else { base }]);
+        }
     }
 }
 
 impl fmt::Display for Gap {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { base, after, next } = self;
-        if base.index < next.index {
+        let Self { base, after, next, is_truncation } = self;
+        if *is_truncation {
+            let kept = next.index.previous();
+            write!(f, "truncated its log after index {kept}, but its snapshot covers the log up to {base}")
+        } else if base.index < next.index {
             write!(f, "appended {next} to a log that ends at {after}")
         } else {
             write!(f, "appended {next} to a log that starts after {base}, which is committed")
@@ -143,17 +151,19 @@ impl HashChain {
     }
 
     /// Like [`HashChain::replace`], but never replaces entries that `snapshot` covers. Without entries it only
-    /// truncates.
+    /// truncates, which changes nothing behind the end.
     ///
     /// # Errors
     /// The first entry that does not continue the log.
     pub(crate) fn append(&mut self, log: &LogFacts, snapshot: Option<EntryId>) -> Result<(), Gap> {
         let next =
             log.entries.first().map_or(EntryId { index: log.first_index(), ..log.base }, |entry| entry.id);
+        let is_truncation = log.entries.is_empty();
         match snapshot.filter(|base| next.index <= base.index) {
-            Some(base) => Err(Gap { base, after: self.last(), next }),
-            None if !log.entries.is_empty() => self.replace(&log.entries),
-            None if next.index <= self.base() || self.links.next() < next.index => Err(self.gap(next)),
+            Some(base) => Err(Gap { base, after: self.last(), next, is_truncation }),
+            None if !is_truncation => self.replace(&log.entries),
+            None if next.index <= self.base() => Err(Gap { is_truncation, ..self.gap(next) }),
+            None if self.end() < next.index => Ok(()),
             None => {
                 self.links.truncate(next.index);
                 Ok(())
@@ -202,7 +212,7 @@ impl HashChain {
 
     fn gap(&self, next: EntryId) -> Gap {
         let base = self.id(self.base()).expect("the base is never truncated");
-        Gap { base, after: self.last(), next }
+        Gap { base, after: self.last(), next, is_truncation: false }
     }
 }
 

@@ -14,6 +14,7 @@ pub(super) mod observed_environment;
 pub(super) mod view_summary;
 pub(super) mod heard;
 mod recent_configurations;
+mod provisional_leaders;
 mod read_quorums;
 pub(super) mod open_requests;
 pub(super) mod inflight_messages;

@@ -162,6 +162,7 @@ impl ObservedCluster {
             observed.disk_log.replace(&log.entries)?;
         }
         observed.store_hard_state(hard_state);
+        observed.written_hard_state = hard_state;
         observed.disk_base = log.base.index;
         observed.disk_snapshot = snapshot.map(|snapshot| snapshot.last);
         observed.log.copy_from(&observed.disk_log);
@@ -169,6 +170,7 @@ impl ObservedCluster {
         observed.is_starting = true;
         observed.appended_from = None;
         observed.log_was_replaced = false;
+        observed.replaced_ends.clear();
         observed.snapshot = observed.disk_snapshot;
         observed.snapshot_is_copy = true;
         observed.state.restart();
@@ -182,6 +184,15 @@ impl ObservedCluster {
         observed.reconfigured = true;
         observed.last_view = ViewSummary::booted(hard_state, &observed.log);
         Ok(())
+    }
+
+    /// A node has started. Forgets the elections that it had won by a vote that the crash has lost, and returns their terms.
+    pub(crate) fn undo_provisional_elections(&mut self, node: NodeId) -> Vec<Term> {
+        let terms = std::mem::take(&mut self.node_mut(node).provisional_terms);
+        if !terms.is_empty() {
+            self.leaders.keep(|term, leader| leader != node || !terms.contains(&term));
+        }
+        terms
     }
 
     /// In its first step, a node has the configuration of its disk, and not that from before the crash. `membership_safety`
@@ -223,6 +234,10 @@ impl ObservedCluster {
         let is_copy = replaces_log || self.snapshots.at(index).is_some();
         let observed = self.node_mut(node);
         if replaces_log {
+            if !observed.is_loading_snapshot() {
+                observed.replaced_ends.clear();
+            }
+            observed.replaced_ends.push(observed.log.last());
             observed.log = HashChain::after(index, link);
             observed.configurations = MembershipHistory::after(index, snapshot.membership.clone());
             observed.reconfigured = true;
@@ -279,11 +294,16 @@ impl ObservedCluster {
     }
 
     pub(crate) fn append(&mut self, node: NodeId, log: &LogFacts) -> Result<(), Gap> {
+        // A truncation behind the end of the log removes nothing.
+        if log.entries.is_empty() && self.node(node).log.end() < log.first_index() {
+            return Ok(());
+        }
         if !log.memberships.is_empty() {
             self.environment.reconfigured_at = self.environment.now;
         }
         let observed = self.node_mut(node);
         observed.log.append(log, observed.snapshot)?;
+        observed.replaced_ends.clear();
         let first = log.first_index();
         observed.reconfigured |= observed.configurations.replace(first, &log.memberships);
         observed.appended_from = Some(observed.appended_from.map_or(first, |earlier| earlier.min(first)));
@@ -292,6 +312,10 @@ impl ObservedCluster {
 
     pub(crate) fn apply(&mut self, node: NodeId, index: LogIndex) {
         self.node_mut(node).state.applied = index;
+    }
+
+    pub(crate) fn write_hard_state(&mut self, node: NodeId, hard_state: HardStateFact) {
+        self.node_mut(node).written_hard_state = hard_state;
     }
 
     pub(crate) fn persist_hard_state(&mut self, node: NodeId, hard_state: HardStateFact) {
@@ -379,6 +403,9 @@ impl ObservedCluster {
         let new_leader = self.becomes_leader(view);
         if new_leader {
             self.record_leader(view.term, view.node);
+            if self.wins_provisionally(view) {
+                self.node_mut(view.node).provisional_terms.push(view.term);
+            }
         }
         if view.commit > self.committed_log.end() {
             self.commit(view);

@@ -6,7 +6,7 @@ use super::observed_configurations::MembershipHistory;
 use super::observed_state::ObservedState;
 use super::view_summary::ViewSummary;
 use crate::base::node_sets::position;
-use crate::base::observation::{HardStateFact, knows_of_removal};
+use crate::base::observation::{HardStateFact, View, knows_of_removal};
 use seaworthy_core::membership::Membership;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::{EntryId, LogIndex, NodeId, Term};
@@ -36,6 +36,9 @@ pub(crate) struct ObservedNode {
     pub(crate) appended_from: Option<LogIndex>,
     /// Whether a snapshot has replaced its whole log since its latest step.
     pub(crate) log_was_replaced: bool,
+    /// The last entries of the logs that received snapshots have replaced since it last appended or started. A node may go on using
+    /// such a log until it loads the snapshot.
+    pub(crate) replaced_ends: Vec<EntryId>,
     /// The node has taken no step since its start.
     pub(crate) is_starting: bool,
     /// How far its state machine is.
@@ -44,6 +47,8 @@ pub(crate) struct ObservedNode {
     pub(crate) snapshot: Option<EntryId>,
     /// Whether `snapshot` came from the node's disk or from another node, so that it may be ahead of the node's state.
     pub(crate) snapshot_is_copy: bool,
+    /// The term and vote that it wrote last, durable or not.
+    pub(crate) written_hard_state: HardStateFact,
     /// The term and vote on the node's disk.
     pub(crate) disk_hard_state: HardStateFact,
     /// Whether that vote was already on the disk before its term was, as in a store with separate keys for the two.
@@ -65,6 +70,8 @@ pub(crate) struct ObservedNode {
     pub(crate) has_ever_lost_disk: bool,
     /// The term that it has won, until it takes a further step as its leader, or sends a message as that.
     pub(crate) unused_leadership: Option<Term>,
+    /// The terms that it has won with nothing but its own vote, as long as that vote is not durable.
+    pub(crate) provisional_terms: Vec<Term>,
     /// The candidate that got its vote in each term, except terms in which no node can be elected any more.
     pub(super) votes: NodesByTerm,
 }
@@ -83,10 +90,12 @@ impl ObservedNode {
             reconfigured: false,
             appended_from: None,
             log_was_replaced: false,
+            replaced_ends: Vec::new(),
             is_starting: false,
             state: ObservedState::default(),
             snapshot: None,
             snapshot_is_copy: false,
+            written_hard_state: HardStateFact::default(),
             disk_hard_state: HardStateFact::default(),
             disk_vote_is_left_over: false,
             disk_log: HashChain::new(),
@@ -97,6 +106,7 @@ impl ObservedNode {
             lost_disk_as_voter: false,
             has_ever_lost_disk: false,
             unused_leadership: None,
+            provisional_terms: Vec::new(),
             votes: NodesByTerm::default(),
         }
     }
@@ -106,6 +116,8 @@ impl ObservedNode {
         let old = std::mem::replace(&mut self.disk_hard_state, new);
         self.disk_vote_is_left_over =
             new.vote == old.vote && (old.term < new.term || self.disk_vote_is_left_over);
+        let is_own_vote = new.vote == Some(self.id);
+        self.provisional_terms.retain(|term| new.term < *term || new.term == *term && !is_own_vote);
     }
 
     /// Whether the node has neither a snapshot nor a log, because it hasn't joined a cluster yet or has lost its disk.
@@ -122,6 +134,23 @@ impl ObservedNode {
     /// Whether the node has stored a snapshot that its state hasn't reached yet.
     pub(crate) fn is_loading_snapshot(&self) -> bool {
         self.has_copy_up_to(self.state.applied.next())
+    }
+
+    /// If `view` still shows a log that a stored snapshot has replaced, because the node has yet to load that snapshot, returns the
+    /// view with the written log. A leader may not do that, because it would append to the wrong log.
+    #[inline]
+    pub(crate) fn with_written_log(&self, view: &View) -> Option<View> {
+        if !self.replaced_ends.contains(&view.last)
+            || !self.is_loading_snapshot()
+            || view.role == Role::Leader
+        {
+            return None;
+        }
+        let mut written = view.clone();
+        written.last = self.log.last();
+        // The node has counted the entries of the other log.
+        written.usage.log_entries = None;
+        Some(written)
     }
 
     /// Whether a leader whose snapshot ends with this entry may have to send it a snapshot.

@@ -2,7 +2,7 @@
 //! are applied one by one, without gaps, and the node's view of its log agrees with what it wrote.
 //!
 //! A snapshot that the node did not take itself may be ahead of its state until it is loaded, and ahead of its commit index until
-//! the leader tells a later one.
+//! the leader tells a later one. Until it is loaded, the node may also report the log that it replaces.
 //!
 //! This runs before most other checkers, which rely on it: every index in a view exists in the recorded log.
 

@@ -3,6 +3,8 @@
 //!
 //! The votes are counted from the messages that left the voters, not from the leader's own count. They are then counted again
 //! without those that are still in flight: a candidate that wins too early has counted something else, such as pre-votes.
+//!
+//! A sole voter may lead before its vote is durable, as long as it sends and commits nothing until then.
 
 use crate::base::node_sets::{NodeSet, only};
 use crate::base::observation::View;
@@ -16,7 +18,7 @@ use seaworthy_core::types::{NodeId, Term};
 pub(crate) fn on_election(observed: &ObservedCluster, view: &View) -> Result<(), Violation> {
     let granted = |voter| {
         has_granted(observed, voter, view.node, view.term)
-            || voter == view.node && observed.decides_alone(view)
+            || voter == view.node && (observed.decides_alone(view) || observed.wins_provisionally(view))
     };
     count_votes(observed, view, &granted, "that voted for it")
 }
@@ -46,8 +48,7 @@ fn count_votes(
     let holders = |half: &[NodeId]| half.iter().filter(holds).count();
     let is_other_quorum =
         observed.design.quorums.could_be_declared(Quorum::Election, voters, granted, holders);
-    let is_alone = observed.design.quorums.commits_alone(view.node, &view.membership.voters)
-        && observed.design.quorums.is_reached(Quorum::Election, voters, |voter| voter == view.node);
+    let is_alone = observed.is_sole_voter(view);
     let (granted, all) = (list_voters(observed, voters, granted), Voters(voters));
     let me = NodeAtTerm(view.node, view.term);
     let detail = format!("{me} became leader, but the nodes {which} ({granted}) are not a quorum of {all}")
@@ -56,8 +57,26 @@ fn count_votes(
     Err(violation.allowed_if_declared(is_other_quorum).or_allowed_by("blocking_sync", is_alone))
 }
 
+/// The step to `view` commits new entries, as leader of `term`.
+pub(crate) fn on_commit(observed: &ObservedCluster, view: &View, term: Term) -> Result<(), Violation> {
+    if observed.node(view.node).provisional_terms.contains(&term) || observed.wins_provisionally(view) {
+        return Err(used_too_early(view.node, term, "committed an entry"));
+    }
+    Ok(())
+}
+
+#[cold]
+fn used_too_early(leader: NodeId, term: Term, action: &str) -> Violation {
+    let me = NodeAtTerm(leader, term);
+    let detail = format!("{me} {action} as leader before the only vote for it, its own, was durable");
+    rule::VOTES_OF_QUORUM.violation(leader, detail.about(&[&me])).or_allowed_by("blocking_sync", true)
+}
+
 /// A message that only a leader may send has left its sender.
 pub(crate) fn on_lead(observed: &ObservedCluster, sender: NodeId, term: Term) -> Result<(), Violation> {
+    if observed.node(sender).provisional_terms.contains(&term) {
+        return Err(used_too_early(sender, term, "sent a message"));
+    }
     if observed.leaders.of(term) == Some(sender) {
         return Ok(());
     }

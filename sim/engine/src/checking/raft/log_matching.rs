@@ -8,7 +8,7 @@
 
 use crate::base::observation::View;
 use crate::base::property::{About, Violation, rule};
-use crate::checking::observed::hash_chain::Gap;
+use crate::checking::observed::hash_chain::{Gap, HashChain};
 use crate::checking::observed::node_and_membership_text::NodeAtTerm;
 use crate::checking::observed::observed_cluster::ObservedCluster;
 use crate::checking::observed::per_index::PerIndex;
@@ -127,14 +127,28 @@ impl LogMatching {
     /// Forgets the entries before `floor`.
     pub(crate) fn forget_before(&mut self, floor: LogIndex) {
         self.heads.forget_before(floor);
+        self.retain(&|_| true);
+    }
+
+    /// A crash has undone the election of `term` before its leader sent anything. The entries that are not on its `disk` exist
+    /// nowhere, so the next leader of that term may create others in their place.
+    pub(crate) fn forget_lost_entries(&mut self, term: Term, disk: &HashChain) {
+        self.retain(&|id| id.term != term || disk.id(id.index) == Some(id));
+    }
+
+    /// Builds the lists again from the entries that are `kept`.
+    fn retain(&mut self, kept: &dyn Fn(EntryId) -> bool) {
         let all = std::mem::take(&mut self.known);
-        for head in self.heads.iter_mut() {
+        let indexes = (self.heads.base().0..).map(LogIndex);
+        for (head, index) in self.heads.iter_mut().zip(indexes) {
             let mut next = std::mem::take(head);
             while next != 0 {
                 let known = all[next as usize - 1];
                 next = known.next;
-                self.known.push(KnownEntry { next: *head, ..known });
-                *head = u32::try_from(self.known.len()).expect("there are no more than before");
+                if kept(EntryId { term: known.term, index }) {
+                    self.known.push(KnownEntry { next: *head, ..known });
+                    *head = u32::try_from(self.known.len()).expect("there are no more than before");
+                }
             }
         }
     }

@@ -18,7 +18,7 @@ use crate::base::capabilities::Activation;
 use crate::base::observation::View;
 use crate::base::property::{About, Sentence, Violation, rule};
 use crate::checking::observed::node_and_membership_text::{MembershipText, NodeAtTerm};
-use crate::checking::observed::observed_cluster::{ObservedCluster, ObservedNode};
+use crate::checking::observed::observed_cluster::ObservedCluster;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::LogIndex;
 use std::sync::Arc;
@@ -41,7 +41,7 @@ pub(crate) fn on_step(
     let failure = |rule, detail| observed.unchecked.report(rule, view.node, detail);
     // The configuration in the previous view was compared then.
     let known = !node.reconfigured && Arc::ptr_eq(&view.membership, &node.membership);
-    if !known && *view.membership != *node.configurations.at(view.last.index) && !may_lag(node, view) {
+    if !known && *view.membership != *node.configurations.at(view.last.index) && !may_lag(observed, view) {
         let detail = format!(
             "{me} uses {}, but the last configuration in its log, at index {index}, is {}",
             MembershipText(&view.membership),
@@ -80,7 +80,7 @@ fn check_applied_configuration(observed: &ObservedCluster, view: &View) -> Resul
         format!("{me} {mistake}: the last configuration that it has applied is {applied}")
             .about(&[&me, &mistake, &applied.0])
     };
-    if *view.membership != *applied && !may_lag(node, view) {
+    if *view.membership != *applied && !may_lag(observed, view) {
         let detail = detail(format!("uses {}", MembershipText(&view.membership)).about(&[&*view.membership]));
         wrong_configuration(observed, view, view.last.index, detail)?;
     }
@@ -107,9 +107,14 @@ fn wrong_configuration(
     observed.unchecked.filter(Err(violation.allowed_if_declared(fits_other)))
 }
 
-/// Whether a node still uses its former configuration, because it has not loaded the snapshot that replaced its log.
-fn may_lag(node: &ObservedNode, view: &View) -> bool {
-    view.role != Role::Leader && view.applied < node.log.base() && view.membership == node.membership
+/// Whether a node uses an older configuration, because it has not loaded the snapshot that replaced its log. It keeps the one that
+/// it had, unless it has just loaded an earlier snapshot.
+fn may_lag(observed: &ObservedCluster, view: &View) -> bool {
+    let node = observed.node(view.node);
+    let loaded = node.state.restored_from.and_then(|index| observed.snapshots.at(index));
+    let is_explained = view.membership == node.membership
+        || loaded.is_some_and(|snapshot| snapshot.membership == *view.membership);
+    view.role != Role::Leader && view.applied < node.log.base() && is_explained
 }
 
 /// The last configuration in the log is new. If this node appended it as leader, the rules for changes must hold.

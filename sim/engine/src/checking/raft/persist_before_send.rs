@@ -34,8 +34,10 @@ pub(crate) fn on_campaign(
     let is_replaced = last.term < term
         && node.log.id(last.index) != Some(last)
         && observed.leaders.of(term).is_some_and(|leader| leader != from);
+    // A log that a snapshot has replaced lacks a committed entry, so it wins no election either.
+    let is_given_up = node.replaced_ends.contains(&last);
     let is_durable = node.disk_log.id(last.index) == Some(last);
-    if node.disk_hard_state.term > term || is_durable || is_compacted || is_replaced {
+    if node.disk_hard_state.term > term || is_durable || is_compacted || is_replaced || is_given_up {
         return Ok(());
     }
     let me = NodeAtTerm(from, term);

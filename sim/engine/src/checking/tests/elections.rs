@@ -135,14 +135,56 @@ fn votes_of_an_earlier_term_do_not_count() {
 }
 
 #[test]
-fn a_single_voter_elects_itself_only_after_its_vote_is_durable() {
-    let mut cluster = ScriptedCluster::new(1);
-    cluster.elect(1, &[]);
-    cluster.assert_no_violation();
-    let mut cluster = ScriptedCluster::new(1);
+fn only_a_sole_voter_that_has_written_its_vote_leads_before_it_is_durable() {
+    let leads = |count, vote| {
+        let mut cluster = ScriptedCluster::new(count);
+        cluster.adopt(1, 1, vote);
+        cluster.lead(1);
+        cluster
+    };
+    leads(1, Some(1)).assert_no_violation();
+    leads(1, None).assert_violation(LeaderQuorum, "the nodes that voted for it (none)");
+    leads(2, Some(1)).assert_violation(LeaderQuorum, "the nodes that voted for it (none)");
+}
+
+/// n1 is the only voter, and leads term 1 while its vote and its first entry wait for the disk. n2 is no member.
+fn provisional_leader() -> ScriptedCluster {
+    let mut cluster = ScriptedCluster::with_spares(1, 1);
     cluster.campaign(1);
     cluster.lead(1);
-    cluster.assert_violation(LeaderQuorum, "the nodes that voted for it (none)");
+    cluster
+}
+
+#[test]
+fn a_sole_voter_sends_and_commits_nothing_until_its_vote_is_durable() {
+    let sends: fn(&mut ScriptedCluster) = |cluster| cluster.release(1, 2, 1, Promise::Lead);
+    let commits: fn(&mut ScriptedCluster) = |cluster| cluster.commit(1, 1);
+    for (act, words) in
+        [(sends, "n1@1 sent a message as leader before"), (commits, "n1@1 committed an entry")]
+    {
+        let mut cluster = provisional_leader();
+        act(&mut cluster);
+        cluster.assert_broken("leader_quorum.votes", words);
+        let mut cluster = provisional_leader();
+        cluster.sync(1);
+        act(&mut cluster);
+        cluster.assert_no_violation();
+    }
+}
+
+#[test]
+fn a_sole_voter_may_win_its_term_again_only_if_the_crash_lost_its_vote() {
+    let wins_again = |surviving_writes| {
+        let mut cluster = provisional_leader();
+        cluster.crash(1, surviving_writes);
+        cluster.boot(1);
+        cluster.adopt(1, 1, Some(1));
+        // Its first entry differs from the one that it lost.
+        cluster.lead(1);
+        cluster
+    };
+    wins_again(0).assert_no_violation();
+    wins_again(1).assert_broken("election_safety.elected_once", "n1@1 became leader a second time");
 }
 
 #[test]

@@ -1,8 +1,9 @@
 //! Snapshots that replace the beginning of a log, or all of it.
 
 use super::scripted_cluster::{ScriptedCluster, Snapshot, Write};
-use crate::base::observation::Promise;
+use crate::base::observation::{LogFacts, Promise};
 use crate::base::property::Property::*;
+use crate::checking::Observation;
 use seaworthy_core::membership::Membership;
 use seaworthy_core::types::{EntryId, NodeId};
 
@@ -233,6 +234,72 @@ fn entries_covered_by_a_snapshot_are_never_replaced() {
     cluster.append(1, &log[2..]);
     cluster
         .assert_violation(LogMatching, "n1 appended 3@1 to a log that starts after 3@1, which is committed");
+}
+
+#[test]
+fn a_truncation_may_begin_behind_the_log_but_not_inside_a_snapshot() {
+    let truncates_after = |index| {
+        let mut cluster = compacted();
+        let log = &LogFacts { base: EntryId::new(0, index), ..LogFacts::default() };
+        let node = NodeId::new(1);
+        cluster.observe(&Observation::Appended { node, log });
+        cluster.step(1);
+        cluster.observe(&Observation::DurableAppend { node, log });
+        cluster
+    };
+    for index in [4, 5, 9, u64::MAX] {
+        truncates_after(index).assert_no_violation();
+    }
+    truncates_after(3).assert_violation(LeaderAppendOnly, "overwrote or deleted entries");
+    truncates_after(2).assert_violation(
+        LogMatching,
+        "n1 truncated its log after index 2, but its snapshot covers the log up to 3@1",
+    );
+}
+
+/// n3 has the first entry, and stores the snapshot of n1.
+fn storing_snapshot() -> ScriptedCluster {
+    let mut cluster = compacted();
+    cluster.replicate(1, 3, 1);
+    let snapshot = cluster.node(1).snapshot.clone().unwrap();
+    cluster.store_snapshot(1, 3, snapshot);
+    cluster
+}
+
+/// n3 takes a step, and reports a log that ends at this index.
+fn show_log_up_to(cluster: &mut ScriptedCluster, index: u64) {
+    let mut view = cluster.view(3);
+    view.last = EntryId::new(1, index);
+    cluster.observe(&Observation::Stepped { at: cluster.now, view: &view });
+}
+
+#[test]
+fn a_node_may_report_its_old_log_until_it_loads_the_snapshot() {
+    let mut cluster = storing_snapshot();
+    show_log_up_to(&mut cluster, 1);
+    cluster.sync(3);
+    show_log_up_to(&mut cluster, 1);
+    cluster.load_snapshot(3);
+    show_log_up_to(&mut cluster, 3);
+    cluster.assert_no_violation();
+}
+
+#[test]
+fn a_node_reports_no_other_log_and_gives_up_the_old_one_when_it_loads_or_appends() {
+    let mut invents = storing_snapshot();
+    show_log_up_to(&mut invents, 2);
+    invents.assert_broken("order.log_written", "reports a log that ends at 2@1");
+
+    let mut loads = storing_snapshot();
+    loads.load_snapshot(3);
+    show_log_up_to(&mut loads, 1);
+    loads.assert_broken("order.log_written", "ends at 1@1, but its writes end at 3@1");
+
+    let mut appends = storing_snapshot();
+    let next = appends.node(1).log[3];
+    appends.append(3, &[next]);
+    show_log_up_to(&mut appends, 1);
+    appends.assert_broken("order.log_written", "ends at 1@1, but its writes end at 4@1");
 }
 
 #[test]

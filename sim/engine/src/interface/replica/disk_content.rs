@@ -60,7 +60,7 @@ pub enum Write {
     HardState(HardState),
     /// Appends entries, replacing any existing ones from the first entry's index onwards. The list is never empty.
     Append(Vec<Entry>),
-    /// Removes the end of the log.
+    /// Removes the entries after an index, if there are any.
     Truncate {
         /// The last entry to keep.
         after: LogIndex,
@@ -127,6 +127,7 @@ impl Disk {
                 self.entries.truncate(self.position(entries[0].id.index));
                 self.entries.extend(entries);
             }
+            Write::Truncate { after } if self.last().index <= after => {}
             Write::Truncate { after } => self.entries.truncate(self.position(after.next())),
             Write::Snapshot { snapshot, compacted } => {
                 if self.term(snapshot.last.index) == Some(snapshot.last.term) {

@@ -268,7 +268,9 @@ fn written(write: &Write) -> String {
     match write {
         Write::HardState(state) => format!("term {}, {}", state.term, vote(state.vote)),
         Write::Snapshot(last) => format!("snapshot {last}"),
-        Write::Entries { entries, .. } if entries.is_empty() => "no entries".to_owned(),
+        Write::Entries { first, entries, .. } if entries.is_empty() => {
+            format!("a truncation after index {}", first.previous())
+        }
         Write::Entries { entries, memberships, .. } => match memberships.last() {
             Some((id, membership)) => format!(
                 "{} (configuration {}: {})",
