@@ -178,6 +178,7 @@ pub(super) fn explain(
         steps,
         path,
         states: final_states(trace, names),
+        lacks_leader: false,
         operations: subjects.operations.clone(),
         causes: Vec::new(),
     }

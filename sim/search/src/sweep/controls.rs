@@ -1,6 +1,7 @@
 //! Repeats a failing run with one thing changed, so that its report can say what the failure needs.
 
 use super::one_version::compare_with_one_version;
+use super::without_bugs::failure_without_bugs;
 use crate::engine::report::RunReport;
 use crate::engine::trace::Recording;
 use crate::scenarios::Scenario;
@@ -37,6 +38,7 @@ pub fn compare_with_controls(
     report: &RunReport,
     recording: &mut Recording,
 ) {
+    recording.without_bugs = failure_without_bugs(simulator, scenario, report);
     compare_with_one_version(simulator, scenario, report, recording);
     if let Some(controls) = simulator.system().subject.controls() {
         recording.needed_faults = (controls.compare)(simulator, scenario, report, recording);

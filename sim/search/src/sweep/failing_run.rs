@@ -153,6 +153,7 @@ impl<'a> ExaminedRun<'a> {
         self.add_controls();
         let Some(added) = self.recording.as_mut() else { return Vec::new() };
         if is_interrupted() {
+            added.without_bugs = None;
             added.with_one_version.clear();
             added.needed_faults.clear();
         }

@@ -17,6 +17,7 @@ mod source_lookup;
 mod failing_run;
 mod controls;
 mod one_version;
+mod without_bugs;
 mod start_check;
 mod turns;
 mod mix;

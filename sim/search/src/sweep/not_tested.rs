@@ -73,6 +73,11 @@ impl Summary {
         self.findings().before(gaps)
     }
 
+    /// The gap that matters even once a sweep has found something, because it makes every bug harder to reach.
+    pub fn handicap(&self) -> Option<Gap> {
+        self.reached.gap_of_campaigns(self.tally.runs)
+    }
+
     /// Like `actionable_gaps`, without those that a test has only because it makes few runs.
     pub fn gaps_of_test(&self) -> Vec<Gap> {
         let mut lasting = self.reached.gaps(self.tally.runs);

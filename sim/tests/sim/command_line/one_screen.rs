@@ -31,7 +31,58 @@ fn a_sweep_ends_with_its_cause_and_a_command_that_repeats_it() {
         let command = result.expect(1, "\nVIOLATION ").expect(1, "\n* ").command_after_one_cause();
         directory.shell(&command).expect(1, "same fingerprint").expect(1, "At the end:");
     }
-    directory.run("sweep failing.json").expect(1, "same cause in 10 runs").command_after_one_cause();
+    directory.run("sweep failing.json").expect(1, "same expectation in 10 runs").command_after_one_cause();
+}
+
+#[test]
+fn two_bugs_of_reads_have_different_ids_and_the_released_id_covers_both() {
+    let directory = TestDirectory::new();
+    let sweep = |scenario: &str, known: &str| {
+        fs::write(directory.path("known.txt"), format!("{known} a reason\n")).unwrap();
+        directory.run(&format!("sweep {scenario} --seeds 2 --known known.txt"))
+    };
+    let released = "linearizability.read_quorum-fdf7155c";
+    let scenarios = ["read_unconfirmed", "any_round_confirms"].map(|bug| {
+        let late = r#""rules": [{ "to": 1, "verdict": { "delay": "20ms" } }],"#;
+        let text = format!(
+            r#"{{ "name": "reads", "claim": "It holds.", "duration": "2s", "injected": ["{bug}"], {late}
+                "workload": {{ "clients": 5 }}, "timeline": [{{ "at": "0s", "do": {{ "campaign": 1 }} }}] }}"#
+        );
+        fs::write(directory.path(&format!("{bug}.json")), text).unwrap();
+        format!("{bug}.json")
+    });
+    let ids = scenarios.each_ref().map(|scenario| {
+        let stdout = sweep(scenario, "no_panic-00000000").expect(1, "same rule in 2 runs").stdout;
+        stdout.lines().find_map(|line| line.strip_prefix("Cause:")).unwrap().trim().to_owned()
+    });
+    for (scenario, [own, other]) in scenarios.iter().zip([[0, 1], [1, 0]]) {
+        sweep(scenario, &ids[other]).expect(1, &format!("Cause:   {}", ids[own]));
+        let stdout = sweep(scenario, released).stdout;
+        assert!(stdout.contains(&format!("known cause {released} in 2 runs")), "{stdout}");
+    }
+}
+
+#[test]
+fn a_cluster_without_a_leader_is_explained_by_its_states_and_its_refused_votes() {
+    let directory = TestDirectory::new();
+    let text = r#"{ "name": "stuck", "claim": "It holds.", "duration": "1s", "injected": ["index_and_term"],
+        "workload": { "clients": 3 }, "cluster": { "nodes": 2, "initial": [
+            { "node": 1, "term": 2, "log": [1, 1, 1] }, { "node": 2, "term": 2, "log": [1, 2] }] } }"#;
+    fs::write(directory.path("stuck.json"), text).unwrap();
+    let result = directory.run("sweep stuck.json --seeds 1").fits(30);
+    let result = result.expect(1, "At the end, no node leads:\n  n1@2 ").expect(1, "\n  n2@2 ");
+    result.expect(1, "n1 ← n2@3 PreVote last").expect(1, "n2 ← n1@3 PreVote last");
+}
+
+#[test]
+fn a_failure_says_if_it_does_not_need_the_injected_bug() {
+    let directory = TestDirectory::new();
+    let note = "This run fails in the same way without injecting `votes_twice`";
+    directory.run("sweep failing.json --inject votes_twice --seeds 1").expect(1, note);
+    directory.replay().expect(1, note);
+    let caused =
+        directory.run("sweep message-orders --inject votes_twice --max-failures 1").expect(1, "VIOLATION");
+    assert!(!caused.stdout.contains("without injecting"), "{}", caused.stdout);
 }
 
 #[test]

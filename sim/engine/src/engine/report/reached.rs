@@ -191,7 +191,7 @@ impl Reached {
     }
 
     /// A correct Raft ignores a campaign now and then, so a few such runs mean nothing.
-    fn gap_of_campaigns(&self, runs: u64) -> Option<Gap> {
+    pub fn gap_of_campaigns(&self, runs: u64) -> Option<Gap> {
         let ignored = self.ignored_campaigns.filter(|ignored| runs <= ignored.saturating_mul(20))?;
         Some(Gap::new(
             format!("the nodes ignored every `campaign` in {}", counted(ignored, "run", "runs")),

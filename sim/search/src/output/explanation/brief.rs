@@ -18,17 +18,21 @@ pub struct Brief {
 }
 
 impl Explanation {
-    /// Leaves out the definition of the property, the states at the end, and the steps that are only background.
+    /// Leaves out the definition of the property, the steps that are only background, and usually the states at the end.
     pub fn brief(&self, report: &RunReport, recording: &Recording) -> Brief {
         let general = harm_or_rule(report, recording.missing_declaration);
         let is_particular =
             |note: &&String| Some(*note) != general.as_ref() && !note.starts_with(NODES_OF_SERVICES);
         let particular = self.notes.iter().filter(is_particular).cloned();
-        let (mut lead, mut notes): (Vec<_>, Vec<_>) = particular.partition(|note| note.starts_with(LEAD));
+        let is_lead = |note: &String| note.starts_with(LEAD) || Some(note) == recording.without_bugs.as_ref();
+        let (mut lead, mut notes): (Vec<_>, Vec<_>) = particular.partition(is_lead);
         // A system with another design may break a rule, so its author must learn how to switch the rule off.
         notes.extend(general.filter(|_| breaks_only_a_rule(report)));
         // Only this sentence says what a missed expectation has asked for.
         lead.extend(self.statement.clone().filter(|_| report.violation.is_none()));
+        lead.extend(
+            self.lacks_leader.then(|| format!("At the end, no node leads:\n{}", self.states.join("\n"))),
+        );
         let latest_first = (0..self.steps.len()).rev();
         let (mut chosen, others): (Vec<_>, Vec<_>) = latest_first.partition(|step| self.steps[*step].is_fact);
         chosen.extend(self.causes.iter().filter(|step| !self.steps[**step].is_fact));

@@ -5,8 +5,8 @@
 //! 3. `evidence` picks, for each property, the steps that establish the facts about those subjects, and the steps that
 //!    are relevant to them. `own_evidence` does the same for systems other than Raft. `failed_writes` adds writes that
 //!    should have had no effect, and `disagreement` finds two stated facts that conflict.
-//!    `late_messages`, `stalled_transfer` and `unwritten_entries` look for common causes that are far from the
-//!    violation, or invisible in it.
+//!    `late_messages`, `stalled_transfer`, `failed_elections` and `unwritten_entries` look for common causes that are
+//!    far from the violation, or invisible in it.
 //! 4. `selection` adds their causes from the `causal_past`, and ranks the result. `small_runs` adds everything that
 //!    survived shrinking.
 //! 5. `step_text` and `summary` describe the best steps in words.
@@ -27,6 +27,7 @@ mod failed_writes;
 mod unwritten_entries;
 mod late_messages;
 mod stalled_transfer;
+mod failed_elections;
 mod disagreement;
 mod services;
 mod path_item;
@@ -94,6 +95,8 @@ pub struct Explanation {
     pub left_out: usize,
     /// The state of each node at the end, one per line. Indented lines belong to the node before them.
     pub states: Vec<String>,
+    /// Whether the run failed for want of progress while no node of a Raft led. Its `states` then belong in even a short report.
+    pub lacks_leader: bool,
     /// The operations whose answers contradict each other. The first one is wrong.
     pub operations: Vec<OperationId>,
     /// The way of the values that the failure is about, which only the page draws. It is empty for a state machine.
@@ -148,7 +151,8 @@ impl Explanation {
     pub fn new(report: &RunReport, recording: &Recording) -> Self {
         let labeled = |property| labeled_statement(property, report, recording);
         let statement = report.violated().map(labeled).or_else(|| summary::missed(report, recording));
-        let mut notes = Vec::from_iter(property_text::harm_or_rule(report, recording.missing_declaration));
+        let mut notes = Vec::from_iter(recording.without_bugs.clone());
+        notes.extend(property_text::harm_or_rule(report, recording.missing_declaration));
         // The cluster has no part in these.
         if matches!(report.violated(), Some(Property::DeterministicApplication | Property::CompleteEncoding))
         {
@@ -189,6 +193,12 @@ impl Explanation {
         }
         if report.violated().is_none_or(is_about_progress) {
             notes.extend(selection.add_stalled_transfer());
+        }
+        let has_stalled =
+            report.violated().is_some_and(|it| is_about_progress(it) || it == Property::ELECTION_PROGRESS);
+        let lacks_leader = has_stalled && failed_elections::lacks_leader(&run);
+        if lacks_leader {
+            selection.add_refused_votes();
         }
         notes.extend(selection.violating.and_then(|step| unwritten_entries::note(&run, step)));
         notes.extend(summary::damage(&run, subjects));
@@ -233,6 +243,7 @@ impl Explanation {
             steps,
             path: Vec::new(),
             states: summary::states(&run),
+            lacks_leader,
             operations: subjects.operations.clone(),
         }
     }

@@ -35,6 +35,11 @@ fn all(description: &Description<'_>) -> Vec<Vec<String>> {
         let command = suspect.commands.iter().take(1).map(|(_, command)| format!("  {command}"));
         remarks.push([headline].into_iter().chain(command).collect());
     }
+    // Without a cause, the screen lists it among the gaps.
+    let has_cause = description.has_failures() || !description.suspects.is_empty();
+    let handicap = description.summary.handicap().filter(|_| has_cause);
+    remarks
+        .extend(handicap.map(|gap| vec![format!("{UNSURE}warning:{UNSURE:#} {}. {}", gap.what, gap.remedy)]));
     // The longest have a warning about their id, and the shortest did not appear.
     let mut known = human_output::known_causes(description);
     known.sort_by_key(|lines| std::cmp::Reverse(lines.len().min(3)));

@@ -1,6 +1,11 @@
+use super::Screen;
 use super::room::{Room, rows_of_all};
+use crate::engine::report::Verdict;
 use crate::frontend::cli::terminal::output::BAD;
 use crate::frontend::cli::terminal::screen_size::{clipped, rows_of};
+use crate::scenarios::Scenario;
+use crate::search::sweep::{Batch, Outcome, Source, Summary};
+use seaworthy_engine::testing::sample;
 
 #[test]
 fn rows_count_columns_and_not_styles() {
@@ -24,5 +29,21 @@ fn any_text_is_made_to_fit_and_takes_its_rows() {
             assert!(parts.iter().all(|lines| (1..=rows).contains(&rows_of_all(lines))), "{piece}: {parts:?}");
             assert_eq!(room.rows(), 2 * rows - rows_of_all(&parts.concat()));
         }
+    }
+}
+
+#[test]
+fn a_sweep_says_once_that_campaigns_are_ignored_whether_or_not_it_fails() {
+    for (verdict, ignored) in [(Verdict::Ok, true), (Verdict::Violation, true), (Verdict::Violation, false)] {
+        let source = Source::fixed("x.json", Scenario::named("x", "It holds."));
+        let mut summary = Summary::of(&[Batch { source, seeds: (0..1).into() }]);
+        let mut report = sample(0, verdict);
+        report.reached.ignored_campaigns = ignored.then_some(1);
+        let failure = summary.count(0, 0, &Outcome::Finished(report));
+        summary.failures.extend(failure);
+        let screen =
+            Screen { summary: &summary, causes: &summary.causes(), briefs: &[], has_noted_gaps: false };
+        let text = screen.lines(0).join("\n");
+        assert_eq!(text.matches("ignored every `campaign`").count(), usize::from(ignored), "{text}");
     }
 }
