@@ -19,6 +19,7 @@ mod spot_checks;
 mod failing_run;
 mod controls;
 mod one_version;
+mod without_bugs;
 mod start_check;
 mod turns;
 mod mix;
