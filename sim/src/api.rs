@@ -3,6 +3,36 @@
 //! An item belongs here if the manual, a starter or an example uses it, or if such an item returns it. What only our own
 //! crates need belongs in [`internal`](crate::internal).
 
+pub mod by_hand {
+    //! Drive a cluster by hand in a test, down to choosing each message.
+    //!
+    //! ```
+    //! use seaworthy_sim::prelude::*;
+    //!
+    //! System::<Raft>::new().by_hand(3).assert_holds(|sim| {
+    //!     sim.elect(1);
+    //!     sim.request("SET a 1");
+    //!
+    //!     sim.hold(Messages::all().to(1).kind("AppendReply"));
+    //!     let write = sim.send(1, "SET a 2");
+    //!     sim.run_for(std::time::Duration::from_millis(100));
+    //!     assert_eq!(sim.answer(write), None);
+    //!
+    //!     sim.release(Messages::all());
+    //!     assert!(sim.answer(write).is_some());
+    //! });
+    //! ```
+    //!
+    //! The calls become the timeline of an ordinary scenario, and all checkers judge its run. When the test's body returns, all faults
+    //! and holds end, and the cluster must recover.
+
+    pub use crate::frontend::cargo_test::by_hand::{
+        ByHand, IntoCommand, NextEvent, PendingMessage, SentRequest, Sim,
+    };
+    #[doc(no_inline)]
+    pub use crate::scenario::model::Messages;
+}
+
 pub mod capabilities {
     //! Declare what a system exposes to the checkers, what it assumes about the network, and which features it
     //! supports.

@@ -16,6 +16,7 @@ mod convergent_counter;
 mod roles_and_requests;
 mod sweeps;
 mod campaign;
+mod by_hand;
 mod command_line;
 mod own_words;
 mod real_servers;

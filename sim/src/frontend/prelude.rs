@@ -15,6 +15,7 @@ pub use crate::{
     observation::View,
     replica::guarantees::{ClientCommand, Guarantees, NodeRole, Requests, WithoutModel},
     replica::{Boot, DebugForms, Effects, Input, InputOf, Instruction, NoClients},
+    scenario::model::Messages,
 };
 #[doc(no_inline)]
 pub use seaworthy_core::kv;

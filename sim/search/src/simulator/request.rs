@@ -110,7 +110,8 @@ impl<'a> RunRequest<'a> {
         let Self { process_use, limit, keeps_records, collects_logs, watcher, driver, adjust, .. } = *self;
         let limit =
             limit.map(|limit| if own.declaration.server.is_some() { limit.enlarged() } else { limit });
-        let mut settings = Settings { process_use, limit, keeps_records, collects_logs, watcher, driver, ..own };
+        let mut settings =
+            Settings { process_use, limit, keeps_records, collects_logs, watcher, driver, ..own };
         adjust(&mut settings);
         settings
     }

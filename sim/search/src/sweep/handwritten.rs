@@ -42,6 +42,7 @@ impl Handwritten {
     /// `unused` is what none of the `runs` has used.
     pub(super) fn unexercised(&self, unused: &Unused, runs: Runs) -> Vec<Gap> {
         let mut gaps = Vec::from_iter(unused.parts.iter().filter_map(|part| self.of_wait(*part)));
+        gaps.extend(unused.parts.iter().filter_map(|part| self.of_unknown_kind(*part, unused)));
         if self.is_deliberate {
             // Which of several faults find their target in a single run is a matter of its seed.
             let parts = unused.parts.iter().filter(|part| {
@@ -68,6 +69,15 @@ impl Handwritten {
         ))
     }
 
+    /// The kind is probably misspelled, except in a regression test, whose fix may have removed the message.
+    fn of_unknown_kind(&self, part: UnusedPart, unused: &Unused) -> Option<Gap> {
+        let UnusedPart::UnknownKind(position) = part else { return None };
+        let action = &self.scenario.timeline[position].action;
+        let what = format!("no node sent a message for `{}`", action.text()?);
+        let remedy = format!("Check its kind: {}", unused.instead_of_kind_in(action));
+        self.scenario.seeds.is_empty().then(|| self.gap(&what, &remedy))
+    }
+
     /// A fault that the user's own programs have held back, for example with `stop_faults`, is not missing.
     fn of_part(&self, part: UnusedPart, unused: &Unused) -> Option<Gap> {
         let what = match part {
@@ -82,13 +92,6 @@ impl Handwritten {
             }
             UnusedPart::Rule(position) if self.names_unknown_message(position, unused) => {
                 format!("rules[{position}] never matched a message")
-            }
-            UnusedPart::UnknownKind(position) => {
-                let action = &self.scenario.timeline[position].action;
-                let what = format!("no node sent a message for `{}`", action.text()?);
-                return Some(
-                    self.gap(&what, &format!("Check its kind: {}", unused.instead_of_kind_in(action))),
-                );
             }
             UnusedPart::FaultPoint(position) => format!("fault_points[{position}] never fired"),
             UnusedPart::NotShown(position, _) => format!("expect[{position}] checks nothing"),

@@ -44,6 +44,8 @@ pub(super) fn find_violation(
 pub(super) struct Demands {
     pub(super) marks: DemandedMarks,
     pub(super) no_suspects: bool,
+    /// Whether the test has chosen each event itself, so that it needs no warning about what else it could have tested.
+    pub(super) is_by_hand: bool,
 }
 
 /// Runs all seeds until one fails. The error is the message for the test.
@@ -86,7 +88,7 @@ pub(super) fn check(
             .into_iter()
             .for_each(print_once);
         let gaps = summary.reached.gaps(summary.tally.runs);
-        for gap in gaps.iter().filter(|gap| !findings.reasons().contains(gap)) {
+        for gap in gaps.iter().filter(|gap| !demands.is_by_hand && !findings.reasons().contains(gap)) {
             print_once(format!("warning: {test}{gap}"));
         }
         for warning in suspects.save(simulator, &mut summary, out, &|| false) {

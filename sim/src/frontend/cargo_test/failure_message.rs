@@ -6,7 +6,7 @@ use crate::base::property::Unchecked;
 use crate::base::safe_text::{path_argument, shell_quoted};
 use crate::engine::report::{Verdict, headline, run_identity};
 use crate::engine::trace::{Recording, RecordingLimit};
-use crate::files::{self, OutputKind};
+use crate::files::OutputKind;
 use crate::output::artifact::long_runs::WHOLE_HISTORY;
 use crate::output::explanation::explain;
 use crate::output::viewer;
@@ -116,9 +116,7 @@ fn save_shrunk(
     recording.with_one_version.clone_from(&whole.with_one_version);
     compare_with_controls(simulator, &regression, &report, &mut recording);
     let save = |name: &str, kind: OutputKind, text: String| {
-        let is_free = |path: &PathBuf| !path.exists() || kind.may_replace(path).unwrap_or(false);
-        let path = files::numbered(&dir.join(name)).find(is_free)?;
-        files::replace(&path, kind.stamped(&text).as_bytes()).ok().map(|()| path_argument(path))
+        kind.save(&dir.join(name), &text).ok().map(path_argument)
     };
     let mut lines = vec![
         String::new(),

@@ -1,0 +1,71 @@
+//! Gets a chosen node elected, with nothing but ordinary actions.
+
+use super::timeline::Timeline;
+use crate::base::fault::FaultKind;
+use crate::scenarios::model::{Action, Messages};
+use seaworthy_core::role::Role;
+use seaworthy_core::types::NodeId;
+
+const ATTEMPTS: u64 = 8;
+
+/// A node that is behind needs one campaign to learn the term, and one to win.
+const PLAIN_ATTEMPTS: u64 = 2;
+
+/// The first attempt waits for this many messages in a row. Later ones wait longer, for a library that sends only when it ticks.
+const HOPS_PER_ATTEMPT: u64 = 10;
+
+impl Timeline<'_> {
+    #[track_caller]
+    pub(super) fn elect(&mut self, node: NodeId) {
+        assert!(self.run.replica(node).is_some(), "{node} is down, so it cannot be elected");
+        let hop = self.run.scenario().slowest_hop();
+        for attempt in 1..=ATTEMPTS {
+            if self.leads(node) {
+                return;
+            }
+            // By now, either the voters still trust another leader, or the node ignores `campaign`.
+            if PLAIN_ATTEMPTS < attempt && self.run.can_fire_timer(node) {
+                self.make_voters_forget_leader(node);
+                self.act(Action::FireTimer(node.into()));
+            } else {
+                self.act(Action::Campaign(node.into()));
+            }
+            self.run_until(hop * (HOPS_PER_ATTEMPT * attempt), |timeline| timeline.leads(node));
+        }
+        assert!(
+            self.leads(node),
+            "{node} lost {ATTEMPTS} elections. It must reach a quorum whose logs are no newer than its own, and their votes must not be held.{}",
+            self.states()
+        );
+    }
+
+    fn leads(&self, node: NodeId) -> bool {
+        let own = self.run.view(node);
+        let is_not_ahead =
+            |other: NodeId| self.run.replica(other).is_none() || self.run.view(other).term <= own.term;
+        self.run.leader() == Some(node) && own.role == Role::Leader && self.nodes().all(is_not_ahead)
+    }
+
+    /// A voter that has recently heard from a leader may refuse to vote (thesis §4.2.3). So each follower times out, and its
+    /// own campaign is lost.
+    #[track_caller]
+    fn make_voters_forget_leader(&mut self, candidate: NodeId) {
+        if !self.system.supports(FaultKind::Drop) {
+            return;
+        }
+        for voter in self.nodes().filter(|voter| *voter != candidate) {
+            if self.run.view(voter).role != Role::Follower || !self.run.can_fire_timer(voter) {
+                continue;
+            }
+            let of_voter = Messages::all().from(voter.get());
+            let older = self.count_pending(&of_voter);
+            self.act(Action::FireTimer(voter.into()));
+            if self.run.can_finish_sync(voter) {
+                self.act(Action::FinishSync(voter.into()));
+            }
+            for newest in (older + 1..=self.count_pending(&of_voter)).rev() {
+                self.act(Action::Drop(Box::new(of_voter.clone().nth(newest))));
+            }
+        }
+    }
+}

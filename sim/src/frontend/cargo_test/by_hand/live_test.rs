@@ -1,0 +1,93 @@
+//! Runs the body of a test once, and turns its calls into a scenario.
+//!
+//! No checker watches the live run, because checkers read the whole scenario before the first step. They judge the scenario's own
+//! run instead, which is the same, or else the test fails.
+
+use super::timeline::{Calls, Timeline};
+use crate::base::catch_panic::{Panic, catch_panic};
+use crate::base::time::{Span, Time};
+use crate::engine::driver::{Driver, LiveRun};
+use crate::engine::report::RunReport;
+use crate::engine::world::Options;
+use crate::scenarios::model::Liveness;
+use crate::scenarios::scalar::MAX_SPAN;
+use crate::scenarios::{Scenario, SystemDescription};
+use crate::search::sweep::Outcome;
+use crate::simulator::{RunRequest, Simulator};
+use std::panic::Location;
+use std::sync::Mutex;
+
+pub(super) type Body<'a> = &'a (dyn Fn(Timeline<'_>) + Sync);
+
+/// What the body of a test has done with one seed.
+pub(super) struct LiveTest {
+    /// It has no liveness phase unless the body has returned.
+    pub(super) scenario: Scenario,
+    pub(super) seed: u64,
+    /// The body's own panic, such as a failed assertion.
+    pub(super) panic: Option<Panic>,
+    places: Vec<(Time, &'static Location<'static>)>,
+    report: RunReport,
+}
+
+struct BodyDriver<'a> {
+    body: Body<'a>,
+    system: &'a SystemDescription,
+    result: Mutex<(Calls, Option<Panic>)>,
+}
+
+impl Driver for BodyDriver<'_> {
+    fn drive(&self, run: &mut dyn LiveRun) {
+        let mut calls = Calls::default();
+        let panic = catch_panic(|| (self.body)(Timeline::start(run, self.system, &mut calls))).err();
+        // A scenario's `duration` includes the events of its last instant.
+        calls.has_run_ended |= run.run_before(calls.now + Span(1)).is_err() && panic.is_none();
+        *self.result.lock().expect("nothing panics with the lock") = (calls, panic);
+    }
+}
+
+impl LiveTest {
+    /// `base` must be valid, and must have no timeline.
+    pub(super) fn run(simulator: &Simulator, base: &Scenario, seed: u64, body: Body<'_>) -> Self {
+        let driver = BodyDriver { body, system: simulator.system(), result: Mutex::default() };
+        let endless = Scenario { duration: MAX_SPAN, expect: Vec::new(), ..base.clone() };
+        let (report, _) =
+            simulator.execute(RunRequest { driver: Some(&driver), ..unchecked(&endless, seed) });
+        let (calls, panic) = driver.result.into_inner().expect("nothing panics with the lock");
+        let whole = Scenario { timeline: calls.events, duration: calls.now.since_start(), ..base.clone() };
+        let is_complete = panic.is_none() && !calls.has_run_ended;
+        Self {
+            scenario: if is_complete { whole } else { without_ending(whole) },
+            seed,
+            panic: panic.filter(|_| !calls.has_run_ended),
+            places: calls.places,
+            report,
+        }
+    }
+
+    /// The two runs, if the scenario does not repeat the live one.
+    pub(super) fn difference(&self, simulator: &Simulator) -> Option<Outcome> {
+        let (second, _) = simulator.execute(unchecked(&without_ending(self.scenario.clone()), self.seed));
+        (second.fingerprint != self.report.fingerprint)
+            .then(|| Outcome::Differed { first: Box::new(self.report.clone()), second: Box::new(second) })
+    }
+
+    /// Where the test was at this time of the run.
+    pub(super) fn place_at(&self, time: Time) -> String {
+        match self.places.iter().rfind(|(began, _)| *began <= time) {
+            None => "before the first call".to_owned(),
+            Some(_) if self.scenario.duration < time.since_start() => {
+                "after the last call, while the cluster recovered".to_owned()
+            }
+            Some((_, place)) => place.to_string(),
+        }
+    }
+}
+
+fn unchecked(scenario: &Scenario, seed: u64) -> RunRequest<'_> {
+    RunRequest::new(scenario, seed).with_options(Options { check: false, ..Options::default() })
+}
+
+fn without_ending(scenario: Scenario) -> Scenario {
+    Scenario { liveness: Liveness { check: false, ..Liveness::default() }, expect: Vec::new(), ..scenario }
+}
