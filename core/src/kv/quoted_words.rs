@@ -82,7 +82,8 @@ impl Word {
 
     /// Checks that quotes enclose only the whole word or, if it `is_pair`, its field or its value.
     pub(super) fn check_quotes(&self, is_pair: bool) -> Result<(), QuoteError> {
-        let (colon, end) = (self.colon.filter(|_| is_pair), self.bytes.len());
+        let colon = self.colon.filter(|_| is_pair);
+        let end = self.bytes.len();
         let is_whole = |part: &Range<usize>| {
             *part == (0..end) || colon.is_some_and(|colon| *part == (0..colon) || *part == (colon + 1..end))
         };

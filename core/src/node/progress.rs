@@ -174,11 +174,13 @@ impl SnapshotTransfer {
         self.received = received;
         if is_lost || has_dropped_bytes || self.refusal != refusal {
             (self.sent, self.flows, self.asked) = (Some(received), false, None);
-            (self.loss_round, self.refusal) = (round, refusal);
+            self.loss_round = round;
+            self.refusal = refusal;
         } else if is_new {
             self.sent = self.sent.max(Some(received));
             self.asked = self.asked.filter(|(_, sent)| received < *sent);
-            (self.flows, self.learned_round) = (true, current);
+            self.flows = true;
+            self.learned_round = current;
         }
     }
 }
@@ -292,7 +294,8 @@ impl Progress {
 
     /// The leader learns in `round` that the follower is a new member, which has started as `incarnation`.
     pub(super) fn welcome(&mut self, incarnation: u64, round: Round) {
-        (self.newcomer, self.learned_round) = (Some(incarnation), round);
+        self.newcomer = Some(incarnation);
+        self.learned_round = round;
     }
 
     /// The next entry has been compacted away: the follower gets `snapshot`, from the first byte on.

@@ -161,7 +161,8 @@ impl Service<http::Request<Body>> for MarkedChannel {
             mark.write(request.headers_mut());
         }
         let answered = self.channel.call(request);
-        let (cluster, address) = (self.cluster.clone(), Arc::clone(&self.address));
+        let cluster = self.cluster.clone();
+        let address = Arc::clone(&self.address);
         Box::pin(async move {
             let response = answered.await?;
             let is_ours =

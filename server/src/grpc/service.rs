@@ -106,7 +106,8 @@ pub async fn serve(
         .http2_keepalive_timeout(Some(KEEPALIVE_TIMEOUT))
         .http2_max_header_list_size(8 << 10)
         .layer(layer_fn(move |inner| {
-            let (budget, peers) = (Arc::clone(&budget), peers.clone());
+            let budget = Arc::clone(&budget);
+            let peers = peers.clone();
             Filtered {
                 inner,
                 filter: move |service: &mut _, request| {

@@ -99,7 +99,8 @@ impl<B: Bugs> Node<B> {
         let Some(length) = self.config.lease_duration() else { return };
         let voters = &self.configurations.latest().voters;
         if bugs.has(Bug::LeaseIgnoresOutgoingVoters) && !voters.outgoing.voters().is_empty() {
-            let (me, own) = (self.config.id, leadership.round.0);
+            let me = self.config.id;
+            let own = leadership.round.0;
             let answered = |voter| leadership.value_of(voter, me, own, |follower| follower.answered.0);
             let round = Round(voters.incoming.reached_by_quorum(answered));
             leadership.lease.extend(round, length);

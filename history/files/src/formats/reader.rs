@@ -61,7 +61,8 @@ impl Reader {
     /// programs write `0` before `0.25`.
     pub(super) fn prepared(mut self, starts: &[Start<'_>], earlier: Sample) -> (Self, Sample) {
         loop {
-            let (mut ahead, mut sample) = (self.clone(), earlier);
+            let mut ahead = self.clone();
+            let mut sample = earlier;
             ahead.records.is_learning = true;
             ahead.records.clock.ranges = [None; 2];
             for &(syntax, (text, ends)) in starts {

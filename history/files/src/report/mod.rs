@@ -131,7 +131,8 @@ fn failed_source<M: Model>(
     operations: &[Operation<M::Command, M::Answer>],
     wrong: &Operation<M::Command, M::Answer>,
 ) -> Option<usize> {
-    let (seen, initial) = (wrong.outcome.answer()?, model.initial());
+    let seen = wrong.outcome.answer()?;
+    let initial = model.initial();
     let gives_answer = |state: &M::State| model.fits(seen, &model.step(state, &wrong.command).0);
     let is_source = |operation: &Operation<M::Command, M::Answer>| {
         let state = match model.effect(&operation.command, None) {

@@ -92,7 +92,8 @@ fn replaced_member(script: &mut Script<'_>) {
     script.writes(1, 3);
     script.schedule.act(Action::TakeSnapshot(Target::All));
     script.wait_one_of(&[script.heartbeat(), script.timeouts(3)]);
-    let (lost, spare) = (Target::Node(script.victim), Target::Node(script.scenario.cluster.servers()));
+    let lost = Target::Node(script.victim);
+    let spare = Target::Node(script.scenario.cluster.servers());
     let change = |add, remove| Action::ChangeMembership { add, learn: Vec::new(), remove, node: None };
     if script.draw.one_in(2) {
         script.schedule.act(change(Vec::new(), vec![lost]));

@@ -153,7 +153,8 @@ impl Script<'_> {
     }
 
     fn deposition(&mut self) {
-        let (old, victim) = (self.leader, self.victim);
+        let old = self.leader;
+        let victim = self.victim;
         self.schedule.impair(&[Impairment::Separate(old, old)]);
         for act in [Act::Write, Act::Write, Act::Read] {
             self.act(act);
@@ -200,7 +201,8 @@ impl Script<'_> {
             self.schedule.wait(self.heartbeat());
         }
         self.isolate_victim();
-        let (start, round_trip) = (self.schedule.now, LATENCY * 3);
+        let start = self.schedule.now;
+        let round_trip = LATENCY * 3;
         let writes = self.draw.of(&BACKLOGS);
         self.schedule.wait(round_trip * (writes / WRITERS));
         self.scenario.workload = Some(Workload {

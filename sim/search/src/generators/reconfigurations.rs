@@ -128,8 +128,10 @@ fn split_joint_configuration(script: &mut Script<'_>) {
     script.prepare_moves();
     script.start();
     script.settle();
-    let (leader, [staying, leaving, joining]) = (script.leader, [2, 3, 4]);
-    let (add, remove) = (vec![Target::Node(joining)], vec![Target::Node(leaving)]);
+    let leader = script.leader;
+    let [staying, leaving, joining] = [2, 3, 4];
+    let add = vec![Target::Node(joining)];
+    let remove = vec![Target::Node(leaving)];
     script.schedule.act(Action::ChangeMembership {
         add,
         learn: Vec::new(),

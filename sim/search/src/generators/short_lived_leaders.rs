@@ -42,7 +42,8 @@ pub(super) fn write(script: &mut Script<'_>) {
     script.choose(&[BatchEntries(&[(1, 1), (2, 1), (64, 8)]), SnapshotInterval(&[(1_000, 7), (3, 1)])]);
     script.prepare_moves();
     let latency = script.slow_network();
-    let (lingering, written_to) = (script.draw.of(&LINGERING), script.draw.of(&WRITTEN_TO));
+    let lingering = script.draw.of(&LINGERING);
+    let written_to = script.draw.of(&WRITTEN_TO);
     let crashes = script.draw.one_in(CRASHES) || !script.system.supports(FaultKind::Isolate);
     let count = script.draw.count_of(&LEADERS);
     for _ in 0..count {

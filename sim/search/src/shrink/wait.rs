@@ -10,7 +10,8 @@ const TIMEOUTS: u64 = 8;
 /// Reduces the scenario while it has a short wait. A result counts only if it fails with the whole wait too; otherwise the
 /// cluster may just have been slow, and the search starts again.
 pub(super) fn with_short_wait(search: &mut Search<'_>, reduce: fn(&mut Search<'_>)) {
-    let (given, written) = (search.best_candidate(), search.best.liveness.within);
+    let given = search.best_candidate();
+    let written = search.best.liveness.within;
     let whole = search.best.time_to_recover();
     let short = Span(TIMEOUTS * search.longest_election_timeout().0);
     let waits =

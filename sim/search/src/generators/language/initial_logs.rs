@@ -57,7 +57,9 @@ impl Script<'_> {
     /// The leader and the victim have each led a term, the victim the later one, and neither reached a majority (Raft Figure 8).
     /// The `follower` may have some entries of the leader. Returns the length of the leader's log.
     pub(crate) fn diverge_logs_with_outvoted_victim(&mut self, follower: u64) -> u64 {
-        let (common, older, newer) = (self.draw.below(2), self.draw.count(1, 8), self.draw.count(1, 8));
+        let common = self.draw.below(2);
+        let older = self.draw.count(1, 8);
+        let newer = self.draw.count(1, 8);
         let shared = if 4 < self.voters.len() { self.draw.between(1, older) } else { 0 };
         let disk = |node| {
             let own = [(self.leader, 2, older), (follower, 2, shared), (self.victim, 3, newer)]

@@ -46,6 +46,7 @@ impl<A: Application> Client<A> {
         if open.last_scanned == open.target {
             open.last_scanned = context.shared.next_node(open.last_scanned);
         }
-        (open.target, self.contact) = (open.last_scanned, None);
+        open.target = open.last_scanned;
+        self.contact = None;
     }
 }
