@@ -93,6 +93,7 @@ impl Admission {
                 tracing::error!(%error, "cannot store the roster");
                 Status::unavailable("the server cannot write to its disk")
             })?;
+            tracing::debug!("stored the roster");
             if next.upgrade.is_none() && admission.roster.borrow().upgrade.is_some() {
                 tracing::info!("all members are upgraded: from now on, this server refuses all others");
             }

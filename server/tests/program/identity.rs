@@ -179,12 +179,16 @@ fn a_copy_cannot_overwrite_the_original_once_both_have_run() {
     let addresses = free_addresses();
     let [ours, theirs] = found_and_copy(root.path(), &addresses);
     for (cluster, nodes) in [(&ours, [1, 3]), (&theirs, [1, 2])] {
-        let _servers = nodes.map(|node| start_member(cluster, node, &addresses));
+        let mut servers = nodes.map(|node| {
+            let mut command = member(cluster, node, &addresses);
+            command.env("SEAWORTHY_LOG", "seaworthy_server::grpc::admission=debug");
+            start(command, &addresses[node - 1])
+        });
         execute(&addresses, "SET has run");
-        for node in nodes {
+        for (node, server) in nodes.iter().zip(&mut servers) {
             let roster = cluster.join(node.to_string()).join("roster.json");
             while !has_committed_latest_term(&roster) {
-                std::thread::sleep(Duration::from_millis(20));
+                wait_for_log(server, "stored the roster");
             }
         }
     }
