@@ -44,7 +44,7 @@ async function assertHostileTextIsText(page) {
   assert.deepEqual(await page.locator("#scenarios small").allTextContents(), [FILE]);
   assert.deepEqual(await page.locator("#marks-missed .name").allTextContents(), [MISSED]);
   assert.deepEqual(await page.locator("#marks-reached .name").allTextContents(), [MARK]);
-  await shows(page, "#gaps li:nth-child(2)", "no answer was checked: no client sent a request. Add a workload");
+  await shows(page, "#gaps li:nth-child(2)", /no answer was checked: no client sent a request\s*Add a workload/);
   const failed = parseInt(await shows(page, "#verdict b", "FAILED"));
   assert.deepEqual(await cells(page, BROKEN), ["violated", `${6 - failed}`, `${failed}`, "0", "cause 1"]);
   assert.deepEqual(await cells(page, KEPT), ["held", "6", "0", "0", ""]);
@@ -130,5 +130,5 @@ pageTest("the page has the gaps and the figures of --all-rows", async (page) => 
   const names = stdout.match(/(?<=^ ?)\S+(?= +[\d,]+ +[\d,]+ )/gm);
   assert.ok(gaps.length > 3 && names.length > 10 && names.includes("AppendEntries"), stdout);
   for (const text of [...gaps, ...names, /^simulated (.*)/m.exec(stdout)[1]]) assert.ok(content.includes(plain(text)), text);
-  for (const heading of ["Steps", "Time", "Elections"]) assert.ok((await texts(page, "#scenarios th")).includes(heading));
+  for (const heading of ["steps", "time", "elections"]) assert.ok((await texts(page, "#scenarios th")).includes(heading));
 });

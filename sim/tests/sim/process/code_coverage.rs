@@ -44,7 +44,7 @@ fn the_report_has_the_code_that_never_ran_and_the_code_that_needs_a_fault() {
     }
     let page = fs::read_to_string(directory.path("page.html")).unwrap();
     assert!(
-        page.contains("<code>send_snapshot</code>") && page.contains("are unlikely to reach new code"),
+        page.contains(">send_snapshot</td>") && page.contains("are unlikely to reach new code"),
         "{page}"
     );
     directory.run("sweep x.json --lcov server.c").expect(2, "is not an unedited file from --lcov");

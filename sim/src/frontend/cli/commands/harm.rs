@@ -13,7 +13,7 @@ use crate::frontend::cli::arguments::{HarmArguments, HumanOrJson, ShrinkLimits};
 use crate::frontend::cli::formats::human_output::counted;
 use crate::frontend::cli::formats::json_output::{self, HarmObject};
 use crate::frontend::cli::formats::progress::Spinner;
-use crate::frontend::cli::formats::rows::paragraph;
+use crate::frontend::cli::formats::text::Layout;
 use crate::frontend::cli::inputs::{NamedRun, find_failure};
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{BAD, FAINT, UNSURE};
@@ -204,7 +204,7 @@ fn write_harm(
     let others = Vec::from_iter(object.rules.iter().copied().filter(|other| *other != rule));
     if !others.is_empty() {
         let text = format!("{}. If one of them belongs to another bug, add --avoid RULE.", others.join(", "));
-        paragraph(output, FAINT, "The run also breaks", &text)?;
+        output.line(Layout::WHOLE.paragraph(FAINT, "The run also breaks", &text).join("\n"))?;
         output.line("")?;
     }
     let Some(file) = file.as_deref().map(path_argument) else {

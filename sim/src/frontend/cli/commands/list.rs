@@ -12,7 +12,8 @@ use crate::base::serialized_name::serialized_name;
 use crate::base::short_text::printable;
 use crate::engine::report::SCHEMA_VERSION;
 use crate::frontend::cli::arguments::{HumanOrJson, ListArguments};
-use crate::frontend::cli::formats::not_tested_output::print_missing_checks;
+use crate::frontend::cli::description::sections::gaps;
+use crate::frontend::cli::formats::text::Layout;
 use crate::frontend::cli::terminal::output::{GOOD, is_quiet, note};
 use crate::frontend::cli::{Error, Exit, Output, print_skipped};
 use crate::interface::custom_property::When;
@@ -88,7 +89,8 @@ pub(crate) fn list(
             print(&of_others, arguments.format, "  ", output)?;
         }
         if has_missing_checks {
-            print_missing_checks(output, &[system.declaration.missing_checks(), idle].concat())?;
+            let missing = [system.declaration.missing_checks(), idle].concat();
+            Layout::WHOLE.print(output, &gaps::missing_checks(&missing))?;
         }
         output.flush()?;
     }

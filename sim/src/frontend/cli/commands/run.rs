@@ -6,10 +6,9 @@ use crate::base::time::Time;
 use crate::engine::trace::{Recording, RecordingLimit, TraceLine};
 use crate::frontend::cli::arguments::{Format, RunArguments, TraceArguments};
 use crate::frontend::cli::formats::failure::{
-    announce_controls, announce_failure, complete, print, save, save_first,
+    announce_controls, announce_failure, complete, print, save, save_first, warn_of_unused,
 };
 use crate::frontend::cli::formats::kept_tests::note_single_run;
-use crate::frontend::cli::formats::marks_output::warn_of_unused;
 use crate::frontend::cli::reporter::SingleRun;
 use crate::frontend::cli::terminal::interrupt;
 use crate::frontend::cli::terminal::output::{UNSURE, is_quiet, note, stderr_line};

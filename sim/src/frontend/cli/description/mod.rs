@@ -1,27 +1,34 @@
-//! What a result says, worked out once. The terminal, the pages, JUnit and GitHub's annotations only lay it out.
+//! What a result says, worked out once: its verdict, its problems and its sections. The terminal, the pages, JUnit and GitHub's annotations only lay it out.
 
 mod wording;
 mod verdict;
 mod problem;
-mod scenario_table;
+mod table;
+mod section;
+pub(crate) mod sections;
 #[cfg(feature = "cli")]
 mod history;
 
 #[cfg(feature = "cli")]
 pub(crate) use history::{CheckedHistory, HistoryVerdict};
 pub(crate) use problem::{Problem, command_by_seed};
-pub(crate) use scenario_table::{Figure, ScenarioTable};
+pub(crate) use section::{Block, Content, Item, Medium, Notation, Section};
+pub(crate) use table::{Cell, Column, Table};
 pub(crate) use verdict::{Tone, VerdictLine};
-pub(crate) use wording::{LINE_MAX, counted};
+pub(crate) use wording::{LINE_MAX, counted, rate, short_duration, short_number};
 
 use crate::base::program::program;
 use crate::engine::report::Gap;
+use crate::frontend::cli::terminal::output::is_raft;
 use crate::search::sweep::Summary;
 
 /// The result of `sweep` or `merge`, or of all runs of `run`.
 pub(crate) struct Description<'a> {
-    /// For the figures that only one format shows.
     pub(crate) summary: &'a Summary,
+    /// What the commands begin with.
+    pub(crate) program: &'a str,
+    /// Whether the result speaks of elections, terms and roles.
+    pub(crate) is_raft: bool,
     pub(crate) verdict: VerdictLine,
     /// Why the suspects leave the result undecided; `None` if there are none, or a run has failed anyway.
     pub(crate) doubt: Option<Gap>,
@@ -40,13 +47,15 @@ impl<'a> Description<'a> {
         Self::with_program(summary, program())
     }
 
-    /// All commands begin with `program`.
-    pub(crate) fn with_program(summary: &'a Summary, program: &str) -> Self {
+    pub(crate) fn with_program(summary: &'a Summary, program: &'a str) -> Self {
         let of_suspect = |suspect| Problem::of_suspect(suspect, summary, program);
         let known_suspects = summary.suspects().iter();
         let known_causes = summary.known_causes.iter();
         Self {
             summary,
+            program,
+            // Old shards do not say what kind of system they have tested.
+            is_raft: summary.checks.as_ref().map_or_else(is_raft, |checks| checks.is_raft),
             verdict: VerdictLine::of_sweep(summary),
             doubt: summary.reached.suspects.doubt().filter(|_| summary.tally.failed() == 0),
             hidden_failures: summary.hidden_failures().map(|(id, it)| Problem::of_hidden(id, it)).collect(),

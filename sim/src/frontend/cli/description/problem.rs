@@ -1,6 +1,6 @@
 //! Something that a sweep has found: a cause of failures, a suspect, an undecided run, or one of those that is known.
 
-use super::Tone;
+use super::verdict::Tone;
 use super::wording::counted;
 use crate::base::property::Property;
 use crate::base::safe_text::path_argument;
@@ -10,6 +10,7 @@ use crate::search::sweep::{
     CauseGroup, Failure, FailureCause, KnownCause, Summary, SuspectText, UndecidedRun,
 };
 
+#[derive(Clone)]
 pub(crate) struct Problem {
     pub(crate) tone: Tone,
     /// What stands before the headline, such as `VIOLATION`. Empty if the headline says it.

@@ -12,6 +12,8 @@ pub(crate) enum Tone {
     Good,
     Unsure,
     Bad,
+    /// No news, such as a count of 0.
+    Faint,
 }
 
 pub(crate) struct VerdictLine {

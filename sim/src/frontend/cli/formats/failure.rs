@@ -4,16 +4,19 @@ use super::human_output::verdict_and_identity;
 use crate::engine::report::{RunReport, Verdict};
 use crate::engine::trace::Recording;
 use crate::frontend::cli::terminal::interrupt::is_interrupted;
-use crate::frontend::cli::terminal::output::{BAD, Output, UNSURE, is_quiet, note, stderr_line};
+use crate::frontend::cli::terminal::output::{
+    BAD, Output, UNSURE, is_quiet, note, print_diagnostics, stderr_line,
+};
 use crate::output::artifact::long_runs::is_long;
 use crate::output::explanation::Explanation;
 use crate::scenarios::{Scenario, journal};
 use crate::search::sweep::{
-    ExaminedRun, Failure, KnownFile, Outcome, Panic, Source, Summary, SuspectSources, explanation,
+    Batch, ExaminedRun, Failure, KnownFile, Outcome, Panic, Source, Summary, SuspectSources, explanation,
     has_slow_controls, has_slow_runs, panic_report,
 };
 use crate::simulator::Simulator;
 use std::io;
+use std::ops::Range;
 use std::path::Path;
 
 /// Saves a run if it has failed. If it cannot be saved, the reason is printed to stderr.
@@ -52,6 +55,15 @@ pub(crate) fn save_suspects(
 pub(crate) fn warn_of_known(known: &KnownFile, summary: &Summary) {
     for warning in known.warnings(&summary.failures) {
         stderr_line!("{UNSURE}warning:{UNSURE:#} {warning}");
+    }
+}
+
+/// Warns of the rules and actions that had no effect in any run, for the batches at these positions.
+pub(crate) fn warn_of_unused(summary: &Summary, batches: &[Batch], positions: Range<usize>) {
+    for warnings in
+        positions.filter_map(|position| summary.unused_warnings(position, &batches[position].source))
+    {
+        print_diagnostics(&warnings);
     }
 }
 

@@ -1,6 +1,7 @@
 //! Progress of a command on stderr: a bar on a terminal, otherwise a line every ten seconds.
 
-use crate::frontend::cli::formats::human_output::{self, grouped};
+use crate::base::short_text::grouped;
+use crate::frontend::cli::description::rate;
 use crate::frontend::cli::terminal::output::{end_dots, is_quiet, note, note_dot};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressState, ProgressStyle};
 use std::fmt::Write;
@@ -41,7 +42,7 @@ impl Progress {
         let target = if watched { ProgressDrawTarget::stderr() } else { ProgressDrawTarget::hidden() };
         // If the rate cannot be written, no rate is shown.
         let rate = |state: &ProgressState, out: &mut dyn Write| {
-            let _ = write!(out, "{}/s", human_output::rate(state.per_sec(), grouped));
+            let _ = write!(out, "{}/s", rate(state.per_sec(), grouped));
         };
         let template = if total.is_some() { TEMPLATE } else { TEMPLATE_WITHOUT_TOTAL };
         let style = ProgressStyle::with_template(template).expect("the template is well formed");

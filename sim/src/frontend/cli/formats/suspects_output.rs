@@ -1,13 +1,11 @@
 //! The "Suspects" section for people.
 
-use super::human_output::{counted, style_of};
+use super::text::style_of;
 use crate::engine::report::RunReport;
-use crate::frontend::cli::description::Description;
+use crate::frontend::cli::description::sections::problems::{MEANING_OF_SUSPECTS, SUSPECTS};
+use crate::frontend::cli::description::{Description, counted};
 use crate::frontend::cli::terminal::output::{Output, UNSURE};
 use std::io;
-
-pub(super) const TITLE: &str = "Suspects";
-pub(super) const MEANING: &str = "probably bugs, but a correct system might do this too";
 
 /// Prints the suspects of a single run, below its figures.
 pub(crate) fn print_run(output: &mut Output, report: &RunReport) -> io::Result<()> {
@@ -44,5 +42,5 @@ pub(crate) fn print_sweep(output: &mut Output, description: &Description<'_>) ->
 }
 
 fn print_title(output: &mut Output) -> io::Result<()> {
-    output.line(format_args!("{UNSURE}{TITLE}{UNSURE:#} ({MEANING}):"))
+    output.line(format_args!("{UNSURE}{SUSPECTS}{UNSURE:#} ({MEANING_OF_SUSPECTS}):"))
 }

@@ -5,18 +5,26 @@ use crate::base::short_text::printable;
 use crate::engine::report::RunReport;
 use crate::frontend::cli::Output;
 use crate::frontend::cli::description::Description;
+use crate::frontend::cli::description::sections::{
+    self, application, cost, gaps, marks, problems, scenarios,
+};
 use crate::frontend::cli::formats::failure::{advise, print_explanation};
 use crate::frontend::cli::formats::human_output::{LINE_MAX, counted};
-use crate::frontend::cli::formats::{
-    cpu_time_output, excused_ends_output, human_output, marks_output, not_tested_output, suspects_output,
-    sweep_table, test_commands_output,
-};
-use crate::frontend::cli::terminal::output::{BAD, FAINT, UNSURE, is_quiet};
+use crate::frontend::cli::formats::text::Layout;
+use crate::frontend::cli::formats::{human_output, suspects_output};
+use crate::frontend::cli::terminal::output::{BAD, UNSURE, is_quiet, is_raft};
 use crate::search::sweep::{CauseGroup, ExaminedRun, Outcome, Plan, Source, Summary};
 use std::io;
 
 /// The most runs of one cause that are listed after the smallest.
 const OTHERS_MAX: usize = 3;
+
+/// The most names in a list of marks, and the most excused exits of a single run.
+const MARKS_MAX: usize = 100;
+const EXITS_MAX: usize = 5;
+
+/// What shows the rest of them.
+const ALL: &str = "--format json";
 
 /// Of a sweep, it prints the full report that `--all-rows` asks for.
 pub(super) struct Human;
@@ -36,10 +44,18 @@ impl Reporter for Human {
 
     fn verdict_of_single_run(&self, output: &mut Output, report: &RunReport) -> io::Result<()> {
         human_output::run(output, report)?;
-        marks_output::print_run(output, &report.reached)?;
-        test_commands_output::print(output, &report.reached, "  ")?;
-        excused_ends_output::print(output, &report.reached, "  ", Some("--format json"))?;
-        not_tested_output::print_run(output, report)?;
+        if !is_quiet() {
+            let layout = Layout::INDENTED;
+            layout.at_most(MARKS_MAX, ALL).print(output, &marks::of_run(&report.reached))?;
+            layout.print(output, &application::tests_of_run(&report.reached))?;
+            layout.at_most(EXITS_MAX, ALL).print(output, &application::excused_exits(&report.reached))?;
+            layout.print(output, &gaps::not_judged(report))?;
+            let gaps = gaps::of_run(report);
+            if !gaps.blocks.is_empty() {
+                output.end_paragraph()?;
+            }
+            Layout::WHOLE.print(output, &gaps)?;
+        }
         suspects_output::print_run(output, report)
     }
 
@@ -48,7 +64,9 @@ impl Reporter for Human {
         let has_failed = run.failure().is_some();
         if let Outcome::Finished(report) = &run.outcome {
             if matches!(**source, Source::Generated { .. }) && !is_quiet() {
-                human_output::swarm_features(output, simulator.system(), &source.scenario(run.seed))?;
+                let features =
+                    sections::run::features(simulator.system(), &source.scenario(run.seed), is_raft());
+                Layout::INDENTED.print(output, &features)?;
             }
             let is_explained = (has_failed || report.violation.is_some()) && !how.is_traced;
             if let Some(recording) = run.recording.as_ref().filter(|_| is_explained)
@@ -100,38 +118,28 @@ impl Reporter for Human {
     /// Prints the table, the warnings, what was not tested, the verdict and the suspects.
     fn sweep(&self, output: &mut Output, summary: &Summary) -> io::Result<()> {
         let description = &Description::new(summary);
+        let layout = Layout::WHOLE;
         if !is_quiet() {
-            output.line(sweep_table::table(summary))?;
-            output.line("")?;
+            layout.print_apart(output, &scenarios::of_sweep(description))?;
+            #[cfg(feature = "process")]
+            layout.print_apart(output, &sections::log_lines::of_sweep(description))?;
+            layout.at_most(MARKS_MAX, ALL).print(output, &marks::of_sweep(&summary.reached))?;
+            layout.print(output, &application::tests_of_sweep(summary))?;
+            layout.print(output, &application::excused_exits(&summary.reached))?;
         }
-        #[cfg(feature = "process")]
-        crate::frontend::cli::formats::log_lines_output::print(output, summary)?;
-        marks_output::print_sweep(output, &summary.reached)?;
-        test_commands_output::print(output, &summary.reached, "")?;
-        excused_ends_output::print(output, &summary.reached, "", None)?;
-        not_tested_output::print_sweep(output, summary)?;
+        layout.print_apart(output, &gaps::of_sweep(summary))?;
         let mut remarks = human_output::undecided(description).concat();
         remarks.extend(summary.early_stop().map(|text| format!("{UNSURE}{text}{UNSURE:#}")));
         remarks.extend(human_output::known_causes(description).concat());
         remarks.extend(human_output::known_suspects(description));
         remarks.iter().try_for_each(|line| output.line(line))?;
-        hidden_failures(output, description)?;
+        layout.print(output, &problems::hidden_failures(description))?;
         if !is_quiet() {
-            cpu_time_output::print(output, &summary.cpu_seconds)?;
-            output.line(format_args!("{FAINT}simulated {}{FAINT:#}", human_output::speed(summary)))?;
+            layout.print(output, &cost::of_sweep(summary))?;
         }
         output.line(human_output::coloured(&description.verdict))?;
         suspects_output::print_sweep(output, description)
     }
-}
-
-fn hidden_failures(output: &mut Output, description: &Description<'_>) -> io::Result<()> {
-    for hidden in &description.hidden_failures {
-        let headline = printable(hidden.headline.lines().next().unwrap_or_default(), LINE_MAX);
-        output.line(format_args!("{BAD}{}{BAD:#}, {}: {headline}", hidden.word, hidden.frequency))?;
-        hidden.labelled_lines().try_for_each(|line| output.line(format_args!("  {line}")))?;
-    }
-    Ok(())
 }
 
 /// Prints the id of the cause that was just shown, how many runs have it, the next smallest of them, and an empty line.

@@ -2,7 +2,7 @@
 
 use crate::base::short_text::printable;
 use crate::frontend::cli::Error;
-use crate::frontend::cli::formats::code_output;
+use crate::frontend::cli::description::sections::code::missing_from_lcov;
 use crate::frontend::cli::output_file::{OutputFile, OutputKind};
 use crate::search::sweep::Summary;
 use seaworthy_systems::process::features::SweepFeatures;
@@ -36,6 +36,6 @@ pub(crate) fn write(path: &Path, summary: &Summary) -> Result<String, Error> {
         (false, _) => "use `genhtml` to turn it into HTML pages",
     };
     let mut lines = vec![format!("wrote {}; {remark}", path.display())];
-    lines.extend(code_output::missing_from_lcov(&report));
+    lines.extend(missing_from_lcov(&report));
     Ok(lines.join("\n"))
 }

@@ -6,10 +6,12 @@ use crate::engine::report::VERSION;
 use crate::frontend::cli::arguments::SweepArguments;
 use crate::frontend::cli::commands::run_page::program_of_pages;
 use crate::frontend::cli::commands::{programs, sweep_pages};
+use crate::frontend::cli::description::sections::cost;
 use crate::frontend::cli::formats::failure::{complete, print};
 use crate::frontend::cli::formats::screen::{Screen, note_gaps_for_test};
+use crate::frontend::cli::formats::sweep_coverage;
 use crate::frontend::cli::formats::sweep_page::SweepPage;
-use crate::frontend::cli::formats::{cpu_time_output, sweep_coverage};
+use crate::frontend::cli::formats::text::Layout;
 use crate::frontend::cli::terminal::output::{is_quiet, note};
 use crate::frontend::cli::{Error, Exit, Output};
 use crate::search::sweep::{Batch, ExaminedRun, FailuresByCause, Plan, Summary};
@@ -32,7 +34,7 @@ pub(super) fn report(
         summary.cpu_seconds = cpu_seconds();
     }
     if !reporter.explains_causes() {
-        cpu_time_output::print_as_note(&summary.cpu_seconds);
+        Layout::WHOLE.lines(&cost::cpu_time(&summary.cpu_seconds)).into_iter().for_each(note);
     }
     if arguments.html.is_some() || arguments.shard.is_some() {
         summary.note_tested_files(simulator.system());

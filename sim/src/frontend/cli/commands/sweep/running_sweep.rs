@@ -9,8 +9,9 @@ use crate::base::interruption::{end_started_runs, has_ended_a_run};
 use crate::engine::report::{Reached, RunReport};
 use crate::engine::world::ProcessUse;
 use crate::frontend::cli::arguments::SweepArguments;
-use crate::frontend::cli::formats::failure::{save, save_first, save_known, save_suspects, warn_of_known};
-use crate::frontend::cli::formats::marks_output::warn_of_unused;
+use crate::frontend::cli::formats::failure::{
+    save, save_first, save_known, save_suspects, warn_of_known, warn_of_unused,
+};
 use crate::frontend::cli::terminal::interrupt::{self, is_interrupted};
 use crate::frontend::cli::terminal::output::{UNSURE, note, stderr_line};
 use crate::frontend::cli::{Error, Output, threads};

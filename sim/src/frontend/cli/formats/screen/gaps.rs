@@ -3,8 +3,8 @@
 use super::room::{Room, SHORTENING, paragraph, rows_of_all};
 use crate::base::short_text::printable;
 use crate::engine::report::Gap;
+use crate::frontend::cli::description::sections::gaps::{TITLE, without_verdict};
 use crate::frontend::cli::formats::human_output::counted;
-use crate::frontend::cli::formats::not_tested_output::{TITLE, without_verdict};
 use crate::frontend::cli::terminal::output::{FAINT, UNSURE, is_quiet};
 use crate::frontend::cli::terminal::screen_size::SCREEN_COLUMNS;
 use crate::search::sweep::{Lists, Summary};

@@ -11,7 +11,7 @@ mod remarks;
 #[cfg(test)]
 mod tests;
 
-use super::human_output::{coloured, counted, fault_name, short_duration};
+use super::human_output::{coloured, counted, short_duration};
 use crate::base::fault::FAULT_KINDS;
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::first_items;
@@ -19,7 +19,7 @@ use crate::engine::report::Conclusion;
 use crate::frontend::cli::description::Description;
 use crate::frontend::cli::terminal::output::{Output, is_quiet, note, rows_on_stderr};
 use crate::output::explanation::Brief;
-use crate::search::sweep::{CauseGroup, CountedAs, Lists, Summary, injected_faults};
+use crate::search::sweep::{CauseGroup, CountedAs, Lists, Summary, fault_name_for, injected_faults};
 use room::Room;
 use std::io;
 
@@ -77,7 +77,7 @@ impl Screen<'_> {
             return [verdict, remarks, causes::lines(&causes, &mut room)].concat();
         }
         let has_gaps = !self.has_noted_gaps && !summary.not_tested(Lists::Short).is_empty();
-        let tried = room.part(TRIED_ROWS, usize::from(has_gaps), |room| tried(summary, room));
+        let tried = room.part(TRIED_ROWS, usize::from(has_gaps), |room| tried(description, room));
         let remarks = room.part(usize::MAX, usize::from(has_gaps), |room| remarks::lines(description, room));
         let gaps = if has_gaps { gaps::of_sweep(summary, &mut room) } else { Vec::new() };
         [tried, remarks, gaps, verdict].concat()
@@ -94,8 +94,8 @@ pub(crate) fn note_gaps_for_test(summary: &Summary) {
 }
 
 /// Such as `Tried 2m 5s of virtual time with 700 answers and 31 faults: crash, pause, kill`.
-fn tried(summary: &Summary, room: &mut Room) -> Vec<String> {
-    let tally = &summary.tally;
+fn tried(description: &Description<'_>, room: &mut Room) -> Vec<String> {
+    let tally = &description.summary.tally;
     if is_quiet() || tally.runs == 0 {
         return Vec::new();
     }
@@ -104,7 +104,8 @@ fn tried(summary: &Summary, room: &mut Room) -> Vec<String> {
     };
     let mut faults = Vec::from_iter(CountedAs::Fault.among(&tally.faults).filter(|(_, count)| 0 < *count));
     faults.sort_shared_by_key(|(name, count)| (!is_main(name), u64::MAX - count));
-    let names = Vec::from_iter(faults.iter().map(|(name, _)| fault_name(name).to_owned()));
+    let names =
+        Vec::from_iter(faults.iter().map(|(name, _)| fault_name_for(name, description.is_raft).to_owned()));
     let faults = match injected_faults(&tally.faults) {
         0 => "no faults".to_owned(),
         count => format!("{}: {}", counted(count, "fault"), first_items(&names, FAULTS_WIDTH, "")),

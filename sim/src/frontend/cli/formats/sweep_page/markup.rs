@@ -74,15 +74,8 @@ pub(super) fn class_of(tone: Tone) -> &'static str {
         Tone::Good => "good",
         Tone::Unsure => "unsure",
         Tone::Bad => "bad",
+        Tone::Faint => "faint",
     }
-}
-
-pub(super) fn number_heading(text: &str) -> String {
-    format!("<th class=\"number\">{}</th>", Text(text, NAME_MAX))
-}
-
-pub(super) fn number_cell(count: u64) -> String {
-    format!("<td class=\"number{}\">{}</td>", if count == 0 { " faint" } else { "" }, grouped(count))
 }
 
 /// A whole page. Both arguments are markup.
@@ -120,21 +113,6 @@ pub(super) fn list_within(
     let all = items.len();
     let (text, shown) = first_within(bytes, items);
     if all == 0 { String::new() } else { format!("{start}\n{text}{end}\n{}", left_out(all - shown)) }
-}
-
-/// Names in columns, each with its count unless that is 0. Empty if there are none.
-pub(super) fn counts(id: &str, title: &str, class: &str, counts: &[(impl AsRef<str>, u64)]) -> String {
-    const BYTES_MAX: usize = 120_000;
-    let items = counts.iter().map(|(name, count)| {
-        let count = if *count == 0 {
-            String::new()
-        } else {
-            format!(" <span class=\"number\">{}</span>", grouped(*count))
-        };
-        format!("<li><span class=\"name\">{}</span>{count}</li>\n", Text(name.as_ref(), NAME_MAX))
-    });
-    let start = format!("<h3 class=\"{class}\">{title}</h3>\n<ul id=\"{id}\" class=\"counts\">");
-    list_within(BYTES_MAX, &start, items, "</ul>")
 }
 
 /// The line about so many items that the page has no room for.

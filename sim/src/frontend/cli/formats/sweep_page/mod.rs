@@ -4,28 +4,23 @@
 //! a user goes through [`Text`], and each list has a limit in bytes, so that the page stays under 5 MB.
 
 mod markup;
+mod sections;
 mod causes;
-mod problems;
-mod caveats;
 mod plot;
-mod application;
-mod situations;
-mod checks;
-mod lists;
-mod scenarios;
-mod coverage;
-#[cfg_attr(not(feature = "process"), path = "../../without_programs/page_features.rs")]
-mod features;
 
 #[cfg(test)]
 mod tests;
 
-use super::cpu_time_output;
-use super::human_output::{counted, short_duration, speed};
-use crate::frontend::cli::description::{Description, VerdictLine};
+use crate::frontend::cli::description::sections::{
+    application, checks, cost, coverage, faults, gaps, marks, problems, programs, scenarios, situations,
+};
+#[cfg(feature = "process")]
+use crate::frontend::cli::description::sections::{code, log_lines};
+use crate::frontend::cli::description::{Description, VerdictLine, counted, short_duration};
 use crate::search::sweep::{CauseGroup, Summary};
 pub(crate) use causes::{CAUSES_MAX, Link, address_of_cause};
-use markup::{LINE_MAX, NAME_MAX, Prose, Text, class_of, document};
+use markup::{LINE_MAX, NAME_MAX, Text, class_of, document};
+use sections::Sections;
 
 /// A sweep, with what its summary does not know.
 pub(crate) struct SweepPage<'a> {
@@ -43,37 +38,40 @@ pub(crate) struct SweepPage<'a> {
 impl SweepPage<'_> {
     /// The page. `links` lead to the pages of the first causes.
     pub(crate) fn text(&self, links: &[Link]) -> String {
-        let description = &Description::with_program(self.summary, self.program);
+        let summary = self.summary;
+        let description = &Description::with_program(summary, self.program);
         let numbers = self.numbers_of_failures();
         let (causes, shown) = causes::section(self, links, numbers.as_deref());
-        let sections = [
-            self.header(description),
-            self.lacks(),
-            causes,
+        let mut sections = Sections::new();
+        let findings = sections.markup(&[
             problems::hidden_failures(description),
             problems::suspects(description),
-            caveats::not_tested(self),
+            gaps::of_sweep(summary),
             problems::known_causes(description),
-            numbers.map_or_else(String::new, |numbers| plot::section(self, &numbers, shown)),
+        ]);
+        let plot =
+            numbers.map_or_else(String::new, |numbers| plot::section(self, description, &numbers, shown));
+        let details = sections.markup(&[
             problems::undecided(description),
-            application::test_commands(self),
-            checks::section(self, shown),
-            features::log_lines(self),
-            features::code(self),
-            application::faults_of_services(self),
-            application::excused_exits(self),
-            situations::section(self),
-            coverage::section(self),
-            scenarios::section(self),
-            lists::programs(self),
-            lists::faults(self),
-            lists::marks(self.summary),
-            self.cost(),
-        ];
-        document(
-            &format!("{}, {}", description.verdict.word, Text(self.system, NAME_MAX)),
-            &sections.concat(),
-        )
+            application::tests_of_sweep(summary),
+            checks::of_sweep(description, &self.causes[..shown]),
+            gaps::missing_checks(summary.missing_checks()),
+            #[cfg(feature = "process")]
+            log_lines::of_sweep(description),
+            #[cfg(feature = "process")]
+            code::of_sweep(summary),
+            application::faults_of_services(&summary.reached),
+            application::excused_exits(&summary.reached),
+            situations::of_sweep(summary),
+            coverage::of_sweep(description),
+            scenarios::of_sweep(description),
+            programs::of_sweep(summary, self.system),
+            faults::of_sweep(description),
+            marks::of_sweep(&summary.reached),
+            cost::of_sweep(summary),
+        ]);
+        let title = format!("{}, {}", description.verdict.word, Text(self.system, NAME_MAX));
+        document(&title, &[self.header(description), self.lacks(), causes, findings, plot, details].concat())
     }
 
     /// The page of the cause at this position, for a run that has no timeline. It links to the address `sweep`.
@@ -86,10 +84,6 @@ impl SweepPage<'_> {
         let numbers =
             Vec::from_iter(self.summary.scenarios.iter().flat_map(|figures| &figures.failed_runs).copied());
         (numbers.len() == self.summary.failures.len()).then_some(numbers)
-    }
-
-    fn is_raft(&self) -> bool {
-        self.summary.checks.as_ref().is_none_or(|checks| checks.is_raft)
     }
 
     fn header(&self, description: &Description<'_>) -> String {
@@ -107,12 +101,12 @@ impl SweepPage<'_> {
                 )
             )
         };
-        let answers = match (summary.tally.operations.ok, application::test_counts(self)) {
+        let answers = match (summary.tally.operations.ok, application::test_counts(&summary.reached)) {
             (0, Some(_)) => String::new(),
             (answers, _) => format!(" and {}", counted(answers, "answer")),
         };
         let reasons = description.doubt.iter().map(ToString::to_string).chain(summary.early_stop());
-        let reasons = String::from_iter(reasons.map(|text| format!("<p>{}</p>\n", Prose(&text, LINE_MAX))));
+        let reasons = String::from_iter(reasons.map(|text| format!("<p>{}</p>\n", Text(&text, LINE_MAX))));
         format!(
             "<header><h1>Sweep of {}</h1>\n<p id=\"verdict\"><b class=\"{class}\">{word}</b>{}{causes}</p>\n{reasons}\
              <p class=\"faint\">{}{answers} in {} of virtual time · fingerprint {} · seaworthy {}</p></header>\n",
@@ -125,18 +119,6 @@ impl SweepPage<'_> {
         )
     }
 
-    /// The only section that depends on the machine.
-    fn cost(&self) -> String {
-        let cpu_time = cpu_time_output::rows(&self.summary.cpu_seconds).into_iter().map(|(title, parts)| {
-            format!("<p>{} {}</p>\n", title.trim_start(), Prose(&parts.join(" "), LINE_MAX))
-        });
-        format!(
-            "<section id=\"cost\"><h2>Cost</h2>\n<p>Simulated {}</p>\n{}</section>\n",
-            speed(self.summary),
-            String::from_iter(cpu_time),
-        )
-    }
-
     fn lacks(&self) -> String {
         if self.summary.checks.is_some() {
             return String::new();
@@ -146,7 +128,7 @@ impl SweepPage<'_> {
             false => "They also do not say what was judged, so no check is shown as held.",
         };
         format!(
-            "<p id=\"lacks\" class=\"warnings\">These shards were written by seaworthy {}. They do not record the \
+            "<p id=\"lacks\">These shards were written by seaworthy {}. They do not record the \
              order of the runs, so failures are not plotted. They do not list the checks, so any check that held in \
              every run is missing. {excuses} \
              To run the commands, use that version with the same program or <code>--system</code> as the shards.</p>\n",

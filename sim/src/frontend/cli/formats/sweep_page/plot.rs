@@ -4,7 +4,7 @@ use super::SweepPage;
 use super::markup::{NAME_MAX, Text};
 use crate::base::shared_sort::SharedSort;
 use crate::base::short_text::grouped;
-use crate::frontend::cli::formats::human_output::counted;
+use crate::frontend::cli::description::{Description, counted};
 
 /// Heights are pixels, but horizontal positions are parts of this width, so that the plot fits any window without scaling its text.
 const WIDTH: u64 = 1_000;
@@ -53,7 +53,12 @@ fn percent(x: u64) -> String {
 }
 
 /// `numbers` has the number of runs before each failure. The first `shown` causes are on the page.
-pub(super) fn section(page: &SweepPage<'_>, numbers: &[u64], shown: usize) -> String {
+pub(super) fn section(
+    page: &SweepPage<'_>,
+    description: &Description<'_>,
+    numbers: &[u64],
+    shown: usize,
+) -> String {
     let runs = page.summary.tally.runs;
     if runs == 0 {
         return String::new();
@@ -71,12 +76,12 @@ pub(super) fn section(page: &SweepPage<'_>, numbers: &[u64], shown: usize) -> St
             steps(page, &firsts, shown),
         ),
     };
-    let outlook = outlook(page, firsts.last().map(|(run, _)| *run));
+    let outlook = outlook(page, description.is_raft, firsts.last().map(|(run, _)| *run));
     format!("<section id=\"plot\"><h2>Would more runs help?</h2>\n<p>{outlook}</p>\n{chart}</section>\n")
 }
 
 /// `last` is the run, counted from 1, in which the last new cause came.
-fn outlook(page: &SweepPage<'_>, last: Option<u64>) -> String {
+fn outlook(page: &SweepPage<'_>, is_raft: bool, last: Option<u64>) -> String {
     let tally = &page.summary.tally;
     let Some(last) = last else {
         return match tally.ok {
@@ -88,11 +93,7 @@ fn outlook(page: &SweepPage<'_>, last: Option<u64>) -> String {
                 "No run failed. A failure that occurs once in {} such runs would have been found with 95% \
                  probability. A rarer one needs more runs or different scenarios.{}",
                 grouped(ok / 3),
-                if page.is_raft() {
-                    ""
-                } else {
-                    " So does one that depends on the startup that the runs share."
-                }
+                if is_raft { "" } else { " So does one that depends on the startup that the runs share." }
             ),
         };
     };

@@ -1,3 +1,4 @@
+use super::markup::Prose;
 use super::*;
 use crate::amount::is_left_to_gate;
 use crate::base::excuse::Excuse;

@@ -1,16 +1,13 @@
-//! The code that the programs of a system file have reached, for people.
+//! The code that the programs of a system file have reached.
 
-use super::human_output::{counted, grouped};
-use super::rows::wrapped_row;
-use crate::base::short_text::{first_items, listed, printable};
-use crate::frontend::cli::terminal::output::{FAINT, Output, UNSURE};
-use seaworthy_systems::process::features::{CodeReport, FunctionReport, ProgramReport, unmatched_text};
+use crate::base::short_text::{first_items, grouped, listed, printable};
+use crate::frontend::cli::description::{Block, Cell, Column, Section, Table, counted};
+use crate::search::sweep::Summary;
+use seaworthy_systems::process::features::{
+    CodeReport, FunctionReport, ProgramReport, SweepFeatures, unmatched_text,
+};
 use seaworthy_wire::blocks::{LeftOut, Omission};
 use std::collections::BTreeSet;
-use std::io;
-
-/// Of each list, without `--all-rows`.
-const FUNCTIONS_MAX: usize = 10;
 
 /// Of a part of a function.
 const LINES_MAX: usize = 6;
@@ -21,49 +18,41 @@ const NAME_MAX: usize = 160;
 /// Roughly the most characters of a list of names.
 const NAMES_WIDTH: usize = 400;
 
-pub(super) const UNREACHED: &str = "never reached, largest first";
-pub(super) const UNDER_FAULTS: &str = "reached only under faults";
-
-pub(crate) fn print(output: &mut Output, report: &CodeReport<'_>, all_rows: bool) -> io::Result<()> {
-    for program in &report.programs {
-        output.line(format_args!("{FAINT}code of {}:{FAINT:#} {}", name_of(program), shares(program)))?;
-        for remark in remarks(program, report.runs) {
-            wrapped_row(output, FAINT, " ", remark.split(' '))?;
-        }
-        for (style, title, functions) in
-            [(UNSURE, UNREACHED, &program.unreached), (FAINT, UNDER_FAULTS, &program.under_faults)]
-        {
-            if !functions.is_empty() {
-                output.line(format_args!("  {style}{title}:{style:#}"))?;
-                print_functions(output, functions, if all_rows { usize::MAX } else { FUNCTIONS_MAX })?;
-            }
-        }
-        output.line("")?;
-    }
-    for remark in of_other_programs(report) {
-        wrapped_row(output, UNSURE, "code:", remark.split(' '))?;
-    }
-    Ok(())
+pub(crate) fn of_sweep(summary: &Summary) -> Section {
+    let Some(code) = SweepFeatures::of(summary).and_then(|it| it.code.as_ref()) else {
+        return Section::default();
+    };
+    let report = code.report();
+    let programs = report.programs.iter().map(|program| of_program(program, report.runs));
+    let others = of_other_programs(&report).into_iter().map(|text| Block::text(text).label("code:").unsure());
+    Section::new("code", "Code", programs.chain(others))
 }
 
-fn print_functions(output: &mut Output, functions: &[FunctionReport<'_>], most: usize) -> io::Result<()> {
-    for function in functions.iter().take(most) {
+fn of_program(program: &ProgramReport<'_>, runs: u64) -> Block {
+    let mut blocks = Vec::from_iter(remarks(program, runs).into_iter().map(Block::text));
+    blocks.push(functions("never reached, largest first", &program.unreached).unsure());
+    blocks.push(functions("reached only under faults", &program.under_faults));
+    Block::group(shares(program), blocks).label(format!("code of {}:", name_of(program)))
+}
+
+fn functions(which: &str, functions: &[FunctionReport<'_>]) -> Block {
+    let row = |function: &FunctionReport<'_>| {
         let part = if function.is_whole { "" } else { "a part of " };
-        let (bytes, name) = (counted(function.bytes, "byte"), printable(function.name, NAME_MAX));
-        output.line(format!("    {bytes:>12}  {part}{name}  {}", place_of(function)).trim_end())?;
-    }
-    match functions.len().saturating_sub(most) {
-        0 => Ok(()),
-        more => output.line(format_args!("    and {} more; --all-rows lists them all", grouped(more as u64))),
-    }
+        let name = format!("{part}{}", function.name);
+        [counted(function.bytes, "byte"), name, place_of(function)].map(Cell::new).into()
+    };
+    let columns = [("size", Column::Figure), ("function", Column::Code), ("lines", Column::Code)];
+    Block::table(Table::new(columns, functions.iter().map(row)))
+        .label(format!("{which}:"))
+        .folded_under(format!("Functions {which}: {}", grouped(functions.len() as u64)))
 }
 
-pub(super) fn name_of(program: &ProgramReport<'_>) -> String {
+fn name_of(program: &ProgramReport<'_>) -> String {
     printable(&listed(program.names), NAME_MAX)
 }
 
 /// Such as `reached 12 of 20 functions and 80 of 150 blocks`.
-pub(super) fn shares(program: &ProgramReport<'_>) -> String {
+fn shares(program: &ProgramReport<'_>) -> String {
     let all = [(program.functions, "function"), (program.lines, "line"), (program.blocks, "block")];
     let known = all.iter().filter(|(share, noun)| 0 < share.all || *noun == "block");
     let known =
@@ -72,7 +61,7 @@ pub(super) fn shares(program: &ProgramReport<'_>) -> String {
 }
 
 /// Sentences about further runs, and about what the file of the program lacks.
-pub(super) fn remarks(program: &ProgramReport<'_>, runs: u64) -> Vec<String> {
+fn remarks(program: &ProgramReport<'_>, runs: u64) -> Vec<String> {
     if program.blocks.all == 0 {
         return vec![
             "The binary does not say where its functions are, so Seaworthy uses only its logs.".into(),
@@ -129,7 +118,7 @@ pub(crate) fn missing_from_lcov(report: &CodeReport<'_>) -> Vec<String> {
 }
 
 /// Sentences about the programs whose code is not seen.
-pub(super) fn of_other_programs(report: &CodeReport<'_>) -> Vec<String> {
+fn of_other_programs(report: &CodeReport<'_>) -> Vec<String> {
     let only_logs = |names: &str, why: &str| {
         format!("Only logs are used for {}: {}.", printable(names, NAME_MAX), printable(why, 1_000))
     };
@@ -162,7 +151,7 @@ pub(super) fn of_other_programs(report: &CodeReport<'_>) -> Vec<String> {
 }
 
 /// Such as `log.c:12` or `log.c:14,15`. Empty without debug information.
-pub(super) fn place_of(function: &FunctionReport<'_>) -> String {
+fn place_of(function: &FunctionReport<'_>) -> String {
     if function.file.is_empty() {
         return String::new();
     }

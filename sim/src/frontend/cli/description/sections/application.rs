@@ -1,0 +1,112 @@
+//! The sections that only an application has: its test commands, the faults of each service, and excused exits.
+
+use crate::base::service::Tries;
+use crate::base::shared_sort::SharedSort;
+use crate::base::short_text::{grouped, printable};
+use crate::engine::report::{Reached, TestCounts};
+use crate::frontend::cli::description::{Block, Cell, Column, Item, Medium, Section, Table, Tone, counted};
+use crate::search::sweep::{CheckResult, Summary};
+use seaworthy_terms::SUITE;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// The most characters of the name of a test command in a sentence.
+const NAME_MAX: usize = 100;
+
+pub(crate) fn test_counts(reached: &Reached) -> Option<&TestCounts> {
+    reached.activity.as_ref()?.tests.as_ref()
+}
+
+pub(crate) fn tests_of_run(reached: &Reached) -> Section {
+    let Some(tests) = test_counts(reached) else { return Section::default() };
+    Section::new("tests", "Test commands", [suite(tests), successes(tests)])
+}
+
+pub(crate) fn tests_of_sweep(summary: &Summary) -> Section {
+    let Some(tests) = test_counts(&summary.reached) else { return Section::default() };
+    let blocks = [
+        suite(tests),
+        successes(tests).only_in(Medium::Terminal),
+        results(tests, &summary.check_results()).only_in(Medium::Page),
+    ];
+    Section::new("tests", "Test commands", blocks)
+}
+
+fn suite(TestCounts { suite_as_load: load, suite_after_faults: last, .. }: &TestCounts) -> Block {
+    let after = (0 < last.tried).then(|| {
+        format!("passed after the faults in {} of {}", grouped(last.succeeded), counted(last.tried, "run"))
+    });
+    let during = match (load.tried, load.tried.saturating_sub(load.succeeded)) {
+        (0, _) => None,
+        (1, 0) => Some("ran once during the faults, and passed".to_owned()),
+        (1, _) => Some("ran once during the faults, and failed".to_owned()),
+        (tried, failed) => {
+            Some(format!("failed {} of {} times during the faults", grouped(failed), grouped(tried)))
+        }
+    };
+    let text = Vec::from_iter(after.into_iter().chain(during)).join("; ");
+    Block::text(text)
+        .label("the suite:")
+        .legend("The suite may fail during the faults, but must pass after them.")
+}
+
+fn successes(tests: &TestCounts) -> Block {
+    let commands = tests.commands.iter().filter(|(name, _)| *name != SUITE);
+    let counts = Vec::from_iter(commands.map(|(name, starts)| {
+        format!("{} {} of {}", printable(name, NAME_MAX), grouped(starts.succeeded), grouped(starts.tried))
+    }));
+    Block::text(counts.join(", ")).label("test commands that exited with 0:")
+}
+
+fn results(tests: &TestCounts, checks: &[CheckResult<'_>]) -> Block {
+    let row = |(name, starts): (&String, &Tries)| {
+        let failed = checks.iter().find(|it| it.name == name).map_or(0, |it| it.violated + it.expected);
+        let passed = if name == SUITE { tests.suite_after_faults.succeeded } else { starts.succeeded };
+        let result = match (failed, passed, starts.tried) {
+            (1.., ..) => Cell::toned(Tone::Bad, "failed"),
+            (_, 1.., _) => Cell::toned(Tone::Good, "passed"),
+            (.., 0) => Cell::toned(Tone::Unsure, "never began"),
+            _ => Cell::toned(Tone::Unsure, "no verdict"),
+        };
+        vec![
+            Cell::new(name),
+            result,
+            Cell::count(starts.tried),
+            Cell::count(starts.succeeded),
+            Cell::count(failed),
+        ]
+    };
+    let columns = [
+        ("name", Column::Name),
+        ("result", Column::Words),
+        ("starts", Column::Figure),
+        ("exited with 0", Column::Figure),
+        ("failed runs", Column::Figure),
+    ];
+    Block::table(Table::new(columns, tests.commands.iter().map(row)))
+}
+
+/// The ends of processes that were no violations, the most frequent first.
+pub(crate) fn excused_exits(reached: &Reached) -> Section {
+    let mut exits = Vec::from_iter(reached.excused_ends.iter());
+    exits.sort_shared_by_key(|(.., count)| u64::MAX - count);
+    let items = exits.into_iter().map(|(excuse, place, count)| Item {
+        label: format!("{} {}:", grouped(count), excuse.words()),
+        headline: place.to_owned(),
+        ..Item::default()
+    });
+    Section::new("exits", "Excused process exits", [Block::list(items).label("excused process exits:")])
+}
+
+pub(crate) fn faults_of_services(reached: &Reached) -> Section {
+    const LEGEND: &str = "A link fault counts for both ends of the link. The table leaves out network-wide faults, stalls, \
+                          and slow, full or damaged disks.";
+    let Some(activity) = &reached.activity else { return Section::default() };
+    let services = &activity.faults_of_services;
+    let faults = BTreeSet::from_iter(services.values().flat_map(BTreeMap::keys));
+    let rows = faults.into_iter().map(|fault| {
+        let counts = services.values().map(|counts| counts.get(fault).copied().unwrap_or(0));
+        (fault.as_str(), counts.map(Cell::count).collect())
+    });
+    let table = Table::of_figures("fault", services.keys().map(String::as_str), rows);
+    Section::new("services", "Faults by service", [Block::table(table).legend(LEGEND)])
+}

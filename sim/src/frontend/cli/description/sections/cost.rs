@@ -1,0 +1,70 @@
+//! How fast a sweep was, where its CPU time went, and what to change if one part has taken most of it.
+#![allow(clippy::float_arithmetic, reason = "no run sees these times")]
+
+use crate::base::short_text::grouped;
+use crate::frontend::cli::description::{Block, Section, rate, short_duration, short_number};
+use crate::search::sweep::Summary;
+use crate::simulator::cpu_part::{CpuPart, CpuSeconds};
+
+/// The only section that depends on the machine.
+pub(crate) fn of_sweep(Summary { speed, tally, cpu_seconds, .. }: &Summary) -> Section {
+    let speed = format!(
+        "{} in {:.1}s: {} times real time, {} steps/s",
+        short_duration(tally.virtual_time),
+        speed.wall_seconds,
+        rate(speed.virtual_per_wall, grouped),
+        rate(speed.steps_per_second, short_number),
+    );
+    let mut section = cpu_time(cpu_seconds);
+    section.blocks.push(Block::text(speed).label("simulated"));
+    section
+}
+
+pub(crate) fn cpu_time(seconds: &CpuSeconds) -> Section {
+    let total: f64 = seconds.values().sum();
+    let share = |(part, own): (&CpuPart, &f64)| format!("{} {:.0}%", words(*part).0, 100.0 * own / total);
+    let shares = Vec::from_iter(seconds.iter().filter(|(_, own)| 0.0 < **own).map(share));
+    let advice = seconds.iter().find(|(_, own)| total < 2.0 * **own).map(|(largest, _)| {
+        let (name, advice) = words(*largest);
+        Block::prose(advice).label(format!("{name} take the most:"))
+    });
+    let shares = Block::group(shares.join(", "), advice).label(format!("CPU time {total:.1}s:"));
+    Section::new("cost", "Cost", [shares])
+}
+
+/// The name of a part, and how to make it smaller, if the user can.
+fn words(part: CpuPart) -> (&'static str, &'static str) {
+    match part {
+        CpuPart::Nodes => (
+            "nodes",
+            "this is the server's own work. Shorten its timeouts along with `timeouts`, and switch off its metrics, debug logs \
+             and busy waiting.",
+        ),
+        CpuPart::Starts => (
+            "starts",
+            "a longer sweep shares each start among more runs. Give your own scenarios a `shared_start`, and let `install` \
+             copy prepared files.",
+        ),
+        CpuPart::Restarts => (
+            "restarts",
+            "move work from `start` to `install`, make the server's caches and preallocated files smaller, and give a JVM a \
+             class data sharing archive.",
+        ),
+        CpuPart::Clients => ("clients", ""),
+        CpuPart::Commands => (
+            "clients",
+            "replace commands in `operations` with requests (see `explain programs`), or with a `client` that starts quickly and keeps \
+             its connections.",
+        ),
+        CpuPart::Probes => (
+            "probes",
+            "use programs that start quickly in `value` and `properties`. If `leads` is a command, write it as a request \
+             (see `explain programs`).",
+        ),
+        CpuPart::Reruns => (
+            "reruns",
+            "Seaworthy repeats runs to explain failures and to check determinism. To search longer, rule out a known failure with `unsupported_faults` \
+             or --without, and leave out --verify-determinism.",
+        ),
+    }
+}

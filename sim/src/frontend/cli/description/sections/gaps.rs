@@ -1,0 +1,59 @@
+//! What an "ok" does not cover, and how to cover it.
+
+use crate::base::missing_checks::MissingChecks;
+use crate::engine::report::{Findings, Gap, RunReport, Verdict};
+use crate::frontend::cli::description::{Block, Item, Section};
+use crate::search::sweep::{Lists, Summary};
+
+pub(crate) const TITLE: &str = "Not tested";
+
+/// The most characters of the checks that a run has not judged, so that they fit into one row of its figures.
+const NOT_JUDGED_WIDTH: usize = 67;
+
+pub(crate) fn of_sweep(summary: &Summary) -> Section {
+    let Summary { tally, planned, reached_max_failures, .. } = summary;
+    let reason = if *reached_max_failures && tally.runs < *planned {
+        "The sweep stopped early, which explains many of these gaps. First fix the failures, or raise `--max-failures`."
+    } else if tally.ok == 0 && 0 < tally.failed() {
+        "No run passed, and a run ends at its failure, which explains many of these gaps. First fix the failures."
+    } else {
+        ""
+    };
+    let gaps = list(summary.not_tested(Lists::Whole), &summary.findings());
+    Section::new("not-tested", TITLE, [gaps.legend(reason)])
+}
+
+pub(crate) fn of_run(report: &RunReport) -> Section {
+    let gaps = has_passed(report).then(|| list(report.not_tested(), &report.findings()));
+    Section::new("not-tested", TITLE, gaps)
+}
+
+/// The checks that nothing in a run could have violated.
+pub(crate) fn not_judged(report: &RunReport) -> Section {
+    let names =
+        report.reached.not_judged.rest(NOT_JUDGED_WIDTH, "--format json").filter(|_| has_passed(report));
+    Section::new("not-judged", "Not judged", [Block::names(names).label("not judged")])
+}
+
+/// The checks that a system does not get, and what it must show for each.
+pub(crate) fn missing_checks(all: &[MissingChecks]) -> Section {
+    let items = all.iter().map(|group| Item { advice: group.text(), ..Item::default() });
+    let list = Block::list(items).label(format!("{}:", MissingChecks::TITLE));
+    Section::new("missing", "Checks that this system does not get", [list])
+}
+
+/// The verdict itself states its first reason.
+pub(crate) fn without_verdict(mut gaps: Vec<Gap>, findings: &Findings) -> Vec<Gap> {
+    gaps.retain(|gap| Some(gap) != findings.reasons().first());
+    gaps
+}
+
+fn has_passed(report: &RunReport) -> bool {
+    report.verdict == Verdict::Ok && report.violation.is_none()
+}
+
+fn list(gaps: Vec<Gap>, findings: &Findings) -> Block {
+    let item = |Gap { what, remedy }| Item { headline: what, advice: remedy, ..Item::default() };
+    let items = without_verdict(gaps, findings).into_iter().map(item);
+    Block::list(items).id("gaps").label(format!("{TITLE}:")).unsure()
+}

@@ -1,0 +1,48 @@
+//! The marks, fault points and assertions that runs have reached.
+
+use crate::engine::report::Reached;
+use crate::frontend::cli::description::{Block, Medium, Notation, Section};
+use crate::search::sweep::MARK_OF_HOST;
+use std::collections::BTreeMap;
+
+const TITLE: &str = "Marks and fault points";
+
+pub(crate) fn of_sweep(Reached { marks, fault_points_fired: points, sdk, .. }: &Reached) -> Section {
+    let mut blocks = Vec::new();
+    if marks.is_empty() {
+        let text = "The system declares no marks. Marks count how often rare code paths are reached.";
+        blocks.push(Block::prose(text).only_in(Medium::Page));
+    }
+    blocks.extend([
+        missed(marks).id("marks-missed").title("Marks that were never reached"),
+        reached(marks).id("marks-reached").label("marks:").title("Marks, and how often each was reached"),
+        missed(points).title("Fault points that never fired"),
+        reached(points).label("fault points fired:").title("Fault points that fired, and how often"),
+    ]);
+    blocks.extend(sdk.iter().map(|sdk| {
+        reached(&sdk.assertions)
+            .label("assertions checked:")
+            .title("Assertions checked, and in how many runs")
+    }));
+    Section::new("marks", TITLE, blocks)
+}
+
+pub(crate) fn of_run(Reached { marks, fault_points_fired: points, .. }: &Reached) -> Section {
+    let mut blocks = vec![reached(points).label("fired"), reached(marks).label("marks")];
+    // The user has not written these marks, so they need an explanation.
+    if marks.keys().any(|name| name.starts_with(MARK_OF_HOST)) {
+        blocks.push(Block::prose("\"did without\": a part of Linux is not simulated; the run continued"));
+    }
+    Section::new("marks", TITLE, blocks)
+}
+
+fn reached(counts: &BTreeMap<String, u64>) -> Block {
+    let reached = counts.iter().filter(|(_, count)| 0 < **count);
+    Block::counts(Notation::Parenthesized, reached.map(|(name, count)| (name, *count)))
+}
+
+/// A terminal has these under "Not tested".
+fn missed(counts: &BTreeMap<String, u64>) -> Block {
+    let missed = counts.iter().filter(|(_, count)| **count == 0);
+    Block::names(missed.map(|(name, _)| name)).unsure().only_in(Medium::Page)
+}

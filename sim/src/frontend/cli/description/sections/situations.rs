@@ -1,0 +1,28 @@
+//! How often each move was made in each situation.
+
+use crate::base::serialized_name::serialized_name;
+use crate::base::service::Tries;
+use crate::frontend::cli::description::{Block, Cell, Section, Table, Tone};
+use crate::search::sweep::Summary;
+
+const LEGEND: &str = "A move counts only if its node was really in the situation. A 0 means that the sweep tried but never \
+                      reached the situation, and a dot means that it didn't try.";
+
+pub(crate) fn of_sweep(summary: &Summary) -> Section {
+    let Some(pairs) = summary.situation_table() else { return Section::default() };
+    let headings = Vec::from_iter(pairs.situations.iter().map(|it| serialized_name(it).replace('_', " ")));
+    let rows = pairs.moves.iter().map(|label| {
+        let tries = pairs.situations.iter().map(|situation| summary.reached.waits.of_pair(*situation, label));
+        (label.as_str(), tries.map(cell).collect())
+    });
+    let table = Table::of_figures("move", headings.iter().map(String::as_str), rows);
+    Section::new("situations", "Moves in each situation", [Block::table(table).legend(LEGEND)])
+}
+
+fn cell(Tries { tried, succeeded }: Tries) -> Cell {
+    match (tried, succeeded) {
+        (0, _) => Cell::toned(Tone::Faint, "·"),
+        (_, 0) => Cell::toned(Tone::Unsure, "0"),
+        _ => Cell::count(succeeded),
+    }
+}
