@@ -14,6 +14,12 @@ esac; done"#;
 const IDLE: &str = r#"{"name": "idle", "claim": "A leader is cut off.", "duration": "1s", "workload": {},
     "timeline": [{"at": "0ms", "do": {"wait_until": {"situation": "cut_off_leader", "within": "100ms"}}}]}"#;
 
+const FAILS_TO_STOP: &str = r#"name = "api"
+start = "trap 'exit 1' TERM; echo always true it runs >/proc/seaworthy; sleep 1000 & wait""#;
+
+const STOP: &str = r#"{"name": "stop", "claim": "It stops.", "duration": "5s", "cluster": {"nodes": 1},
+    "timeline": [{"at": "1s", "do": {"stop": 1}}, {"at": "2s", "do": {"restart": 1}}]}"#;
+
 /// The arguments that select the runs, their verdict in JSON, and the exit code.
 const VERDICTS: [(&str, &str, i32); 4] = [
     ("calm.json", "ok", 0),
@@ -47,7 +53,46 @@ fn assert_junit_says(verdict: &str, xml: &str) {
         (false, Some((_, kind))) => kind.split_once('"').unwrap().0,
         (false, None) => "ok",
     };
-    assert_eq!(found, verdict, "{xml}");
+    assert_eq!(if found == "suspect" { "undecided" } else { found }, verdict, "{xml}");
+}
+
+fn assert_agreement_on_run(directory: &TestDirectory, scenario: &str, verdict: &str, code: i32) {
+    let run =
+        |options: &str| directory.run(&format!("run {scenario} --seed 1 {options}")).expect(code, "").stdout;
+    let (terminal, page) = (run("--html page.html"), data_of_page(directory));
+    assert_eq!(page["headline"].as_str().unwrap().lines().next(), terminal.lines().next());
+    assert_eq!(page["conclusion"], verdict);
+    // A run that has not passed says how it ended.
+    let in_json = match json(&run("--format json"))["verdict"].as_str().unwrap() {
+        "violation" | "expectation" => "failed".to_owned(),
+        "cutoff" => "undecided".to_owned(),
+        other => other.to_owned(),
+    };
+    assert_eq!(in_json, verdict);
+    assert_junit_says(verdict, &run("--format junit"));
+}
+
+fn assert_agreement_on_sweep(directory: &TestDirectory, scenario: &str, verdict: &str, code: i32) {
+    let sweep = format!("sweep {scenario} --seeds 2");
+    for shard in [1, 2] {
+        let result = directory.run(&format!("{sweep} --shard {shard}/2 --format json")).stdout;
+        fs::write(directory.path(&format!("{shard}.json")), result).unwrap();
+    }
+    for command in [&*sweep, "merge 1.json 2.json"] {
+        let run = |options: &str| directory.run(&format!("{command} {options}")).expect(code, "").stdout;
+        let (screen, page) = (run("--html page.html"), page(directory));
+        let (_, header) = page.split_once(r#"<p id="verdict"><b class=""#).unwrap();
+        let (class, header) = header.split_once("\">").unwrap();
+        let (word, rest) = header.split_once("</b>").unwrap();
+        assert!(word.to_lowercase().ends_with(verdict), "{command}: {word}");
+        assert_eq!(class, ["good", "bad", "", "unsure", "unsure"][code as usize]);
+        let start = word.to_owned() + rest.split_once(',').unwrap().0;
+        for terminal in [screen, run("--all-rows")] {
+            assert!(terminal.lines().any(|line| line.starts_with(&start)), "{start}\n{terminal}");
+        }
+        assert_eq!(json(&run("--format json"))["verdict"], verdict);
+        assert_junit_says(verdict, &run("--format junit"));
+    }
 }
 
 #[test]
@@ -55,20 +100,7 @@ fn all_formats_agree_on_a_run() {
     require!(bash);
     let directory = directory();
     for (scenario, verdict, code) in VERDICTS {
-        let run = |options: &str| {
-            directory.run(&format!("run {scenario} --seed 1 {options}")).expect(code, "").stdout
-        };
-        let (terminal, page) = (run("--html page.html"), data_of_page(&directory));
-        assert_eq!(page["headline"], terminal.lines().next().unwrap());
-        assert_eq!(page["conclusion"], verdict);
-        // A run that has not passed says how it ended.
-        let in_json = match json(&run("--format json"))["verdict"].as_str().unwrap() {
-            "violation" | "expectation" => "failed".to_owned(),
-            "cutoff" => "undecided".to_owned(),
-            other => other.to_owned(),
-        };
-        assert_eq!(in_json, verdict);
-        assert_junit_says(verdict, &run("--format junit"));
+        assert_agreement_on_run(&directory, scenario, verdict, code);
     }
 }
 
@@ -77,27 +109,24 @@ fn all_formats_agree_on_a_sweep_and_on_its_merged_shards() {
     require!(bash);
     let directory = directory();
     for (scenario, verdict, code) in VERDICTS {
-        let sweep = format!("sweep {scenario} --seeds 2");
-        for shard in [1, 2] {
-            let result = directory.run(&format!("{sweep} --shard {shard}/2 --format json")).stdout;
-            fs::write(directory.path(&format!("{shard}.json")), result).unwrap();
-        }
-        for command in [&*sweep, "merge 1.json 2.json"] {
-            let run = |options: &str| directory.run(&format!("{command} {options}")).expect(code, "").stdout;
-            let (screen, page) = (run("--html page.html"), page(&directory));
-            let (_, header) = page.split_once(r#"<p id="verdict"><b class=""#).unwrap();
-            let (class, header) = header.split_once("\">").unwrap();
-            let (word, rest) = header.split_once("</b>").unwrap();
-            assert!(word.to_lowercase().ends_with(verdict), "{command}: {word}");
-            assert_eq!(class, ["good", "bad", "", "unsure", "unsure"][code as usize]);
-            let start = word.to_owned() + rest.split_once(',').unwrap().0;
-            for terminal in [screen, run("--all-rows")] {
-                assert!(terminal.lines().any(|line| line.starts_with(&start)), "{start}\n{terminal}");
-            }
-            assert_eq!(json(&run("--format json"))["verdict"], verdict);
-            assert_junit_says(verdict, &run("--format junit"));
-        }
+        assert_agreement_on_sweep(&directory, scenario, verdict, code);
     }
+}
+
+#[test]
+fn all_formats_agree_on_a_suspect() {
+    require!(linux_host);
+    let directory = TestDirectory::new();
+    fs::write(directory.path("seaworthy.toml"), FAILS_TO_STOP).unwrap();
+    fs::write(directory.path("stop.json"), STOP).unwrap();
+    assert_agreement_on_run(&directory, "stop.json", "undecided", 3);
+    assert_agreement_on_sweep(&directory, "stop.json", "undecided", 3);
+
+    // Without the system file, only the shards can say that this is no Raft.
+    fs::remove_file(directory.path("seaworthy.toml")).unwrap();
+    let report =
+        directory.run("merge 1.json 2.json --all-rows --html page.html").expect(3, "scenario ").stdout;
+    assert!(!report.contains("elections") && !page(&directory).contains("elections"), "{report}");
 }
 
 /// `check` has no JUnit format, and writes a page only if it has a counterexample.

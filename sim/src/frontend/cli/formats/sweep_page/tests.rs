@@ -121,6 +121,14 @@ fn only_a_pair_of_backticks_around_words_becomes_code() {
     }
 }
 
+#[test]
+fn a_name_in_a_gap_keeps_its_backticks() {
+    let mut summary = summary_of("a.json", [Outcome::Finished(run(Verdict::Ok, &[]))].iter());
+    summary.reached.marks.insert("a `b` c".to_owned(), 0);
+    let page = page_of(&summary);
+    assert!(page.contains("marks never reached: a `b` c"), "{page}");
+}
+
 /// Every text is as long as it is shown, and grows the most when it is escaped.
 #[test]
 fn the_page_of_a_million_runs_with_many_failures_stays_under_5_mb() {
