@@ -21,13 +21,14 @@ pub(super) fn data_path(
     let mut syncs = Vec::new();
     for trail in trails {
         let mut reached: Vec<HostId> = Vec::new();
+        let stored_request = stored_request(trail);
         for (position, hop) in trail.packets.iter().enumerate().filter(|(_, hop)| hop.has_arrived) {
             let is_during = |it: &Operation| {
                 hop.to.client() == Some(it.client.0) && it.began < hop.line && Some(hop.line) < it.ended
             };
             // Later requests and other answers may have the value too.
             let matters = match (hop.from.node(), hop.to.node()) {
-                (None, _) => reached.is_empty(),
+                (None, _) => stored_request.map_or(reached.is_empty(), |line| line == hop.line),
                 (_, None) => operations.iter().any(is_during),
                 _ => true,
             };
@@ -81,8 +82,48 @@ pub(super) fn data_path(
     (items, lines)
 }
 
+/// The line of the request whose node was the first to store the value. Other nodes may have refused it before.
+fn stored_request(trail: &Trail) -> Option<usize> {
+    let copy = trail.copies.first()?;
+    let mut requests = trail.packets.iter().filter(|hop| hop.has_arrived && hop.from.node().is_none());
+    requests.find(|hop| hop.to.node() == Some(copy.node) && hop.line < copy.written).map(|hop| hop.line)
+}
+
 /// The line at which a copy was synced, or else spared by a power loss, or else destroyed.
 fn end_of_risk(copy: &CopyLife) -> Option<(usize, &'static str)> {
     let ends = [(copy.synced, "synced"), (copy.spared, "spared"), (copy.gone, "lost")];
     ends.into_iter().find_map(|(line, end)| Some((line?, end)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::explanation::trail::Hop;
+    use seaworthy_core::types::NodeId;
+
+    #[test]
+    fn the_request_that_matters_is_the_one_whose_node_stores_the_value() {
+        let stored = |asked: &[(usize, u64)]| {
+            let request = |&(line, node): &(usize, u64)| Hop {
+                from: HostId::of_client(1),
+                to: NodeId::new(node).into(),
+                has_arrived: true,
+                line,
+            };
+            let copy = CopyLife {
+                node: NodeId::new(1),
+                path: "log",
+                last_path: "log",
+                written: 30,
+                synced: None,
+                spared: None,
+                gone: None,
+                back: None,
+            };
+            let packets = asked.iter().map(request).collect();
+            stored_request(&Trail { name: "7".into(), value: Some(7), packets, copies: vec![copy] })
+        };
+        assert_eq!(stored(&[(10, 3), (20, 1)]), Some(20), "n3 has refused it");
+        assert_eq!(stored(&[(10, 3), (40, 1)]), None, "n3 has passed it on");
+    }
 }
