@@ -1,8 +1,9 @@
 // The pages of an application whose suite fails.
 
 import assert from "node:assert/strict";
-import { cpSync } from "node:fs";
-import { fingerprintIn, pageTest, scratch, seaworthy, shell, shownFingerprint, shows } from "../browser.js";
+import { cpSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { fingerprintIn, pageTest, scratch, seaworthy, shell, shownFingerprint, shows, writeScenario } from "../browser.js";
 import { PHONE, openFile, scrollsSideways, texts } from "./samples.js";
 
 cpSync(new URL("application", import.meta.url), scratch, { recursive: true });
@@ -28,6 +29,16 @@ pageTest("a search finds a header that only the whole packet has", async (page) 
   await page.keyboard.type("/User-Agent");
   await page.locator(".row", { hasText: "GET /?long" }).first().click();
   await shows(page, "#detail", "User-Agent");
+});
+
+pageTest("the page opens at the decisive fault, even if others follow it", async (page) => {
+  const scenario = JSON.parse(readFileSync(join(scratch, "restart.json"), "utf8"));
+  scenario.timeline.push({ at: "8s", do: { kill: [1] } }, { at: "9s", do: { restart: [1] } });
+  writeScenario(JSON.stringify(scenario));
+  assert.equal(seaworthy("run", "scenario.json", "--seed", "0", "--html", "seaworthy.out/run.html").status, 1);
+  await openFile(page, "seaworthy.out/run.html");
+  await shows(page, "#sequence", "without the faults from 5.000s on");
+  assert.match(await page.textContent(".hop.chosen"), /^5\.000/);
 });
 
 pageTest(

@@ -20,10 +20,10 @@ function openRaft(page, nodes = 3) {
 const WRITES = Array.from({ length: 60 }, (_, i) => invoke(`${2000 + i * 50}ms`, 3, { type: "write", key: "b", value: i + 1 }));
 const openLostWrite = (page, writes = []) => openServer(page, "none", [WRITE, ...powerLoss(1, 1), ...writes, READ]);
 
-pageTest("the claim is labelled, has no raw backticks, and accounts for each client's lane", async (page) => {
+pageTest("the claim is labelled, keeps its backticks, and accounts for each client's lane", async (page) => {
   await openRaft(page);
-  assert.match(await page.textContent("#claim"), /^The claim under test: All properties hold with 1 client\. Clients from c9 on/);
-  assert.deepEqual(await texts(page, "#claim code"), ["1 client"]);
+  assert.match(await page.textContent("#claim"), /^The claim under test: All properties hold with `1 client`\. Clients from c9 on/);
+  assert.deepEqual(await texts(page, "#claim code"), []);
 });
 
 pageTest("the failing line is in view at any size", async (page) => {

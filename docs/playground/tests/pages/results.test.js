@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pageTest, scratch, seaworthy, shows } from "../browser.js";
+import { drawn, pageTest, scratch, seaworthy, shows, writeScenario } from "../browser.js";
 import { PHONE, READ, WRITE, invoke, isInView, openFile, openHistory, openPage, openServer } from "./samples.js";
 import { powerLoss, settled, texts } from "./samples.js";
 
@@ -87,4 +87,25 @@ pageTest("a sweep's page counts what --runs left out, and names every failed run
   const commands = await texts(page, "#causes .command");
   assert.ok(failures.length > 4);
   for (const { seed } of failures) assert.ok(commands.some((command) => command.endsWith(` --seed ${seed}`)), `${seed}`);
+});
+
+pageTest("a run's page names its suspect, and the timeline of a saved suspect does not call it a violation", async (page) => {
+  const start = "trap 'exit 7' TERM; echo always true it runs >/proc/seaworthy; sleep 1000 & wait";
+  writeFileSync(join(scratch, "stops.toml"), `name = "api"\nstart = "${start}"\n`);
+  const timeline = [
+    { at: "1s", do: { stop: 1 } },
+    { at: "2s", do: { restart: 1 } },
+  ];
+  writeScenario(JSON.stringify({ name: "stop", claim: "It stops.", duration: "5s", cluster: { nodes: 1 }, timeline }));
+  const system = ["--system", "stops.toml"];
+  assert.equal(seaworthy(...system, "run", "scenario.json", "--seed", "0", "--html", "page.html").status, 3);
+  await openFile(page, "page.html");
+  assert.match(await page.textContent("#verdict"), /^UNDECIDED 1 suspect.*\nsuspect\.failed_stop-\w+: .* exit code 7/);
+
+  const sweep = seaworthy(...system, "sweep", "scenario.json", "--seeds", "1", "--format", "json");
+  await openPage(page, ...system, "replay", JSON.parse(sweep.stdout).suspects[0].artifact);
+  await page.click("#to-timeline");
+  await page.click("#to-focus");
+  const words = (await drawn(page, "canvas")).map(({ text }) => text);
+  assert.ok(words.includes("suspect") && !words.includes("violation"), words.join());
 });

@@ -175,6 +175,10 @@ pub(super) fn explain(
         notes,
         left_out: trace.len() - story.chosen.len(),
         debug_options: debugging::debug_options(&steps, report, recording),
+        decisive_fault: match needs {
+            Needs::Faults(faults) => narrative::strikes(trace, faults.last).next(),
+            Needs::Unknown | Needs::NoFault | Needs::RandomFaults { .. } => None,
+        },
         steps,
         path,
         states: final_states(trace, names),

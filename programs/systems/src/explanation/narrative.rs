@@ -69,7 +69,7 @@ pub(super) fn steps(
 }
 
 /// The lines at which a fault strikes at this time.
-fn strikes(trace: &[TraceLine], at: Time) -> impl Iterator<Item = usize> {
+pub(super) fn strikes(trace: &[TraceLine], at: Time) -> impl Iterator<Item = usize> {
     let is_strike = |line: &TraceLine| match (line.event(), line.record) {
         (Some(TraceEvent::Ended(Ending::Exit { .. }) | TraceEvent::Fault(HostFaultEvent::LateTimers)), _) => {
             false

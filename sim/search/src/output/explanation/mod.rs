@@ -98,6 +98,8 @@ pub struct Explanation {
     pub operations: Vec<OperationId>,
     /// The way of the values that the failure is about, which only the page draws. It is empty for a state machine.
     pub path: Vec<PathItem>,
+    /// The line of the trace with the fault that the control runs have found to be decisive.
+    pub decisive_fault: Option<usize>,
     /// The options with which `replay` stops at the most telling step.
     pub debug_options: Option<String>,
 }
@@ -232,6 +234,7 @@ impl Explanation {
             debug_options: break_options(&steps),
             steps,
             path: Vec::new(),
+            decisive_fault: None,
             states: summary::states(&run),
             operations: subjects.operations.clone(),
         }

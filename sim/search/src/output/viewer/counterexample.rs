@@ -90,6 +90,7 @@ impl PageData {
             fingerprint: Fingerprint(0),
             verdict: Verdict::Violation,
             conclusion,
+            is_of_suspect: false,
             headline: headline.to_owned(),
             end,
             nodes: 0,

@@ -260,8 +260,7 @@ function drawCursor(c, bottom) {
   };
   if (run.focus !== null && failureAt() <= Math.min(state.end, state.present)) {
     const x = vertical(failureAt(), ink.bad, []);
-    const certain = run.verdict === "expectation" ? "missed" : "violation",
-      word = run.conclusion === "undecided" ? "undecided" : certain;
+    const word = failureWord();
     const wide = c.measureText(word).width + 10;
     const left = Math.min(x, view.width - wide);
     // It must not cover a time of a recorded history, whose row for the network is empty.

@@ -264,7 +264,7 @@ function showRun(data, place = "") {
   const identity = isHistory() ? "" : `seed ${run.seed} · fingerprint ${run.fingerprint} · `;
   byId("name").textContent = run.scenario;
   byId("identity").textContent = `${identity}seaworthy ${run.version}`;
-  const claim = run.claim === "" ? [] : ["The claim under test: ", element("q", "", ...prose(run.claim)), " "];
+  const claim = run.claim === "" ? [] : ["The claim under test: ", element("q", "", run.claim), " "];
   byId("claim").replaceChildren(...claim, (run.remarks ?? []).join(" "));
   byId("verdict").replaceChildren(...statement(run.headline));
   byId("verdict").className = run.conclusion;

@@ -12,6 +12,7 @@ mod line_kinds;
 mod counterexample;
 mod cycle;
 mod logs;
+mod packets;
 mod remarks;
 mod states;
 mod why;

@@ -67,11 +67,12 @@ function element(tag, className, ...children) {
   return made;
 }
 
-// The parts of a claim, in which what stands between backticks is set as code.
-const prose = (text) =>
-  text
-    .split(/(?<=^|[ \n(])`([^`]+)`(?![\p{L}\p{N}])/u)
-    .map((part, i) => (i % 2 === 0 ? part : element("code", "", part)));
+// What the timeline calls the moment at which the run has failed.
+function failureWord() {
+  if (run.is_of_suspect) return "suspect";
+  if (run.conclusion === "undecided") return "undecided";
+  return run.verdict === "expectation" ? "missed" : "violation";
+}
 
 // A sentence, and the lines below it, such as a traceback. It may quote any value, so it keeps its backticks.
 function statement(text) {

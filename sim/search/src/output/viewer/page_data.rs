@@ -3,7 +3,8 @@
 use super::cycle::{Member, cycle};
 use super::line_kinds::{Kind, kind_of_event};
 use super::logs::{LogChange, Progress, log_changes, progress};
-use super::remarks::remarks;
+use super::packets::whole_packets;
+use super::remarks::{headline_with_suspects, remarks};
 use super::states::{StateChange, state_changes};
 use super::why::{Order, Why};
 use crate::base::history::OperationId;
@@ -11,7 +12,7 @@ use crate::base::property::Property;
 use crate::base::sorted_map::SortedMap;
 use crate::base::time::Time;
 use crate::base::workloads::{answer_words, command_words};
-use crate::engine::report::{Conclusion, Fingerprint, RunReport, SCHEMA_VERSION, VERSION, Verdict, headline};
+use crate::engine::report::{Conclusion, Fingerprint, RunReport, SCHEMA_VERSION, VERSION, Verdict};
 use crate::engine::trace::arrows::{DrawnArrow, arrows};
 use crate::engine::trace::{HostFaultEvent, Record, Recording, TraceEvent, TraceLine};
 use crate::output::artifact::{HistoryKind, HistoryRecord};
@@ -21,9 +22,6 @@ use crate::scenarios::Scenario;
 use seaworthy_core::role::Role;
 use seaworthy_core::types::NodeId;
 use serde::Serialize;
-
-/// The most bytes of the whole texts of packets.
-const PACKET_BYTES_MAX: usize = 4 << 20;
 
 /// A run as a timeline. Times are nanoseconds since its start; lines of the trace are numbered from 0.
 #[derive(Debug, Serialize)]
@@ -42,6 +40,9 @@ pub(super) struct PageData {
     pub(super) verdict: Verdict,
     /// What the command concludes from that.
     pub(super) conclusion: Conclusion,
+    /// Whether the run was stopped at a suspect, which is no certain violation. Left out if not.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_of_suspect: bool,
     pub(super) headline: String,
     /// Time from which a long run is shown. Left out if all of it is.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -195,7 +196,6 @@ impl PageData {
             }
         }
         builder.end_with(report);
-        let (word, rest) = headline(report);
         let failed = matches!(report.verdict, Verdict::Violation | Verdict::Expectation);
         let services = &recording.services;
         for (shown, line) in builder.lines.iter_mut().zip(&recording.trace).filter(|_| !services.is_empty()) {
@@ -227,13 +227,14 @@ impl PageData {
             fingerprint: Fingerprint(report.fingerprint),
             verdict: report.verdict,
             conclusion: report.findings().conclusion(),
-            headline: format!("{word} {rest}").trim_end().to_owned(),
+            is_of_suspect: report.violation.as_ref().is_some_and(|found| found.property == Property::SUSPECT),
+            headline: headline_with_suspects(report),
             start: recording.omitted.until.map(|until| until.0),
             end: end.0,
             nodes: scenario.cluster.servers(),
             clients: operations.iter().map(|operation| operation.client).max().unwrap_or(0),
             focus: line_of_failure(report, recording, wrong).filter(|_| explanation.is_some()),
-            fault: fault_that_matters(recording, &lines),
+            fault: fault_that_matters(recording, &lines, explanation.as_ref()),
             packets: whole_packets(recording),
             lines,
             bands,
@@ -272,8 +273,12 @@ fn line_of_failure(report: &RunReport, recording: &Recording, wrong: Option<&Ope
     answer.or_else(|| recording.trace.iter().rposition(|line| line.step <= last_step && is_event(line)))
 }
 
-/// The last interruption of an exchange, or else the beginning of the last fault of a host or a link.
-fn fault_that_matters(recording: &Recording, lines: &[Line]) -> Option<usize> {
+/// The decisive fault, or else the last interruption of an exchange, or else the beginning of the last fault of a host or a link.
+fn fault_that_matters(
+    recording: &Recording,
+    lines: &[Line],
+    explanation: Option<&Explanation>,
+) -> Option<usize> {
     let is_aimed = |line: &TraceLine| {
         matches!(line.event(), Some(TraceEvent::Fault(HostFaultEvent::ExchangeInterrupted { .. })))
     };
@@ -294,22 +299,11 @@ fn fault_that_matters(recording: &Recording, lines: &[Line]) -> Option<usize> {
         let at = lines[(0..lines.len()).rfind(is_fault)?].0;
         (0..lines.len()).filter(is_fault).find(|position| lines[*position].0 == at)
     };
-    recording.trace.iter().rposition(is_aimed).or_else(last).filter(|_| !recording.services.is_empty())
-}
-
-/// The last ones, as far as the page has room.
-fn whole_packets(recording: &Recording) -> Vec<(usize, String)> {
-    let mut bytes = 0;
-    let packets =
-        recording.trace.iter().enumerate().rev().filter_map(|(position, line)| match line.event()? {
-            TraceEvent::Packet { whole_text, .. } => Some((position, whole_text.clone()?)),
-            _ => None,
-        });
-    let fits = |(_, text): &(usize, String)| {
-        bytes += text.len();
-        bytes <= PACKET_BYTES_MAX
-    };
-    packets.take_while(fits).collect()
+    let decisive = explanation.and_then(|explanation| explanation.decisive_fault);
+    decisive
+        .or_else(|| recording.trace.iter().rposition(is_aimed))
+        .or_else(last)
+        .filter(|_| !recording.services.is_empty())
 }
 
 /// Builds the data from the trace, line by line.

@@ -1,5 +1,6 @@
-//! What a reader must know to match the page with the scenario's claim.
+//! What a reader must know to match the page with the terminal's report and the scenario's claim.
 
+use crate::engine::report::{RunReport, headline};
 use crate::engine::trace::Recording;
 use crate::output::explanation::omission;
 use crate::scenarios::Scenario;
@@ -20,4 +21,15 @@ fn further_clients(scenario: &Scenario, clients: impl Iterator<Item = u32>) -> O
     Some(format!(
         "Clients from c{first} on are not part of the workload: they send scripted requests or final checks."
     ))
+}
+
+/// The verdict only counts the suspects of a run, so a line for each of them follows it.
+pub(super) fn headline_with_suspects(report: &RunReport) -> String {
+    let (word, rest) = headline(report);
+    let mut lines = vec![format!("{word} {rest}").trim_end().to_owned()];
+    for suspect in &report.reached.suspects.ranked {
+        let known = suspect.known.as_ref().map_or_else(String::new, |reason| format!(" (known: {reason})"));
+        lines.push(format!("{}: {}{known}", suspect.id, suspect.headline));
+    }
+    lines.join("\n")
 }

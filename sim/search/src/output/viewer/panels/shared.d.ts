@@ -116,7 +116,6 @@ declare global {
   const ink: Record<string, string>;
   function byId(id: string): Box;
   function element(tag: string, className: string, ...children: (Node | string)[]): Box;
-  function prose(text: string): (Node | string)[];
   function statement(text: string): (Node | string)[];
   function paragraphs(texts: string[]): Box[];
   function lineMatches(line: number): boolean;
