@@ -1,6 +1,6 @@
 //! A test can drive any kind of replica by hand.
 
-use seaworthy_examples::{bank, full_raft, gossip_counter, primary_backup, viewstamped};
+use seaworthy_examples::{bank, full_raft, primary_backup, viewstamped};
 use seaworthy_sim::by_hand::NextEvent;
 use seaworthy_sim::prelude::*;
 use seaworthy_sim::raft_library::RaftNode;
@@ -63,7 +63,7 @@ fn events_can_be_chosen_in_any_system() {
             assert!(10 < delivered, "only {delivered} messages were delivered");
         });
     }
-    newest_first(gossip_counter::system());
+    newest_first(primary_backup::system());
     newest_first(System::<viewstamped::Viewstamped>::new());
     newest_first(library());
 }

@@ -6,6 +6,7 @@ use crate::built_in::run;
 use crate::engine::report::{RunReport, Verdict};
 use crate::scenarios::CommandText;
 use crate::scenarios::model::Action;
+use crate::scenarios::scalar::Target;
 
 #[test]
 fn each_scenario_keeps_to_the_design_of_its_system() {
@@ -141,7 +142,11 @@ fn an_impairment_of_a_given_length_delays_the_messages_of_its_window_by_that() {
     schedule.wait(Span::millis(19));
     let rules = schedule.finish().1.into_iter().map(|rule| (rule.to, rule.before, rule.verdict));
     let expected = [(2, 30, 20), (1, 60, 5)].map(|(to, before, delay)| {
-        (Some(to), Some(Span::millis(before)), crate::scenarios::model::Verdict::Delay(Span::millis(delay)))
+        (
+            Some(Target::Node(to)),
+            Some(Span::millis(before)),
+            crate::scenarios::model::Verdict::Delay(Span::millis(delay)),
+        )
     });
     assert_eq!(Vec::from_iter(rules), expected);
 }
