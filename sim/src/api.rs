@@ -15,11 +15,11 @@ pub mod by_hand {
     //!
     //!     sim.hold(Messages::all().to(1).kind("AppendReply"));
     //!     let write = sim.send(1, "SET a 2");
-    //!     sim.run_for(std::time::Duration::from_millis(100));
+    //!     sim.run_until(|sim| sim.view(2).last == sim.view(1).last);
     //!     assert_eq!(sim.answer(write), None);
     //!
     //!     sim.release(Messages::all());
-    //!     assert!(sim.answer(write).is_some());
+    //!     sim.run_until(|sim| sim.answer(write).is_some());
     //! });
     //! ```
     //!

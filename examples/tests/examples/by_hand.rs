@@ -14,7 +14,7 @@ fn library() -> System<RaftNode<full_raft::raft::Raft>> {
 #[test]
 fn a_protocol_of_its_own_names_its_messages_and_shows_its_bug() {
     let test = primary_backup::system().by_hand(2);
-    test.assert_violates(Property::Linearizability, |sim| {
+    test.assert_violates(Property::Durability, |sim| {
         sim.request("SET a old");
         sim.hold_syncs(1);
         sim.hold(Messages::all().kind("Stored"));

@@ -28,12 +28,6 @@ pub fn warnings_about(unused: &Unused, scenario: &Scenario, file: &Diagnostics) 
 }
 
 fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
-    let action = |position: usize, help: &str| Problem {
-        code: "W0003",
-        message: "this action did nothing".into(),
-        path: format!("timeline[{position}].do"),
-        help: help.into(),
-    };
     let place = |position, message, help| place_problem(scenario, position, message, help);
     match part {
         UnusedPart::PlaceGone(position) => place(
@@ -65,6 +59,30 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
             path: format!("fault_points[{position}]"),
             help: "no node reached it often enough under these conditions within `duration`".into(),
         },
+        UnusedPart::NotShown(position, help) => Problem {
+            code: "W0004",
+            message: "the system does not expose the state that this expectation checks".into(),
+            path: format!("expect[{position}].that"),
+            help: help.into(),
+        },
+        UnusedPart::OfTheStore(field) => Problem {
+            code: "W0004",
+            message: "only the key-value store reads this field".into(),
+            path: format!("workload.{field}"),
+            help: "commands come from `System::commands`, or `commands` in a process's `hello`".into(),
+        },
+        of_action => action_problem(unused, of_action, scenario),
+    }
+}
+
+fn action_problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
+    let action = |position: usize, help: &str| Problem {
+        code: "W0003",
+        message: "this action did nothing".into(),
+        path: format!("timeline[{position}].do"),
+        help: help.into(),
+    };
+    match part {
         UnusedPart::NoTarget(position) => action(position, "no running node had this role at that time"),
         UnusedPart::NoChange(position) => {
             action(position, scenario.timeline[position].action.facts().why_no_change)
@@ -104,18 +122,7 @@ fn problem(unused: &Unused, part: UnusedPart, scenario: &Scenario) -> Problem {
             message: "no node sent a message of the kind that this action selects".into(),
             ..action(position, &unused.instead_of_kind_in(&scenario.timeline[position].action))
         },
-        UnusedPart::NotShown(position, help) => Problem {
-            code: "W0004",
-            message: "the system does not expose the state that this expectation checks".into(),
-            path: format!("expect[{position}].that"),
-            help: help.into(),
-        },
-        UnusedPart::OfTheStore(field) => Problem {
-            code: "W0004",
-            message: "only the key-value store reads this field".into(),
-            path: format!("workload.{field}"),
-            help: "commands come from `System::commands`, or `commands` in a process's `hello`".into(),
-        },
+        _ => unreachable!("the other parts are no actions"),
     }
 }
 
