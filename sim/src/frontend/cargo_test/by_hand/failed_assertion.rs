@@ -31,7 +31,7 @@ pub(super) fn message(simulator: &Simulator, test: &LiveTest, panic: &Panic, out
         }
         Err(error) => lines.push(format!("Its scenario could not be saved in {}: {error}", out.display())),
     }
-    lines.extend(test_command(*seed).map(|command| format!("Repeat:  {command}")));
+    lines.extend(test_command(*seed).map(|command| format!("Replay:  {command}")));
     lines.join("\n")
 }
 

@@ -72,15 +72,16 @@ impl LiveTest {
             .then(|| Outcome::Differed { first: Box::new(self.report.clone()), second: Box::new(second) })
     }
 
-    /// Where the test was at this time of the run.
-    pub(super) fn place_at(&self, time: Time) -> String {
-        match self.places.iter().rfind(|(began, _)| *began <= time) {
+    /// Says where the test was at this time of the run.
+    pub(super) fn call_line(&self, time: Time) -> String {
+        let place = match self.places.iter().rfind(|(began, _)| *began <= time) {
             None => "before the first call".to_owned(),
             Some(_) if self.scenario.duration < time.since_start() => {
                 "after the last call, while the cluster recovered".to_owned()
             }
-            Some((_, place)) => place.to_string(),
-        }
+            Some((_, place)) => format!("during the call at {place}"),
+        };
+        format!("When:    {place}")
     }
 }
 

@@ -15,7 +15,7 @@ pub use next_events::{NextEvent, PendingMessage};
 pub use requests::{IntoCommand, SentRequest};
 pub use sim::Sim;
 
-use super::assertions::{Demands, check, find_violation, print_now};
+use super::assertions::{Demands, check, print_now};
 use super::environment::Environment;
 use super::extent::Extent;
 use super::failure_message::failure_message;
@@ -24,6 +24,7 @@ use super::scenarios::Scenarios;
 use super::test_runs::{Effort, Repeats};
 use crate::base::program::test_name;
 use crate::base::property::Property;
+use crate::base::safe_text::safe_text;
 use crate::base::time::Span;
 use crate::engine::report::FoundViolation;
 use crate::frontend::system::{Simulated, System};
@@ -93,6 +94,7 @@ impl<S: Simulated> ByHand<S> {
     }
 
     /// Runs `body` for every seed, and returns the first run's violation of `property`. Use it to test that a known bug is found.
+    /// With `--nocapture`, it prints the call during which that happened.
     ///
     /// # Panics
     /// Panics unless every run violates the property.
@@ -130,7 +132,7 @@ impl Plan {
                 check(simulator, &[batch(&test)], effort, &demands, &KnownFile::default(), out)
             {
                 let violation = simulator.run(&test.scenario, seed).violation;
-                let call = violation.map(|found| format!("\nCall:    {}", test.place_at(found.at)));
+                let call = violation.map(|found| format!("\n{}", test.call_line(found.at)));
                 return Err(message + &call.unwrap_or_default());
             }
         }
@@ -143,12 +145,24 @@ impl Plan {
         property: Property,
         body: Body<'_>,
     ) -> Result<FoundViolation, String> {
-        let (seeds, effort) = self.seeds_and_effort(simulator)?;
+        let (seeds, _) = self.seeds_and_effort(simulator)?;
         let mut first = None;
         for seed in seeds {
             let test = self.run(simulator, seed, body, &out_of_environment())?;
-            let found = find_violation(simulator, &[batch(&test)], effort, property);
-            first.get_or_insert(found.map_err(|message| format!("with seed {seed}, {message}"))?);
+            let report = simulator.run(&test.scenario, seed);
+            let has_violated = report.violated() == Some(property);
+            let Some(found) = report.violation else {
+                return Err(format!("seed {seed} should violate {property}, but violates nothing"));
+            };
+            let call = test.call_line(found.at);
+            if !has_violated {
+                return Err(format!("seed {seed} should violate {property}, but violates {found}\n{call}"));
+            }
+            if first.is_none() {
+                // The test harness shows this only on request, because the test passes.
+                eprintln!("seed {seed} violates {}\n{call}", safe_text(&found.to_string()));
+                first = Some(found);
+            }
         }
         Ok(first.expect("there is a seed"))
     }

@@ -98,7 +98,11 @@ impl Timeline<'_> {
             let lines =
                 String::from_iter(pending.iter().map(|facts| format!("\n  {}", pending_message(facts, 1))));
             let lines = if lines.is_empty() { " none" } else { &lines };
-            panic!("found nothing for `{messages}`. The messages that are held or in flight:{lines}");
+            let syncing = self.nodes().filter(|node| self.run.can_finish_sync(*node));
+            let hints = String::from_iter(
+                syncing.map(|node| format!("\n{node} may send more once its sync has finished.")),
+            );
+            panic!("found nothing for `{messages}`. The messages that are held or in flight:{lines}{hints}");
         }
         self.act(action(messages));
     }

@@ -64,11 +64,18 @@ fn a_failed_assertion_gets_its_scenario_and_its_page() {
 #[test]
 fn a_call_that_cannot_do_its_work_says_why() {
     type Body = fn(&mut Sim<'_, Raft>);
-    let cases: [(Body, &str); 9] = [
+    let cases: [(Body, &str); 10] = [
         (|sim| sim.crash(4), "there is no node 4"),
         (|sim| _ = sim.node(0), "there is no node 0"),
         (|sim| _ = sim.request("FETCH a"), "FETCH"),
         (|sim| sim.deliver(Messages::all()), "held or in flight: none"),
+        (
+            |sim| {
+                sim.campaign(1);
+                sim.drop(Messages::all());
+            },
+            "n1 may send more once its sync has finished",
+        ),
         (|sim| sim.finish_sync(1), "no sync in progress"),
         (|sim| sim.act(r#"{"isolat": 1}"#), "isolate"),
         (|sim| sim.hold(Messages::all().nth(1)), "remove `nth`"),
@@ -102,6 +109,15 @@ fn the_cluster_must_recover_after_the_last_call() {
     let system = System::<Raft>::new().eventually("n9 exists", |cluster| cluster.nodes().count() == 9);
     let message = failure(system.by_hand(3), out.path(), |sim| sim.elect(1));
     assert!(message.contains("n9 exists") && message.ends_with("while the cluster recovered"), "{message}");
+}
+
+#[test]
+#[should_panic(expected = "seed 0 should violate vote_once, but violates nothing")]
+fn an_expected_violation_must_happen() {
+    System::<Raft>::new()
+        .by_hand(3)
+        .inject("votes_twice")
+        .assert_violates(Property::VoteOnce, |sim| sim.elect(1));
 }
 
 /// Sends as many messages as all its instances have had starts.
