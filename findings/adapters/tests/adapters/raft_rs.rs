@@ -47,7 +47,9 @@ fn known_defects_are_found() {
     for (file, seeds) in super::scenarios_in("scenarios/raft-rs") {
         Sweep::<RaftRs07>::file(&file).seeds(seeds).assert_holds();
     }
-    Sweep::<RaftRs04>::file("scenarios/raft-rs-0-4").assert_holds();
+    for (file, seeds) in super::scenarios_in("scenarios/raft-rs-0-4") {
+        Sweep::<RaftRs04>::file(&file).seeds(seeds).assert_holds();
+    }
 }
 
 #[test]

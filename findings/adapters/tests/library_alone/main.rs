@@ -25,6 +25,7 @@ mod raft_rs_0_4 {
     mod term_is_forgotten;
     mod lease_without_check_quorum;
     mod learner_confirms_a_read;
+    mod removed_voter_blocks_election;
 }
 
 mod omni_paxos {
@@ -35,4 +36,5 @@ mod omni_paxos {
     mod late_prepare_req;
     mod promise_to_itself;
     mod snapshot_of_undecided_entries;
+    mod resent_promise_restarts_sync;
 }

@@ -1,6 +1,8 @@
-//! Three nodes on `MemStorage`, started as in the crate's documentation. They write before they send.
+//! Nodes on `MemStorage`, started as in the crate's documentation. They write before they send.
 
-use raft_0_4::{Config, RawNode, eraftpb::Message, storage::MemStorage};
+use protobuf::Message as _;
+use raft_0_4::eraftpb::{ConfChange, EntryType, Message};
+use raft_0_4::{Config, RawNode, storage::MemStorage};
 
 pub(super) struct Node {
     pub(super) raw: RawNode<MemStorage>,
@@ -9,8 +11,13 @@ pub(super) struct Node {
 }
 
 impl Node {
+    /// Starts a node in a group of three voters.
     pub(super) fn start(config: Config, storage: MemStorage) -> Self {
-        let config = Config { peers: vec![1, 2, 3], ..config };
+        Self::start_with_voters(vec![1, 2, 3], config, storage)
+    }
+
+    pub(super) fn start_with_voters(peers: Vec<u64>, config: Config, storage: MemStorage) -> Self {
+        let config = Config { peers, ..config };
         Self { raw: RawNode::new(&config, storage, vec![]).unwrap(), applied: vec![] }
     }
 
@@ -22,7 +29,11 @@ impl Node {
             self.raw.get_store().wl().set_hardstate(state.clone());
         }
         for entry in ready.committed_entries.iter().flatten().filter(|entry| !entry.data.is_empty()) {
-            self.applied.push(String::from_utf8(entry.data.clone()).unwrap());
+            if entry.entry_type == EntryType::EntryConfChange {
+                self.raw.apply_conf_change(&ConfChange::parse_from_bytes(&entry.data).unwrap());
+            } else {
+                self.applied.push(String::from_utf8(entry.data.clone()).unwrap());
+            }
         }
         let messages = std::mem::take(&mut ready.messages);
         self.raw.advance(ready);
