@@ -25,6 +25,7 @@ fn main() -> io::Result<()> {
     let manifest = PathBuf::from(env::var_os("CARGO_MANIFEST_DIR").expect("cargo sets it"));
     let included = included_root(&manifest);
     println!("cargo::rerun-if-changed=build.rs");
+    println!("cargo::rustc-check-cfg=cfg(fuzzing)");
     println!("cargo::rustc-env=SEAWORTHY_ORIGIN={}", origin(&manifest));
     println!("cargo::rustc-env=SEAWORTHY_INCLUDED={}", included.display());
     let profile = env::var_os("PROFILE").expect("cargo sets it");

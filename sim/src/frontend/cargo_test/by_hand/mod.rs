@@ -22,11 +22,12 @@ use super::failure_message::failure_message;
 use super::or_panic;
 use super::scenarios::Scenarios;
 use super::test_runs::{Effort, Repeats};
-use crate::base::program::test_name;
+use crate::base::program::{set_program, test_name};
 use crate::base::property::Property;
 use crate::base::safe_text::safe_text;
 use crate::base::time::Span;
 use crate::engine::report::FoundViolation;
+use crate::frontend::fuzz::fuzz_target::program_of;
 use crate::frontend::system::{Simulated, System};
 use crate::output::artifact::out_of_environment;
 use crate::scenarios::model::{Cluster, Distribution};
@@ -124,6 +125,10 @@ impl Plan {
     #[track_caller]
     fn check(&self, simulator: &Simulator, body: Body<'_>, out: &Path) -> Result<(), String> {
         let (seeds, effort) = self.seeds_and_effort(simulator)?;
+        // In a fuzz target, no `cargo test` would repeat a failure.
+        if cfg!(fuzzing) {
+            set_program(program_of(simulator.system()).to_owned());
+        }
         let demands = Demands { is_by_hand: true, ..Demands::default() };
         for seed in seeds {
             let test = self.run(simulator, seed, body, out)?;
@@ -222,7 +227,8 @@ fn batch(test: &LiveTest) -> Batch {
 }
 
 fn predictable_scenario(nodes: u64) -> Scenario {
-    let name = name_for(test_name().rsplit("::").next().unwrap_or_default());
+    let test = test_name();
+    let name = name_for(test.rsplit("::").find(|part| !part.is_empty()).unwrap_or("by-hand"));
     let mut scenario =
         Scenario::named(&name, "The order of events that a test has chosen by hand breaks no property.");
     scenario.cluster = Cluster {

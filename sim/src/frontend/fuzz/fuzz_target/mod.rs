@@ -236,7 +236,7 @@ impl MessageOrders {
 }
 
 /// The command that examines the failures of a system. That of a user is the program of the crate around `fuzz/`.
-pub(super) fn program_of(system: &SystemDescription) -> &'static str {
+pub(crate) fn program_of(system: &SystemDescription) -> &'static str {
     system.program.unwrap_or("cargo run --")
 }
 
