@@ -10,7 +10,7 @@
 use super::nodes::Occasion;
 use super::waits::Scheduled;
 use super::{Nodes, Phase, Step, Stop, World, limits};
-use crate::base::catch_panic::catch_panic;
+use crate::base::catch_panic::{Panic, catch_panic};
 use crate::base::interruption::RunDeadline;
 use crate::engine::agenda::Due;
 use crate::engine::event::Event;
@@ -49,16 +49,18 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
 
     /// Calls `work`. If the system panics, that ends the run as a violation.
     pub fn until_panic(&mut self, work: impl FnOnce(&mut Self) -> Stop) -> Stop {
-        catch_panic(|| work(self)).unwrap_or_else(|panic| {
-            // A step can't go on properly after it has broken an essential rule, so its panic is only a consequence.
-            let cause = self.effects.violation.take_if(|it| it.rule.is_some_and(|rule| rule.is_essential));
-            cause.map_or_else(|| self.observers.judge.on_panic(&panic), Stop::from)
-        })
+        catch_panic(|| work(self)).unwrap_or_else(|panic| self.stop_after(&panic))
     }
 
     /// Like [`Self::until_panic`], for work after which the run may go on.
     pub(super) fn catching_panic(&mut self, work: &mut dyn FnMut(&mut Self) -> Step) -> Step {
-        catch_panic(|| work(self)).unwrap_or_else(|panic| Err(self.observers.judge.on_panic(&panic)))
+        catch_panic(|| work(self)).unwrap_or_else(|panic| Err(self.stop_after(&panic)))
+    }
+
+    fn stop_after(&mut self, panic: &Panic) -> Stop {
+        // A step can't go on properly after it has broken an essential rule, so its panic is only a consequence.
+        let cause = self.effects.violation.take_if(|it| it.rule.is_some_and(|rule| rule.is_essential));
+        cause.map_or_else(|| self.observers.judge.on_panic(panic), Stop::from)
     }
 
     /// Handles the next event.
