@@ -26,11 +26,20 @@ pub fn quoted(text: &str) -> String {
 
 /// "`a`, `b` or `c`".
 pub fn alternatives<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
+    quoted_list(names, "or")
+}
+
+/// "`a`, `b` and `c`".
+pub fn all_of<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
+    quoted_list(names, "and")
+}
+
+fn quoted_list<'a>(names: impl IntoIterator<Item = &'a str>, conjunction: &str) -> String {
     let names: Vec<String> = names.into_iter().map(quoted).collect();
     match names.split_last() {
         None => "nothing".into(),
         Some((last, [])) => last.clone(),
-        Some((last, rest)) => format!("{} or {last}", rest.join(", ")),
+        Some((last, rest)) => format!("{} {conjunction} {last}", rest.join(", ")),
     }
 }
 
@@ -47,7 +56,7 @@ pub fn instead_of(name: &str, seen: &str, names: &[String]) -> String {
         (Some(near), _) => format!("did you mean {}?", quoted(near)),
         (None, 0) => format!("nothing else was {seen}"),
         (None, 1..=LISTED_MAX) => {
-            format!("the run has {seen} {}", alternatives(others()).replace("` or `", "` and `"))
+            format!("the run has {seen} {}", all_of(others()))
         }
         (None, count) => format!("the run has {seen} {count} others"),
     }

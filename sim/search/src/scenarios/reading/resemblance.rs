@@ -4,7 +4,7 @@ use super::hints::fields_for;
 use super::schema_tree::{self, Field, Kind, SchemaNode};
 use crate::base::nearest_name::{are_opposites, words};
 use crate::base::shared_sort::SharedSort;
-use crate::scenarios::message_wording::{alternatives, quoted};
+use crate::scenarios::message_wording::{all_of, alternatives, quoted};
 use jsonc_parser::ast::{ObjectProp, Value};
 use std::cmp::Reverse;
 
@@ -33,7 +33,7 @@ pub(super) fn field_for<'f>(value: &Value<'_>, fields: &[&'f Field]) -> Option<&
     best(candidates.map(|field| (score(value, &field.form), field)), size)
 }
 
-/// Says which list of the scenario, apart from the one at `path`, has entries with fields like those of `value`.
+/// Names another list of the scenario in which `value` would fit, judged by its fields. It was found at `path`.
 pub(super) fn list_for(value: &Value<'_>, path: &str) -> Option<String> {
     let (Kind::Object(sections), Value::Object(object)) = (&schema_tree::scenario().kind, value) else {
         return None;
@@ -72,7 +72,7 @@ pub(super) fn nearest_of_many(name: &str, names: &[&str]) -> Option<String> {
     let mut nearest = Vec::from_iter(names.iter().copied().filter(|other| !are_opposites(&name, other)));
     // Positive floats have the same order as their bits.
     nearest.sort_shared_by_key(|other| Reverse(similarity(other).to_bits()));
-    let nearest = alternatives(nearest.into_iter().take(NEAREST_MAX)).replace("` or `", "` and `");
+    let nearest = all_of(nearest.into_iter().take(NEAREST_MAX));
     Some(format!("the nearest names are {nearest}; `explain scenario-reference` lists all {}", names.len()))
 }
 

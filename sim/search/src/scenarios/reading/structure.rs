@@ -8,7 +8,7 @@ use crate::base::nearest_name::{nearest, nearest_of};
 use crate::base::time::Span;
 use crate::scenarios::diagnostic::json_path::{Path, bytes};
 use crate::scenarios::diagnostic::{Diagnostics, Problem};
-use crate::scenarios::message_wording::{alternatives, quoted, shown};
+use crate::scenarios::message_wording::{all_of, alternatives, quoted, shown};
 use crate::scenarios::scalar::{NodeName, Ppm};
 use jsonc_parser::ast::{Object, ObjectProp, Value};
 use jsonc_parser::common::Ranged;
@@ -338,8 +338,8 @@ impl Checker<'_> {
                 "put it in brackets: `[...]`".into()
             }
             (Kind::Object(fields), _) if !fields.is_empty() && fields.iter().all(|field| !field.required) => {
-                let names = alternatives(fields.iter().map(|field| field.name.as_str()));
-                format!("use an object in braces with the fields {}", names.replace(" or ", " and "))
+                let names = all_of(fields.iter().map(|field| field.name.as_str()));
+                format!("use an object in braces with the fields {names}")
             }
             (Kind::Choice(_), _) if form.schema_name == "Distribution" => {
                 r#"for example, `"150ms"` or `{ "uniform": { "min": "100ms", "max": "200ms" } }`"#.into()
@@ -405,9 +405,8 @@ fn help_without_a_variant(
 /// Lists the fields of this place, and then names any section that would take the unknown one.
 fn help_without_a_field(property: &ObjectProp<'_>, fields: &[Field], path: &Path<'_>) -> String {
     let names = Vec::from_iter(fields.iter().map(|field| field.name.as_str()));
-    let here = nearest_of_many(property.name.as_str(), &names).unwrap_or_else(|| {
-        format!("the fields here are {}", alternatives(names.iter().copied()).replace(" or ", " and "))
-    });
+    let here = nearest_of_many(property.name.as_str(), &names)
+        .unwrap_or_else(|| format!("the fields here are {}", all_of(names.iter().copied())));
     match right_section(property, path) {
         // At the top level, only the section around the field is missing.
         Some(section) if path.to_string().is_empty() => section,
