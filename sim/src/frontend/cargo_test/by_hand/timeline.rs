@@ -100,14 +100,13 @@ impl<'a> Timeline<'a> {
         self.advance_to(limit.min(self.run.next_event_at() + Span(1)));
     }
 
-    /// Runs until `is_done`, but for at most `patience`. Returns whether it is done.
+    /// Runs until `is_done`, but for at most `patience`.
     #[track_caller]
-    pub(super) fn run_until(&mut self, patience: Span, is_done: impl Fn(&Self) -> bool) -> bool {
+    pub(super) fn run_until(&mut self, patience: Span, is_done: impl Fn(&Self) -> bool) {
         let limit = self.now() + patience;
         while !is_done(self) && self.now() < limit {
             self.run_next_instant(limit);
         }
-        is_done(self)
     }
 
     fn advance_to(&mut self, time: Time) {
