@@ -129,7 +129,8 @@ impl RaftLibrary for SoleVoter {
     type Message = ();
 
     fn start(boot: &Boot<'_>, io: &mut Io<'_, Self>) -> Self {
-        let (me, term) = (Some(boot.config.id), io.disk().hard_state().term.next());
+        let me = Some(boot.config.id);
+        let term = io.disk().hard_state().term.next();
         let state = State { role: Role::Leader, term, vote: me, leader: me, ..State::default() };
         let mut node = Self { state, commits_at_once: boot.has_bug("commits_at_once") };
         io.save_vote(term, me);

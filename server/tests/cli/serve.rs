@@ -95,7 +95,8 @@ fn a_server_starts_in_a_directory_whose_parent_it_cannot_read() -> std::io::Resu
     const NOBODY: u32 = 65_534;
 
     let root = tempfile::tempdir()?;
-    let (copy, data) = (root.path().join("server"), root.path().join("data"));
+    let copy = root.path().join("server");
+    let data = root.path().join("data");
     // Another user may not reach the program where it was built.
     assert!(Command::new("cp").arg(program().get_program()).arg(&copy).status()?.success());
     fs::set_permissions(&copy, Permissions::from_mode(0o755))?;

@@ -11,7 +11,8 @@ use std::time::Duration;
 
 /// Makes `sweep` call `on_run` at the first step of each run.
 fn on_each_run(sweep: Sweep<Beacon>, on_run: impl Fn() + Send + Sync + 'static) -> Sweep<Beacon> {
-    let (on_run, mut has_begun) = (Arc::new(on_run), false);
+    let on_run = Arc::new(on_run);
+    let mut has_begun = false;
     sweep.verify_determinism(false).always("a run begins", move |_| {
         if !std::mem::replace(&mut has_begun, true) {
             on_run();

@@ -63,7 +63,7 @@ pub(super) fn run_with_logs(
 /// Calls `work` with our loggers switched on, unless the user has installed their own.
 fn with_loggers<T>(work: impl FnOnce() -> T) -> T {
     static IS_INSTALLED: LazyLock<bool> = LazyLock::new(|| log::set_logger(&Logger).is_ok());
-    // Once any subscriber has been set, `tracing` no longer forwards its lines to `log`. So the user's logger rules out both of ours.
+    // If the user has a logger, we install no subscriber either, because `tracing` would then stop forwarding its lines to them.
     if !*IS_INSTALLED {
         return work();
     }

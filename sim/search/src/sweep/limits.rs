@@ -237,7 +237,8 @@ mod tests {
 
     #[test]
     fn a_further_thread_makes_runs_only_once_a_core_is_free() {
-        let (threads, is_free) = (Mutex::new(Vec::new()), AtomicBool::new(false));
+        let threads = Mutex::new(Vec::new());
+        let is_free = AtomicBool::new(false);
         let free_cores = &|| NonZeroUsize::MIN.saturating_add(is_free.load(Ordering::SeqCst).into());
         let swept = sweep(&Limits { free_cores, ..limits(1) }, 3, |number, is_shown| {
             threads.lock().unwrap().push(std::thread::current().id());

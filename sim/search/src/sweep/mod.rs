@@ -185,14 +185,8 @@ pub fn sweep(
         let (batch, seed) = locate(batches, index);
         (batch, seed, run_seed(&batches[batch].source, seed, options.second_run, runner))
     };
-    run_parallel_ordered(runs(batches), options.jobs, options.interrupt, &run, &mut |_,
-                                                                                     (
-        batch,
-        seed,
-        outcome,
-    )| {
-        consume(batch, seed, outcome)
-    });
+    let mut pass_on = |_, (batch, seed, outcome)| consume(batch, seed, outcome);
+    run_parallel_ordered(runs(batches), options.jobs, options.interrupt, &run, &mut pass_on);
 }
 
 /// The runs of some batches, numbered so that the batches take turns. Each has then had its share whenever a sweep ends.

@@ -25,7 +25,8 @@ const STEPS_MIN: u64 = 10_000;
 /// Each run that pauses needs a thread.
 const PAUSED_RUNS_MAX: u64 = 16;
 
-/// Of the runs that did nothing new, one in so many is a candidate. It is a prime, so that every generator gets its turn.
+/// How far apart the runs are that may be repeated although they did nothing new. Generators take turns, so we use a prime to
+/// reach all of them.
 const RUNS_PER_CANDIDATE: u64 = 13;
 
 /// The most candidates of each of the two kinds.

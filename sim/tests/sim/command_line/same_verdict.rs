@@ -59,7 +59,8 @@ fn assert_junit_says(verdict: &str, xml: &str) {
 fn assert_agreement_on_run(directory: &TestDirectory, scenario: &str, verdict: &str, code: i32) {
     let run =
         |options: &str| directory.run(&format!("run {scenario} --seed 1 {options}")).expect(code, "").stdout;
-    let (terminal, page) = (run("--html page.html"), data_of_page(directory));
+    let terminal = run("--html page.html");
+    let page = data_of_page(directory);
     assert_eq!(page["headline"].as_str().unwrap().lines().next(), terminal.lines().next());
     assert_eq!(page["conclusion"], verdict);
     // A run that has not passed says how it ended.
@@ -80,7 +81,8 @@ fn assert_agreement_on_sweep(directory: &TestDirectory, scenario: &str, verdict:
     }
     for command in [&*sweep, "merge 1.json 2.json"] {
         let run = |options: &str| directory.run(&format!("{command} {options}")).expect(code, "").stdout;
-        let (screen, page) = (run("--html page.html"), page(directory));
+        let screen = run("--html page.html");
+        let page = page(directory);
         let (_, header) = page.split_once(r#"<p id="verdict"><b class=""#).unwrap();
         let (class, header) = header.split_once("\">").unwrap();
         let (word, rest) = header.split_once("</b>").unwrap();

@@ -165,7 +165,8 @@ impl KvService {
     /// All nodes of a run use one format, so bytes that it can't decode were damaged by the system.
     pub(crate) fn restore_if_intact(&mut self, snapshot: &Snapshot) -> Result<(), Violation> {
         self.machine = StateMachine::decode(&snapshot.data).map_err(|_| {
-            let (node, last) = (self.settings.id, snapshot.last);
+            let node = self.settings.id;
+            let last = snapshot.last;
             let size = snapshot.data.len();
             let detail = format!(
                 "{node} restored a snapshot whose bytes no node took: it ends at {last}, and the store cannot read its {size}-byte data"

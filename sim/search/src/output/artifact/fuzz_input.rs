@@ -1,5 +1,5 @@
 //! An input of the fuzz target `message_orders`: the JSON of a scenario, compressed with Zstandard to keep a corpus
-//! small. The first of its `seeds` is that of the run. A plain scenario file is an input, too.
+//! small. The run uses the scenario's first seed. A plain scenario file is an input, too.
 
 use super::platform;
 use crate::scenarios::{Diagnostics, Scenario, SystemDescription};

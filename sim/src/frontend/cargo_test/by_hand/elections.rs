@@ -46,8 +46,8 @@ impl Timeline<'_> {
         self.run.leader() == Some(node) && own.role == Role::Leader && self.nodes().all(is_not_ahead)
     }
 
-    /// A voter that has recently heard from a leader may refuse to vote (thesis §4.2.3). So each follower times out, and its
-    /// own campaign is lost.
+    /// A voter that has recently heard from a leader may refuse to vote (thesis §4.2.3). So we let each follower time
+    /// out, and drop the messages of its campaign.
     #[track_caller]
     fn make_voters_forget_leader(&mut self, candidate: NodeId) {
         if !self.system.supports(FaultKind::Drop) {

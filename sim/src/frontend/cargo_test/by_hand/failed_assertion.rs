@@ -35,7 +35,7 @@ pub(super) fn message(simulator: &Simulator, test: &LiveTest, panic: &Panic, out
     lines.join("\n")
 }
 
-/// Saves the scenario and its page. They replace those of the test's last failure, unless the user has edited them.
+/// Saves the scenario and its page. This overwrites the files from the test's last failure, unless the user has edited them.
 fn save(simulator: &Simulator, test: &LiveTest, folder: &Path) -> io::Result<[PathBuf; 2]> {
     let LiveTest { scenario, seed, .. } = test;
     let (report, recording) =

@@ -21,7 +21,7 @@ pub(super) type Body<'a> = &'a (dyn Fn(Timeline<'_>) + Sync);
 
 /// What the body of a test has done with one seed.
 pub(super) struct LiveTest {
-    /// It has no liveness phase unless the body has returned.
+    /// If the body ended early, this scenario stops there too, and does not check that the cluster recovers.
     pub(super) scenario: Scenario,
     pub(super) seed: u64,
     /// The body's own panic, such as a failed assertion.

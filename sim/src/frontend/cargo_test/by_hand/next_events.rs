@@ -29,7 +29,7 @@ pub struct PendingMessage {
     pub from: u64,
     /// The receiver.
     pub to: u64,
-    /// Its kind, which prints as it does in traces.
+    /// The kind of message, under the name that traces use.
     pub kind: MessageKind,
     /// The term that it carries, or 0.
     pub term: u64,

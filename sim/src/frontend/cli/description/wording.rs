@@ -39,7 +39,8 @@ pub(crate) fn short_number(number: u64) -> String {
     if number < 10_000 {
         return grouped(number);
     }
-    let (whole, rest) = (number / unit, number % unit);
+    let whole = number / unit;
+    let rest = number % unit;
     match whole {
         0..10 => format!("{whole}.{:02}{name}", rest / (unit / 100)),
         10..100 => format!("{whole}.{}{name}", rest / (unit / 10)),

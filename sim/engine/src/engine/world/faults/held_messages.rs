@@ -1,6 +1,7 @@
 //! Holds the messages that a timeline selects, and lets it deliver or drop any message that has not arrived yet.
 //!
-//! A hold catches a message at the end of its link. So on each link, the held messages are older than those in the queue.
+//! A message is held at the moment when it would have arrived. So on each link, the held messages would all have arrived before
+//! those that are still in the event queue.
 
 use super::{Nodes, World};
 use crate::base::fault::FaultKind;
@@ -31,7 +32,7 @@ pub(super) type HeldMessages<R> = SortedMap<u64, Envelope<R>>;
 /// A message that has not arrived yet.
 #[derive(Clone, Copy)]
 pub(crate) struct PendingMessage {
-    /// Its kind includes the one that it wraps.
+    /// If the message wraps another, the kind names both, as in `Message(Append)`.
     pub(crate) facts: MessageFacts,
     sent: Moment,
     place: Place,
@@ -107,7 +108,7 @@ impl<R: Replica, N: Nodes<Replica = R>> World<'_, N> {
         Ok(())
     }
 
-    /// The messages that are held or in flight, oldest first, except for those of clogged links.
+    /// The messages that are held or in flight, oldest first. Messages on a clogged link are left out.
     pub(crate) fn pending_messages(&self) -> Vec<PendingMessage> {
         let mut pending = Vec::new();
         for (number, Envelope { from, to, message, sent }) in self.faults.held.iter() {

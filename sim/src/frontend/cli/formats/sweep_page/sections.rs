@@ -108,7 +108,8 @@ fn item(item: &Item) -> String {
     let example = if item.command.is_empty() {
         String::new()
     } else {
-        let (place, example) = (Text(&item.place, LINE_MAX), Text(&item.example, LINE_MAX));
+        let place = Text(&item.place, LINE_MAX);
+        let example = Text(&item.example, LINE_MAX);
         format!("<small>{place}: {example}</small><small>{}</small>", command(&item.command))
     };
     format!("<li>{label} {headline}{advice}{example}</li>\n")
