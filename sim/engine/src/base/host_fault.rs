@@ -1,14 +1,14 @@
 //! The ways in which Linux is harder than the default host of a server. A scenario switches each on for a whole run.
 
 use crate::base::fault::FaultKind;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// Declares [`HostFault`] from its table. Each has a [`FaultKind`] of the same name.
 macro_rules! host_faults {
     ($($fault:ident: $words:literal,)*) => {
         /// A Linux behaviour that a scenario can enable on a server's hosts.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+        #[cfg_attr(test, derive(schemars::JsonSchema))]
         #[serde(rename_all = "snake_case")]
         pub enum HostFault {
             $(#[doc = $words] $fault,)*

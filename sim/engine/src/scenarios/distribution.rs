@@ -2,11 +2,11 @@
 
 use super::scalar::Ppm;
 use crate::base::time::Span;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A random duration.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "snake_case")]
 pub enum Distribution {
     /// A fixed duration.

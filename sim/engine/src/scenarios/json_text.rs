@@ -1,7 +1,6 @@
 //! Commands and answers as JSON. A scenario holds each as text, whatever the application: a JSON string stands for its
 //! content, as in `"SET k v"` or `"Pop"`, and any other JSON value for its compact form.
 
-use schemars::{Schema, SchemaGenerator, json_schema};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value;
@@ -52,6 +51,7 @@ pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
 }
 
 /// Allows every value.
-pub(super) fn schema(_: &mut SchemaGenerator) -> Schema {
-    json_schema!({})
+#[cfg(test)]
+pub(super) fn schema(_: &mut schemars::SchemaGenerator) -> schemars::Schema {
+    schemars::json_schema!({})
 }

@@ -5,8 +5,6 @@ mod node_names;
 pub use node_names::NodeName;
 
 use crate::base::time::Span;
-use node_names::NODE_NAME_PATTERN;
-use schemars::JsonSchema;
 use seaworthy_core::types::NodeId;
 use seaworthy_history::formats::parse_duration;
 use serde::{Deserialize, Serialize};
@@ -137,7 +135,8 @@ impl<'de> Deserialize<'de> for Span {
     }
 }
 
-impl JsonSchema for Span {
+#[cfg(test)]
+impl schemars::JsonSchema for Span {
     fn schema_name() -> std::borrow::Cow<'static, str> {
         "Duration".into()
     }
@@ -164,7 +163,8 @@ impl<'de> Deserialize<'de> for Ppm {
     }
 }
 
-impl JsonSchema for Ppm {
+#[cfg(test)]
+impl schemars::JsonSchema for Ppm {
     fn schema_name() -> std::borrow::Cow<'static, str> {
         "Probability".into()
     }
@@ -234,7 +234,8 @@ impl<'de> Deserialize<'de> for Target {
     }
 }
 
-impl JsonSchema for Target {
+#[cfg(test)]
+impl schemars::JsonSchema for Target {
     fn schema_name() -> std::borrow::Cow<'static, str> {
         "Target".into()
     }
@@ -246,7 +247,7 @@ impl JsonSchema for Target {
                 runs. `leader` picks the running leader with the highest term, and `followers` picks all other nodes. `any` picks a random \
                 running node, and `a follower` picks a random running node that is not a leader. `a minority` and `a majority` pick random \
                 sets of members, and `all` picks every node.",
-            "anyOf": [{ "type": "integer", "minimum": 1 }, { "enum": roles }, { "type": "string", "pattern": NODE_NAME_PATTERN }],
+            "anyOf": [{ "type": "integer", "minimum": 1 }, { "enum": roles }, { "type": "string", "pattern": node_names::NODE_NAME_PATTERN }],
         })
     }
 }

@@ -83,12 +83,13 @@ macro_rules! properties {
         )+ }
     ) => {
         /// The properties that checkers verify, by their names in files and reports.
-        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, schemars::JsonSchema)]
-        #[schemars(rename_all = "snake_case", transform = describe_constants)]
+        #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+        #[cfg_attr(test, derive(schemars::JsonSchema))]
+        #[cfg_attr(test, schemars(rename_all = "snake_case", transform = describe_constants))]
         pub enum Property {
             $($(#[doc = $variant_text])+ $variant,)+
             /// A property that the program under test defines, by its name.
-            Custom(#[schemars(with = "String")] PropertyName),
+            Custom(#[cfg_attr(test, schemars(with = "String"))] PropertyName),
         }
 
         impl Property {
@@ -242,6 +243,7 @@ properties! {
 }
 
 /// Adds the constants to the schema of the variants, before that of custom properties.
+#[cfg(test)]
 fn describe_constants(schema: &mut schemars::Schema) {
     let choices = schema.get_mut("oneOf").and_then(serde_json::Value::as_array_mut);
     let choices = choices.expect("an enum with documentation is a choice");

@@ -30,19 +30,8 @@ pub struct MessageFacts {
 }
 
 /// The kinds of messages, by their names in scenario files.
-#[derive(
-    Clone,
-    Copy,
-    Debug,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Hash,
-    serde::Serialize,
-    serde::Deserialize,
-    schemars::JsonSchema,
-)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 pub enum MessageKind {
     /// Asks whether the receiver would vote for the sender (thesis §9.6).
     PreVote,

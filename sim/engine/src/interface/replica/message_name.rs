@@ -2,7 +2,6 @@
 
 use crate::base::interned_text::interned;
 use crate::base::short_text::printable;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::cmp::Ordering;
 use std::fmt::{self, Write};
@@ -14,9 +13,10 @@ const INLINE_MAX: usize = 23;
 const STEM_MAX: usize = 26;
 
 /// The name of a kind of message as traces print it, such as `Prepare`, or `Message(Append)` for an `Append` inside a `Message`.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(from = "String", into = "String")]
-#[schemars(inline)]
+#[cfg_attr(test, schemars(inline))]
 pub struct MessageName(Text);
 
 /// A text is inline whenever it fits, so equal texts have equal forms.

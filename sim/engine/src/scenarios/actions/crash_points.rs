@@ -6,7 +6,6 @@ use super::fields::Field;
 use super::notation::name;
 use crate::base::fault::FaultKind;
 use crate::base::serialized_name::serialized_name;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::fmt;
 
@@ -25,7 +24,8 @@ pub(super) const KILL_AT: Description = describe! {
 };
 
 /// A point before, during or after a disk operation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum CrashPoint {
     /// Before a file is created, either a new segment under a temporary name or a snapshot.

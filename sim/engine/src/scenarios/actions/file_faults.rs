@@ -6,7 +6,6 @@ use super::fields::Field;
 use super::notation::name;
 use crate::base::fault::FaultKind;
 use crate::base::serialized_name::serialized_name;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub(super) const FILE_FAULT: Description = describe! {
@@ -39,7 +38,8 @@ pub(super) const TEAR_WRITE: Description = describe! {
 };
 
 /// A fault that triggers at one of a server's file operations.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum FileFault {
     /// The host loses power.

@@ -4,7 +4,6 @@ use super::description::{Description, describe};
 use super::facts::{ActionFacts as Facts, Lasting};
 use super::fields::Field;
 use crate::base::fault::FaultKind;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub(super) const INTERRUPT_EXCHANGE: Description = describe! {
@@ -19,7 +18,8 @@ pub(super) const INTERRUPT_EXCHANGE: Description = describe! {
 };
 
 /// A fault in the middle of a request from one service to another.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum ExchangeFault {
     /// The request takes effect, but the connection is reset before the reply arrives.

@@ -6,7 +6,6 @@ use super::fields::Field;
 use super::notation::name;
 use crate::base::fault::FaultKind;
 use crate::base::serialized_name::serialized_name;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub(super) const INTERRUPT_START: Description = describe! {
@@ -21,7 +20,8 @@ pub(super) const INTERRUPT_START: Description = describe! {
 };
 
 /// A fault that interrupts a Linux program while it starts up.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum StartFault {
     /// The node receives `SIGTERM`.

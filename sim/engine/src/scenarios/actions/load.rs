@@ -3,7 +3,6 @@
 use super::description::{Description, describe};
 use super::facts::{ActionFacts as Facts, Purpose};
 use super::fields::Field;
-use schemars::JsonSchema;
 use seaworthy_core::raft::ReadMode;
 use serde::{Deserialize, Serialize};
 
@@ -39,7 +38,8 @@ pub(super) const WAIT_UNTIL: Description = describe! {
 };
 
 /// How a read is answered.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum ReadModeName {
     /// The leader answers, after a quorum confirms that it is still the leader (thesis §6.4).

@@ -3,7 +3,6 @@
 use super::notation::names;
 use crate::interface::replica::{MessageFacts, MessageKind, MessageName};
 use crate::scenarios::scalar::Target;
-use schemars::JsonSchema;
 use seaworthy_core::types::NodeId;
 use serde::de::IntoDeserializer;
 use serde::de::value::{Error, StrDeserializer};
@@ -11,7 +10,8 @@ use serde::{Deserialize, Serialize};
 use std::fmt;
 
 /// Selects messages between nodes. Any field that you omit matches every message, so `{}` selects all of them.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct Messages {
     /// Selects only messages from these nodes.
@@ -32,7 +32,7 @@ pub struct Messages {
     /// Selects only one of the held or travelling messages that the other fields match, counting from 1 for the oldest. `hold` and
     /// `release` do not accept this field.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub nth: Option<u32>,
 }
 

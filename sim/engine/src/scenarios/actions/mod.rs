@@ -43,12 +43,12 @@ use super::distribution::Distribution;
 use crate::base::time::Span;
 use crate::scenarios::scalar::{Ppm, Target};
 use description::Description;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A fault, a repair, an operator request or a client operation. Roles such as `"leader"` are resolved when the action
 /// runs.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "snake_case")]
 pub enum Action {
     /// Splits the nodes into groups that cannot reach each other. Any nodes that you leave out form one more group. Links that are
@@ -171,11 +171,11 @@ pub enum Action {
     /// Makes a client issue one operation.
     Invoke {
         /// The client's number, starting at 1. It must not be one of the workload's clients.
-        #[schemars(range(min = 1, max = 200))]
+        #[cfg_attr(test, schemars(range(min = 1, max = 200)))]
         client: u32,
         /// The command as you would type it at the prompt, such as `SET k v`. For your own application, give the command as JSON.
         #[serde(with = "crate::scenarios::json_text")]
-        #[schemars(schema_with = "crate::scenarios::json_text::schema")]
+        #[cfg_attr(test, schemars(schema_with = "crate::scenarios::json_text::schema"))]
         command: String,
         /// The node to try first. The default is the node that the client believes is the leader.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -205,7 +205,7 @@ pub enum Action {
     /// Cuts a client's host off from some nodes until `heal`. Servers only.
     CutClient {
         /// The client's number, starting at 1. It can be a workload client, or a client that the timeline uses.
-        #[schemars(range(min = 1, max = 200))]
+        #[cfg_attr(test, schemars(range(min = 1, max = 200)))]
         client: u32,
         /// The nodes that the client can no longer reach.
         from: Vec<Target>,
@@ -247,7 +247,7 @@ pub enum Action {
         /// kind on each file counts. A write counts twice: once just before it starts, and once halfway through. Files whose
         /// paths differ only in words that contain digits, such as `1.log` and `2.log`, form a series. For each kind of
         /// operation, only the first three files of a series count.
-        #[schemars(range(min = 1))]
+        #[cfg_attr(test, schemars(range(min = 1)))]
         nth: u32,
         /// Whether `nth` counts every operation, instead of only the first one of each kind on each file. The count then also
         /// continues after a restart.
@@ -275,7 +275,7 @@ pub enum Action {
         node: Target,
         /// Which write to tear, counting from 1. Only writes that change bytes on both sides of a sector boundary count, and only
         /// the first such write to each file.
-        #[schemars(range(min = 1))]
+        #[cfg_attr(test, schemars(range(min = 1)))]
         nth: u32,
         /// Whether to count later writes to the same file too, and to keep counting after a restart.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -287,7 +287,7 @@ pub enum Action {
         /// The target node.
         node: Target,
         /// The bandwidth of each connection, in each direction.
-        #[schemars(range(min = 1_000, max = 1_000_000_000))]
+        #[cfg_attr(test, schemars(range(min = 1_000, max = 1_000_000_000)))]
         bytes_per_second: u64,
         /// How long the limit lasts. It ends early if the node is given a new limit, or when the faults end.
         #[serde(rename = "for")]
@@ -302,7 +302,7 @@ pub enum Action {
         /// Which connection to reset, counting from 1 for the oldest, and wrapping around after the newest. The default is the
         /// connection with the most bytes in flight, and the seed breaks ties.
         #[serde(default, skip_serializing_if = "Option::is_none")]
-        #[schemars(range(min = 1))]
+        #[cfg_attr(test, schemars(range(min = 1)))]
         nth: Option<u32>,
     },
     /// Starts a test command. The command waits until the setup is complete, and until the scheduling rules for its kind, such as
@@ -322,7 +322,7 @@ pub enum Action {
         fault: StartFault,
         /// Which call triggers the fault, counting from 1. Only calls from the `start` command that use a path or a descriptor in
         /// `/data` count.
-        #[schemars(range(min = 1))]
+        #[cfg_attr(test, schemars(range(min = 1)))]
         nth: u32,
         /// Whether `nth` also counts the `start` command's system calls that do not involve `/data`.
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -354,7 +354,7 @@ pub enum Action {
         #[serde(default, skip_serializing_if = "Option::is_none")]
         min_reply_bytes: Option<u32>,
         /// Which of the matching exchanges to interrupt, counting from 1.
-        #[schemars(range(min = 1))]
+        #[cfg_attr(test, schemars(range(min = 1)))]
         nth: u32,
         /// How long the reply is delayed, or how long the caller stays down. A reset is instant.
         #[serde(rename = "for")]

@@ -2,12 +2,12 @@
 
 use crate::base::time::Span;
 use crate::scenarios::scalar::Target;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// A situation that a node can be in. A node counts as connected if it is running and, together with the running nodes that it
 /// can reach, forms a majority of the nodes in its role.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(rename_all = "snake_case")]
 pub enum NodeSituation {
     /// The node is the leader, and is connected. If a server never reports its leader, Seaworthy picks the connected node with
@@ -67,7 +67,8 @@ impl NodeSituation {
 }
 
 /// Holds the timeline until a node is in a situation.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Wait {
     /// The situation to wait for.
@@ -81,7 +82,7 @@ pub struct Wait {
     pub except: Vec<Target>,
     /// How many updates or bytes the situation requires. Each situation describes its unit and its default.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub at_least: Option<u64>,
     /// A name such as `"$old_leader"`, by which later actions can target the chosen node. If the wait times out, the name still
     /// refers to the node that an earlier wait chose for it. Without such a wait, it refers to no node.

@@ -3,11 +3,11 @@
 use crate::base::time::Span;
 use crate::scenarios::distribution::Distribution;
 use crate::scenarios::scalar::Ppm;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The network between nodes, and between clients and nodes.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct Network {
     /// The latency of a message.
@@ -21,7 +21,7 @@ pub struct Network {
     /// The maximum number of messages in flight on one link in one direction. Any further messages are lost. By default, there is
     /// no limit.
     #[serde(skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub capacity: Option<u32>,
     /// The latency of a message between a client and a node.
     pub client_latency: Distribution,
@@ -33,14 +33,15 @@ pub struct Network {
 }
 
 /// The settings of the link from one node to another. Any field that you omit is inherited from the network.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Link {
     /// The sending node.
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub from: u64,
     /// The receiving node.
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub to: u64,
     /// The latency of a message.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -54,7 +55,8 @@ pub struct Link {
 }
 
 /// How the disks behave, and how fast they are.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct Disks {
     /// How long a sync takes. When a sync completes, everything that was written before it started is durable.
@@ -63,10 +65,10 @@ pub struct Disks {
     /// `false`, disks store whole records, which is faster.
     pub files: bool,
     /// The sector size in bytes. Batches of records never share a sector.
-    #[schemars(range(min = 1, max = 65_536))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 65_536)))]
     pub sector_size: u32,
     /// The size in bytes at which a log segment is full, and the node starts a new one.
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub segment_size: u64,
     /// Whether a crash can leave a sector with neither its old nor its new contents.
     pub torn_sectors: bool,
@@ -76,25 +78,27 @@ pub struct Disks {
 }
 
 /// The disk settings of one node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Disk {
     /// The node's number.
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub node: u64,
     /// How long the node's syncs take.
     pub sync: Distribution,
 }
 
 /// How long nodes take to process their inputs. While a node is busy, new messages, requests and timeouts wait.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct Cpus {
     /// How many times slower all work is than on an ordinary server. With 0, work takes no time.
-    #[schemars(range(max = 100_000))]
+    #[cfg_attr(test, schemars(range(max = 100_000)))]
     pub slowdown: u32,
     /// How many bytes each byte of a snapshot stands for. Use this to make a small state as slow to write and read as a large one.
-    #[schemars(range(min = 1, max = 100_000_000))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 100_000_000)))]
     pub state_scale: u32,
     /// Overrides for individual nodes' hosts.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -102,30 +106,32 @@ pub struct Cpus {
 }
 
 /// The speed of one node's host.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct CpuOfNode {
     /// The node's number.
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub node: u64,
     /// How many times slower the node's work is than on an ordinary server.
-    #[schemars(range(max = 100_000))]
+    #[cfg_attr(test, schemars(range(max = 100_000)))]
     pub slowdown: u32,
 }
 
 /// The clock settings of one node.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Clock {
     /// The node's number.
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub node: u64,
     /// How far ahead the clock is at the start of the run.
     #[serde(default)]
     pub offset: Span,
     /// How fast the clock drifts, in parts per million. Positive values make it run fast, and negative values make it run slow.
     #[serde(default)]
-    #[schemars(range(min = -500_000, max = 1_000_000))]
+    #[cfg_attr(test, schemars(range(min = -500_000, max = 1_000_000)))]
     pub drift_ppm: i64,
 }
 

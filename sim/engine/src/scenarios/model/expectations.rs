@@ -3,11 +3,11 @@
 use crate::base::property::Property;
 use crate::base::time::Span;
 use crate::interface::replica::MessageKind;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The second phase of a run, in which all faults are healed and the cluster must make progress.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct Liveness {
     /// Whether to run this phase.
@@ -28,7 +28,8 @@ pub struct Liveness {
 }
 
 /// A condition that must hold at a given time.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Expectation {
     /// When to check the condition, measured from the start of the run. The default is the end of the run.
@@ -60,7 +61,8 @@ impl Expectation {
 }
 
 /// A condition on the state of a run at a given time.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, rename_all = "snake_case")]
 pub enum Predicate {
     /// Whether a running node is the leader of the highest term that any running node has reached.
@@ -72,10 +74,10 @@ pub enum Predicate {
     /// This node voted for this candidate in its current term.
     VotedFor {
         /// The node that voted.
-        #[schemars(range(min = 1))]
+        #[cfg_attr(test, schemars(range(min = 1)))]
         node: u64,
         /// The node that received the vote.
-        #[schemars(range(min = 1))]
+        #[cfg_attr(test, schemars(range(min = 1)))]
         candidate: u64,
     },
     /// No running node is in a higher term.
@@ -89,7 +91,7 @@ pub enum Predicate {
     /// The entries in this node's log have exactly these terms.
     Log {
         /// The node's number.
-        #[schemars(range(min = 1))]
+        #[cfg_attr(test, schemars(range(min = 1)))]
         node: u64,
         /// The terms, starting at index 1 or after the node's snapshot.
         terms: Vec<u64>,
@@ -104,7 +106,7 @@ pub enum Predicate {
     /// This node's latest snapshot covers at least this many entries.
     SnapshotAtLeast {
         /// The node's number.
-        #[schemars(range(min = 1))]
+        #[cfg_attr(test, schemars(range(min = 1)))]
         node: u64,
         /// The number of entries.
         entries: u64,
@@ -120,12 +122,12 @@ pub enum Predicate {
     /// This client's most recently completed operation returned this answer.
     Answered {
         /// The client's number.
-        #[schemars(range(min = 1, max = 200))]
+        #[cfg_attr(test, schemars(range(min = 1, max = 200)))]
         client: u32,
         /// The answer as the prompt would print it, such as `OK`, `"value"`, `(nil)` or `(integer) 1`, or `(unknown)` if the
         /// client gave up. For your own application, give the answer as JSON.
         #[serde(with = "crate::scenarios::json_text")]
-        #[schemars(schema_with = "crate::scenarios::json_text::schema")]
+        #[cfg_attr(test, schemars(schema_with = "crate::scenarios::json_text::schema"))]
         with: String,
     },
     /// Every operation so far was answered within this time. The run stops as soon as an operation waits longer, or ends without

@@ -2,7 +2,6 @@
 
 use crate::base::time::Span;
 use crate::scenarios::scalar::Ppm;
-use schemars::JsonSchema;
 use seaworthy_terms::CodePlace;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -12,18 +11,19 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 const RANDOM_PROBABILITIES: [u32; 4] = [10_000, 50_000, 250_000, 500_000];
 
 /// A rule for when one of the system's fault points fires. If you give only a name, the point fires on every call.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct FaultPointRule {
     /// The fault point's name, as the system declares it.
     pub name: String,
     /// Fires only on this node.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub node: Option<u64>,
     /// Fires only on the nth call that matches the name, node and times, counting from 1.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(range(min = 1))]
+    #[cfg_attr(test, schemars(range(min = 1)))]
     pub nth: Option<u64>,
     /// Fires only at or after this time.
     #[serde(default, skip_serializing_if = "Option::is_none")]

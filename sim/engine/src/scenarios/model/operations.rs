@@ -2,18 +2,18 @@
 
 use crate::base::workloads::Kind;
 use crate::scenarios::scalar::Ppm;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The operations that clients send to a server that declares workloads.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields, default)]
 pub struct Operations {
     /// The workloads to generate operations from. The default is every workload that the server declares.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub workloads: Vec<Kind>,
     /// How many keys, counters and lists the clients compete for at any time.
-    #[schemars(range(min = 1, max = 26))]
+    #[cfg_attr(test, schemars(range(min = 1, max = 26)))]
     pub keys: u32,
     /// The probability that a register or log operation uses a write-once key, which is created for a single value, instead of a
     /// shared key. For a transaction, this is the probability that it uses new lists.

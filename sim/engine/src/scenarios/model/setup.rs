@@ -1,10 +1,10 @@
 //! The part of a run in which an application gets ready for its test.
 
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// The setup is complete once every node has started and its `ready` command has succeeded.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct Setup {
     /// Whether the setup also waits for a program to write the line `ready` to `/proc/seaworthy`, or to send `antithesis_setup`.

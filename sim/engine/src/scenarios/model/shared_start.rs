@@ -1,11 +1,11 @@
 //! The part of a run that is the same for all its seeds.
 
 use crate::base::time::Span;
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 /// An opening phase that is the same for every seed. It contains no faults, and its clients use the default `operations`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[cfg_attr(test, derive(schemars::JsonSchema))]
 #[serde(deny_unknown_fields)]
 pub struct SharedStart {
     /// The seed to use during the shared start, in place of the run's seed.

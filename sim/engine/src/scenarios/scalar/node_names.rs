@@ -6,6 +6,7 @@ use std::str::FromStr;
 /// The most characters after the `$`.
 const LENGTH_MAX: usize = 12;
 
+#[cfg(test)]
 pub(super) const NODE_NAME_PATTERN: &str = "^\\$[a-z0-9_]{1,12}$";
 
 /// The name of a node that a [`Wait`](crate::scenarios::model::Wait) has found. Create one with `"$old_leader".parse()`.
