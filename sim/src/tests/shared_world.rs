@@ -2,15 +2,17 @@
 
 use crate::amount::plain_or_gate;
 use crate::base::randomness::Randomness;
-use crate::engine::run::{HAS_SHARED_WORLD, run_replica};
+use crate::engine::run::{HAS_SHARED_WORLD, run_replica, run_world};
 use crate::engine::specification::TestedApplication;
 use crate::engine::world::{Options, Settings};
+use crate::interface::replica::ReplicaType;
 use crate::scenarios::SystemDescription;
 use crate::search::generators::{MEMBERSHIP, STAGED, SWARM};
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::kv::Store;
-use seaworthy_engine::systems::builtin;
 use seaworthy_engine::systems::builtin::raft_replica::RaftReplica;
+
+type Raft = RaftReplica<Store, InjectedBugs>;
 
 /// Our Raft uses most of the trait: files, snapshots, work that takes time, leases, marks and injected bugs.
 #[test]
@@ -31,14 +33,10 @@ fn our_raft_has_the_same_report_and_recording_in_both_worlds() {
             scenario.injected.push(bugs[seed as usize / 2 % bugs.len()].name.to_owned());
         }
         let random = || Randomness::seeded(seed);
-        let (report, recording) = builtin::run(&specification, &scenario, &mut random(), settings);
-        let (shared_report, shared) = run_replica::<RaftReplica<Store, InjectedBugs>>(
-            &(),
-            &specification,
-            &scenario,
-            &mut random(),
-            settings,
-        );
+        let (report, recording) =
+            run_world(ReplicaType::<Raft>::OWN, &(), &specification, &scenario, &mut random(), settings);
+        let (shared_report, shared) =
+            run_replica::<Raft>(&(), &specification, &scenario, &mut random(), settings);
         assert_eq!(shared_report, report, "seed {seed}");
         assert!(shared.trace == recording.trace && shared.history == recording.history, "seed {seed}");
         assert_eq!(shared.details.len(), recording.details.len(), "seed {seed}");

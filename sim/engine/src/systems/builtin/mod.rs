@@ -5,7 +5,7 @@ pub mod bug_catalogue;
 
 use crate::base::randomness::Randomness;
 use crate::engine::report::RunReport;
-use crate::engine::run::{by_application, run_world};
+use crate::engine::run::{by_application, run_replica, run_world};
 use crate::engine::specification::{Specification, TestedApplication};
 use crate::engine::trace::Recording;
 use crate::engine::world::Settings;
@@ -15,7 +15,8 @@ use raft_replica::RaftReplica;
 use seaworthy_core::injected_bug::InjectedBugs;
 use seaworthy_core::kv::Store;
 
-/// Runs a scenario on this Raft with the application `A`. It has worlds of its own types, which are the fastest.
+/// Runs a scenario on this Raft with the application `A`. Without bugs it has a world of its own type, which is
+/// the fastest. With bugs, or in a test by hand, it runs like any other replica, so that one world fewer is compiled.
 pub fn run<A: TestedApplication>(
     specification: &Specification<A>,
     scenario: &Scenario,
@@ -52,13 +53,6 @@ fn run_with_or_without_bugs<A: TestedApplication>(
     if scenario.injected.is_empty() && settings.driver.is_none() {
         run_world(ReplicaType::<RaftReplica<A>>::OWN, &(), specification, scenario, random, settings)
     } else {
-        run_world(
-            ReplicaType::<RaftReplica<A, InjectedBugs>>::OWN,
-            &(),
-            specification,
-            scenario,
-            random,
-            settings,
-        )
+        run_replica::<RaftReplica<A, InjectedBugs>>(&(), specification, scenario, random, settings)
     }
 }
