@@ -118,12 +118,19 @@ impl crate::frontend::run::Simulator {
     /// The variable `SEAWORTHY_SYSTEM_COMMAND` replaces both the name and `--system`. Set it in a script that builds a
     /// system and then runs Seaworthy on it.
     pub fn main(&self) -> ExitCode {
+        self.main_started_by(None)
+    }
+
+    /// Like [`main`](Self::main), for a program that users start with `alias`. The help and suggested commands show that.
+    #[doc(hidden)]
+    pub fn main_started_by(&self, alias: Option<&str>) -> ExitCode {
         // The program of a user is rarely installed, so that suggested commands need its path.
         let path =
             || Shell::NATIVE.program(&std::env::args_os().next().unwrap_or_default().to_string_lossy());
         let variable = |name| std::env::var(name).ok().filter(|value| !value.is_empty());
-        let name = variable("SEAWORTHY_COMMAND")
-            .unwrap_or_else(|| self.system().program.map_or_else(path, str::to_owned));
+        let chosen_name = variable("SEAWORTHY_COMMAND").or(alias.map(str::to_owned));
+        let name =
+            chosen_name.clone().unwrap_or_else(|| self.system().program.map_or_else(path, str::to_owned));
         let words =
             Vec::from_iter(std::env::args_os().skip(1).map(|word| word.to_string_lossy().into_owned()));
         let typed = TypedCommand { program: &name, system: self.system(), words };
@@ -131,6 +138,9 @@ impl crate::frontend::run::Simulator {
             true => with_short_help(definition()),
             false => with_examples(definition(), &name, self.system()),
         };
+        if let Some(alias) = alias {
+            command = command.bin_name(alias);
+        }
         // In a terminal without a width, the help would have one word per line.
         if std::env::var_os("COLUMNS").is_some_and(|columns| columns == "0") {
             command = command.term_width(80);
@@ -149,7 +159,7 @@ impl crate::frontend::run::Simulator {
                         + &arguments.without.as_options()
                 };
                 set_program(with_options(name.clone()));
-                set_program_of_pages(with_options(variable("SEAWORTHY_COMMAND").unwrap_or_else(path)));
+                set_program_of_pages(with_options(chosen_name.unwrap_or_else(path)));
                 let result = catch_panic(|| commands::dispatch(self, arguments))
                     .unwrap_or_else(|panic| Err(Error::Internal(panic.to_string())));
                 report_result(result, &typed, &matches)

@@ -1,0 +1,1 @@
+//! This crate contains no code. It exists for the features that its manifest selects.
